@@ -139,7 +139,7 @@ target_sources(simulate_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/simulate/keelso
 add_executable(gtest-specimens tools/gtest/specimens.cc tools/gtest/situations.cc)
 target_link_libraries(gtest-specimens PRIVATE keelson_gtest keelson_main GTest::gtest)
 keelson_test_options(gtest-specimens)
-add_executable(cluster-specimens tools/gtest/cluster_specimens.cc)
+add_executable(cluster-specimens tools/gtest/cluster_specimens.cc ${PROJECT_SOURCE_DIR}/tools/gtest/tutorial/outbox_test.cc)
 target_link_libraries(cluster-specimens PRIVATE keelson_gtest keelson_cluster GTest::gtest_main)
 keelson_test_options(cluster-specimens)
 if(NOT CMAKE_CROSSCOMPILING)

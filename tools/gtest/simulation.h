@@ -31,4 +31,9 @@ TestVerdict run_seeds(const SimulatedTest& test);
 void fail_run(const char* file, int line, const char* message);
 [[noreturn]] void skip_run(const char* message);
 
+// Adds to the counts of the present run. Unlike those of a Report, their names need not last.
+void add_counts(const scenarios::Evidence::Counts& counts);
+// True if the present run is from a file of 0.8, whose ClusterStorm generated other values.
+bool replays_file_of_0_8();
+
 }  // namespace keelson::gtest

@@ -47,6 +47,7 @@
     void simulate KEELSON_WITH_CONTEXT parameters;                                \
   };                                                                              \
   GTEST_TEST_(suite, name, suite##_##name, fixture_id) {                          \
+    ::keelson::gtest::keep_label("\001keelson test 1: " #suite "." #name);        \
     ::keelson::gtest::run_test<suite##_##name>(*this, &suite##_##name::simulate); \
   }                                                                               \
   void suite##_##name::simulate KEELSON_WITH_CONTEXT parameters
@@ -64,6 +65,11 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
     if (result.failed()) fail_run(result.file_name(), result.line_number(), result.message());
   }
 };
+
+// keelson-sim finds the tests of a program by their labels, so no optimiser may drop one.
+inline void keep_label(const char* label) {
+  [[maybe_unused]] const char* volatile kept = label;
+}
 
 inline bool has_test(const std::string& name) {
   const ::testing::UnitTest& all = *::testing::UnitTest::GetInstance();

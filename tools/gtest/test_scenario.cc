@@ -9,7 +9,9 @@
 #include <exception>
 
 #include "core/runtime/unwinding.h"
+#include "scenarios/stage/controls.h"
 #include "sim/hindsight.h"
+#include "sim/stream_table.h"
 #include "tools/gtest/generated_values.h"
 #include "tools/simulate/workers/worker.h"
 #include "tools/simulate/workers/world_evidence.h"
@@ -25,6 +27,8 @@ struct {
   std::optional<GeneratedValues> values;
   std::string discarded;
   std::string skipped;
+  scenarios::Evidence::Counts counts;
+  bool is_of_0_8 = false;
 } forked;
 
 [[noreturn]] void on_terminate() {
@@ -57,14 +61,29 @@ void prepare_fork(const simulate::Job& job) {
                                 scenarios::RunContext& context) noexcept {
   forked.context = &context;
   forked.values.emplace(*forked.job);
+  forked.counts.clear();
+  forked.is_of_0_8 =
+      scenarios::given_choice(context.choices, stream_name(sim::StreamKind::former_rules), 2) != 0;
   test.body(context);
   if (context.world.options().hindsight->is_void()) return;  // run_scenario() tries again.
   // The machines are not unwound, because they may refer to the body's variables, which are gone.
   simulate::end_run(std::nullopt);
 }
 
+void add_evidence(simulate::Outcome& outcome) {
+  const scenarios::Report& report = forked.context->report;
+  outcome.counts = forked.counts;
+  for (const auto& [name, count] : report.counts()) outcome.counts[std::string(name)] += count;
+  for (const auto& [fault, count] : forked.context->world.ledger().plans().begun)
+    outcome.counts[simulate::kBegunFaults] += count;
+  outcome.counts[simulate::kFinishedRuns] =
+      forked.discarded.empty() && forked.skipped.empty() ? 1 : 0;
+  outcome.evidence.warnings = report.evidence().warnings;
+}
+
 void complete_outcome(simulate::Outcome& outcome) {
   if (!forked.values) return;
+  add_evidence(outcome);
   sim::FaultLedger& ledger = forked.context->world.ledger();
   outcome.values = forked.values->list(ledger.plans().machines);
   // No nemesis may have got the generated plan. The test may also have applied it by itself.
@@ -95,6 +114,14 @@ void fail_run(const char* file, int line, const char* message) {
   if (Unwinding::is_dying()) return;
   const std::string place = file == nullptr ? "unknown file" : fmt::format("{}:{}", file, line);
   simulate::end_run(simulate::Crash{"assertion", place, fmt::format("{}:\n{}", place, message)});
+}
+
+void add_counts(const scenarios::Evidence::Counts& counts) {
+  for (const auto& [name, count] : counts) forked.counts[name] += count;
+}
+
+bool replays_file_of_0_8() {
+  return forked.is_of_0_8;
 }
 
 void skip_run(const char* message) {

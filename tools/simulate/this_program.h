@@ -48,6 +48,14 @@ struct Claim {
 struct Job;
 struct Outcome;
 struct ScenarioSpec;
+struct StormChoice;
+
+// These let flags and files change the scenario `storm`. Each may be null.
+struct StormHooks {
+  Result<scenarios::Scenario> (*make)(const StormChoice& choice) = nullptr;
+  // Returns nothing for a scenario file that describes something else.
+  Result<std::optional<StormChoice>> (*read_file)(const std::string& path) = nullptr;
+};
 
 // A test's body lives in the process of its test framework, and may leave anything behind. So each
 // of its runs is a fork of that process. The fork calls these two around its run.
@@ -76,6 +84,7 @@ struct ThisProgram {
   std::optional<Claim> claim = {};
   // Returns one line for each lack of this computer that can make runs differ. May be null.
   std::string (*host_limits)() = nullptr;
+  StormHooks storm = {};
   std::optional<ForkedRuns> forks = {};  // Without it, workers start this program anew.
   std::string known_flag = {};           // It is like `images_flag`.
 };

@@ -1,4 +1,4 @@
-// Tested by tests/properties/promises_test.cc.
+// Tested by tests/tools/gtest/test_cluster.py.
 #include "scenarios/node/clients/item_request.h"
 
 #include <fmt/format.h>

@@ -170,6 +170,11 @@ KEELSON_TEST(Odd, Skips) {
   GTEST_SKIP() << "not today";
 }
 
+// The variable stands for a rebuild with the fix.
+KEELSON_PROPERTY(Gated, UntilFixed, (unsigned number)) {
+  EXPECT_TRUE(number < 10 || std::getenv("IS_FIXED") != nullptr);
+}
+
 KEELSON_TEST(Passes, Prints) {
   std::printf("drew %lu\n", context.choices.stream("test").choose(UINT64_MAX));
 }

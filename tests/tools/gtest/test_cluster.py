@@ -1,11 +1,13 @@
 """ClusterStorm and Cluster in simulated tests, by what the tests of cluster_specimens.cc print."""
 
+import json
 import os
 import re
 
 import pytest
 
 from tests.support.commands import run
+from tests.tools.test_chosen_storm import EXAMPLE_FLAGS
 
 
 @pytest.fixture
@@ -17,7 +19,7 @@ def specimen(programs, tmp_path):
 
 
 @pytest.mark.parametrize("name, pattern", [
-    ("NoLeaderEverChanges", r"'one leader' does not hold.*500us\n    [0-9.]+s: kill n\d[^\n]*\n  1 fault"),
+    ("NoLeaderEverChanges", r"'one leader' does not hold.*parts: none\n  1 fault.*kill n\d"),
     ("NoKeyIsAboveSix", r"the operations:\n    \[0\w+ client 1: 7\]"),
 ])
 def test_faults_and_operations_shrink(specimen, name, pattern):
@@ -27,7 +29,7 @@ def test_faults_and_operations_shrink(specimen, name, pattern):
 
 @pytest.mark.parametrize("name, words", [
     ("NeverRun", "never called run()"),
-    ("UnknownPart", "no part 'meteor'; it has wiped_machine"),
+    ("UnknownPart", "no part 'meteor'; it has "),
     ("PartsThatDoNotFit", "the part 'recovery' does not fit 'one_voter'"),
     ("TooManyVoters", "from 1 to 5 voters"),
     ("EndlessClient", "a client of the test did not finish"),
@@ -40,3 +42,46 @@ def test_a_bare_cluster_explains_itself(specimen, tmp_path):
     output = specimen("Fails.BareCluster", KEELSON_SEEDS="1", KEELSON_SHRINK_SECONDS="0")
     assert re.search(r"n\d.*lead", output) and not re.search(r"n\d > n\d: \d+ bytes", output), output
     specimen("Passes.ABareNemesisFindsTheLeader", expect=0, KEELSON_SEEDS="5")
+
+
+@pytest.mark.parametrize("name, pattern", [
+    ("ClientIsCutOff", "nemesis: cut_clients n1"),
+    ("ClientIsPaused", r"nemesis: aimed_pause user\d"),
+    ("ClientLosesAnAnswer", r'user\d: put_object mine/cat "meow" -> unknown'),
+    ("ClientIsKilled", r"nemesis: aimed_kill user1"),
+])
+def test_a_fault_reaches_the_clients_and_the_report_begins_with_their_calls(specimen, tmp_path, name, pattern):
+    output = specimen(f"Fails.{name}", KEELSON_SHRINK_SECONDS="0.5")
+    assert re.search(f"the test's calls:.*{pattern}.*parts: one_voter", output, re.DOTALL), output
+    assert '"what":"user1: ' in next(tmp_path.glob("keelson-failures/*.html")).read_text()
+
+
+@pytest.mark.parametrize("name, pattern", [
+    ("AlwaysRefused", r"put_object of workload 1 never succeeded in \d+ calls, and \d+ got NoSuchBucket"),
+    ("NoCall", "the workload never made a call"),
+    ("ImpossibleFault", "the fault 'ring' never struck"),
+])
+def test_a_wish_that_no_seed_meets_is_vacuous(specimen, name, pattern):
+    output = specimen(f"Vacuous.{name}", KEELSON_SEEDS="10")
+    assert re.search("vacuous: " + pattern, output) and output.count("vacuous: ") == 1, output
+
+
+@pytest.mark.parametrize("name, pattern", [
+    ("Passes.ExpectedRefusal", r"\d+ calls \(\d+ done.* \d+ refused.*\) and \d+ fault"),
+    ("Passes.AUserTouchesTheWorld", "and 3 faults"),
+    ("Passes.EachCallOfTheClient", "fault"),
+    ("Outbox.SendsEveryOrder", r"\d+ done"),
+])
+def test_a_pass_has_one_line_of_evidence(specimen, name, pattern):
+    output = specimen(name, expect=0, KEELSON_SEEDS="3")
+    assert re.search(f"held in 3 seeds, with .*{pattern}", output), output
+
+
+@pytest.mark.parametrize("name, flags", [
+    ("TheExampleFile", EXAMPLE_FLAGS),
+    ("DrawnPartsAndFaults", "--without crash,outage --length 1s --set lease-ms=0".split()),
+])
+def test_flags_give_the_runs_of_the_same_options(programs, name, flags):
+    def digest(*scenario):
+        return json.loads(run(programs / "keelson-gate", "run", *scenario, "--seeds", "2", "--json").stdout)["digest"]
+    assert digest(f"{programs}/cluster-specimens:Passes.{name}") == digest("storm", *flags)

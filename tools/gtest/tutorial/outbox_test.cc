@@ -16,7 +16,9 @@ KEELSON_TEST(Outbox, SendsEveryOrder) {
   std::set<std::string> unsent;
   storm.before_faults([](ClusterClient& client) {
     client.until_done([&] { return client.create_table("myoutbox"); });
-    client.until_done([&] { return client.create_queue("myorders"); });
+    client.until_done([&] {
+      return client.create_queue("myorders", {{"VisibilityTimeout", "0"}});
+    });
   });
   storm.add_workload(rc::gen::inRange(1, 1000), [&](ClusterClient& client, int number) {
     const std::string order = std::to_string(number);
@@ -25,10 +27,11 @@ KEELSON_TEST(Outbox, SendsEveryOrder) {
   });
   storm.after_faults([&](ClusterClient& client) {
     relay(client);
-    for (int poll = 0; poll < 30 && !unsent.empty(); ++poll) {
-      for (const auto& message :
-           client.until_done([&] { return client.receive_messages("myorders"); }))
+    for (int poll = 0; poll < 50 && !unsent.empty(); ++poll) {
+      for (const auto& message : client.receive_messages("myorders").value) {
         unsent.erase(message.body);
+        client.delete_message("myorders", message.receipt);
+      }
     }
     EXPECT_EQ(unsent, std::set<std::string>());
   });

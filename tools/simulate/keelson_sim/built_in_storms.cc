@@ -6,6 +6,7 @@
 #include "scenarios/aws/referee/aws_referee.h"
 #include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/node/storms/catalogue.h"
+#include "tools/simulate/keelson_sim/chosen_storm.h"
 
 namespace keelson::simulate {
 
@@ -32,6 +33,24 @@ ProgramParts built_in_storms() {
                  .words_for_walk = "Raft alone, without the rest of a node",
                  .examples = scenarios::kStaleProbesWith503,
                  .words_for_example = "to see such a node refuse its probes, open"};
+  parts.storm.make = chosen_storm;
+  parts.groups = {
+      {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},
+      {"The claim, that " + parts.claim->sentence,
+       {"replaced_leader", "late_replies", "raft_walk", "stale_leader", "*probe*"}},
+      {"Elections, links and clocks",
+       {"default_group", "election_storm", "*partition", "*clock*", "pause", "figure_eight",
+        "lease_edges", "split_votes", "false_refusals", "swizzle", "swarm", "without_leader",
+        "liveness"}},
+      {"Disks, damage and recovery",
+       {"*disk*", "torn_write", "lost_*", "rot", "*_pages", "damaged_*", "last_copy", "snapshot_*",
+        "crash_loop", "foreign_directory", "deleted_space", "nearly_full"}},
+      {"Members, shards and upgrades",
+       {"membership_*", "replace_node", "transfer", "rolling_restart", "mixed_version",
+        "bootstrap_*", "split_*", "move_range", "grow", "machine_*", "nine_to_three", "hot_key",
+        "wandering_groups"}},
+      {"The tester itself", {"canary", "aws_*"}},
+      {"Services and transactions", {"*"}}};
   return parts;
 }
 

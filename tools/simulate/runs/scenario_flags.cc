@@ -10,8 +10,10 @@
 
 #include "core/base/check.h"
 #include "scenarios/stage/secrets.h"
+#include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
+#include "tools/simulate/specs/test_list.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -54,8 +56,7 @@ bool names_a_run(const std::string& subcommand, const std::string& word) {
   return subcommand != "run" && subcommand != "gate" && subcommand != "init" && is_data;
 }
 
-scenarios::FaultSelection faults_of_flags() {
-  const CommandScenario& flags = command_of_flags();
+scenarios::FaultSelection faults_of_flags(const CommandScenario& flags) {
   const auto names_in = [](const std::vector<std::string>& lists) {
     return scenarios::names_in_list(fmt::to_string(fmt::join(lists, ",")));
   };
@@ -66,18 +67,37 @@ scenarios::FaultSelection faults_of_flags() {
   return {.is_for_antithesis = selection.is_for_antithesis};
 }
 
+// Flags replace what a file says, but add to its `with`, `without` and settings.
+StormChoice changed_by(StormChoice storm, const StormChoice& flags,
+                       const scenarios::FaultSelection& lists) {
+  using Names = scenarios::FaultSelection::Names;
+  const auto merged = [](const std::string& list, const Names& added, const Names& removed) {
+    Names names = scenarios::names_in_list(list);
+    for (const std::string& name : removed) names.erase(name);
+    names.insert(added.begin(), added.end());
+    return fmt::to_string(fmt::join(names, ","));
+  };
+  if (!flags.voters.empty()) storm.voters = flags.voters;
+  if (!flags.length.empty()) storm.length = flags.length;
+  if (!flags.script.empty()) storm.script = flags.script;
+  storm.parts = merged(flags.parts.empty() ? storm.parts : flags.parts, {}, {});
+  storm.faults = merged(lists.only.empty() ? storm.faults : "", lists.only, {});
+  storm.with = merged(storm.with, lists.with, lists.without);
+  storm.without = merged(storm.without, lists.without, lists.with);
+  for (const std::string& setting : flags.settings) {
+    std::erase(storm.settings, setting);
+    storm.settings.push_back(setting);
+  }
+  return storm;
+}
+
 }  // namespace
 
-CommandScenario& command_of_flags() {
-  static CommandScenario command;
-  return command;
+bool ScenarioFlags::has_faults() const {
+  return faults_of_flags(command) != scenarios::FaultSelection();
 }
 
-bool has_faults_flag() {
-  return faults_of_flags() != scenarios::FaultSelection();
-}
-
-Result<void> take_command(std::vector<std::string>& arguments) {
+Result<void> ScenarioFlags::take_command(std::vector<std::string>& arguments) {
   const auto mark = std::ranges::find(arguments, "--");
   const auto subcommand = std::find_first_of(arguments.begin(), mark, std::begin(kCommandTakers),
                                              std::end(kCommandTakers));
@@ -86,15 +106,14 @@ Result<void> take_command(std::vector<std::string>& arguments) {
   std::vector<std::string> words(mark + 1, arguments.end());
   if (words.empty()) return Error{ErrorCode::invalid_argument, "a command must follow \"--\""};
   if (words.size() == 1 && names_a_run(*subcommand, words.front())) return {};
-  command_of_flags().words = std::move(words);
+  command.words = std::move(words);
   std::rotate(arguments.begin(), subcommand,
               subcommand + 1);  // The command's flags may come before it.
   arguments.erase(mark, arguments.end());
   return {};
 }
 
-Result<void> complete_command(bool keeps_secrets) {
-  CommandScenario& command = command_of_flags();
+Result<void> ScenarioFlags::complete(bool keeps_secrets) {
   if (command.has_aws && command.words.empty()) {
     return Error{ErrorCode::invalid_argument,
                  "--aws needs a command after \"--\"; in a scenario file, it is [aws]"};
@@ -104,26 +123,56 @@ Result<void> complete_command(bool keeps_secrets) {
   return {};
 }
 
-bool describes_scenario(const std::string& argument) {
-  return argument.empty() ? !command_of_flags().words.empty() : spec_named(argument).is_described();
+bool ScenarioFlags::describes_scenario(const std::string& argument) const {
+  if (argument.empty()) return !command.words.empty();
+  const ScenarioSpec named = spec_named(argument);
+  return named.is_described() || named.is_chosen_storm();
 }
 
-Result<ScenarioSpec> chosen_scenario(const std::string& argument) {
-  if (!argument.empty() || command_of_flags().words.empty())
-    return with_faults_flag(spec_named(argument));
-  ScenarioSpec scenario{.kind = ScenarioSpec::Kind::command, .command = command_of_flags()};
-  std::erase(scenario.command.faults, kFaultsOfAntithesis);
-  return with_faults_flag(std::move(scenario));
-}
-
-Result<ScenarioSpec> with_faults_flag(ScenarioSpec scenario) {
-  if (!has_faults_flag()) return scenario;
-  if (!scenario.is_described()) {
-    return Error{
-        ErrorCode::invalid_argument,
-        "--faults, --with and --without cannot change the built-in '" + scenario.source + "'"};
+Result<std::vector<ScenarioSpec>> ScenarioFlags::scenarios_of(const std::string& argument) const {
+  ScenarioSpec named = spec_named(argument);
+  if (argument.empty() && !command.words.empty()) {
+    named = {.kind = ScenarioSpec::Kind::command, .command = command};
+    std::erase(named.command.faults, kFaultsOfAntithesis);
   }
-  scenario.faults = faults_of_flags();
+  if (named.kind == ScenarioSpec::Kind::file && this_program().storm.read_file != nullptr) {
+    TRY(const std::optional<StormChoice> read, this_program().storm.read_file(named.source));
+    if (read) named = {.source = kStorm, .storm = changed_by(*read, {}, named.faults)};
+  }
+  TRY(const ScenarioSpec chosen, applied_to(named));
+  if (!chosen.program.empty()) return tests_of_program(chosen.program, chosen.source);
+  if (chosen == built_in(argument) && find_scenario(chosen) == nullptr &&
+      files::check_executable(argument))
+    return tests_of_program(argument, "*");
+  return std::vector{chosen};
+}
+
+Result<ScenarioSpec> ScenarioFlags::one_scenario(const std::string& argument) const {
+  TRY(const std::vector<ScenarioSpec> all, scenarios_of(argument));
+  if (all.size() == 1) return all.front();
+  return Error{ErrorCode::invalid_argument, fmt::format("'{}' has {} tests; name one, such as {}",
+                                                        argument, all.size(), all.front().name())};
+}
+
+Result<ScenarioSpec> ScenarioFlags::applied_to(ScenarioSpec scenario) const {
+  const auto refuse = [](std::string why) {
+    return Error{ErrorCode::invalid_argument, std::move(why)};
+  };
+  const scenarios::FaultSelection lists = faults_of_flags(command);
+  if (scenario.source == kStorm && !scenario.is_described()) {
+    if (lists.is_for_antithesis) return refuse("--faults antithesis is only for Linux programs");
+    scenario.storm = changed_by(scenario.storm, storm, lists);
+    return scenario;
+  }
+  if (storm != StormChoice())
+    return refuse(
+        "--voters, --parts, --script, --length and --set are for the scenario 'storm', or a file "
+        "with [cluster]");
+  if (!has_faults()) return scenario;
+  if (!scenario.is_described())
+    return refuse("--faults, --with and --without cannot change '" + scenario.name() +
+                  "'; they are for 'storm', a file or a command");
+  scenario.faults = lists;
   return scenario;
 }
 

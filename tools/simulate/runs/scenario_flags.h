@@ -10,23 +10,26 @@
 
 namespace keelson::simulate {
 
-// The flags are stored here. All subcommands share it, since a process runs only one. Without
-// `words`, only its lists of faults may be set, and they apply to a scenario file.
-CommandScenario& command_of_flags();
-bool has_faults_flag();
+// Each error is an invalid_argument.
+struct ScenarioFlags {
+  // Takes "-- COMMAND" out of `arguments`, which lack the program's name.
+  Result<void> take_command(std::vector<std::string>& arguments);
+  // Call it after parsing. Unless it `keeps_secrets`, a secret of --env moves to this process's
+  // environment, so that reports and .repro files lack it.
+  Result<void> complete(bool keeps_secrets);
 
-// Moves "-- COMMAND" from `arguments`, which lack the program's name, to command_of_flags().
-// Errors: invalid_argument.
-Result<void> take_command(std::vector<std::string>& arguments);
-// Call it after parsing. Unless it `keeps_secrets`, a secret of --env moves to this process's
-// environment, so that reports and .repro files lack it. Errors: invalid_argument.
-Result<void> complete_command(bool keeps_secrets);
+  bool has_faults() const;
+  // True if `argument` stands for a scenario file or a command, and not for a .repro file.
+  bool describes_scenario(const std::string& argument) const;
+  // An empty `argument` stands for the command, and a test program for each of its tests.
+  Result<std::vector<ScenarioSpec>> scenarios_of(const std::string& argument) const;
+  Result<ScenarioSpec> one_scenario(const std::string& argument) const;
+  // Returns the scenario as the flags change it.
+  Result<ScenarioSpec> applied_to(ScenarioSpec scenario) const;
 
-// True if `argument` stands for a scenario file or a command, and not for a .repro file.
-bool describes_scenario(const std::string& argument);
-// An empty `argument` stands for the command. Errors: invalid_argument.
-Result<ScenarioSpec> chosen_scenario(const std::string& argument);
-// Returns the scenario with the faults of the flags. Errors: invalid_argument, if it is built in.
-Result<ScenarioSpec> with_faults_flag(ScenarioSpec scenario);
+  // Without `words`, only its three lists may be set. They then apply to a file or to the storm.
+  CommandScenario command = {};
+  StormChoice storm = {};
+};
 
 }  // namespace keelson::simulate

@@ -7,13 +7,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <filesystem>
 
 #include "sim/shrinking/repro.h"
 #include "tools/common/files.h"
+#include "tools/simulate/runs/scenario_flags.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/test_worker.h"
 
 namespace keelson::simulate {
 
@@ -31,7 +35,7 @@ std::optional<int> run_in_test(const std::string& program, const std::string& te
   const boost::json::object command{{"output", dup(STDOUT_FILENO)},
                                     {"words", boost::json::value_from(words)}};
   setenv(kHandedCommand, serialize(command).c_str(), /*overwrite=*/1);
-  const pid_t child = start_child(program, {program, "--gtest_filter=" + test}, -1, pipe[1]);
+  const pid_t child = start_test(program, test, -1, pipe[1]);
   close(pipe[1]);
   char last = 0;
   while (read(pipe[0], &last, 1) == 1) continue;
@@ -41,24 +45,40 @@ std::optional<int> run_in_test(const std::string& program, const std::string& te
   return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
 }
 
+// The other subcommands make their runs in workers.
+bool runs_in_own_process(const std::vector<std::string>& words) {
+  constexpr std::string_view kCommands[] = {"replay", "show", "logs", "files"};
+  return std::ranges::find_first_of(words, kCommands) != words.end() ||
+         std::ranges::any_of(words,
+                             [](const std::string& word) { return word.starts_with("--trace"); });
+}
+
+// Returns a spec without a program unless the word names a test, or the file of one.
+ScenarioSpec test_meant_by(const std::string& word, bool may_be_name) {
+  std::error_code ignored;
+  if (word.ends_with(".repro") && std::filesystem::is_regular_file(word, ignored)) {
+    const auto text = files::read(word);
+    const auto repro = sim::parse_repro(text ? *text : "");
+    if (!repro || repro->program.empty()) return {};
+    return {.source = repro->scenario, .program = locate_program(*repro, word)};
+  }
+  if (!may_be_name || ScenarioFlags().describes_scenario(word)) return {};
+  const Result<ScenarioSpec> named = ScenarioFlags().one_scenario(word);
+  return named ? *named : ScenarioSpec();
+}
+
 }  // namespace
 
 Result<std::optional<int>> hand_to_test_program(const std::vector<std::string>& words) {
   for (std::size_t i = 2; i < words.size() && words[i] != "--" && !this_program().forks; ++i) {
-    const std::filesystem::path path = words[i];
-    std::error_code ignored;
-    if (words[i - 1] == "--out" || path.extension() != ".repro" || !is_regular_file(path, ignored))
-      continue;
-    const auto text = files::read(path);
-    const auto repro = sim::parse_repro(text ? *text : "");
-    if (!repro || repro->program.empty()) continue;
-    const std::string program =
-        (canonical(absolute(path).parent_path(), ignored) / repro->program).lexically_normal();
-    if (const auto code = run_in_test(program, repro->scenario, words)) return code;
+    if (words[i - 1] == "--out") continue;
+    const ScenarioSpec test = test_meant_by(words[i], runs_in_own_process(words));
+    if (test.program.empty()) continue;
+    if (const auto code = run_in_test(test.program, test.source, words)) return code;
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{}: {} did not run the test {}; if one of them has moved or was "
                              "renamed, edit the file's 'program' or 'scenario'",
-                             words[i], program, repro->scenario)};
+                             words[i], test.program, test.source)};
   }
   return std::optional<int>();
 }

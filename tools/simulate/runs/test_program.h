@@ -10,7 +10,7 @@
 
 namespace keelson::simulate {
 
-// Returns the command's exit code, or nothing if it is not about the file of a test. `words` are
+// Returns the command's exit code, or nothing if it is not about a test or its file. `words` are
 // the whole command line. Errors: invalid_argument, if the program or its test is gone.
 Result<std::optional<int>> hand_to_test_program(const std::vector<std::string>& words);
 

@@ -6,12 +6,30 @@
 #include <deque>
 #include <filesystem>
 
+#include "core/base/check.h"
+#include "tools/simulate/specs/test_list.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
+namespace {
+
+Result<scenarios::Scenario> make_scenario(const ScenarioSpec& spec) {
+  if (spec.is_described()) return this_program().read_scenario(spec);
+  if (spec.is_chosen_storm()) {
+    if (this_program().storm.make != nullptr) return this_program().storm.make(spec.storm);
+    return Error{ErrorCode::invalid_argument, program_name() + " has no storm over a cluster"};
+  }
+  if (const auto tests = tests_of_program(spec.program, spec.source); !tests) return tests.error();
+  const auto refuse = [](scenarios::RunContext&) { misuse("a test runs only in its own program"); };
+  return scenarios::Scenario{.name = "test", .promise = {}, .must_reach = {}, .run = refuse};
+}
+
+}  // namespace
+
 Result<const scenarios::Scenario*> look_up_scenario(const ScenarioSpec& spec) {
-  if (!spec.is_described()) {
+  const bool is_elsewhere = !spec.program.empty() && !this_program().forks;
+  if (!spec.is_described() && !spec.is_chosen_storm() && !is_elsewhere) {
     for (const scenarios::Scenario& scenario : this_program().scenarios) {
       if (scenario.name == spec.source) return &scenario;
     }
@@ -22,7 +40,7 @@ Result<const scenarios::Scenario*> look_up_scenario(const ScenarioSpec& spec) {
   for (const auto& [known, scenario] : read) {
     if (known == spec) return &scenario;
   }
-  TRY(scenarios::Scenario scenario, this_program().read_scenario(spec));
+  TRY(scenarios::Scenario scenario, make_scenario(spec));
   return &read.emplace_back(spec, std::move(scenario)).second;
 }
 

@@ -8,6 +8,7 @@
 
 #include "tools/common/files.h"
 #include "tools/simulate/specs/scenario_name.h"
+#include "tools/simulate/specs/test_list.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 
@@ -163,10 +164,12 @@ void replace_folder(std::string& text, const std::string& old, const std::string
 void record_scenario(sim::Repro& repro, const ScenarioSpec& scenario,
                      const std::string& repro_path) {
   repro.scenario = scenario.name();
-  if (this_program().forks) {
+  if (scenario.is_test()) {
+    repro.scenario = scenario.source;
     std::error_code ignored;
     const std::string program =
-        fs::canonical(kThisProgram, ignored).lexically_relative(folder_of_file(repro_path));
+        fs::canonical(scenario.program.empty() ? kThisProgram : scenario.program, ignored)
+            .lexically_relative(folder_of_file(repro_path));
     if (program.find('\n') == program.npos) repro.program = program;
   }
   if (!scenario.is_described()) return;
@@ -184,7 +187,36 @@ ScenarioSpec scenario_of(const sim::Repro& repro) {
   return spec_named(repro.scenario);
 }
 
-ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path) {
+std::string locate_program(const sim::Repro& repro, const std::string& repro_path) {
+  const fs::path folder = folder_of_file(repro_path);
+  std::vector<fs::path> places = {(folder / repro.program).lexically_normal()};
+  // A file is stored at another depth than where it was written.
+  fs::path below;
+  for (const fs::path& name : fs::path(repro.program)) {
+    if (name != "..") below /= name;
+  }
+  for (const fs::path& above : possible_trees(folder, {})) places.push_back(above / below);
+  places.insert(places.end(), {"/" / below, below});
+  for (const fs::path& place : places) {
+    if (tests_of_program(place, repro.scenario)) return usual_path_of(place);
+    if (&place == &places.front() && files::check_executable(place)) break;
+  }
+  return places.front();
+}
+
+ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path,
+                             std::span<const ScenarioSpec> named) {
+  if (!repro.program.empty() && !this_program().forks) {
+    const ScenarioSpec test{.source = repro.scenario, .program = locate_program(repro, repro_path)};
+    std::set<std::string> programs;
+    for (const ScenarioSpec& each : named) programs.insert(each.program);
+    if (programs.contains(test.program)) return test;
+    for (const std::string& program : programs) {
+      if (tests_of_program(program, test.source))
+        return {.source = test.source, .program = program};
+    }
+    return test;
+  }
   ScenarioSpec scenario = scenario_of(repro);
   if (scenario.is_command()) scenario.command = locate_command(scenario.command, repro, repro_path);
   if (scenario.kind != ScenarioSpec::Kind::file) return scenario;

@@ -2,6 +2,7 @@
 // file means the tree that it lies in, even if the tree that it was recorded in is still there.
 #pragma once
 
+#include <span>
 #include <string>
 
 #include "sim/shrinking/repro.h"
@@ -18,7 +19,11 @@ ScenarioSpec scenario_of(const sim::Repro& repro);
 
 // Returns the scenario of `repro`, read from `repro_path`, as it is found from the working
 // directory. If its file is not found, that is the recorded one.
-ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path);
+// A test is looked for first in the programs of the `named` scenarios.
+ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path,
+                             std::span<const ScenarioSpec> named = {});
+// Returns the path of a test's program, or the recorded one if it is not found.
+std::string locate_program(const sim::Repro& repro, const std::string& repro_path);
 
 // Replaces the folder wherever the text names it, or a path below it.
 void replace_folder(std::string& text, const std::string& old, const std::string& present);

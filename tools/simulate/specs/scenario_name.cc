@@ -21,11 +21,24 @@ using Arguments = std::vector<std::string>;
 constexpr std::string_view kNamePrefix = "command";
 
 // A flag has either one value, or may be repeated.
-struct CommandFlag {
+template <typename Target>
+struct FlagOfName {
+  std::string& place_in(Target& target) const {
+    return value != nullptr ? target.*value : (target.*values).emplace_back();
+  }
+
   std::string_view name;
-  std::string CommandScenario::*value = nullptr;
-  Arguments CommandScenario::*values = nullptr;
+  std::string Target::*value = nullptr;
+  Arguments Target::*values = nullptr;
 };
+using CommandFlag = FlagOfName<CommandScenario>;
+using StormFlag = FlagOfName<StormChoice>;
+
+constexpr StormFlag kStormFlags[] = {
+    {"--voters", &StormChoice::voters},          {"--parts", &StormChoice::parts},
+    {"--faults", &StormChoice::faults},          {"--with", &StormChoice::with},
+    {"--without", &StormChoice::without},        {"--length", &StormChoice::length},
+    {"--script", nullptr, &StormChoice::script}, {"--set", nullptr, &StormChoice::settings}};
 constexpr CommandFlag kCommandFlags[] = {{"--folder", &CommandScenario::folder},
                                          {"--env", nullptr, &CommandScenario::environment},
                                          {"--check", &CommandScenario::check},
@@ -36,15 +49,20 @@ constexpr CommandFlag kCommandFlags[] = {{"--folder", &CommandScenario::folder},
                                          {"--without", nullptr, &CommandScenario::without},
                                          {"--accept", nullptr, &CommandScenario::accepted}};
 
-Arguments arguments_of(const CommandScenario& scenario) {
+Arguments flags_of(const auto& scenario, const auto& flags) {
   Arguments arguments;
-  for (const CommandFlag& flag : kCommandFlags) {
+  for (const auto& flag : flags) {
     const Arguments values =
         flag.value != nullptr ? Arguments{scenario.*flag.value} : scenario.*flag.values;
     for (const std::string& value : values) {
       if (!value.empty()) arguments.insert(arguments.end(), {std::string(flag.name), value});
     }
   }
+  return arguments;
+}
+
+Arguments arguments_of(const CommandScenario& scenario) {
+  Arguments arguments = flags_of(scenario, kCommandFlags);
   if (scenario.has_aws) arguments.emplace_back("--aws");
   arguments.emplace_back("--");
   arguments.insert(arguments.end(), scenario.words.begin(), scenario.words.end());
@@ -100,24 +118,49 @@ std::optional<CommandScenario> command_named(std::string_view name) {
     }
     const auto* const flag = std::ranges::find(kCommandFlags, word, &CommandFlag::name);
     if (flag == std::end(kCommandFlags)) break;
-    std::string& value =
-        flag->value != nullptr ? command.*flag->value : (command.*flag->values).emplace_back();
-    value = word == *next ? *++next : next->substr(word.size() + 1);
+    flag->place_in(command) = word == *next ? *++next : next->substr(word.size() + 1);
   }
   return std::nullopt;
 }
 
+std::optional<StormChoice> storm_named(std::string_view name) {
+  if (!name.starts_with(std::string(kStorm) + " --")) return std::nullopt;
+  const Arguments arguments = decode_arguments(name.substr(name.find(' ')));
+  StormChoice storm;
+  for (std::size_t i = 0; i < arguments.size(); i += 2) {
+    const auto* const flag = std::ranges::find(kStormFlags, arguments[i], &StormFlag::name);
+    if (flag == std::end(kStormFlags) || i + 1 == arguments.size()) return std::nullopt;
+    flag->place_in(storm) = arguments[i + 1];
+  }
+  return storm;
+}
+
+ScenarioSpec built_in_or_test(const std::string& name) {
+  const std::size_t colon = name.rfind(':');
+  if (colon == 0 || colon == name.npos || name.find('/', colon) != name.npos ||
+      std::ranges::count(this_program().scenarios, name, &scenarios::Scenario::name) > 0)
+    return built_in(name);
+  return {.source = name.substr(colon + 1), .program = name.substr(0, colon)};
+}
+
 }  // namespace
 
+bool ScenarioSpec::is_test() const {
+  return !program.empty() || this_program().forks.has_value();
+}
+
 std::string ScenarioSpec::name() const {
-  if (!is_command()) return source + suffix_of(faults);
-  std::string text(kNamePrefix);
-  for (const std::string& each : arguments_of(command)) text += " " + encode_argument(each);
+  if (!program.empty()) return program + ":" + source;
+  std::string text = is_command() ? std::string(kNamePrefix) : source;
+  for (const std::string& each :
+       is_command() ? arguments_of(command) : flags_of(storm, kStormFlags))
+    text += " " + encode_argument(each);
   return text + suffix_of(faults);
 }
 
 ScenarioSpec spec_named(std::string_view name) {
-  if (this_program().read_scenario == nullptr) return built_in(std::string(name));
+  if (auto storm = storm_named(name)) return {.source = kStorm, .storm = *std::move(storm)};
+  if (this_program().read_scenario == nullptr) return built_in_or_test(std::string(name));
   const std::string source(scenarios::file_of_scenario(name));
   const scenarios::FaultSelection faults = scenarios::selection_in(name);
   if (auto command = command_named(source)) {
@@ -127,12 +170,18 @@ ScenarioSpec spec_named(std::string_view name) {
     if (scenarios::in_lower_case(source).ends_with(ending))
       return {.kind = ScenarioSpec::Kind::file, .source = source, .faults = faults};
   }
-  return built_in(std::string(name));
+  return built_in_or_test(std::string(name));
 }
 
 std::string words_of_run(const ScenarioSpec& scenario, std::uint64_t seed) {
   std::string line = fmt::format("--seed {}{}{}{}", seed, this_program().images_flag,
                                  this_program().known_flag, this_program().limit_flag);
+  if (scenario.is_chosen_storm()) {
+    std::string words = kStorm;
+    for (const std::string& each : flags_of(scenario.storm, kStormFlags))
+      words += " " + shell_word(each);
+    return words + " " + line;
+  }
   if (!scenario.is_command() || scenario.faults != scenarios::FaultSelection())
     return shell_word(scenario.name()) + " " + line;
   for (const std::string& each : arguments_of(scenario.command)) {

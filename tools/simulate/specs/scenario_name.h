@@ -1,6 +1,9 @@
 // The name of a scenario, as .repro files and the JSON of reports store it. A person may paste it.
 //
-//   name     = built-in name | ( path | command ) suffix      fault_selection.h has the suffix
+//   name     = built-in name | storm | test
+//            | ( path | command ) suffix                      fault_selection.h has the suffix
+//   storm    = "storm" { " " argument }                       its flags
+//   test     = path ":" suite "." name                        the path is that of a program
 //   command  = "command" { " " argument }                     the flags, "--", and the words
 //   argument = plain | "'" { character | "\\" | "\'" | "\n" | "\r" } "'"
 #pragma once

@@ -28,6 +28,23 @@ struct CommandScenario {
   bool operator==(const CommandScenario&) const = default;
 };
 
+inline constexpr const char* kStorm = "storm";
+
+// What flags or a file say about the built-in scenario `storm`. It becomes ClusterOptions.
+struct StormChoice {
+  std::string voters = {};
+  // Each of these four is a list with commas. The first two may be "none".
+  std::string parts = {};
+  std::string faults = {};
+  std::string with = {};
+  std::string without = {};
+  std::string length = {};
+  std::vector<std::string> script = {};
+  std::vector<std::string> settings = {};  // Each is NAME=VALUE.
+
+  bool operator==(const StormChoice&) const = default;
+};
+
 struct ScenarioSpec {
   enum class Kind : std::uint8_t { built_in, file, command };
 
@@ -35,7 +52,12 @@ struct ScenarioSpec {
   std::string source = {};  // The name of a built-in scenario, or the path of a file.
   CommandScenario command = {};
   scenarios::FaultSelection faults = {};
+  StormChoice storm = {};
+  std::string program = {};  // If set, `source` names a simulated test of this program.
 
+  bool is_chosen_storm() const { return storm != StormChoice(); }
+  // True for a simulated test, of this program or of another.
+  bool is_test() const;
   bool is_command() const { return kind == Kind::command; }
   // True if a file or a command describes it. Its programs are then processes of their own.
   bool is_described() const { return kind != Kind::built_in; }

@@ -11,6 +11,9 @@
 namespace keelson::simulate {
 
 inline constexpr const char* kStartedPlans = "plans that started";
+// Only simulated tests have these two.
+inline constexpr const char* kBegunFaults = "faults that began";
+inline constexpr const char* kFinishedRuns = "runs that were not skipped";
 
 // Call it at the end of a run.
 void count_world_evidence(sim::World& world, scenarios::Evidence::Counts& counts);

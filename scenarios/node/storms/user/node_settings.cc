@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/stage/printed_text.h"
 
@@ -64,8 +65,7 @@ constexpr SettingRow kSettingRows[] = {
     {"scrub-interval-s", set_time<&NodeConfig::scrub_interval, std::chrono::seconds>, 0, 86'400}};
 
 Result<const SettingRow*> find_setting(const std::string& name) {
-  std::string usual = in_lower_case(name);
-  std::ranges::replace(usual, '_', '-');
+  const std::string usual = usual_name_of_setting(name);
   std::string names;
   for (const SettingRow& row : kSettingRows) {
     if (row.name == usual) return &row;
@@ -76,6 +76,12 @@ Result<const SettingRow*> find_setting(const std::string& name) {
 }
 
 }  // namespace
+
+std::string usual_name_of_setting(std::string_view name) {
+  std::string usual = in_lower_case(std::string(without_margins(name)));
+  std::ranges::replace(usual, '_', '-');
+  return usual;
+}
 
 Result<NodeSettings> checked_settings(const NodeSettings& given) {
   NodeSettings settings;

@@ -8,6 +8,9 @@ namespace keelson::scenarios {
 inline constexpr const char* kLeaseSetting = "lease-ms";
 inline constexpr const char* kGroupsSetting = "groups";
 
+// Returns "lease-ms" for "Lease_MS".
+std::string usual_name_of_setting(std::string_view name);
+
 // Returns them in their usual spelling, and with those that must be fixed beside them.
 // Errors: invalid_argument.
 Result<NodeSettings> checked_settings(const NodeSettings& given);

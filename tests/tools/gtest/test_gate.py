@@ -1,0 +1,70 @@
+"""`run` and `gate` take a program with simulated tests."""
+
+import os
+import re
+import shlex
+import shutil
+from xml.etree import ElementTree
+
+import pytest
+
+from tests.support.commands import run
+
+
+@pytest.fixture
+def tester(programs, tmp_path):
+    (tmp_path / "my build").mkdir()
+    shutil.copy(programs / "gtest-specimens", tmp_path / "my build/app")
+
+    def call(line, expect=0, **variables):
+        return run(programs / "keelson-gate", *shlex.split(line), cwd=tmp_path, expect=expect,
+                   env={**os.environ, **variables}).output
+    return call
+
+
+def test_a_stored_failure_is_red_until_it_is_fixed(tester, tmp_path):
+    gate = "gate --scenario './my build/app:Gated.*' --seeds 5 --search 0.3 --shrink 1"
+    tester(gate + " --out out", expect=1)
+    stored = tmp_path / "tests/regressions"
+    stored.mkdir(parents=True)
+    shutil.move(next(tmp_path.glob("out/Gated*.shrunk.repro")), stored / "bug.repro")
+    assert "the same failure" in tester("replay tests/regressions/bug.repro", expect=1)
+    assert "still there" in tester(gate, expect=1)
+    (tmp_path / "my build").rename(tmp_path / "other")
+    assert "bug.repro" in tester(gate.replace("my build", "other") + " --verbose", IS_FIXED="1")
+
+
+def test_each_test_is_a_case_of_junit_also_over_shards(tester, tmp_path):
+    tests = "'my build/app:Passes*.[PE]*'"
+    tester(f"run {tests} --time 1.5s --junit run.xml")
+    for shard in "01":
+        tester(f"gate --scenario {tests} --seeds 30 --shard {shard}/2 --out shards/{shard}")
+    tester("merge shards --junit gate.xml")
+    for file in ("run.xml", "gate.xml"):
+        names = {case.get("name") for case in ElementTree.parse(tmp_path / file).iter("testcase")}
+        assert {"my build/app:Passes.Prints", "my build/app:PassesWithFixture.EachRunHasACopy"} <= names
+
+
+def test_the_repeat_line_works_with_other_commands(tester):
+    words = re.findall(r"repeat: \S+ run (.*)", tester("run 'my build/app:Gated.UntilFixed' --seeds 5", expect=1))[0]
+    tester(f"run {words} --trace trace", expect=1)
+    tester(f"run {words} --trace trace", IS_FIXED="1")
+    assert "number < 10" in tester(f"show {words} --format text")
+    assert "least.repro" in tester(f"shrink {words} --budget 1 --out least.repro")
+
+
+@pytest.mark.parametrize("line, code, words", [
+    ("run 'my build/app:Gone.*'", 2, "no simulated test 'Gone.*'; it has "),
+    ("run gone:Gated.UntilFixed", 2, "'gone'"),
+    ("show 'my build/app' --seed 1", 2, "name one"),
+    ("run 'my build/app' --with crash", 2, "cannot change"),
+    ("gate --scenario 'my build/app:Odd.Skips' --seeds 3", 4, "skipped"),
+])
+def test_what_cannot_be_tested_is_no_pass(tester, line, code, words):
+    assert words in tester(line, expect=code)
+
+
+def test_another_program_is_not_run(tester, tmp_path):
+    (tmp_path / "script").write_text("#!/bin/sh\ntouch ran\n")
+    (tmp_path / "script").chmod(0o755)
+    assert 'put it after "--"' in tester("run ./script", expect=2) and not (tmp_path / "ran").exists()

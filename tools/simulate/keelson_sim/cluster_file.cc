@@ -1,0 +1,67 @@
+// Tested by tests/tools/test_chosen_storm.py.
+#include "tools/simulate/keelson_sim/cluster_file.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <filesystem>
+
+#include "core/base/text.h"
+#include "scenarios/system/toml/toml_keys.h"
+#include "tools/common/files.h"
+#include "tools/simulate/keelson_sim/chosen_storm.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+std::string list_under(const programs::Keys& keys, const char* key, const char* if_empty) {
+  const std::string list = fmt::to_string(fmt::join(keys.text_or_texts(key), ","));
+  return list.empty() && keys.has(key) ? if_empty : list;
+}
+
+StormChoice choice_in(const programs::Keys& file) {
+  const programs::Keys cluster =
+      file.nested(file.table("cluster"), "[cluster]", {"voters", "parts", "with", "without"});
+  const programs::Keys storm = file.nested(file.table("storm"), "[storm]",
+                                           {"faults", "with", "without", "script", "length"});
+  StormChoice choice{
+      .parts = list_under(cluster, "parts", "none"),
+      .faults = list_under(storm, "faults", "none"),
+      .with = list_under(cluster, "with", "") + "," + list_under(storm, "with", ""),
+      .without = list_under(cluster, "without", "") + "," + list_under(storm, "without", ""),
+      .length = storm.text("length"),
+      .script = storm.text_or_texts("script")};
+  if (cluster.has("voters")) choice.voters = std::to_string(cluster.number("voters", 1, 5, 0));
+  for (const auto& [name, value] : file.table("node")) {
+    const std::int64_t number = value.value_exact<std::int64_t>().value_or(-1);
+    if (number < 0)
+      file.complaints().add(
+          name.source().begin.line,
+          fmt::format("'{}' must be a whole number, and not negative", name.str()));
+    choice.settings.push_back(fmt::format("{}={}", name.str(), number));
+  }
+  return choice;
+}
+
+}  // namespace
+
+Result<std::optional<StormChoice>> read_cluster_file(const std::string& path) {
+  const std::optional<StormChoice> other;
+  std::error_code ignored;
+  if (!std::filesystem::is_regular_file(path, ignored)) return other;  // A pipe is read only once.
+  const Result<std::string> bytes = files::read(path);
+  const Result<std::string> text = bytes ? plain_text(*bytes) : bytes;
+  const toml::parse_result parsed = toml::parse(text ? *text : "");
+  if (!parsed || !parsed.table().contains("cluster")) return other;
+  programs::Complaints complaints(path);
+  const programs::Keys file(parsed.table(), "a file with [cluster]", {"cluster", "storm", "node"},
+                            complaints);
+  const StormChoice choice = choice_in(file);
+  if (const std::optional<Error>& wrong = complaints.first()) return *wrong;
+  if (const auto made = chosen_storm(choice); !made)
+    return Error{made.error().code, path + ": " + made.error().message};
+  return std::optional(choice);
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,17 @@
+// A scenario file with [cluster] has the flags of `run storm`. docs/testing/cluster.md has its
+// keys.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/base/result.h"
+#include "tools/simulate/specs/scenario_spec.h"
+
+namespace keelson::simulate {
+
+// Returns nothing for any other file, whose own reader then says what is wrong with it.
+// Errors: invalid_argument.
+Result<std::optional<StormChoice>> read_cluster_file(const std::string& path);
+
+}  // namespace keelson::simulate

@@ -1,0 +1,138 @@
+// Tested by tests/tools/gtest/test_cluster.py.
+#include "tools/simulate/reports/test_evidence.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+#include "scenarios/stage/test_events.h"
+#include "tools/simulate/reports/wording.h"
+#include "tools/simulate/workers/world_evidence.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+using TestCounts = scenarios::Evidence::Counts;
+
+// With fewer of these, a wish may have stayed unmet by chance.
+constexpr std::uint64_t kSeedsOfWish = 5;
+constexpr std::uint64_t kRefusalsOfWish = 5;
+constexpr std::uint64_t kCallsOfWish = 20;
+
+// The names in the result lack the prefix.
+TestCounts counts_under(const TestCounts& counts, std::string_view prefix) {
+  TestCounts found;
+  for (const auto& [name, count] : counts) {
+    if (name.starts_with(prefix)) found[name.substr(prefix.size())] = count;
+  }
+  return found;
+}
+
+struct CountedCalls {
+  std::string workload;
+  std::string ending;
+  std::string refusal;
+  std::string operation;
+  std::uint64_t count = 0;
+};
+
+std::vector<CountedCalls> calls_in(const TestCounts& counts) {
+  std::vector<CountedCalls> all;
+  for (const auto& [name, count] : counts_under(counts, scenarios::kCountOfCalls)) {
+    CountedCalls& calls = all.emplace_back(CountedCalls{{}, {}, {}, name, count});
+    for (std::string* const field : {&calls.workload, &calls.ending, &calls.refusal}) {
+      *field = calls.operation.substr(0, calls.operation.find('|'));
+      calls.operation.erase(0, field->size() + 1);
+    }
+  }
+  return all;
+}
+
+// Each operation is checked by itself, or a probe that succeeds would hide a put that never does.
+void add_futile_calls(const TestCounts& counts, std::uint64_t seeds,
+                      std::vector<std::string>& unmet) {
+  struct Sum {
+    std::uint64_t calls = 0;
+    std::uint64_t refused = 0;
+    std::set<std::string> refusals;
+    bool has_succeeded = false;
+  };
+  const TestCounts expected = counts_under(counts, scenarios::kCountOfExpectedRefusal);
+  std::map<std::pair<std::string, std::string>, Sum> sums;
+  std::set<std::string> successful_workloads;
+  for (const CountedCalls& calls : calls_in(counts)) {
+    Sum& sum = sums[{calls.workload, calls.operation}];
+    sum.calls += calls.count;
+    if (calls.ending == scenarios::kCallDone || expected.contains(calls.refusal)) {
+      sum.has_succeeded = true;
+      successful_workloads.insert(calls.workload);
+    } else if (!calls.refusal.empty()) {
+      sum.refused += calls.count;
+      sum.refusals.insert(calls.refusal);
+    }
+  }
+  for (const auto& [whose, sum] : sums) {
+    const bool is_sure = sum.refused >= kRefusalsOfWish || sum.calls >= kCallsOfWish ||
+                         (seeds >= kSeedsOfWish && !successful_workloads.contains(whose.first));
+    if (sum.has_succeeded || !is_sure) continue;
+    unmet.push_back(fmt::format("{} of {} never succeeded in {}", whose.second, whose.first,
+                                counted(sum.calls, "call")));
+    if (sum.refused == 0) continue;
+    unmet.back() += fmt::format(", and {} got {}; if that is intended, call expect_refusal()",
+                                sum.refused, fmt::join(sum.refusals, " or "));
+  }
+}
+
+}  // namespace
+
+std::string say_test_evidence(const TestCounts& counts) {
+  TestCounts endings;
+  std::uint64_t total = 0;
+  for (const CountedCalls& calls : calls_in(counts)) {
+    endings[calls.ending] += calls.count;
+    total += calls.count;
+  }
+  std::string faults =
+      counted(counts.contains(kBegunFaults) ? counts.at(kBegunFaults) : 0, "fault");
+  if (total == 0) return faults;
+  std::string list;
+  for (const auto& [ending, count] : endings)
+    list += fmt::format("{}{} {}", list.empty() ? "" : ", ", count, ending);
+  return fmt::format("{} ({}) and {}", counted(total, "call"), list, faults);
+}
+
+std::vector<std::string> unmet_wishes(const TestCounts& counts, std::uint64_t seeds) {
+  std::vector<std::string> unmet;
+  add_futile_calls(counts, seeds, unmet);
+  const auto add_zeros = [&](std::string_view prefix, std::uint64_t seeds_of_each,
+                             const char* sentence) {
+    const TestCounts wishes = counts_under(counts, prefix);
+    for (const auto& [name, count] : wishes) {
+      if (count == 0 && seeds >= seeds_of_each * wishes.size())
+        unmet.push_back(fmt::format(fmt::runtime(sentence), name));
+    }
+  };
+  add_zeros(scenarios::kCountOfScriptedFault, 0,
+            "the script's fault '{}' never struck, or had no effect");
+  add_zeros(
+      scenarios::kCountOfWantedFault, kSeedsOfWish,
+      "the fault '{}' never struck; run more seeds, or choose voters and parts that can feel it");
+  add_zeros(scenarios::kCountOfExpectedRefusal, kSeedsOfWish,
+            "no call got the expected refusal '{}'");
+  add_zeros(scenarios::kCountOfActiveRuns, kSeedsOfWish, "the workload never made a call");
+  add_zeros(kFinishedRuns, 0, "every run of the test was skipped or discarded");
+  return unmet;
+}
+
+std::string parts_as_text(const TestCounts& counts) {
+  std::string text;
+  for (const auto& [part, runs] : counts_under(counts, scenarios::kCountOfPart))
+    text +=
+        fmt::format("{}{} ({})", text.empty() ? "  parts (and their runs): " : ", ", part, runs);
+  return text.empty() ? text : text + "\n";
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,61 @@
+// Tested by tests/tools/gtest/test_gate.py.
+#include "tools/simulate/workers/test_worker.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <iostream>
+
+#include "core/base/number.h"
+#include "tools/simulate/subprocess.h"
+#include "tools/simulate/workers/worker_pool.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+// GoogleTest prints to the standard output, so outcomes get a descriptor of their own.
+constexpr const char* kDescriptorOfOutcomes = "KEELSON_OUTCOMES";
+
+}  // namespace
+
+pid_t start_test(const std::string& program, const std::string& test, int input, int output) {
+  // CI may have set these for its own runs of the program.
+  for (const char* const name :
+       {"GTEST_TOTAL_SHARDS", "GTEST_SHARD_INDEX", "GTEST_REPEAT", "GTEST_OUTPUT"})
+    unsetenv(name);
+  return start_child(program,
+                     {program, "--gtest_filter=" + test, "--gtest_also_run_disabled_tests"}, input,
+                     output);
+}
+
+pid_t start_test_worker(const std::string& program, const std::string& test, int jobs,
+                        int outcomes) {
+  const int inherited = dup(outcomes);
+  const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+  setenv(kDescriptorOfOutcomes, std::to_string(inherited).c_str(), /*overwrite=*/1);
+  const pid_t child = start_test(program, test, jobs, nowhere);
+  unsetenv(kDescriptorOfOutcomes);
+  close(inherited);
+  close(nowhere);
+  return child;
+}
+
+bool serve_as_test_worker() {
+  const char* const variable = std::getenv(kDescriptorOfOutcomes);
+  const auto descriptor = parse_number(variable == nullptr ? "" : variable);
+  if (!descriptor) return false;
+  const auto answer = [to = static_cast<int>(*descriptor)](std::size_t, Outcome outcome) {
+    outcome.is_last = false;  // Only the fork has ended.
+    write_to_pipe(to, to_json_line(outcome) + "\n");
+  };
+  for (std::string line; std::getline(std::cin, line);) {
+    WorkerPool pool(1);
+    pool.begin(0, *job_from_json(line));
+    while (pool.is_busy(0)) (void)pool.wait(1000, answer);
+  }
+  return true;
+}
+
+}  // namespace keelson::simulate

@@ -1,0 +1,21 @@
+// A program with simulated tests (tools/gtest) serves as the worker for one of them. It sets up the
+// test's fixture once, and forks for each job.
+#pragma once
+
+#include <sys/types.h>
+
+#include <string>
+
+namespace keelson::simulate {
+
+// Starts only this test of the program, as start_child() does.
+pid_t start_test(const std::string& program, const std::string& test, int input, int output);
+
+// The test reads its jobs from the first descriptor, and writes their outcomes to the second.
+pid_t start_test_worker(const std::string& program, const std::string& test, int jobs,
+                        int outcomes);
+
+// In a test: answers jobs until its input ends. Returns false at once unless it is such a worker.
+bool serve_as_test_worker();
+
+}  // namespace keelson::simulate
