@@ -17,10 +17,12 @@
 #include "tools/simulate/failures/regressions.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/test_program.h"
 #include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/workers/test_worker.h"
 
 namespace keelson::gtest {
 
@@ -47,7 +49,6 @@ class TestFront {
  public:
   TestFront(const SimulatedTest& test, Settings settings)
       : test_(test), settings_(std::move(settings)) {
-    simulate::set_this_program(program_of(test));
     // ctest starts a program by its full path, and in another folder than the reader's. The printed
     // paths must then be full too.
     std::error_code ignored;
@@ -127,6 +128,10 @@ class TestFront {
     if (!summary.divergences.empty())
       text += fmt::format("{}\n  {}\n", kNotDeterministic, summary.divergences[0]);
     for (const std::string& each : missing_evidence(summary)) text += "vacuous: " + each + "\n";
+    if (text.empty()) {
+      fmt::print("{}held in {}, with {}\n", caveats_as_text(summary),
+                 simulate::counted(settings_.seeds, "seed"), say_evidence(summary));
+    }
     return {text.empty() ? Ending::passed : Ending::failed, text};
   }
 
@@ -204,6 +209,8 @@ int run_command([[maybe_unused]] const SimulatedTest& test, std::vector<std::str
 TestVerdict run_seeds(const SimulatedTest& test) {
   if (auto words = simulate::take_handed_command(); !words.empty())
     std::exit(run_command(test, std::move(words)));
+  simulate::set_this_program(program_of(test));
+  if (simulate::serve_as_test_worker()) return {};
   const auto settings = read_settings();
   if (!settings) return {Ending::failed, settings.error().message};
   if (const auto usable = files::check_writable(settings->trace); !usable) {

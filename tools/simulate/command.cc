@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "core/base/text.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
 #include "tools/common/files.h"
@@ -31,13 +32,13 @@ cli::Option add_list_of_faults(cli::Command& command, const char* declaration,
 
 // `target` is a text, or a list of them. A scenario file has `key` in the place of the flag.
 template <typename Target>
-cli::Option add_flag_of_command(cli::Command& command, const char* declaration, Target& target,
+cli::Option add_flag_of_command(cli::Command& command, const CommandScenario& flags, const char* declaration, Target& target,
                                 const char* key, const char* help) {
-  const auto store = [&target, key](const std::string& value) -> Result<void> {
+  const auto store = [&flags, &target, key](const std::string& value) -> Result<void> {
     const auto refuse = [](std::string why) {
       return Error{ErrorCode::invalid_argument, std::move(why)};
     };
-    if (command_of_flags().words.empty()) {
+    if (flags.words.empty()) {
       return refuse(
           fmt::format("it needs a command after \"--\"; in a scenario file, it is {}", key));
     }
@@ -51,6 +52,42 @@ cli::Option add_flag_of_command(cli::Command& command, const char* declaration, 
     return {};
   };
   return command.add_parsed(declaration, store, help);
+}
+
+void add_lists_of_faults(cli::Command& command, CommandScenario& flags) {
+  add_list_of_faults(command, "--faults LIST", flags.faults,
+                     "Use only these faults, such as crash,aws_late; none; or antithesis")
+      .by_default("those of the scenario");
+  add_list_of_faults(command, "--with LIST", flags.with, "Add these faults, or parts of `storm`").by_default("none");
+  add_list_of_faults(command, "--without LIST", flags.without, "Leave out these faults, or parts of `storm`")
+      .by_default("none");
+}
+
+// `take` gets each piece of a value between the `separators`.
+cli::Option add_pieces(cli::Command& command, const char* declaration, const char* separators, const std::function<void(const std::string&)>& take, const char* help) {
+  const auto store = [=](std::string_view rest) -> Result<void> {
+    Result<void> result = Error{ErrorCode::invalid_argument, "it needs a value"};
+    while (!rest.empty()) {
+      const std::string_view piece = rest.substr(0, rest.find_first_of(separators));
+      rest.remove_prefix(std::min(piece.size() + 1, rest.size()));
+      if (without_margins(piece).empty()) continue;
+      take(std::string(without_margins(piece)));
+      result = {};
+    }
+    return result;
+  };
+  return command.add_parsed(declaration, store, help);
+}
+
+void add_storm_flags(cli::Command& command, StormChoice& storm) {
+  const auto into = [](std::string& text) { return [&text](const std::string& piece) { text = piece; }; };
+  const auto onto = [](std::vector<std::string>& list) { return [&list](const std::string& piece) { list.push_back(piece); }; };
+  const auto add_part = [&storm](const std::string& part) { storm.parts += "," + part; };
+  add_pieces(command, "--voters N", "", into(storm.voters), "Give `storm` from 1 to 5 voters").by_default("drawn");
+  add_pieces(command, "--parts LIST", ",", add_part, "Give `storm` only these parts, or none").by_default("drawn");
+  add_pieces(command, "--script LINES", ";\n", onto(storm.script), "Give `storm` these faults, such as 'at 1s: isolate leader; 1s later: crash n2'").by_default("random faults");
+  add_pieces(command, "--length TIME", "", into(storm.length), "Simulated time of the faults of `storm`").by_default("about 3s");
+  add_pieces(command, "--set NAME=N", ",", onto(storm.settings), "Fix a setting of the nodes of `storm`, such as lease-ms=0").by_default("drawn");
 }
 
 }  // namespace
@@ -124,30 +161,31 @@ void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms) {
       .by_default("1.5 times that of the seeds, and 30s for the first");
 }
 
-void add_scenario_flags(cli::Command& command) {
-  if (this_program().read_scenario == nullptr) return;
-  CommandScenario& flags = command_of_flags();
-  add_list_of_faults(command, "--faults LIST", flags.faults,
-                     "Use only these faults, such as crash,aws_late; none; or antithesis")
-      .by_default("those of the scenario");
-  add_list_of_faults(command, "--with LIST", flags.with, "Add these faults").by_default("none");
-  add_list_of_faults(command, "--without LIST", flags.without, "Leave out these faults")
-      .by_default("none");
+void add_scenario_flags(cli::Command& command, ScenarioFlags& flags) {
+  const bool has_commands = this_program().read_scenario != nullptr;
+  if (has_commands) add_command_flags(command, flags.command);
+  if (this_program().storm.make == nullptr) return;
+  if (!has_commands) add_lists_of_faults(command, flags.command);
+  add_storm_flags(command, flags.storm);
+}
+
+void add_command_flags(cli::Command& command, CommandScenario& flags) {
+  add_lists_of_faults(command, flags);
   command.add_switch("--aws", flags.has_aws,
                      "Give a command a simulated S3, DynamoDB, SQS and SNS, with their faults");
-  add_flag_of_command(command, "--check LINE", flags.check, "'check' of [test]",
+  add_flag_of_command(command, flags, "--check LINE", flags.check, "'check' of [test]",
                       "Cut the power during a command; this shell line must then pass")
       .by_default("none");
-  add_flag_of_command(command, "--env NAME[=VALUE]", flags.environment, "'environment'",
+  add_flag_of_command(command, flags, "--env NAME[=VALUE]", flags.environment, "'environment'",
                       "Set a variable of a command, or pass yours on")
       .by_default("those of toolchains");
-  add_flag_of_command(command, "--file-system NAME", flags.file_system, "'file_system' of [storm]",
+  add_flag_of_command(command, flags, "--file-system NAME", flags.file_system, "'file_system' of [storm]",
                       "Let a command lose what ext4 or any posix file system may lose")
       .by_default("ext4");
-  add_flag_of_command(command, "--folder DIR", flags.folder, "'folder' of [test]",
+  add_flag_of_command(command, flags, "--folder DIR", flags.folder, "'folder' of [test]",
                       "Run a command there")
       .by_default("the current folder");
-  add_flag_of_command(command, "--timeout TIME", flags.timeout, "'timeout' of [test]",
+  add_flag_of_command(command, flags, "--timeout TIME", flags.timeout, "'timeout' of [test]",
                       "Fail a command after this much simulated time")
       .by_default("15m");
   command.set_footer(R"(
@@ -156,10 +194,10 @@ exit with 0. The program's flags --accept TEST and --known FILE may stand here, 
 Example: keelson-sim run --seeds 100 -- python3 -m unittest)");
 }
 
-void add_scenario_argument(cli::Command& command, const std::string& declaration,
+void add_scenario_argument(cli::Command& command, ScenarioFlags& flags, const std::string& declaration,
                            std::string& target, const std::string& help) {
-  if (command_of_flags().words.empty()) command.add(declaration, target, help).required();
-  add_scenario_flags(command);
+  if (flags.command.words.empty()) command.add(declaration, target, help).required();
+  add_scenario_flags(command, flags);
 }
 
 cli::Option add_jobs_flag(cli::Command& command, std::size_t& workers) {
@@ -168,8 +206,8 @@ cli::Option add_jobs_flag(cli::Command& command, std::size_t& workers) {
       .by_default("one per core, as far as memory allows");
 }
 
-void add_study_flags(cli::Command& command, StudyOptions& options) {
-  add_scenario_argument(command, "run RUN", options.what,
+void add_study_flags(cli::Command& command, ScenarioFlags& flags, StudyOptions& options) {
+  add_scenario_argument(command, flags, "run RUN", options.what,
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options.seed, "Seed with which the scenario fails").by_default("none");
   add_time(command, "--budget", options.budget, "Processor time for each worker");

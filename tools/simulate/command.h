@@ -16,6 +16,7 @@
 #include "tools/common/command_line.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/process_debugger.h"
+#include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/job.h"
@@ -26,17 +27,23 @@ namespace keelson::simulate {
 using Command = std::function<int()>;
 
 // Each adds a subcommand that, if it is given, becomes the chosen one. `chosen` outlives the app.
-// So does `policy`, which is complete when the subcommand runs.
-void add_shrink(cli::Command& app, Command& chosen, const Policy& policy);
-void add_cause(cli::Command& app, Command& chosen, const Policy& policy);
-void add_events(cli::Command& app, Command& chosen, const Policy& policy);
+// So do `flags` and `policy`, which are complete when the subcommand runs.
+void add_shrink(cli::Command& app, Command& chosen, ScenarioFlags& flags);
+void add_cause(cli::Command& app, Command& chosen, ScenarioFlags& flags);
+void add_events(cli::Command& app, Command& chosen, ScenarioFlags& flags);
 void add_bisect(cli::Command& app, Command& chosen, const Policy& policy);
-void add_gate(cli::Command& app, Command& chosen, const Policy& policy);
+void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared);
 void add_merge(cli::Command& app, Command& chosen, const Policy& policy);
 cli::Command add_accept(cli::Command& app, Command& chosen, const Policy& policy);
-void add_show(cli::Command& app, Command& chosen, const Policy& policy);
-void add_logs(cli::Command& app, Command& chosen, const Policy& policy);
-void add_files(cli::Command& app, Command& chosen, const Policy& policy);
+void add_show(cli::Command& app, Command& chosen, ScenarioFlags& flags);
+void add_logs(cli::Command& app, Command& chosen, ScenarioFlags& flags);
+void add_files(cli::Command& app, Command& chosen, ScenarioFlags& flags);
+// `list` shows each scenario in the first group that has a pattern for its name.
+struct ScenarioGroup {
+  std::string heading;
+  std::vector<const char*> patterns;
+};
+void add_list(cli::Command& app, Command& chosen, const std::vector<ScenarioGroup>& groups);
 // These are keelson-sim's own.
 void add_explore(cli::Command& app, Command& chosen);
 void add_resemble(cli::Command& app, Command& chosen);
@@ -59,6 +66,9 @@ struct ProgramParts {
   std::optional<Claim> claim = {};                                   // See ThisProgram.
   std::string (*host_limits)() = nullptr;                            // See ThisProgram.
   std::optional<ForkedRuns> forks = {};                              // See ThisProgram.
+  StormHooks storm = {};
+  std::vector<ScenarioGroup> groups = {{"", {"*"}}};
+  void (*add_init)(cli::Command& app, Command& chosen, ScenarioFlags& flags) = nullptr;
 };
 
 // Returns the exit code. program.h has a simpler one for other projects.
@@ -93,10 +103,12 @@ void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms);
 void add_coverage_flag(cli::Command& command, std::string& file);
 
 // Declares the flags of runs/scenario_flags.h.
-void add_scenario_flags(cli::Command& command);
+void add_scenario_flags(cli::Command& command, ScenarioFlags& flags);
+// Declares only those that a command after "--" has.
+void add_command_flags(cli::Command& command, CommandScenario& flags);
 // Declares those flags, and the argument that names a scenario or a run. A command after "--" takes
 // its place, and `target` then stays empty.
-void add_scenario_argument(cli::Command& command, const std::string& declaration,
+void add_scenario_argument(cli::Command& command, ScenarioFlags& flags, const std::string& declaration,
                            std::string& target, const std::string& help);
 
 // What people say of a run that is run again many times: by `shrink` and by `cause`.
@@ -108,6 +120,6 @@ struct StudyOptions {
   std::string program = kThisProgram;
   bool json = false;
 };
-void add_study_flags(cli::Command& command, StudyOptions& options);
+void add_study_flags(cli::Command& command, ScenarioFlags& flags, StudyOptions& options);
 
 }  // namespace keelson::simulate

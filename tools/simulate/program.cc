@@ -64,25 +64,15 @@ struct RunCommand {
   Policy policy;
 };
 
-int list() {
-  if (this_program().read_scenario != nullptr) {
-    fmt::print(stderr,
-               "To test your own system, give `run` a scenario file (.toml) or a Compose file.\n"
-               "`run -- COMMAND` needs no file, and `init` writes one.\n"
-               "These scenarios are built in:\n");
-  }
-  for (const auto& scenario : this_program().scenarios) {
-    fmt::print("{:20} {}\n", scenario.name, scenario.promise);
-  }
-  return 0;
-}
-
 void print_summary(const Summary& summary, const RunCommand& command) {
   fmt::print("{}",
              command.json ? to_json(summary) + "\n" : conclusion_as_text(summary, command.verbose));
   std::fflush(stdout);
+}
+
+void write_junit(const std::vector<Summary>& summaries, const RunCommand& command) {
   if (command.junit_file.empty()) return;
-  const auto written = files::write(command.junit_file, to_junit(summary));
+  const auto written = files::write(command.junit_file, to_junit(summaries));
   if (!written) fmt::print(stderr, "--junit: {}\n", written.error().message);
 }
 
@@ -118,13 +108,14 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
     }
     if (!command.json) FailurePrinter(command.verbose).take(outcome, 0);
     print_summary(summary, command);
-    return summary.exit_code();
+    write_junit({summary}, command);
+    return exit_status(summary.exit_code());
   };
-  const ExitCode code = report(run_seed(scenario, job, choices, options, report, times));
+  const int code = report(run_seed(scenario, job, choices, options, as_end_of_run(report), times));
   if (!file.flush() && command.trace_file != "-") {
     return usage("--trace: cannot write '" + command.trace_file + "'");
   }
-  return exit_status(code);
+  return code;
 }
 
 CampaignOptions options_of_campaign(const RunCommand& command, std::uint64_t seeds) {
@@ -188,7 +179,7 @@ std::vector<Summary> run_seeds(const RunCommand& command, std::uint64_t seeds,
   return summaries;
 }
 
-int run_many(const RunCommand& command, const RunTimes& times) {
+Summary run_many(const RunCommand& command, const RunTimes& times) {
   const std::uint64_t seeds = command.seeds.value_or(command.time.count() > 0 ? UINT64_MAX : 1);
   std::vector<Summary> summaries = run_seeds(command, seeds, times);
   Summary& summary = summaries.empty() ? summaries.emplace_back() : summaries.front();
@@ -205,16 +196,37 @@ int run_many(const RunCommand& command, const RunTimes& times) {
   constexpr std::uint64_t kSeedsToJudge = 1000;
   if (summary.seeds >= kSeedsToJudge) summary.judge_vacuity(true);
   print_summary(summary, command);
-  const auto saved = check_flags({{"--coverage", write_lcov(command.coverage_file, summaries)}});
-  return saved ? exit_status(summary.exit_code()) : usage(saved.error().message);
+  return summary;
 }
 
-int run(RunCommand command) {
+// The tests of a program run one after another, and share the time.
+int run_each(RunCommand command, const std::vector<ScenarioSpec>& all, const RunTimes& times) {
+  std::vector<Summary> summaries;
+  ExitCode worst = ExitCode::held;
+  for (const ScenarioSpec& scenario : all) {
+    const std::int64_t left =
+        command.time.count() > 0 ? std::ssize(all) - std::ssize(summaries) : 1;
+    const TimeLimit share(time_left_ms() / left);
+    command.scenario = scenario;
+    const ExitCode code = summaries.emplace_back(run_many(command, times)).exit_code();
+    if (worst == ExitCode::held || code == ExitCode::broken) worst = code;
+    if (was_told_to_stop() || (command.until_failure && code == ExitCode::broken)) break;
+  }
+  if (all.size() > 1 && !command.json)
+    fmt::print("{} of {} tests failed.\n", std::ranges::count_if(summaries, &Summary::has_failed),
+               all.size());
+  write_junit(summaries, command);
+  const auto saved = check_flags({{"--coverage", write_lcov(command.coverage_file, summaries)}});
+  return saved ? exit_status(worst) : usage(saved.error().message);
+}
+
+int run(RunCommand command, const ScenarioFlags& flags) {
+  command.policy = flags.policy;
   const TimeLimit limit(command.time.count() > 0 ? command.time.count() : kNoTimeLimit);
   if (command.seeds == 0U) return usage("--seeds must be at least 1");
-  const auto chosen = chosen_scenario(command.argument);
+  const auto chosen = flags.scenarios_of(command.argument);
   if (!chosen) return usage(chosen.error().message);
-  command.scenario = *chosen;
+  command.scenario = chosen->front();
   const auto scenario = look_up_scenario(command.scenario);
   if (!scenario) return usage(scenario.error().message);
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
@@ -227,6 +239,7 @@ int run(RunCommand command) {
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
     if (command.time.count() > 0) return usage("--trace needs a whole run: remove --time");
+    if (chosen->size() > 1) return usage("--trace needs a single run: name one test");
     if (command.seeds > 1U) return usage("--trace needs a single run: remove --seeds");
     if (command.controls) return usage("--trace needs a single run: remove --controls");
     if (!command.coverage_file.empty())
@@ -234,12 +247,13 @@ int run(RunCommand command) {
     return run_traced(**scenario, command, times);
   }
   catch_stop_signals();
-  return exit_code_unless_stopped(run_many(command, times));
+  return exit_code_unless_stopped(run_each(command, *chosen, times));
 }
 
-void add_run_flags(cli::Command& command, RunCommand& options) {
-  add_scenario_argument(command, "scenario SCENARIO", options.argument,
-                        "A scenario file, a Compose file, a name from `list`, or -- COMMAND");
+void add_run_flags(cli::Command& command, ScenarioFlags& flags, RunCommand& options) {
+  add_scenario_argument(
+      command, flags, "scenario SCENARIO", options.argument,
+      "A scenario file, a Compose file, a test program, a name from `list`, or -- COMMAND");
   command.add("--seed N", options.seed, "First seed");
   command.add("--seeds N", options.seeds, "Number of consecutive seeds to run")
       .by_default("1, or as many as fit in --time");
@@ -332,42 +346,44 @@ int run_program(int argc, char** argv, ProgramParts parts) {
                     .digest_inputs = parts.digest_inputs,
                     .claim = parts.claim,
                     .host_limits = parts.host_limits,
+                    .storm = parts.storm,
                     .forks = parts.forks});
   const auto of_test = hand_to_test_program({argv, argv + argc});
   if (!of_test) return usage(of_test.error().message);
   if (const std::optional<int> exit_code = *of_test) return *exit_code;
   std::vector<std::string> arguments(argv + 1, argv + argc);
-  if (const auto taken = take_command(arguments); !taken) return usage(taken.error().message);
+  ScenarioFlags flags;
+  if (const auto taken = flags.take_command(arguments); !taken) return usage(taken.error().message);
   cli::Program app(program_name(), parts.about, parts.version);
   app.require_commands(1);
   std::string images;
   if (parts.digest_inputs != nullptr) add_images_flag(app, images);
-  Policy policy;
+  Policy& policy = flags.policy;
   add_known_flags(app, policy);
   app.share_flags_with_commands();
 
   RunCommand run_command;
   cli::Command run_app = app.add_command("run", "Run one scenario with one or more seeds");
-  add_run_flags(run_app, run_command);
+  add_run_flags(run_app, flags, run_command);
 
   Command chosen;
-  ReplayCommand replay_command;
+  ReplayCommand replay_command{flags};
   cli::Command replay_app = app.add_command("replay", "Replay a .repro file or a node's recording");
   replay_command.add_to(replay_app);
 
-  add_shrink(app, chosen, policy);
-  add_cause(app, chosen, policy);
-  add_events(app, chosen, policy);
-  add_gate(app, chosen, policy);
-  add_show(app, chosen, policy);
-  add_logs(app, chosen, policy);
-  add_files(app, chosen, policy);
+  add_shrink(app, chosen, flags);
+  add_cause(app, chosen, flags);
+  add_events(app, chosen, flags);
+  add_gate(app, chosen, flags);
+  add_show(app, chosen, flags);
+  add_logs(app, chosen, flags);
+  add_files(app, chosen, flags);
   add_bisect(app, chosen, policy);
   add_merge(app, chosen, policy);
   const cli::Command accept_app = add_accept(app, chosen, policy);
   for (const auto& add : parts.more_commands) add(app, chosen);
-  const cli::Command list_command =
-      app.add_command("list", "List the built-in scenarios and the promises that they check");
+  if (parts.add_init != nullptr) parts.add_init(app, chosen, flags);
+  add_list(app, chosen, parts.groups);
   const cli::Command worker_app = app.add_hidden_command("worker");
   app.group_commands(
       {{"to get started", {"init", "doctor", "list", "keys", "config", "refused"}},
@@ -377,18 +393,16 @@ int run_program(int argc, char** argv, ProgramParts parts) {
        {"to find out why two runs differ", {"bisect", "events"}}});
 
   if (const auto exit_code = app.parse(arguments)) return *exit_code;
-  for (const auto& each : policy.accepted) command_of_flags().accepted.push_back(each.test);
-  const auto is_complete = complete_command(/*keeps_secrets=*/arguments.front() == "init");
+  for (const auto& each : policy.accepted) flags.command.accepted.push_back(each.test);
+  const auto is_complete = flags.complete(/*keeps_secrets=*/arguments.front() == "init");
   if (!is_complete) return usage(is_complete.error().message);
   if (const auto usable = use_images(images); !usable) return usage(usable.error().message);
   remember_call(arguments, worker_app.is_chosen());
   if (worker_app.is_chosen()) return run_worker();
   const auto is_read = read_known_failures(policy, accept_app.is_chosen());
   if (!is_read) return usage(is_read.error().message);
-  run_command.policy = replay_command.policy = policy;
-  if (list_command.is_chosen()) return list();
   run_command.is_seed_given = !flag_as_given(arguments, "--seed").empty();
-  if (run_app.is_chosen()) return run(run_command);
+  if (run_app.is_chosen()) return run(run_command, flags);
   if (replay_app.is_chosen()) {
     const auto other = parts.replay_other
                            ? parts.replay_other(replay_command.what, replay_command.trace_file)

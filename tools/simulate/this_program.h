@@ -38,6 +38,7 @@ struct Claim {
   // A run that has this count shows how the claim is kept. The words describe its page.
   std::string examples = {};
   std::string words_for_example = {};
+  std::string words_for_examples = {};  // These follow that count.
 
   // A gate of all scenarios begins with these, and is vacuous without one of them.
   bool needs(const std::string& scenario) const {

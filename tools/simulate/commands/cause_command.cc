@@ -68,12 +68,12 @@ void print_rise(const Outcome& failing, const std::vector<CurvePoint>& curve) {
   }
 }
 
-int find_cause(const CauseOptions& options, const Policy& policy) {
-  auto job = find_run(options.what, options.seed);
+int find_cause(const CauseOptions& options, const ScenarioFlags& flags) {
+  auto job = find_run(options.what, options.seed, flags);
   if (!job) return usage(job.error().message);
   const auto usable = check_flags({{"--program", files::check_executable(options.program)}});
   if (!usable) return usage(usable.error().message);
-  WorkerPool pool(options.workers, policy, options.program);
+  WorkerPool pool(options.workers, flags.policy, options.program);
   const Outcome failing = run_one(pool, *job);
   if (!failing.failure) return usage("this run holds: name a run that fails");
   if (failing.choices.empty()) return usage("this run fails without any random choice");
@@ -95,16 +95,16 @@ int find_cause(const CauseOptions& options, const Policy& policy) {
 
 }  // namespace
 
-void add_cause(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_cause(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto options = std::make_shared<CauseOptions>();
   cli::Command command = app.add_command("cause", "Find when a run's failure became inevitable");
-  add_study_flags(command, *options);
+  add_study_flags(command, flags, *options);
   command.add("--runs N", options->runs, "Number of runs from each point in time")
       .range(1, 1'000'000);
   command.add_switch("--json", options->json,
                      "Print a JSON array of {virtual_ns, probability, runs}");
   command.on_chosen(
-      [&, options] { chosen = [&, options] { return find_cause(*options, policy); }; });
+      [&, options] { chosen = [&, options] { return find_cause(*options, flags); }; });
 }
 
 }  // namespace keelson::simulate

@@ -22,24 +22,23 @@ namespace keelson::simulate {
 
 namespace {
 
-int record(const std::string& what, std::optional<std::uint64_t> seed, const Policy& policy) {
-  auto job = find_run(what, seed);
+int record(const std::string& what, std::optional<std::uint64_t> seed, const ScenarioFlags& flags) {
+  auto job = find_run(what, seed, flags);
   if (!job) return usage(job.error().message);
-  job->policy = policy;
   fmt::print("{}", to_lines(trace_of(run_with_events(*job))));
   return static_cast<int>(ExitCode::held);
 }
 
 }  // namespace
 
-void add_events(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_events(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto what = std::make_shared<std::string>();
   const auto seed = std::make_shared<std::optional<std::uint64_t>>();
   cli::Command command = app.add_command("events", "Print all events of a run, with digests");
-  add_scenario_argument(command, "run RUN", *what, "A .repro file, or a scenario with --seed");
+  add_scenario_argument(command, flags, "run RUN", *what, "A .repro file, or a scenario with --seed");
   command.add("--seed N", *seed, "Seed of the scenario").by_default("none");
   command.on_chosen([&, what, seed] {
-    chosen = [&, what, seed] { return record(*what, *seed, policy); };
+    chosen = [&, what, seed] { return record(*what, *seed, flags); };
   });
 }
 

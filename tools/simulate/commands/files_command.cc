@@ -72,10 +72,9 @@ Result<std::uint64_t> copy_disk(const sim::DiskContent& disk, const std::string&
 }
 
 // Exits 0 also when the run fails, as `show` does.
-int copy_files(const FilesCommand& command, const Policy& policy) {
-  auto job = find_run(command.what, command.seed);
+int copy_files(const FilesCommand& command, const ScenarioFlags& flags) {
+  auto job = find_run(command.what, command.seed, flags);
   if (!job) return usage(job.error().message);
-  job->policy = policy;
   if (command.stops && !job->scenario.is_described()) {
     return usage("--stop needs a scenario file, because only those have programs");
   }
@@ -125,11 +124,11 @@ int copy_files(const FilesCommand& command, const Policy& policy) {
 
 }  // namespace
 
-void add_files(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_files(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto options = std::make_shared<FilesCommand>();
   cli::Command command =
       app.add_command("files", "Copy the files that a run wrote, as they were when it ended");
-  add_scenario_argument(command, "what RUN", options->what,
+  add_scenario_argument(command, flags, "what RUN", options->what,
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
   command.add("--out DIR", options->out_directory, "New directory, with a folder for each machine")
@@ -139,7 +138,7 @@ void add_files(cli::Command& app, Command& chosen, const Policy& policy) {
   command.add_switch("--stop", options->stops,
                      "First stop the services with SIGTERM, so that they write coverage data");
   command.on_chosen(
-      [&, options] { chosen = [&, options] { return copy_files(*options, policy); }; });
+      [&, options] { chosen = [&, options] { return copy_files(*options, flags); }; });
 }
 
 }  // namespace keelson::simulate

@@ -34,10 +34,9 @@ void print_log_line(const sim::TraceEvent& event) {
 }
 
 // Exits 0 also when the run fails, as `show` does.
-int print_logs(const LogsCommand& command, const Policy& policy) {
-  auto job = find_run(command.what, command.seed);
+int print_logs(const LogsCommand& command, const ScenarioFlags& flags) {
+  auto job = find_run(command.what, command.seed, flags);
   if (!job) return usage(job.error().message);
-  job->policy = policy;
   // A scenario in C++ has no programs. The event logs of its machines are their output.
   const bool only_programs = job->scenario.is_described();
   std::set<std::string> machines;
@@ -61,16 +60,16 @@ int print_logs(const LogsCommand& command, const Policy& policy) {
 
 }  // namespace
 
-void add_logs(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_logs(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto options = std::make_shared<LogsCommand>();
   cli::Command command = app.add_command("logs", "Print the output of a run's programs");
-  add_scenario_argument(command, "what RUN", options->what,
+  add_scenario_argument(command, flags, "what RUN", options->what,
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
   command.add("--machine NAME", options->machine, "Print only the programs of this machine")
       .by_default("all");
   command.on_chosen(
-      [&, options] { chosen = [&, options] { return print_logs(*options, policy); }; });
+      [&, options] { chosen = [&, options] { return print_logs(*options, flags); }; });
 }
 
 }  // namespace keelson::simulate

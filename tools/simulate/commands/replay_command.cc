@@ -153,7 +153,7 @@ std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorde
 int search_again(const ReplayCommand& command) {
   const auto result = run_regression(command.what, {.budget_ms = command.search.count(),
                                                     .workers = default_workers(),
-                                                    .policy = command.policy});
+                                                    .policy = command.flags.policy});
   if (!result) return usage(result.error().message);
   if (!is_well(*result) || result->answer.empty()) fmt::print("{}\n", verdict(*result));
   if (!result->answer.empty()) fmt::print("{}\n", result->answer);
@@ -211,7 +211,7 @@ int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& re
 }  // namespace
 
 void ReplayCommand::add_to(cli::Command& command) {
-  add_scenario_argument(command, "file RUN", what,
+  add_scenario_argument(command, flags, "file RUN", what,
                         "A .repro file, a recording, or a scenario with --seed");
   command.add("--seed N", seed, "Seed of the scenario").by_default("none");
   command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
@@ -232,7 +232,7 @@ void ReplayCommand::add_to(cli::Command& command) {
 
 int replay(const ReplayCommand& command) {
   sim::Repro recorded;
-  if (!command.seed && !describes_scenario(command.what)) {
+  if (!command.seed && !command.flags.describes_scenario(command.what)) {
     const auto repro = read_repro(command.what);
     if (!repro) return usage(repro.error().message);
     recorded = *repro;
@@ -243,10 +243,9 @@ int replay(const ReplayCommand& command) {
     return is_of_one_run ? usage("--search cannot go with --stop-at or --trace")
                          : search_again(command);
   }
-  auto job = find_run(command.what, command.seed);
+  auto job = find_run(command.what, command.seed, command.flags);
   if (!job) return usage(job.error().message);
   job->wants_choices = false;
-  job->policy = command.policy;
   if (command.stop_at.empty()) return run_again(command, *job, recorded, nullptr);
   // The debugger must not see the processes of the baseline.
   run_baseline(*find_scenario(job->scenario), *job, [&](const Outcome& outcome) {

@@ -6,13 +6,14 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/verdict/policy.h"
 #include "tools/common/command_line.h"
+#include "tools/simulate/runs/scenario_flags.h"
 
 namespace keelson::simulate {
 
 struct ReplayCommand {
-  std::string what;  // A .repro file, or a scenario.
+  ScenarioFlags& flags;
+  std::string what = {};  // A .repro file, or a scenario.
   std::optional<std::uint64_t> seed = {};
   std::string trace_file = {};
   std::string stop_at = {};  // Empty: it runs to the end.
@@ -21,7 +22,6 @@ struct ReplayCommand {
   bool gdb = false;
   bool verbose = false;
   std::chrono::milliseconds search{0};
-  scenarios::Policy policy = {};
 
   void add_to(cli::Command& command);
 };

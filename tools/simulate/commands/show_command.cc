@@ -46,10 +46,9 @@ TellingOrder order_for(const ShowCommand& command, const Job& job) {
 }
 
 // Exits 0 also when the run failed: showing it is what was asked for.
-int show(const ShowCommand& command, const Policy& policy) {
-  auto job = find_run(command.what, command.seed);
+int show(const ShowCommand& command, const ScenarioFlags& flags) {
+  auto job = find_run(command.what, command.seed, flags);
   if (!job) return usage(job.error().message);
-  job->policy = policy;
   job->wants_choices = false;
   const scenarios::Scenario& scenario = *find_scenario(job->scenario);
   std::vector<show::CausePoint> cause;
@@ -88,10 +87,10 @@ int show(const ShowCommand& command, const Policy& policy) {
 
 }  // namespace
 
-void add_show(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_show(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto options = std::make_shared<ShowCommand>();
   cli::Command command = app.add_command("show", "Show a run as a diagram or a text timeline");
-  add_scenario_argument(command, "what RUN", options->what,
+  add_scenario_argument(command, flags, "what RUN", options->what,
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
   command.add("--out FILE", options->out_file, "File to write")
@@ -101,7 +100,7 @@ void add_show(cli::Command& app, Command& chosen, const Policy& policy) {
   command.add("--cause FILE", options->cause_file, "Output of `cause --json` to add to the diagram")
       .by_default("none");
   command.on_chosen(
-      [&, options] { chosen = [&, options] { return show(*options, policy); }; });
+      [&, options] { chosen = [&, options] { return show(*options, flags); }; });
 }
 
 }  // namespace keelson::simulate

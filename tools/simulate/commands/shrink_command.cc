@@ -160,8 +160,8 @@ Result<void> copy_unshrunk(const std::string& file, const std::string& out_file)
   return {};
 }
 
-int shrink_run(const ShrinkOptions& options, const Policy& policy) {
-  auto job = find_run(options.what, options.seed);
+int shrink_run(const ShrinkOptions& options, const ScenarioFlags& flags) {
+  auto job = find_run(options.what, options.seed, flags);
   if (!job) return usage(job.error().message);
   const auto start = std::chrono::steady_clock::now();
   const std::string out_file =
@@ -170,7 +170,7 @@ int shrink_run(const ShrinkOptions& options, const Policy& policy) {
                                    {"--out", files::check_writable(out_file)}});
   if (!usable) return usage(usable.error().message);
   catch_stop_signals();
-  WorkerPool pool(options.workers, policy, options.program);
+  WorkerPool pool(options.workers, flags.policy, options.program);
   ShrinkSettings settings{.budget_ms = options.budget.count()};
   const bool is_summary = !options.verbose && job->scenario.is_described();
   if (!options.json && !is_summary) {
@@ -200,11 +200,11 @@ int shrink_run(const ShrinkOptions& options, const Policy& policy) {
 
 }  // namespace
 
-void add_shrink(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_shrink(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto options = std::make_shared<ShrinkOptions>();
   cli::Command command =
       app.add_command("shrink", "Reduce a failing run to as few random choices as possible");
-  add_study_flags(command, *options);
+  add_study_flags(command, flags, *options);
   command.add("--out FILE", options->out_file, "The .repro file to write")
       .by_default("RUN.shrunk.repro");
   command.add_switch("--json", options->json, "Print the result as one JSON object");
@@ -212,7 +212,7 @@ void add_shrink(cli::Command& app, Command& chosen, const Policy& policy) {
       "--verbose", options->verbose,
       "For a scenario file or a command, also print the choices and the last events");
   command.on_chosen([&, options] {
-    chosen = [&, options] { return exit_code_unless_stopped(shrink_run(*options, policy)); };
+    chosen = [&, options] { return exit_code_unless_stopped(shrink_run(*options, flags)); };
   });
 }
 

@@ -10,7 +10,6 @@
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/report.h"
 #include "tools/simulate/specs/repro_location.h"
-#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/struck_faults.h"
 
 namespace keelson::simulate {
@@ -95,7 +94,7 @@ class FailureSearch {
     if (rate != repro_.rates.end() && rate->second.failed > 0) {
       return std::max(runs_called_for(rate->second), kLeastRatedRuns);
     }
-    if (kind == kPlainRuns && this_program().forks) return kMostRatedRuns;
+    if (kind == kPlainRuns && scenario_of(repro_).is_test()) return kMostRatedRuns;
     // A gate runs the plain seeds of a built-in scenario anyway.
     if (kind == kPlainRuns && !scenario_of(repro_).is_described()) return 0;
     if (kind == kPlainRuns && new_runs_.is_of_command()) return 2 * kManyRuns;

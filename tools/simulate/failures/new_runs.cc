@@ -6,7 +6,6 @@
 #include "scenarios/faults/fault_choices.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/repro_location.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -28,7 +27,7 @@ bool is_short_form_of(std::string_view recorded, const std::string& fingerprint,
 scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outcome) {
   if (!outcome.failure) return scenarios::Likeness::different;
   // Tests of 0.6.0 stored no fingerprint.
-  if (recorded.fingerprint.empty() && this_program().forks) return scenarios::Likeness::same;
+  if (recorded.fingerprint.empty() && outcome.scenario.is_test()) return scenarios::Likeness::same;
   const bool is_former = recorded.rules.empty() && scenario_of(recorded).is_described();
   const auto compare = is_former ? scenarios::likeness_to_former : scenarios::likeness_of;
   scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
@@ -62,7 +61,7 @@ Job NewRuns::scripted(const sim::Script& script, std::uint64_t seed) const {
 Job NewRuns::neighbour(std::uint64_t seed) const {
   scenarios::Neighbour near = scenarios::draw_neighbour(repro_.choices, seed);
   // The values of a property come from the seed, and a neighbour keeps them.
-  Job job = scripted(repro_.played, this_program().forks ? repro_.seed : seed);
+  Job job = scripted(repro_.played, scenario_of(repro_).is_test() ? repro_.seed : seed);
   job.fixed = std::move(near.fixed);
   job.redraw = std::move(near.redraw);
   return job;

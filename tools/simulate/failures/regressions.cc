@@ -18,7 +18,7 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
-#include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/struck_faults.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -62,7 +62,7 @@ std::vector<std::string> missed_sites(const sim::Repro& repro, const Outcome& ou
 }
 
 std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& settings) {
-  if (repro.fingerprint.empty() && !this_program().forks) return 0;
+  if (repro.fingerprint.empty() && !scenario_of(repro).is_test()) return 0;
   if (scenario_of(repro).is_described()) return settings.budget_ms.value_or(kSearchMs);
   const std::vector<ScenarioSpec>& named = settings.scenarios;
   if (!named.empty() && std::ranges::count(named, scenario_of(repro)) == 0) return 0;
@@ -134,9 +134,10 @@ class RegressionRuns {
     std::vector<Replay> replays;
     std::vector<Job> jobs;
     for (const std::string& file : files) {
-      TRY(sim::Repro repro, read_repro(file));
-      TRY(Job job, find_run(file, std::nullopt));
-      job.wants_faults = true;
+      TRY(sim::Repro repro, read_repro(file, settings_.scenarios));
+      warn_of_other_inputs(file, repro);
+      Job job = job_of_repro(repro);
+      job.wants_choices = job.wants_faults = true;
       replays.push_back({file, std::move(repro), job});
       jobs.emplace_back(std::move(job)).may_print = true;
     }
@@ -196,7 +197,7 @@ class RegressionRuns {
   // scenario file does not, since it includes the baseline.
   bool is_search_in_vain(const sim::Repro& repro, const Outcome& replayed) const {
     const std::int64_t budget_ms = search_budget_of(repro, settings_);
-    if (settings_.budget_ms || replayed.scenario.is_described() || this_program().forks)
+    if (settings_.budget_ms || replayed.scenario.is_described() || replayed.scenario.is_test())
       return false;
     const std::int64_t real_ms = std::min(budget_ms, time_left_ms() - reserve_ms_);
     const std::int64_t ms = std::min(budget_ms, real_ms * static_cast<std::int64_t>(pool_.size()));

@@ -10,6 +10,7 @@
 #include "tools/common/files.h"
 #include "tools/simulate/failures/passing_run.h"
 #include "tools/simulate/failures/script_tuning.h"
+#include "tools/simulate/failures/storm_thinning.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/worker.h"
@@ -78,6 +79,7 @@ class Shrinking {
     allow(until_percent);
     if (is_minimal_ || runs_.is_over()) return {};
     Outcome& left = shrunk_.outcome;
+    thin_out_storm(trials_);
     // A simpler value may need fewer faults, and the other way round.
     (void)trials_.shrink_values();
     do {

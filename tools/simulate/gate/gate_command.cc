@@ -58,9 +58,22 @@ Result<void> check_before(GateOptions& options) {
   return refuse("is a folder; built-in scenarios need the earlier build of this program");
 }
 
-int gate(GateFlags flags, const Policy& policy) {
+Result<std::vector<ScenarioSpec>> named_scenarios(std::vector<std::string> arguments, const ScenarioFlags& flags) {
+  if (!flags.command.words.empty()) arguments.emplace(arguments.begin());
+  if (arguments.empty() && (flags.has_faults() || flags.storm != StormChoice()))
+    return Error{ErrorCode::invalid_argument, "a flag such as --faults needs --scenario, as in --scenario storm"};
+  std::vector<ScenarioSpec> all;
+  for (const std::string& argument : arguments) {
+    TRY(const std::vector<ScenarioSpec> chosen, flags.scenarios_of(argument));
+    if (const auto scenario = look_up_scenario(chosen.front()); !scenario) return scenario.error();
+    all.insert(all.end(), chosen.begin(), chosen.end());
+  }
+  return all;
+}
+
+int gate(GateFlags flags, const ScenarioFlags& shared) {
   GateOptions& options = flags.options;
-  options.policy = policy;
+  options.policy = shared.policy;
   options.policy.has_earlier_build = !options.before.empty();
   const std::int64_t usual_ms = options.seeds == 0 ? 60'000 : kNoTimeLimit;
   const TimeLimit limit(flags.time.count() > 0 ? flags.time.count() : usual_ms);
@@ -75,16 +88,9 @@ int gate(GateFlags flags, const Policy& policy) {
       return usage("--shard: '" + flags.shard + "' is not I/N with I < N");
     }
   }
-  if (!command_of_flags().words.empty()) flags.scenarios.emplace(flags.scenarios.begin());
-  if (has_faults_flag() && flags.scenarios.empty()) return usage("--faults needs --scenario");
-  for (const std::string& argument : flags.scenarios) {
-    const auto chosen = chosen_scenario(argument);
-    if (!chosen) return usage(chosen.error().message);
-    options.scenarios.push_back(*chosen);
-    if (const auto scenario = look_up_scenario(*chosen); !scenario) {
-      return usage(scenario.error().message);
-    }
-  }
+  const auto scenarios = named_scenarios(flags.scenarios, shared);
+  if (!scenarios) return usage(scenarios.error().message);
+  options.scenarios = *scenarios;
   if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
   const auto usable =
       check_flags({{"--before", check_before(options)},
@@ -126,7 +132,7 @@ int merge(const MergeFlags& flags, const Policy& policy) {
 
 }  // namespace
 
-void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
   const auto flags = std::make_shared<GateFlags>();
   GateOptions& options = flags->options;
   options.base = "keelson";
@@ -135,7 +141,7 @@ void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
       .by_default("60s without --seeds");
   command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
       .by_default("as many as fit in --time");
-  command.add("--scenario NAME", flags->scenarios, "Run only this scenario; may be repeated")
+  command.add("--scenario NAME", flags->scenarios, "Run only this scenario or test program; may be repeated")
       .by_default("all");
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command
@@ -162,7 +168,7 @@ void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
            "Share of the passing seeds that run twice, to check determinism")
       .range(0, 100);
   add_limit(command, flags->limit);
-  add_scenario_flags(command);
+  add_scenario_flags(command, shared);
   if (this_program().read_scenario != nullptr) {
     add_coverage_flag(command, options.coverage_file);
     command.add_switch("--no-controls", options.skips_controls, "Do not look for blind spots");
@@ -171,11 +177,11 @@ void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
   command.add("--out DIR", options.out_directory, "Directory for failures and the report so far");
   command.add_switch("--verbose", options.verbose, kVerboseHelp);
   command.add_switch("--json", options.json, "Print the result as one JSON object");
-  command.on_chosen([&chosen, &policy, command, flags] {
+  command.on_chosen([&chosen, &shared, command, flags] {
     for (const cli::Flag& flag : command.flags()) {
       if (flag.name == "--regressions" && flag.value) flags->options.are_regressions_named = true;
     }
-    chosen = [&policy, flags] { return gate(*flags, policy); };
+    chosen = [&shared, flags] { return gate(*flags, shared); };
   });
 }
 

@@ -224,7 +224,7 @@ void add_missing_evidence(const GateReport& report, std::vector<std::string>& va
   for (const Summary& each : report.scenarios) {
     if (each.has_only_known_endings())
       vacuities.push_back(each.scenario.name() + ": " + kOnlyKnownEndings);
-    if (!each.evidence.is_counted) {
+    if (!each.evidence.is_counted && !each.scenario.is_test() && !each.scenario.is_chosen_storm()) {
       add(built_in, each);
       continue;
     }
@@ -370,11 +370,11 @@ std::string to_junit(const GateReport& report) {
   return finish_junit(document);
 }
 
-std::string to_junit(const Summary& summary) {
+std::string to_junit(const std::vector<Summary>& summaries) {
   pugi::xml_document document;
   pugi::xml_node suite = document.append_child("testsuite");
   suite.append_attribute("name") = (program_name() + " run").c_str();
-  add_cases_of(suite, "run", summary);
+  for (const Summary& each : summaries) add_cases_of(suite, "run", each);
   return finish_junit(document);
 }
 

@@ -37,7 +37,7 @@ std::string to_json(const GateReport& report);
 Result<GateReport> gate_report_from_json(const std::string& text);
 // JUnit XML, a test case for each scenario, each failed test of a command, and each regression.
 std::string to_junit(const GateReport& report);
-std::string to_junit(const Summary& summary);
+std::string to_junit(const std::vector<Summary>& summaries);
 
 // Adds the report of another shard. Errors: invalid_argument: `report` has its seeds already.
 Result<void> merge_into(GateReport& report, const GateReport& shard);

@@ -3,7 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <utility>
+#include <set>
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/search.h"
@@ -28,11 +28,11 @@ std::string digest_of_builds(const std::map<std::string, Outcome>& builds) {
 TestedBuild::TestedBuild(const GateOptions& options, const std::vector<ScenarioSpec>& specs,
                          WorkerPool& pool) {
   std::vector<Job> jobs;
-  bool has_built_in = false;
+  std::set<std::string> programs;
   for (const ScenarioSpec& spec : specs) {
     if (!options.before.empty()) earlier.emplace_back(options, spec, pool);
-    // All built-in scenarios are part of this program.
-    if (!spec.is_described() && std::exchange(has_built_in, true)) continue;
+    // All scenarios in C++ of one program have the same build.
+    if (!spec.is_described() && !programs.insert(spec.program).second) continue;
     // Workers share the baseline of a command, but each calibrates servers by itself.
     const bool has_servers = spec.is_described() && search_of(*find_scenario(spec)) == nullptr;
     jobs.insert(

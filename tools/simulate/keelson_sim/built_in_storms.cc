@@ -32,7 +32,8 @@ ProgramParts built_in_storms() {
                  .walk = "raft_walk",
                  .words_for_walk = "Raft alone, without the rest of a node",
                  .examples = scenarios::kStaleProbesWith503,
-                 .words_for_example = "to see such a node refuse its probes, open"};
+                 .words_for_example = "to see such a node refuse its probes, open",
+                 .words_for_examples = "got 503"};
   parts.storm.make = chosen_storm;
   parts.groups = {
       {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},

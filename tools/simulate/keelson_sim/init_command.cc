@@ -81,13 +81,13 @@ Result<std::string> describe_compose_file(const InitFlags& flags) {
   return text_for_compose(project, seen_from_file(flags, file));
 }
 
-int run_init(const InitFlags& flags) {
+int run_init(const InitFlags& flags, const ScenarioFlags& shared) {
   const bool is_printed = flags.out_file == "-";
   if (!is_printed && !flags.out_file.ends_with(".toml")) return usage("--out must end with .toml");
-  const CommandScenario& command = command_of_flags();
+  const CommandScenario& command = shared.command;
   if (!command.words.empty() && !flags.what.empty())
     return usage("name a Compose file or a command, and not both");
-  if (command.words.empty() && has_faults_flag())
+  if (command.words.empty() && shared.has_faults())
     return usage("--faults, --with and --without are for a command after \"--\"");
   const Result<std::string> text =
       command.words.empty() ? describe_compose_file(flags) : describe_command(flags, command);
@@ -110,7 +110,7 @@ int run_init(const InitFlags& flags) {
 
 }  // namespace
 
-void add_init(cli::Command& app, Command& chosen) {
+void add_init(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
   const auto flags = std::make_shared<InitFlags>();
   cli::Command command =
       app.add_command("init", "Write a scenario file for a command, a server or a Compose file");
@@ -120,8 +120,8 @@ void add_init(cli::Command& app, Command& chosen) {
       .range(1, UINT16_MAX)
       .by_default("it is a test");
   command.add("--out FILE", flags->out_file, "The file to write; - is standard output");
-  add_scenario_flags(command);
-  command.on_chosen([&chosen, flags] { chosen = [flags] { return run_init(*flags); }; });
+  add_command_flags(command, shared.command);
+  command.on_chosen([&, flags] { chosen = [&, flags] { return run_init(*flags, shared); }; });
 }
 
 }  // namespace keelson::simulate

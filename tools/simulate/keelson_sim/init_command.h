@@ -5,6 +5,6 @@
 
 namespace keelson::simulate {
 
-void add_init(cli::Command& app, Command& chosen);
+void add_init(cli::Command& app, Command& chosen, ScenarioFlags& shared);
 
 }  // namespace keelson::simulate

@@ -8,6 +8,7 @@
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/toml/key_reference.h"
 #include "scenarios/verdict/excuse_table.h"
+#include "tools/simulate/keelson_sim/cluster_file.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
 #include "tools/simulate/runs/scenario_flags.h"
 
@@ -22,6 +23,17 @@ struct KeysFlags {
   std::string check;
 };
 
+Result<void> check_file(const std::string& path) {
+  TRY(const std::optional<StormChoice> cluster, read_cluster_file(path));
+  if (cluster) return {};
+  // It may have any ending.
+  ScenarioSpec spec{.kind = ScenarioSpec::Kind::file, .source = path};
+  if (const auto named = ScenarioFlags().one_scenario(path); named && named->is_described())
+    spec = *named;
+  if (const auto scenario = read_scenario_file(spec); !scenario) return scenario.error();
+  return {};
+}
+
 int run_keys(const KeysFlags& flags) {
   if (flags.lists_promises || flags.lists_excuses) {
     fmt::print("{}", flags.lists_promises ? scenarios::promise_reference()
@@ -32,11 +44,7 @@ int run_keys(const KeysFlags& flags) {
     fmt::print("{}", flags.as_schema ? programs::key_schema() : programs::key_reference());
     return 0;
   }
-  Result<ScenarioSpec> spec = chosen_scenario(flags.check);
-  if (!spec) return usage(spec.error().message);
-  if (!spec->is_described()) spec->kind = ScenarioSpec::Kind::file;  // It may have any ending.
-  const Result<scenarios::Scenario> scenario = read_scenario_file(*spec);
-  if (!scenario) return usage(scenario.error().message);
+  if (const auto valid = check_file(flags.check); !valid) return usage(valid.error().message);
   fmt::print("{} is valid\n", flags.check);
   return 0;
 }

@@ -22,7 +22,7 @@ int main(int argc, char** argv) {
   keelson-sim run --seeds 100 -- COMMAND    Find a seed that makes a flaky test fail
   keelson-sim run --seeds 10 FILE           Run storms over a scenario file or a Compose file
 )";
-  parts.more_commands.push_back(simulate::add_init);
+  parts.add_init = simulate::add_init;
   parts.more_commands.push_back(simulate::add_doctor);
   parts.more_commands.push_back(simulate::add_refused);
   parts.more_commands.push_back(simulate::add_config);

@@ -114,7 +114,7 @@ Result<std::vector<RecordedProcess>> read_lives(const std::vector<std::string>& 
 }
 
 int resemble(const ResembleOptions& options) {
-  const Result<ScenarioSpec> scenario = chosen_scenario(options.scenario);
+  const Result<ScenarioSpec> scenario = ScenarioFlags().one_scenario(options.scenario);
   if (!scenario || find_scenario(*scenario) == nullptr) {
     return usage("unknown scenario '" + options.scenario + "'; `keelson-sim list` lists them");
   }

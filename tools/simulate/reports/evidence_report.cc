@@ -9,9 +9,9 @@
 
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/request_record.h"
+#include "tools/simulate/reports/test_evidence.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
@@ -110,8 +110,9 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   }
   if (!evidence.is_counted) {
     missing = missing_world_evidence(summary.counts, summary.seeds);
+    std::ranges::move(unmet_wishes(summary.counts, summary.seeds), std::back_inserter(missing));
     // A test without a plan is an ordinary test.
-    if (missing.empty() && !this_program().forks && effects_in_ledger(summary) == 0) {
+    if (missing.empty() && !summary.scenario.is_test() && effects_in_ledger(summary) == 0) {
       missing.emplace_back("no fault struck; run more seeds, or add faults to the scenario");
     }
     return missing;
@@ -180,6 +181,7 @@ std::vector<std::string> warnings_of(const Summary& summary) {
 
 std::string say_evidence(const Summary& summary) {
   const Evidence& evidence = summary.evidence;
+  if (summary.scenario.is_test()) return say_test_evidence(summary.counts);
   if (!evidence.is_counted) return counted(effects_in_ledger(summary), "effect") + " of faults";
   if (summary.scenario.is_command()) return say_struck_faults(evidence.faults);
   std::vector<std::string> parts = {counted(evidence.operations, "operation")};

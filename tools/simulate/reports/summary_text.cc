@@ -15,9 +15,11 @@
 #include "tools/simulate/reports/family_report.h"
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/quoted_output.h"
+#include "tools/simulate/reports/test_evidence.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/failure_text.h"
 
 namespace keelson::simulate {
@@ -97,6 +99,15 @@ std::string say_verdict(const Summary& summary) {
   return fmt::format(
       "Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
       say_coverage(summary) + say_controls(summary.controls) + say_left_out(summary));
+}
+
+std::string say_trials_of_claim(const Summary& summary) {
+  const std::optional<Claim>& claim = this_program().claim;
+  auto counts = summary.counts;
+  if (!claim || !summary.scenario.is_chosen_storm() || counts[claim->trials] == 0) return "";
+  return fmt::format("  {} {}; {} {}, and {} {}\n", counts[claim->trials], claim->words_for_trials,
+                     counts[claim->violations], claim->words_for_violations,
+                     counts[claim->examples], claim->words_for_examples);
 }
 
 }  // namespace
@@ -187,7 +198,8 @@ std::string conclusion_as_text(const Summary& summary, bool with_counters) {
   if (has_list(summary)) text += news_as_text(summary) + known_as_text(summary);
   text += excuses_as_text(summary);
   for (const std::string& each : missing_evidence(summary)) text += "  vacuous: " + each + "\n";
-  if (with_counters) text += counters_as_text(summary);
+  if (with_counters) text += counters_as_text(summary) + parts_as_text(summary.counts);
+  text += say_trials_of_claim(summary);
   for (const auto& [fingerprint, file] : summary.repro_files) {
     text += fmt::format("  written: {}\n", file.path);
   }

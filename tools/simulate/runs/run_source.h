@@ -3,22 +3,24 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "core/base/result.h"
 #include "sim/shrinking/repro.h"
+#include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
 
-// The scenario is named as it is found from the working directory.
+// The scenario is named as it is found from the working directory, or among the `named` ones.
 // Errors: invalid_argument, whose message names the file.
-Result<sim::Repro> read_repro(const std::string& path);
+Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named = {});
 
 // `what` is the name of a scenario if a seed is given, else a file. The outcome is to have the
 // choices. Errors: invalid_argument: no such scenario or file.
-Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed);
+Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed, const ScenarioFlags& flags);
 
 Job job_of_repro(const sim::Repro& repro);
 // Returns the job of a run that differs from `run` only by having these choices.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "scenarios/verdict/policy.h"
 #include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {
@@ -30,6 +31,7 @@ struct ScenarioFlags {
   // Without `words`, only its three lists may be set. They then apply to a file or to the storm.
   CommandScenario command = {};
   StormChoice storm = {};
+  scenarios::Policy policy = {};  // It has --known and --accept.
 };
 
 }  // namespace keelson::simulate

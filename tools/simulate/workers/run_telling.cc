@@ -9,6 +9,7 @@
 #include "tools/show/diagram.h"
 #include "tools/show/explanation.h"
 #include "tools/show/failure_steps.h"
+#include "tools/show/own_calls.h"
 #include "tools/show/story.h"
 #include "tools/simulate/workers/failure_text.h"
 
@@ -55,17 +56,18 @@ Telling RunTelling::tell(const Outcome& outcome, const sim::Choices& choices) {
   };
   if (!order_.page.empty()) write(order_.page, show::to_page(timeline, {}));
   if (!order_.trace.empty()) write(order_.trace, trace_);
-  for (const GeneratedValue& value : outcome.values) telling.text += value.text;
-  telling.text += text_of(std::move(timeline));
+  std::string values;
+  for (const GeneratedValue& value : outcome.values) values += value.text;
+  telling.text = text_of(std::move(timeline), values);
   return telling;
 }
 
-std::string RunTelling::text_of(show::Timeline timeline) const {
+std::string RunTelling::text_of(show::Timeline timeline, const std::string& values) const {
   constexpr std::size_t kLinesOfScreen = 40;
   constexpr std::size_t kLastLines = 8;
   const std::vector<show::ExplainedFault> faults = show::explain_faults(timeline);
-  if (order_.is_summary) return show::summary_of(timeline, faults);
-  std::string text = to_text(faults);
+  if (order_.is_summary) return values + show::summary_of(timeline, faults);
+  std::string text = own_calls_as_text(timeline) + values + to_text(faults);
   for (const std::string& line : lines_beside_faults(timeline.needs)) text += "  " + line + "\n";
   text += to_text(show::steps_to_failure(timeline, faults));
   if (order_.is_brief) timeline.violation.reset();

@@ -18,7 +18,7 @@ class RunTelling {
   show::Timeline take_timeline(const Outcome& outcome, const sim::Choices& choices);
   Telling tell(const Outcome& outcome, const sim::Choices& choices);
 
-  std::string text_of(show::Timeline timeline) const;
+  std::string text_of(show::Timeline timeline, const std::string& values = {}) const;
 
  private:
   const TellingOrder order_;

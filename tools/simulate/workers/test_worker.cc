@@ -10,6 +10,7 @@
 #include "core/base/number.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/workers/worker_pool.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
 
@@ -40,6 +41,17 @@ pid_t start_test_worker(const std::string& program, const std::string& test, int
   close(inherited);
   close(nowhere);
   return child;
+}
+
+void explain_end_of_test_worker(int status, Outcome& outcome) {
+  if (status == 0) {  // The fixture has skipped the test.
+    outcome.failure.reset();
+    outcome.counts[kFinishedRuns] = 0;
+  } else if (outcome.failure) {
+    outcome.failure->message +=
+        "; if its fixture has failed, the program shows why with --gtest_filter=" +
+        outcome.scenario.source;
+  }
 }
 
 bool serve_as_test_worker() {

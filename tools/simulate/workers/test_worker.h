@@ -6,6 +6,8 @@
 
 #include <string>
 
+#include "tools/simulate/workers/outcome.h"
+
 namespace keelson::simulate {
 
 // Starts only this test of the program, as start_child() does.
@@ -14,6 +16,9 @@ pid_t start_test(const std::string& program, const std::string& test, int input,
 // The test reads its jobs from the first descriptor, and writes their outcomes to the second.
 pid_t start_test_worker(const std::string& program, const std::string& test, int jobs,
                         int outcomes);
+
+// Completes the outcome of a job whose worker has ended with this status of waitpid().
+void explain_end_of_test_worker(int status, Outcome& outcome);
 
 // In a test: answers jobs until its input ends. Returns false at once unless it is such a worker.
 bool serve_as_test_worker();

@@ -17,6 +17,7 @@
 #include "scenarios/stage/promise_table.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/test_worker.h"
 #include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker.h"
 
@@ -54,7 +55,8 @@ void WorkerPool::spawn(Worker& worker) {
   // Under an emulator this program cannot start itself, so a script may stand in for it.
   const char* const stand_in = std::getenv("KEELSON_SIM_WORKER");
   const std::string path = stand_in != nullptr ? stand_in : file_to_start(program_);
-  worker.pid = start_child(path, {this_program().called_as, "worker"}, input[0], output[1]);
+  const ScenarioSpec& scenario = worker.job.scenario;
+  worker.pid = scenario.program.empty() ? start_child(path, {this_program().called_as, "worker"}, input[0], output[1]) : start_test_worker(program_ == kThisProgram ? scenario.program : program_, scenario.source, input[0], output[1]);
   CHECK(worker.pid > 0);
   close(input[0]);
   close(output[1]);
@@ -97,6 +99,9 @@ void WorkerPool::end(Worker& worker) {
 void WorkerPool::begin(std::size_t index, Job job) {
   Worker& worker = workers_.at(index);
   CHECK(!worker.busy);
+  // The worker of a test program runs only one test.
+  const ScenarioSpec& last = worker.job.scenario;
+  if (last != job.scenario && !(last.program.empty() && job.scenario.program.empty())) end(worker);
   worker.job = std::move(job);
   if (policy_) worker.job.policy = *policy_;
   worker.busy = true;
@@ -179,6 +184,7 @@ void WorkerPool::read_from(std::size_t index,
   died.failure = scenarios::Failure{.oracle = scenarios::promise::kProcess,
                                     .message = "the run ended its process: " + how,
                                     .fingerprint = "process/" + how};
+  if (!died.scenario.program.empty() && !this_program().forks) explain_end_of_test_worker(status, died);
   const Worker lost = std::exchange(worker, {});
   // The programs of a scenario file cannot reach their worker, so its end is never their doing.
   const bool is_of_file = died.scenario.is_described();
