@@ -32,8 +32,9 @@ cli::Option add_list_of_faults(cli::Command& command, const char* declaration,
 
 // `target` is a text, or a list of them. A scenario file has `key` in the place of the flag.
 template <typename Target>
-cli::Option add_flag_of_command(cli::Command& command, const CommandScenario& flags, const char* declaration, Target& target,
-                                const char* key, const char* help) {
+cli::Option add_flag_of_command(cli::Command& command, const CommandScenario& flags,
+                                const char* declaration, Target& target, const char* key,
+                                const char* help) {
   const auto store = [&flags, &target, key](const std::string& value) -> Result<void> {
     const auto refuse = [](std::string why) {
       return Error{ErrorCode::invalid_argument, std::move(why)};
@@ -58,13 +59,16 @@ void add_lists_of_faults(cli::Command& command, CommandScenario& flags) {
   add_list_of_faults(command, "--faults LIST", flags.faults,
                      "Use only these faults, such as crash,aws_late; none; or antithesis")
       .by_default("those of the scenario");
-  add_list_of_faults(command, "--with LIST", flags.with, "Add these faults, or parts of `storm`").by_default("none");
-  add_list_of_faults(command, "--without LIST", flags.without, "Leave out these faults, or parts of `storm`")
+  add_list_of_faults(command, "--with LIST", flags.with, "Add these faults, or parts of `storm`")
+      .by_default("none");
+  add_list_of_faults(command, "--without LIST", flags.without,
+                     "Leave out these faults, or parts of `storm`")
       .by_default("none");
 }
 
 // `take` gets each piece of a value between the `separators`.
-cli::Option add_pieces(cli::Command& command, const char* declaration, const char* separators, const std::function<void(const std::string&)>& take, const char* help) {
+cli::Option add_pieces(cli::Command& command, const char* declaration, const char* separators,
+                       const std::function<void(const std::string&)>& take, const char* help) {
   const auto store = [=](std::string_view rest) -> Result<void> {
     Result<void> result = Error{ErrorCode::invalid_argument, "it needs a value"};
     while (!rest.empty()) {
@@ -80,14 +84,26 @@ cli::Option add_pieces(cli::Command& command, const char* declaration, const cha
 }
 
 void add_storm_flags(cli::Command& command, StormChoice& storm) {
-  const auto into = [](std::string& text) { return [&text](const std::string& piece) { text = piece; }; };
-  const auto onto = [](std::vector<std::string>& list) { return [&list](const std::string& piece) { list.push_back(piece); }; };
+  const auto into = [](std::string& text) {
+    return [&text](const std::string& piece) { text = piece; };
+  };
+  const auto onto = [](std::vector<std::string>& list) {
+    return [&list](const std::string& piece) { list.push_back(piece); };
+  };
   const auto add_part = [&storm](const std::string& part) { storm.parts += "," + part; };
-  add_pieces(command, "--voters N", "", into(storm.voters), "Give `storm` from 1 to 5 voters").by_default("drawn");
-  add_pieces(command, "--parts LIST", ",", add_part, "Give `storm` only these parts, or none").by_default("drawn");
-  add_pieces(command, "--script LINES", ";\n", onto(storm.script), "Give `storm` these faults, such as 'at 1s: isolate leader; 1s later: crash n2'").by_default("random faults");
-  add_pieces(command, "--length TIME", "", into(storm.length), "Simulated time of the faults of `storm`").by_default("about 3s");
-  add_pieces(command, "--set NAME=N", ",", onto(storm.settings), "Fix a setting of the nodes of `storm`, such as lease-ms=0").by_default("drawn");
+  add_pieces(command, "--voters N", "", into(storm.voters), "Give `storm` from 1 to 5 voters")
+      .by_default("drawn");
+  add_pieces(command, "--parts LIST", ",", add_part, "Give `storm` only these parts, or none")
+      .by_default("drawn");
+  add_pieces(command, "--script LINES", ";\n", onto(storm.script),
+             "Give `storm` these faults, such as 'at 1s: isolate leader; 1s later: crash n2'")
+      .by_default("random faults");
+  add_pieces(command, "--length TIME", "", into(storm.length),
+             "Simulated time of the faults of `storm`")
+      .by_default("about 3s");
+  add_pieces(command, "--set NAME=N", ",", onto(storm.settings),
+             "Fix a setting of the nodes of `storm`, such as lease-ms=0")
+      .by_default("drawn");
 }
 
 }  // namespace
@@ -179,7 +195,8 @@ void add_command_flags(cli::Command& command, CommandScenario& flags) {
   add_flag_of_command(command, flags, "--env NAME[=VALUE]", flags.environment, "'environment'",
                       "Set a variable of a command, or pass yours on")
       .by_default("those of toolchains");
-  add_flag_of_command(command, flags, "--file-system NAME", flags.file_system, "'file_system' of [storm]",
+  add_flag_of_command(command, flags, "--file-system NAME", flags.file_system,
+                      "'file_system' of [storm]",
                       "Let a command lose what ext4 or any posix file system may lose")
       .by_default("ext4");
   add_flag_of_command(command, flags, "--folder DIR", flags.folder, "'folder' of [test]",
@@ -194,8 +211,9 @@ exit with 0. The program's flags --accept TEST and --known FILE may stand here, 
 Example: keelson-sim run --seeds 100 -- python3 -m unittest)");
 }
 
-void add_scenario_argument(cli::Command& command, ScenarioFlags& flags, const std::string& declaration,
-                           std::string& target, const std::string& help) {
+void add_scenario_argument(cli::Command& command, ScenarioFlags& flags,
+                           const std::string& declaration, std::string& target,
+                           const std::string& help) {
   if (flags.command.words.empty()) command.add(declaration, target, help).required();
   add_scenario_flags(command, flags);
 }

@@ -108,8 +108,9 @@ void add_scenario_flags(cli::Command& command, ScenarioFlags& flags);
 void add_command_flags(cli::Command& command, CommandScenario& flags);
 // Declares those flags, and the argument that names a scenario or a run. A command after "--" takes
 // its place, and `target` then stays empty.
-void add_scenario_argument(cli::Command& command, ScenarioFlags& flags, const std::string& declaration,
-                           std::string& target, const std::string& help);
+void add_scenario_argument(cli::Command& command, ScenarioFlags& flags,
+                           const std::string& declaration, std::string& target,
+                           const std::string& help);
 
 // What people say of a run that is run again many times: by `shrink` and by `cause`.
 struct StudyOptions {

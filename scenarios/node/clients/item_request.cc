@@ -42,7 +42,11 @@ std::string say_item_values(const ItemValues& values) {
 
 }  // namespace
 
-ItemValue::ItemValue(double number) : type("N"), text(fmt::to_string(number)) {}
+ItemValue ItemValue::of_digits(std::string digits) {
+  ItemValue number(0);
+  number.text = std::move(digits);
+  return number;
+}
 
 ItemRequest ItemRequest::put(const std::string& table, const ItemValues& item,
                              const ItemExpression& condition) {

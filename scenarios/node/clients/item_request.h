@@ -15,9 +15,11 @@ struct ItemValue {
   ItemValue(std::string string = {}) : text(std::move(string)) {}
   ItemValue(const char* string) : text(string) {}
   ItemValue(std::integral auto number) : type("N"), text(std::to_string(number)) {}
-  ItemValue(double number);
   ItemValue(bool truth) : type("BOOL"), text(truth ? "true" : "false") {}
   // NOLINTEND(google-explicit-constructor)
+  // A fraction or a long number is given by its digits, so that it is not rounded.
+  ItemValue(std::floating_point auto) = delete;
+  static ItemValue of_digits(std::string digits);
 
   std::string type = "S";
   std::string text;

@@ -173,7 +173,11 @@ KEELSON_TEST(Passes, AUserTouchesTheWorld) {
 void check_items(ClusterClient& client) {
   using Item = ClusterClient::Item;
   client.create_table("mine", ClusterClient::SortKey::number);
-  client.put_item("mine", {{"id", "a"}, {"sort", 1}, {"count", 0}, {"ok", true}, {"share", 0.5}});
+  client.put_item("mine", {{"id", "a"},
+                           {"sort", 1},
+                           {"count", 0},
+                           {"ok", true},
+                           {"share", ItemValue::of_digits("0.5")}});
   const Item first{{"id", "a"}, {"sort", "1"}, {"count", "2"}, {"ok", "true"}, {"share", "0.5"}};
   EXPECT_EQ(client.update_item("mine", {"a", 1}, {"ADD #count :n", {{":n", 2}}}).value, first);
   const ItemExpression is_zero{"#count = :zero", {{":zero", 0}}};

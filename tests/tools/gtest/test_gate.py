@@ -28,7 +28,7 @@ def test_a_stored_failure_is_red_until_it_is_fixed(tester, tmp_path):
     stored = tmp_path / "tests/regressions"
     stored.mkdir(parents=True)
     shutil.move(next(tmp_path.glob("out/Gated*.shrunk.repro")), stored / "bug.repro")
-    assert "the same failure" in tester("replay tests/regressions/bug.repro", expect=1)
+    assert "the same failure" in tester(f"replay {stored}/bug.repro", expect=1)
     assert "still there" in tester(gate, expect=1)
     (tmp_path / "my build").rename(tmp_path / "other")
     assert "bug.repro" in tester(gate.replace("my build", "other") + " --verbose", IS_FIXED="1")

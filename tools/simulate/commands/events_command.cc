@@ -35,11 +35,11 @@ void add_events(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto what = std::make_shared<std::string>();
   const auto seed = std::make_shared<std::optional<std::uint64_t>>();
   cli::Command command = app.add_command("events", "Print all events of a run, with digests");
-  add_scenario_argument(command, flags, "run RUN", *what, "A .repro file, or a scenario with --seed");
+  add_scenario_argument(command, flags, "run RUN", *what,
+                        "A .repro file, or a scenario with --seed");
   command.add("--seed N", *seed, "Seed of the scenario").by_default("none");
-  command.on_chosen([&, what, seed] {
-    chosen = [&, what, seed] { return record(*what, *seed, flags); };
-  });
+  command.on_chosen(
+      [&, what, seed] { chosen = [&, what, seed] { return record(*what, *seed, flags); }; });
 }
 
 }  // namespace keelson::simulate

@@ -99,8 +99,7 @@ void add_show(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
       .one_of_any_case({"html", "text", "perfetto"});
   command.add("--cause FILE", options->cause_file, "Output of `cause --json` to add to the diagram")
       .by_default("none");
-  command.on_chosen(
-      [&, options] { chosen = [&, options] { return show(*options, flags); }; });
+  command.on_chosen([&, options] { chosen = [&, options] { return show(*options, flags); }; });
 }
 
 }  // namespace keelson::simulate

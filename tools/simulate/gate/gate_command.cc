@@ -58,10 +58,12 @@ Result<void> check_before(GateOptions& options) {
   return refuse("is a folder; built-in scenarios need the earlier build of this program");
 }
 
-Result<std::vector<ScenarioSpec>> named_scenarios(std::vector<std::string> arguments, const ScenarioFlags& flags) {
+Result<std::vector<ScenarioSpec>> named_scenarios(std::vector<std::string> arguments,
+                                                  const ScenarioFlags& flags) {
   if (!flags.command.words.empty()) arguments.emplace(arguments.begin());
   if (arguments.empty() && (flags.has_faults() || flags.storm != StormChoice()))
-    return Error{ErrorCode::invalid_argument, "a flag such as --faults needs --scenario, as in --scenario storm"};
+    return Error{ErrorCode::invalid_argument,
+                 "a flag such as --faults needs --scenario, as in --scenario storm"};
   std::vector<ScenarioSpec> all;
   for (const std::string& argument : arguments) {
     TRY(const std::vector<ScenarioSpec> chosen, flags.scenarios_of(argument));
@@ -141,7 +143,9 @@ void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
       .by_default("60s without --seeds");
   command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
       .by_default("as many as fit in --time");
-  command.add("--scenario NAME", flags->scenarios, "Run only this scenario or test program; may be repeated")
+  command
+      .add("--scenario NAME", flags->scenarios,
+           "Run only this scenario or test program; may be repeated")
       .by_default("all");
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command

@@ -37,7 +37,8 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
   return repro;
 }
 
-Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed, const ScenarioFlags& flags) {
+Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed,
+                     const ScenarioFlags& flags) {
   if (seed || flags.describes_scenario(what)) {
     TRY(const ScenarioSpec chosen, flags.one_scenario(what));
     const auto scenario = look_up_scenario(chosen);

@@ -20,7 +20,8 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
 
 // `what` is the name of a scenario if a seed is given, else a file. The outcome is to have the
 // choices. Errors: invalid_argument: no such scenario or file.
-Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed, const ScenarioFlags& flags);
+Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed,
+                     const ScenarioFlags& flags);
 
 Job job_of_repro(const sim::Repro& repro);
 // Returns the job of a run that differs from `run` only by having these choices.

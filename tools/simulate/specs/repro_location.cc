@@ -205,11 +205,11 @@ std::string locate_program(const sim::Repro& repro, const std::string& repro_pat
 }
 
 ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path,
-                             std::span<const ScenarioSpec> named) {
+                             std::span<const ScenarioSpec> given) {
   if (!repro.program.empty() && !this_program().forks) {
     const ScenarioSpec test{.source = repro.scenario, .program = locate_program(repro, repro_path)};
     std::set<std::string> programs;
-    for (const ScenarioSpec& each : named) programs.insert(each.program);
+    for (const ScenarioSpec& each : given) programs.insert(each.program);
     if (programs.contains(test.program)) return test;
     for (const std::string& program : programs) {
       if (tests_of_program(program, test.source))

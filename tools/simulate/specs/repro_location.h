@@ -19,9 +19,9 @@ ScenarioSpec scenario_of(const sim::Repro& repro);
 
 // Returns the scenario of `repro`, read from `repro_path`, as it is found from the working
 // directory. If its file is not found, that is the recorded one.
-// A test is looked for first in the programs of the `named` scenarios.
+// A test is looked for first in the programs of the `given` scenarios.
 ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path,
-                             std::span<const ScenarioSpec> named = {});
+                             std::span<const ScenarioSpec> given = {});
 // Returns the path of a test's program, or the recorded one if it is not found.
 std::string locate_program(const sim::Repro& repro, const std::string& repro_path);
 

@@ -56,7 +56,10 @@ void WorkerPool::spawn(Worker& worker) {
   const char* const stand_in = std::getenv("KEELSON_SIM_WORKER");
   const std::string path = stand_in != nullptr ? stand_in : file_to_start(program_);
   const ScenarioSpec& scenario = worker.job.scenario;
-  worker.pid = scenario.program.empty() ? start_child(path, {this_program().called_as, "worker"}, input[0], output[1]) : start_test_worker(program_ == kThisProgram ? scenario.program : program_, scenario.source, input[0], output[1]);
+  worker.pid = scenario.program.empty()
+                   ? start_child(path, {this_program().called_as, "worker"}, input[0], output[1])
+                   : start_test_worker(program_ == kThisProgram ? scenario.program : program_,
+                                       scenario.source, input[0], output[1]);
   CHECK(worker.pid > 0);
   close(input[0]);
   close(output[1]);
@@ -184,7 +187,8 @@ void WorkerPool::read_from(std::size_t index,
   died.failure = scenarios::Failure{.oracle = scenarios::promise::kProcess,
                                     .message = "the run ended its process: " + how,
                                     .fingerprint = "process/" + how};
-  if (!died.scenario.program.empty() && !this_program().forks) explain_end_of_test_worker(status, died);
+  if (!died.scenario.program.empty() && !this_program().forks)
+    explain_end_of_test_worker(status, died);
   const Worker lost = std::exchange(worker, {});
   // The programs of a scenario file cannot reach their worker, so its end is never their doing.
   const bool is_of_file = died.scenario.is_described();
