@@ -22,6 +22,7 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/test_program.h"
 #include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/workers/test_worker.h"
 
 namespace keelson::gtest {
@@ -91,10 +92,11 @@ class TestFront {
 
   Result<TestVerdict> replay() {
     TRY(const std::string text, files::read(settings_.replay));
-    if (const auto stored = sim::parse_repro(text); stored && stored->scenario != test_.name) {
-      const std::string whose = "KEELSON_REPLAY names a failure of " + stored->scenario;
-      if (!test_.has_test || test_.has_test(stored->scenario))
-        return TestVerdict{Ending::skipped, whose};
+    const auto stored = sim::parse_repro(text);
+    const std::string name = stored ? simulate::scenario_of(*stored).source : test_.name;
+    if (name != test_.name) {
+      const std::string whose = "KEELSON_REPLAY names a failure of " + name;
+      if (!test_.has_test || test_.has_test(name)) return TestVerdict{Ending::skipped, whose};
       return TestVerdict{
           Ending::failed,
           whose +

@@ -23,11 +23,12 @@ def tester(programs, tmp_path):
 
 
 def test_a_stored_failure_is_red_until_it_is_fixed(tester, tmp_path):
-    gate = "gate --scenario './my build/app:Gated.*' --seeds 5 --search 0.3 --shrink 1"
+    gate = "gate --scenario './my build/app:Gated.*' --seeds 5 --search 0.3 --shrink 5"
     tester(gate + " --out out", expect=1)
     stored = tmp_path / "tests/regressions"
     stored.mkdir(parents=True)
     shutil.move(next(tmp_path.glob("out/Gated*.shrunk.repro")), stored / "bug.repro")
+    assert re.search(r"rate: \w+ [1-9]", (stored / "bug.repro").read_text())
     assert "the same failure" in tester(f"replay {stored}/bug.repro", expect=1)
     assert "still there" in tester(gate, expect=1)
     (tmp_path / "my build").rename(tmp_path / "other")

@@ -60,7 +60,7 @@ ScenarioSpec test_meant_by(const std::string& word, bool may_be_name) {
     const auto text = files::read(word);
     const auto repro = sim::parse_repro(text ? *text : "");
     if (!repro || repro->program.empty()) return {};
-    return {.source = repro->scenario, .program = locate_program(*repro, word)};
+    return {.source = scenario_of(*repro).source, .program = locate_program(*repro, word)};
   }
   if (!may_be_name || ScenarioFlags().describes_scenario(word)) return {};
   const Result<ScenarioSpec> named = ScenarioFlags().one_scenario(word);

@@ -165,7 +165,6 @@ void record_scenario(sim::Repro& repro, const ScenarioSpec& scenario,
                      const std::string& repro_path) {
   repro.scenario = scenario.name();
   if (scenario.is_test()) {
-    repro.scenario = scenario.source;
     std::error_code ignored;
     const std::string program =
         fs::canonical(scenario.program.empty() ? kThisProgram : scenario.program, ignored)
@@ -198,7 +197,7 @@ std::string locate_program(const sim::Repro& repro, const std::string& repro_pat
   for (const fs::path& above : possible_trees(folder, {})) places.push_back(above / below);
   places.insert(places.end(), {"/" / below, below});
   for (const fs::path& place : places) {
-    if (tests_of_program(place, repro.scenario)) return usual_path_of(place);
+    if (tests_of_program(place, scenario_of(repro).source)) return usual_path_of(place);
     if (&place == &places.front() && files::check_executable(place)) break;
   }
   return places.front();
@@ -206,8 +205,10 @@ std::string locate_program(const sim::Repro& repro, const std::string& repro_pat
 
 ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_path,
                              std::span<const ScenarioSpec> given) {
-  if (!repro.program.empty() && !this_program().forks) {
-    const ScenarioSpec test{.source = repro.scenario, .program = locate_program(repro, repro_path)};
+  if (this_program().forks) return built_in(scenario_of(repro).source);
+  if (!repro.program.empty()) {
+    const ScenarioSpec test{.source = scenario_of(repro).source,
+                            .program = locate_program(repro, repro_path)};
     std::set<std::string> programs;
     for (const ScenarioSpec& each : given) programs.insert(each.program);
     if (programs.contains(test.program)) return test;
