@@ -1,8 +1,9 @@
 """Drops each condition of Raft's core, the probes and the recovery, and each sync, in turn, and lists what notices.
 
-    python3 -m tests.guards build    makes programs with a switch for each condition, from a finished build
+    python3 -m tests.guards build    makes programs with a switch for each condition
     python3 -m tests.guards run      tries the conditions that lack a verdict, and writes build/guards/verdicts.txt
     python3 -m tests.guards check    prints the counts, and each condition that lacks a verdict or a reason
+    python3 -m tests.guards measure  tells how many of a random sample from all of core the default gate notices
 
 A run can be interrupted, and the next one goes on from there.
 """
@@ -15,22 +16,8 @@ import re
 import sys
 
 from tests.guards import switched_build, table, trials
-
-
-class Journal(dict):
-    """A dictionary that outlasts the process."""
-
-    def __init__(self, path):
-        path.touch()
-        super().__init__(json.loads(line) for line in path.read_text().splitlines())
-        self.path = path
-
-    def remember(self, key, compute):
-        if key not in self:
-            self[key] = compute()
-            with self.path.open("a") as file:
-                print(json.dumps([key, self[key]]), file=file)
-        return self[key]
+from tests.guards.blind_measure import measure
+from tests.guards.journal import Journal
 
 
 class Campaign:
@@ -70,13 +57,10 @@ class Campaign:
 
 
 def build(options, folder):
-    missing = [name for name in switched_build.PROGRAMS if not (options.build / "bin" / name).exists()]
-    if missing:
-        sys.exit(f"build these first: cmake --build {options.build} --target {' '.join(missing)}")
-    names = switched_build.build_programs(options.build, folder)
+    names = switched_build.build_gate(switched_build.conditions_by_file(), options.build, folder)
+    for program in ["keelson-sim", *trials.TESTS]:
+        switched_build.link(program, options.build, folder)
     (folder / "names.json").write_text(json.dumps(names))
-    for journal in folder.glob("*.jsonl"):
-        journal.unlink()
     table.write_verdicts(folder, {})
 
 
@@ -107,7 +91,7 @@ def check(_, folder):
 
 
 def main():
-    commands = {each.__name__: each for each in (build, run, check)}
+    commands = {each.__name__: each for each in (build, run, check, measure)}
     parser = argparse.ArgumentParser("python3 -m tests.guards", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("command", choices=commands)
@@ -116,6 +100,14 @@ def main():
     parser.add_argument("--seeds", type=int, default=8, help="the most storms for one condition (default: 8)")
     parser.add_argument("--only", type=re.compile, metavar="REGEX",
                         help="try the rows of verdicts.txt that match; '.' tries all again")
+    blind = parser.add_argument_group("options of measure")
+    blind.add_argument("--seed", type=int, default=1, help="draws the sample and the gate's seeds (default: 1)")
+    blind.add_argument("--count", type=int, default=100, help="the size of the sample (default: 100)")
+    blind.add_argument("--gate-seconds", type=float, default=600, metavar="S",
+                       help="the gate's processor time (default: 600)")
+    blind.add_argument("--guard-seconds", type=float, default=15, metavar="S",
+                       help="the most processor time for running seeds again without one guard (default: 15)")
+    blind.add_argument("--tests", action="store_true", help="also try unit tests on the guards that survive")
     options = parser.parse_args()
     commands[options.command](options, options.build / "guards")
 

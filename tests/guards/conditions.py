@@ -17,12 +17,14 @@ import collections
 import re
 from typing import NamedTuple
 
-TOKEN = re.compile(r"""//.*|/\*.*?\*/|^#.*|"(?:\\.|[^"\\])*"|\d[\w']*|'(?:\\.|[^'\\])+'|\w+"""
+TOKEN = re.compile(r'R"(\w*)\((?s:.*?)\)\1"|\w+<[\w:<> ]+,[\w:<>, *]+>|'  # A raw string, or a template with a comma.
+                   r"""//.*|/\*.*?\*/|^#.*|"(?:\\.|[^"\\])*"|\d[\w']*|'(?:\\.|[^'\\])+'|\w+"""
                    r"|(?<=\s)&&(?=\s+[^\s{])|\|\||::|->|[-+|<>=!]=|\S", re.M)
 FUNCTION = re.compile(r"^(?:  )?(?!return|std::erase|const auto|const bool|else)(?:[\w:<][\w:<>,*& ]* )?(?:\w+::)?(\w+)"
                       r"\([^;{]*\)[ \w&]*\{", re.M)
 SYNC = re.compile(r"^(?!\s*//).*?([\w.]+->sync|[\w.]*file\.sync|[\w.]+sync_directory)\((?:[^()]|\([^()]*\))+\)", re.M)
 SEPARATORS = {";", ",", "=", "+=", "?", ":", "return", "else"}
+LEFT_ALONE = {"CHECK", "constexpr", "static_assert"}
 JUMPS = {"return", "continue", "break"}
 
 
@@ -78,10 +80,15 @@ def whole_test(keyword, brackets, body):
     if has(test, {"=", "true"}):
         return
     statements = split(body.inner, {";"})[-2:-1] if body.text == "{" else [[body]]
-    is_skipped = keyword == "while" or any(each[0].text in JUMPS for each in statements)
+    is_skipped = keyword == "while" or any(each[0].text in JUMPS for each in statements if each)
     # Otherwise its operands are dropped in the same direction already.
     if not has(test, {"||" if is_skipped else "&&"}):
         yield test, not is_skipped
+
+
+def only_marks(body):
+    statements = split(body.inner, {";"})[:-1] if body.text == "{" else [[body]]
+    return bool(statements) and all(each and each[0].text == "SOMETIMES" for each in statements)
 
 
 def tests_in(items):
@@ -89,7 +96,7 @@ def tests_in(items):
     expression = []
     for before, item, after in zip((None, *items), items, (*items[1:], None)):
         keyword = before.text if before and item.text == "(" else None
-        if keyword not in ("CHECK", "constexpr") and not (keyword == "if" and after.text == "SOMETIMES"):
+        if keyword not in LEFT_ALONE and not (keyword == "if" and only_marks(after)):
             yield from tests_in(item.inner)
             if keyword in ("if", "while"):
                 yield from whole_test(keyword, item, after)
@@ -106,7 +113,7 @@ def tests_in(items):
 
 def find_conditions(path, source):
     tests = tests_in(parse(TOKEN.finditer(source))[0])
-    return with_names(path, source, [(test[0].begin, test[-1].end, value) for test, value in tests])
+    return with_names(path, source, [(test[0].begin, test[-1].end, value) for test, value in tests if test])
 
 
 def find_syncs(path, source):
@@ -117,7 +124,7 @@ def with_names(path, source, spans):
     functions = [(found.start(), found[1]) for found in FUNCTION.finditer(source)]
     seen = collections.Counter()
     for begin, end, value in sorted(spans):
-        function = max(each for each in functions if each[0] < begin)[1]
+        function = max((each for each in functions if each[0] < begin), default=(0, "-"))[1]
         name = f"{path} {function}: {' '.join(source[begin:end].split())[:100].rstrip()}"
         seen[name] += 1
         yield Condition(name + (f" ({seen[name]})" if seen[name] > 1 else ""), begin, end, value)

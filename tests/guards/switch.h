@@ -8,8 +8,16 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstdint>
 #include <cstdlib>
+#include <type_traits>
+
+// The script defines both. These values let a linter read the files alone.
+#ifndef KEELSON_GUARDS
+#define KEELSON_GUARDS 1
+#define KEELSON_RUN_SYMBOL "run_scenario"
+#endif
 
 namespace keelson::guards {
 
@@ -29,8 +37,13 @@ inline std::uint64_t* const kCounts = []() -> std::uint64_t* {
   return static_cast<std::uint64_t*>(counts);
 }();
 
-inline bool decide(long number, bool if_dropped, bool value) {
-  if (kCounts != nullptr && value != if_dropped) ++kCounts[number];
+// These are the counts of the present seed, for seed_hits.cc.
+inline std::array<std::uint64_t, KEELSON_GUARDS> hits = {};
+
+constexpr bool decide(long number, bool if_dropped, bool value) {
+  if (std::is_constant_evaluated() || value == if_dropped) return value;
+  ++hits[number];
+  if (kCounts != nullptr) ++kCounts[number];
   return number == kDropped ? if_dropped : value;
 }
 

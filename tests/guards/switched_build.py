@@ -8,13 +8,12 @@ import shutil
 import subprocess
 
 from tests.guards.conditions import find_conditions, find_syncs, with_switches
-from tests.guards.trials import TESTS
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
 STATE_MACHINE = ["configuration.cc", "early_election.cc", "election.cc", "epoch.cc", "log.cc", "progress.cc",
                  "quorum.h", "raft.cc", "read_index.cc", "replication.cc", "snapshot.cc", "transfer.cc",
                  "leader_wait.cc", "leader_wait.h", "quorum_rounds.cc", "quorum_rounds.h"]
-PROGRAMS = ["keelson-gate", "keelson-sim", *TESTS]
 
 
 def conditions_by_file():
@@ -28,10 +27,10 @@ def conditions_by_file():
     return found
 
 
-def write_sources(folder):
+def write_sources(guards, folder):
     """Returns the names of the conditions, in the order of their numbers."""
     names = []
-    for path, conditions in conditions_by_file().items():
+    for path, conditions in guards.items():
         copy = folder / path.relative_to(ROOT)
         copy.parent.mkdir(parents=True, exist_ok=True)
         copy.write_text(with_switches(path.read_text(), enumerate(conditions, len(names))))
@@ -39,44 +38,64 @@ def write_sources(folder):
     return names
 
 
-def compile_unit(command, unit, build):
-    """The copies come first in the include path, so they hide their originals."""
+def commands_of(library, build):
+    return [each for each in json.loads((build / "compile_commands.json").read_text())
+            if re.search(rf" -o \S*/keelson_{library}\.dir/", each["command"])]
+
+
+def sources_of(command, build):
     source = pathlib.Path(command["file"])
     sources = re.findall(r'#include "(.*)"', source.read_text()) if source.is_relative_to(build) else [source]
-    unit.write_text("".join(f"#include <{pathlib.Path(source.parent, path).resolve().relative_to(ROOT)}>\n"
-                            for path in [ROOT / "tests/guards/switch.h", *sources]))
+    return [pathlib.Path(source.parent, path).resolve() for path in sources]
+
+
+def compile_unit(command, sources, macros, unit):
+    """The copies come first in the include path, so they hide their originals. They keep the product's speed."""
+    unit.write_text("".join(f"#define {name} {json.dumps(value)}\n" for name, value in macros.items())
+                    + "".join(f"#include <{path.relative_to(ROOT)}>\n" for path in [HERE / "switch.h", *sources]))
     compiler, *flags = shlex.split(command["command"])
-    flags = [flag for flag in flags[:flags.index("-o")] if flag.startswith(("-D", "-I", "-std"))]
-    cache = ["ccache"] if shutil.which("ccache") else []
-    subprocess.run([*cache, compiler, f"-I{unit.parent}", *flags, "-O1", "-g0", "-c", unit,
-                    "-o", unit.with_suffix(".o")], cwd=build, check=True)
+    cache = ["env", "CCACHE_SLOPPINESS=pch_defines,time_macros", "ccache"] if shutil.which("ccache") else []
+    subprocess.run([*cache, compiler, f"-I{unit.parent}", *flags[:flags.index("-o")], "-w", "-c", unit,
+                    "-o", unit.with_suffix(".o")], cwd=command["directory"], check=True)
     return unit.with_suffix(".o")
 
 
-def compile_library(library, build, folder):
-    commands = [each for each in json.loads((build / "compile_commands.json").read_text())
-                if re.search(rf" -o \S*/keelson_{library}\.dir/", each["command"])]
-    objects = [compile_unit(each, folder / f"{library}_{number}.cc", build) for number, each in enumerate(commands)]
-    (folder / f"lib{library}.a").unlink(missing_ok=True)
+def compile_library(library, macros, build, folder):
+    objects = [compile_unit(each, sources_of(each, build), macros, folder / f"{library}_{number}.cc")
+               for number, each in enumerate(commands_of(library, build))]
     subprocess.run(["ar", "rcs", folder / f"lib{library}.a", *objects], check=True)
 
 
-def link(program, libraries, build, folder):
+def link(program, build, folder, flags=""):
+    subprocess.run(["ninja", program], cwd=build, check=True)
     command = subprocess.check_output(["ninja", "-t", "commands", "-s", f"bin/{program}"], cwd=build, text=True)
-    for library in libraries:
+    for library in switched_libraries(folder):
         command = command.replace(f"core/{library}/libkeelson_{library}.a", f"{folder.name}/lib{library}.a")
     assert f"-o bin/{program} " in command
-    command = command.replace(f"-o bin/{program} ", f"-Wl,--strip-debug -o {folder.name}/{program} ")
+    command = command.replace(f"-o bin/{program} ", f"{flags} -Wl,--strip-debug -o {folder.name}/{program} ")
     subprocess.run(command, shell=True, cwd=build, check=True)
 
 
-def build_programs(build, folder):
-    """`folder` is directly inside `build`. Returns the names of the conditions."""
-    names = write_sources(folder)
-    libraries = sorted({path.parent.name for path in conditions_by_file()})
-    for library in libraries:
+def switched_libraries(folder):
+    return sorted(path.name for path in (folder / "core").iterdir())
+
+
+def link_gate(macros, build, folder):
+    symbols = subprocess.check_output(["nm", build / "bin/keelson-gate"], text=True)
+    symbol = re.search(r" T (_ZN7keelson9scenarios12run_scenario\w+)", symbols)[1]
+    counter = compile_unit(commands_of("stage", build)[0], [HERE / "seed_hits.cc"],
+                           {**macros, "KEELSON_RUN_SYMBOL": symbol}, folder / "seed_hits.cc")
+    link("keelson-gate", build, folder, f"{folder.name}/{counter.name} -Wl,--wrap={symbol}")
+
+
+def build_gate(guards, build, folder):
+    """`folder` is directly inside `build`. Returns the names of the conditions. Other programs need only link()."""
+    subprocess.run(["ninja", "keelson-gate"], cwd=build, check=True)
+    shutil.rmtree(folder, ignore_errors=True)
+    names = write_sources(guards, folder)
+    macros = {"KEELSON_GUARDS": len(names)}
+    for library in switched_libraries(folder):
         print(f"compiling core/{library}", flush=True)
-        compile_library(library, build, folder)
-    for program in PROGRAMS:
-        link(program, libraries, build, folder)
+        compile_library(library, macros, build, folder)
+    link_gate(macros, build, folder)
     return names

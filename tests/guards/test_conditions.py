@@ -14,6 +14,8 @@ from tests.guards.conditions import find_conditions, find_syncs, with_switches
     ("return a && (b || c);", {"a": True, "(b || c)": True, "b": False, "c": False}),
     ("x = {.y = a && b, .z = c ? 1 : 2};", {"a": True, "b": True, "c": False}),
     ("if (const auto x = g(); !x) return;", {"!x": False}),
+    ("return is<A, B>(x) && b;", {"is<A, B>(x)": True, "b": True}),
+    ('g(R"({"a && b": ")"); if (c) { SOMETIMES(m, "c"); } static_assert(a || b);', {}),
     ("while (a) g();", {"a": False}),
     ("if (auto* x = g()) h(); CHECK(a && b); if (c) SOMETIMES(m, \"a && b\"); T&& t = u; // a || b\n", {}),
 ])

@@ -18,7 +18,7 @@ BOUNDS = dict(split_vote=4, only_voter=9, probe_transfer=5, probe_membership=5, 
 TESTS = dict(raft_test="*", probe_test="*", recovery_test="*", node_test="ForcedRecovery*:SyncedFiles*:Readmission*",
              storage_test="*",
              state_test="StagedBodies*:*Mark*:*Durability*:*Birth*:*PowerLoss*:PageChecksums*")
-SECONDS_MAX = 10  # Of the processor. A dropped guard may cause an endless loop.
+SECONDS_MAX = 60  # Of the processor. A dropped guard may cause an endless loop.
 BYTES_MAX = 3 << 30
 
 
@@ -33,11 +33,12 @@ def all_trials(folder):
     trials = [f"walk raft_walk {WALKS}"]
     trials += [f"storm {name} {seed}" for name, seeds in STORMS.items() for seed in range(1, seeds + 1)]
     trials += [f"explore {name} {depth}" for name, depth in BOUNDS.items()]
-    for program, suites in TESTS.items():
-        listed = subprocess.check_output([folder / program, "--gtest_list_tests", f"--gtest_filter={suites}"],
-                                         text=True)
-        trials += [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)]
-    return trials
+    return trials + [trial for program, suites in TESTS.items() for trial in suites_of(folder, program, suites)]
+
+
+def suites_of(folder, program, pattern):
+    listed = subprocess.check_output([folder / program, "--gtest_list_tests", f"--gtest_filter={pattern}"], text=True)
+    return [f"test {program} {suite}" for suite in re.findall(r"^(\S+)\.$", listed, re.M)]
 
 
 def run(folder, trial, **variables):
@@ -46,7 +47,7 @@ def run(folder, trial, **variables):
     program, *arguments = {
         "walk": ["keelson-gate", "run", name, "--seeds", detail, "--jobs", "1", "--limit", "4", "--json",
                  "--until-failure"],
-        "storm": ["keelson-gate", "run", name, "--seed", detail, "--jobs", "1", "--limit", "4", "--json"],
+        "storm": ["keelson-gate", "run", name, "--seed", detail, "--jobs", "1", "--limit", "15", "--json"],
         "explore": ["keelson-sim", "explore", name, "--depth", detail],
         "test": [name, f"--gtest_filter={detail}.*", "--gtest_fail_fast"]}[kind]
     done = subprocess.run([folder / program, *arguments], env={**os.environ, **variables}, cwd=folder, text=True,
