@@ -375,8 +375,10 @@ std::string say_other_builds(const GateReport& report, const Summary& all) {
 }  // namespace
 
 std::string to_text(const GateReport& report, bool is_verbose) {
-  const auto is_file = [](const Summary& each) { return each.evidence.is_counted; };
-  const bool is_full = is_verbose || std::ranges::any_of(report.scenarios, is_file);
+  const auto is_of_user = [](const Summary& each) {
+    return each.evidence.is_counted || each.scenario.is_test();
+  };
+  const bool is_full = is_verbose || std::ranges::any_of(report.scenarios, is_of_user);
   const Summary all = judge(report);
   const ExitCode code = exit_code(report);
   std::string text =
