@@ -34,7 +34,7 @@ inline std::string sentence_of(const OwnCallEvent& event) {
 
 // --- the names of counts, which add up over seeds and shards ---
 //
-//   name = ( "part" | "wanted fault" | "scripted fault" | "expected refusal" ) "|" name
+//   name = ( "part" | "wanted fault" | "scripted fault" | "expected refusal" | "active" ) "|" name
 //        | "call|" workload "|" ending "|" refusal "|" operation
 
 inline constexpr std::string_view kCountOfPart = "part|";
@@ -42,8 +42,11 @@ inline constexpr std::string_view kCountOfWantedFault = "wanted fault|";
 inline constexpr std::string_view kCountOfScriptedFault = "scripted fault|";
 inline constexpr std::string_view kCountOfExpectedRefusal = "expected refusal|";
 inline constexpr std::string_view kCountOfCalls = "call|";
-// It counts the runs in which the test's workloads did anything to the cluster.
-inline constexpr std::string_view kCountOfActiveRuns = "runs with an active workload";
+// It counts the runs in which a workload did anything to the cluster.
+inline constexpr std::string_view kCountOfActiveRuns = "active|";
+
+// The scripts after the faults count as this workload.
+inline constexpr const char* kFinalScripts = "after_faults";
 
 // These are the endings of a call.
 inline constexpr std::string_view kCallDone = "done";

@@ -53,6 +53,11 @@ def test_only_the_named_faults_strike_and_roles_find_their_nodes(gate):
     assert first == former == started != second
 
 
+@pytest.mark.parametrize("script", ["at 0s: wiped_disk n1; at 0s: wiped_disk n2", "at 0s: kill former_leader"])
+def test_a_line_that_never_strikes_is_vacuous(gate, script):
+    assert "never struck" in gate("run", "storm", "--parts", "none", "--script", script, "--length", "1", expect=4).stdout
+
+
 @pytest.mark.parametrize("flags, words", [
     ("--with sqs_fif", "no part 'sqs_fif'; is 'sqs_fifo' meant?"),
     ("--voters 1 --with five_voters", "'five_voters' does not fit 'one_voter'"),

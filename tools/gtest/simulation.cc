@@ -212,7 +212,7 @@ TestVerdict run_seeds(const SimulatedTest& test) {
   if (auto words = simulate::take_handed_command(); !words.empty())
     std::exit(run_command(test, std::move(words)));
   simulate::set_this_program(program_of(test));
-  if (simulate::serve_as_test_worker()) return {};
+  if (simulate::serve_as_test_worker(test.has_fixture_failed)) return {};
   const auto settings = read_settings();
   if (!settings) return {Ending::failed, settings.error().message};
   if (const auto usable = files::check_writable(settings->trace); !usable) {

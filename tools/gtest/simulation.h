@@ -13,6 +13,7 @@ struct SimulatedTest {
   std::function<void(scenarios::RunContext&)> body;
   // Returns whether the program has a test of that name. It may be null.
   bool (*has_test)(const std::string& name) = nullptr;
+  bool has_fixture_failed = false;
 };
 
 // A run is discarded if its arguments miss a precondition. A whole test never is.

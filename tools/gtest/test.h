@@ -93,8 +93,8 @@ void run_test(Test& test, void (Test::*body)(scenarios::RunContext&, Parameters.
     std::apply([&](auto&... each) { (test.*body)(context, std::forward<Parameters>(each)...); },
                arguments);
   };
-  const TestVerdict verdict =
-      run_seeds({std::string(info.test_suite_name()) + "." + info.name(), run, has_test});
+  const TestVerdict verdict = run_seeds({std::string(info.test_suite_name()) + "." + info.name(),
+                                         run, has_test, ::testing::Test::HasFailure()});
   if (verdict.ending == Ending::failed) ADD_FAILURE_AT(info.file(), info.line()) << verdict.text;
   if (verdict.ending == Ending::skipped) GTEST_SKIP() << verdict.text;
 }

@@ -18,7 +18,9 @@
 #include "tools/simulate/commands/replay_command.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/coverage_report.h"
+#include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
+#include "tools/simulate/reports/test_evidence.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
@@ -196,6 +198,12 @@ Summary run_many(const RunCommand& command, const RunTimes& times) {
   constexpr std::uint64_t kSeedsToJudge = 1000;
   if (summary.seeds >= kSeedsToJudge) summary.judge_vacuity(true);
   print_summary(summary, command);
+  // The text has named these. They fail a test in its own program too, however short the run.
+  if (!summary.has_failed()) {
+    std::ranges::move(command.scenario.is_test() ? missing_evidence(summary)
+                                                 : unmet_wishes(summary.counts, summary.seeds),
+                      std::back_inserter(summary.vacuities));
+  }
   return summary;
 }
 

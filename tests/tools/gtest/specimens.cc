@@ -170,6 +170,11 @@ KEELSON_TEST(Odd, Skips) {
   GTEST_SKIP() << "not today";
 }
 
+struct WrongFixture : ::testing::Test {
+  void SetUp() override { ADD_FAILURE(); }
+};
+KEELSON_TEST_F(WrongFixture, HasARightBody) {}
+
 // The variable stands for a rebuild with the fix.
 KEELSON_PROPERTY(Gated, UntilFixed, (unsigned number)) {
   EXPECT_TRUE(number < 10 || std::getenv("IS_FIXED") != nullptr);

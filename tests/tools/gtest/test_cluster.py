@@ -58,7 +58,7 @@ def test_a_fault_reaches_the_clients_and_the_report_begins_with_their_calls(spec
 
 @pytest.mark.parametrize("name, pattern", [
     ("AlwaysRefused", r"put_object of workload 1 never succeeded in \d+ calls, and \d+ got NoSuchBucket"),
-    ("NoCall", "the workload never made a call"),
+    ("NoCall", "workload 1 never made a call"),
     ("ImpossibleFault", "the fault 'ring' never struck"),
 ])
 def test_a_wish_that_no_seed_meets_is_vacuous(specimen, name, pattern):

@@ -60,6 +60,9 @@ def test_the_repeat_line_works_with_other_commands(tester):
     ("show 'my build/app' --seed 1", 2, "name one"),
     ("run 'my build/app' --with crash", 2, "cannot change"),
     ("gate --scenario 'my build/app:Odd.Skips' --seeds 3", 4, "skipped"),
+    ("run 'my build/app:Odd.Skips' --out logs", 4, "skipped"),
+    ("run 'my build/app:WrongFixture.*'", 1, "if its fixture has failed"),
+    ("gate --scenario 'my build/app' --before 'my build/app'", 2, "would excuse every failure"),
 ])
 def test_what_cannot_be_tested_is_no_pass(tester, line, code, words):
     assert words in tester(line, expect=code)

@@ -65,7 +65,9 @@ std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& set
   if (repro.fingerprint.empty() && !scenario_of(repro).is_test()) return 0;
   if (scenario_of(repro).is_described()) return settings.budget_ms.value_or(kSearchMs);
   const std::vector<ScenarioSpec>& named = settings.scenarios;
-  if (!named.empty() && std::ranges::count(named, scenario_of(repro)) == 0) return 0;
+  if (!named.empty() &&
+      std::ranges::count(named, scenario_of(repro).source, &ScenarioSpec::source) == 0)
+    return 0;
   const bool has_rate = best_rate_of(repro) != nullptr;
   return settings.budget_ms.value_or(has_rate ? kSearchMs : kSearchMsOfBuiltInWithoutRate);
 }

@@ -18,6 +18,7 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/test_worker.h"
 #include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
@@ -49,12 +50,18 @@ Result<void> check_before(GateOptions& options) {
   if (fs::equivalent(options.before, ".", error) ||
       fs::equivalent(options.before, kThisProgram, error))
     return refuse("is the present build, and would excuse every failure");
+  for (const ScenarioSpec& each : options.scenarios) {
+    if (each.is_test() &&
+        fs::equivalent(program_in_build(options.before, each.program), each.program, error))
+      return refuse("leads to the present test program, and would excuse every failure");
+  }
+  const auto tests = std::ranges::count_if(options.scenarios, &ScenarioSpec::is_test);
   const auto described = std::ranges::count_if(options.scenarios, &ScenarioSpec::is_described);
   if (!fs::is_directory(options.before, error)) {
     if (described == 0) return files::check_executable(options.before);
     return refuse("is no folder; name a checkout of the code before the change");
   }
-  if (described > 0 && described == std::ssize(options.scenarios)) return {};
+  if (described + tests > 0 && described + tests == std::ssize(options.scenarios)) return {};
   return refuse("is a folder; built-in scenarios need the earlier build of this program");
 }
 

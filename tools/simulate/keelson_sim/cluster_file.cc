@@ -41,6 +41,8 @@ StormChoice choice_in(const programs::Keys& file) {
           fmt::format("'{}' must be a whole number, and not negative", name.str()));
     choice.settings.push_back(fmt::format("{}={}", name.str(), number));
   }
+  // Without any choice, the file would stand for the built-in storm, whose defaults differ.
+  if (choice == StormChoice{.with = ",", .without = ","}) choice.length = "3s";
   return choice;
 }
 

@@ -154,6 +154,8 @@ std::vector<std::string> warnings_of(const Summary& summary) {
         "the command fails with an accepted test, so any later steps of it had no turn, and did "
         "not hold; skip that test, or give each step its own gate");
   }
+  if (summary.scenario.is_test() || summary.scenario.is_chosen_storm())
+    std::ranges::move(doubtful_wishes(summary.counts, summary.seeds), std::back_inserter(warnings));
   std::ranges::move(warnings_about_turns(summary), std::back_inserter(warnings));
   if (evidence.operations == 0 && evidence.health_checks > 0) {
     warnings.push_back(fmt::format(

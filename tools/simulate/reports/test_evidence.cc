@@ -22,6 +22,15 @@ constexpr std::uint64_t kSeedsOfWish = 5;
 constexpr std::uint64_t kRefusalsOfWish = 5;
 constexpr std::uint64_t kCallsOfWish = 20;
 
+struct UnmetWishes {
+  void add(bool is_sure, std::string sentence) {
+    (is_sure ? sure : doubtful).push_back(std::move(sentence));
+  }
+
+  std::vector<std::string> sure;
+  std::vector<std::string> doubtful;
+};
+
 // The names in the result lack the prefix.
 TestCounts counts_under(const TestCounts& counts, std::string_view prefix) {
   TestCounts found;
@@ -52,8 +61,7 @@ std::vector<CountedCalls> calls_in(const TestCounts& counts) {
 }
 
 // Each operation is checked by itself, or a probe that succeeds would hide a put that never does.
-void add_futile_calls(const TestCounts& counts, std::uint64_t seeds,
-                      std::vector<std::string>& unmet) {
+void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes& unmet) {
   struct Sum {
     std::uint64_t calls = 0;
     std::uint64_t refused = 0;
@@ -66,7 +74,8 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds,
   for (const CountedCalls& calls : calls_in(counts)) {
     Sum& sum = sums[{calls.workload, calls.operation}];
     sum.calls += calls.count;
-    if (calls.ending == scenarios::kCallDone || expected.contains(calls.refusal)) {
+    if (calls.ending == scenarios::kCallDone ||
+        expected.contains(calls.refusal.empty() ? calls.ending : calls.refusal)) {
       sum.has_succeeded = true;
       successful_workloads.insert(calls.workload);
     } else if (!calls.refusal.empty()) {
@@ -77,13 +86,40 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds,
   for (const auto& [whose, sum] : sums) {
     const bool is_sure = sum.refused >= kRefusalsOfWish || sum.calls >= kCallsOfWish ||
                          (seeds >= kSeedsOfWish && !successful_workloads.contains(whose.first));
-    if (sum.has_succeeded || !is_sure) continue;
-    unmet.push_back(fmt::format("{} of {} never succeeded in {}", whose.second, whose.first,
-                                counted(sum.calls, "call")));
-    if (sum.refused == 0) continue;
-    unmet.back() += fmt::format(", and {} got {}; if that is intended, call expect_refusal()",
-                                sum.refused, fmt::join(sum.refusals, " or "));
+    if (sum.has_succeeded) continue;
+    const std::string refusals = sum.refused == 0 ? ""
+                                                  : fmt::format(", and {} got {}", sum.refused,
+                                                                fmt::join(sum.refusals, " or "));
+    // A final check may well demand a refusal.
+    unmet.add(
+        is_sure && whose.first != scenarios::kFinalScripts,
+        fmt::format("{} of {} never succeeded in {}{}; if that is intended, call expect_refusal()",
+                    whose.second, whose.first, counted(sum.calls, "call"), refusals));
   }
+}
+
+UnmetWishes wishes_in(const TestCounts& counts, std::uint64_t seeds) {
+  UnmetWishes unmet;
+  add_futile_calls(counts, seeds, unmet);
+  const auto add_zeros = [&](std::string_view prefix, std::uint64_t seeds_of_each,
+                             const char* sentence) {
+    const TestCounts wishes = counts_under(counts, prefix);
+    for (const auto& [name, count] : wishes) {
+      if (count == 0)
+        unmet.add(seeds >= seeds_of_each * wishes.size(),
+                  fmt::format(fmt::runtime(sentence), name));
+    }
+  };
+  add_zeros(scenarios::kCountOfScriptedFault, 0,
+            "a line of the script with '{}' never struck, or had no effect");
+  add_zeros(
+      scenarios::kCountOfWantedFault, kSeedsOfWish,
+      "the fault '{}' never struck; run more seeds, or choose voters and parts that can feel it");
+  add_zeros(scenarios::kCountOfExpectedRefusal, kSeedsOfWish,
+            "no call got the expected refusal '{}'");
+  add_zeros(scenarios::kCountOfActiveRuns, kSeedsOfWish, "{} never made a call");
+  add_zeros(kFinishedRuns, 0, "every run of the test was skipped or discarded");
+  return unmet;
 }
 
 }  // namespace
@@ -105,26 +141,11 @@ std::string say_test_evidence(const TestCounts& counts) {
 }
 
 std::vector<std::string> unmet_wishes(const TestCounts& counts, std::uint64_t seeds) {
-  std::vector<std::string> unmet;
-  add_futile_calls(counts, seeds, unmet);
-  const auto add_zeros = [&](std::string_view prefix, std::uint64_t seeds_of_each,
-                             const char* sentence) {
-    const TestCounts wishes = counts_under(counts, prefix);
-    for (const auto& [name, count] : wishes) {
-      if (count == 0 && seeds >= seeds_of_each * wishes.size())
-        unmet.push_back(fmt::format(fmt::runtime(sentence), name));
-    }
-  };
-  add_zeros(scenarios::kCountOfScriptedFault, 0,
-            "the script's fault '{}' never struck, or had no effect");
-  add_zeros(
-      scenarios::kCountOfWantedFault, kSeedsOfWish,
-      "the fault '{}' never struck; run more seeds, or choose voters and parts that can feel it");
-  add_zeros(scenarios::kCountOfExpectedRefusal, kSeedsOfWish,
-            "no call got the expected refusal '{}'");
-  add_zeros(scenarios::kCountOfActiveRuns, kSeedsOfWish, "the workload never made a call");
-  add_zeros(kFinishedRuns, 0, "every run of the test was skipped or discarded");
-  return unmet;
+  return wishes_in(counts, seeds).sure;
+}
+
+std::vector<std::string> doubtful_wishes(const TestCounts& counts, std::uint64_t seeds) {
+  return wishes_in(counts, seeds).doubtful;
 }
 
 std::string parts_as_text(const TestCounts& counts) {

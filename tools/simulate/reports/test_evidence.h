@@ -16,6 +16,10 @@ std::string say_test_evidence(const scenarios::Evidence::Counts& counts);
 std::vector<std::string> unmet_wishes(const scenarios::Evidence::Counts& counts,
                                       std::uint64_t seeds);
 
+// Returns those that are not sure enough for that, because of few seeds or a likely intent.
+std::vector<std::string> doubtful_wishes(const scenarios::Evidence::Counts& counts,
+                                         std::uint64_t seeds);
+
 // Returns an indented line with the parts that the runs had, or an empty text.
 std::string parts_as_text(const scenarios::Evidence::Counts& counts);
 

@@ -47,10 +47,12 @@ std::optional<int> run_in_test(const std::string& program, const std::string& te
 
 // The other subcommands make their runs in workers.
 bool runs_in_own_process(const std::vector<std::string>& words) {
-  constexpr std::string_view kCommands[] = {"replay", "show", "logs", "files"};
-  return std::ranges::find_first_of(words, kCommands) != words.end() ||
-         std::ranges::any_of(words,
-                             [](const std::string& word) { return word.starts_with("--trace"); });
+  constexpr std::string_view kCommands[] = {"replay", "show", "logs", "files", "run", "gate"};
+  const auto command = std::ranges::find_first_of(words, kCommands);
+  if (command == words.end() || *command == "gate") return false;
+  return *command != "run" || std::ranges::any_of(words, [](const std::string& word) {
+    return word.starts_with("--trace");
+  });
 }
 
 // Returns a spec without a program unless the word names a test, or the file of one.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <iostream>
 
 #include "core/base/number.h"
@@ -31,6 +32,14 @@ pid_t start_test(const std::string& program, const std::string& test, int input,
                      output);
 }
 
+std::string program_in_build(const std::string& build, const std::string& program) {
+  if (build == kThisProgram) return program;
+  std::error_code ignored;
+  return std::filesystem::is_directory(build, ignored)
+             ? (std::filesystem::path(build) / program).string()
+             : build;
+}
+
 pid_t start_test_worker(const std::string& program, const std::string& test, int jobs,
                         int outcomes) {
   const int inherited = dup(outcomes);
@@ -54,15 +63,17 @@ void explain_end_of_test_worker(int status, Outcome& outcome) {
   }
 }
 
-bool serve_as_test_worker() {
+bool serve_as_test_worker(bool has_fixture_failed) {
   const char* const variable = std::getenv(kDescriptorOfOutcomes);
   const auto descriptor = parse_number(variable == nullptr ? "" : variable);
   if (!descriptor) return false;
   const auto answer = [to = static_cast<int>(*descriptor)](std::size_t, Outcome outcome) {
     outcome.is_last = false;  // Only the fork has ended.
+    outcome.skipped
+        .clear();  // Its counts must reach the verdict, which then says why it is vacuous.
     write_to_pipe(to, to_json_line(outcome) + "\n");
   };
-  for (std::string line; std::getline(std::cin, line);) {
+  for (std::string line; !has_fixture_failed && std::getline(std::cin, line);) {
     WorkerPool pool(1);
     pool.begin(0, *job_from_json(line));
     while (pool.is_busy(0)) (void)pool.wait(1000, answer);

@@ -13,6 +13,9 @@ namespace keelson::simulate {
 // Starts only this test of the program, as start_child() does.
 pid_t start_test(const std::string& program, const std::string& test, int input, int output);
 
+// Returns the test program of another build, which is that program or a checkout with it.
+std::string program_in_build(const std::string& build, const std::string& program);
+
 // The test reads its jobs from the first descriptor, and writes their outcomes to the second.
 pid_t start_test_worker(const std::string& program, const std::string& test, int jobs,
                         int outcomes);
@@ -21,6 +24,7 @@ pid_t start_test_worker(const std::string& program, const std::string& test, int
 void explain_end_of_test_worker(int status, Outcome& outcome);
 
 // In a test: answers jobs until its input ends. Returns false at once unless it is such a worker.
-bool serve_as_test_worker();
+// After a failure of its fixture it answers none.
+bool serve_as_test_worker(bool has_fixture_failed);
 
 }  // namespace keelson::simulate

@@ -58,7 +58,7 @@ void WorkerPool::spawn(Worker& worker) {
   const ScenarioSpec& scenario = worker.job.scenario;
   worker.pid = scenario.program.empty()
                    ? start_child(path, {this_program().called_as, "worker"}, input[0], output[1])
-                   : start_test_worker(program_ == kThisProgram ? scenario.program : program_,
+                   : start_test_worker(program_in_build(program_, scenario.program),
                                        scenario.source, input[0], output[1]);
   CHECK(worker.pid > 0);
   close(input[0]);

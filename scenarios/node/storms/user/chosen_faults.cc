@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/faults/script_runner.h"
 #include "scenarios/stage/test_events.h"
@@ -39,9 +40,12 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
     std::uint64_t& count = owner_.struck_[step().fault];
     Nemesis& nemesis = owner_.storm_.nemesis();
     if (owner_.fair_.on_per_thousand[static_cast<std::size_t>(action.kind)] == 0 ||
-        !nemesis.may_begin(action))
+        !nemesis.may_begin(action) ||
+        (row_of(action.kind).has(FaultRow::damages) &&
+         !nemesis.budget().may_harm(action.targets[0])))
       return warn("was skipped, because the cluster of that run need not survive it");
-    ++count;
+    const auto is_vacant = [this](const std::string& word) { return nodes_meant_by(word).empty(); };
+    if (std::ranges::none_of(step().machines, is_vacant)) ++count;
     if (!row_of(action.kind).has(FaultRow::instant))
       owner_.end_ = std::max(owner_.end_, owner_.world_.now() + action.duration);
     nemesis.strike(action);
@@ -80,18 +84,18 @@ void ChosenFaults::count_evidence() const {
   sim::FaultLedger& ledger = world_.ledger();
   if (script_) script_->finish();
   for (const FaultRow& row : fault_table()) {
-    const bool is_scripted =
-        std::ranges::count(recipe_.script, row.name, &programs::ScriptStep::fault) > 0;
-    const auto lines = struck_.find(row.name);
-    std::uint64_t count = lines == struck_.end() ? 0 : lines->second;
-    if (recipe_.wanted_faults.contains(row.name)) {
-      count = row.share != nullptr ? 1 : ledger.plans().begun[row.name];
-    } else if (!is_scripted && lines == struck_.end()) {
-      continue;
-    }
+    const auto lines = std::ranges::count(recipe_.script, row.name, &programs::ScriptStep::fault);
+    const auto struck = struck_.find(row.name);
+    const bool is_wanted = recipe_.wanted_faults.contains(row.name);
+    if (!is_wanted && lines == 0 && struck == struck_.end()) continue;
+    const bool has_begun = is_wanted ? row.share != nullptr || ledger.plans().begun[row.name] > 0
+                                     : struck != struck_.end() && struck->second > 0 &&
+                                           std::cmp_greater_equal(struck->second, lines);
+    const bool has_lost_answer = row.name == name_of(FaultKind::reset_connections) &&
+                                 ledger.plans().begun.contains(programs::kAimedReset);
     storm_.context().report.count(
-        count_of_fault(is_scripted ? kCountOfScriptedFault : kCountOfWantedFault, row.name),
-        row.had_effect(ledger) ? count : 0);
+        count_of_fault(lines > 0 ? kCountOfScriptedFault : kCountOfWantedFault, row.name),
+        (has_begun && row.had_effect(ledger)) || has_lost_answer ? 1 : 0);
   }
 }
 

@@ -76,7 +76,8 @@ Result<void> add_names(StormRecipe& recipe) {
   return {};
 }
 
-// A lease rests on running clocks, and a planner chooses the number of groups itself.
+// A lease rests on running clocks, and a planner or a part such as many_groups chooses the number
+// of groups itself.
 Result<void> fit_parts_to_settings(StormRecipe& recipe) {
   sim::Choices zeros{sim::ChoicesByStream()};
   TRY(const auto named, select_parts(zeros, recipe.parts));
@@ -86,7 +87,7 @@ Result<void> fit_parts_to_settings(StormRecipe& recipe) {
     if (!settings.contains(setting) || settings.at(setting) == 0) continue;
     recipe.parts.needs |= guarantee;
     for (const StormPart* const part : named) {
-      if ((part->weakens & guarantee) != 0)
+      if ((part->weakens & guarantee) != 0 || part->name.ends_with(setting))
         return bad_options("the part '{}' does not fit the setting '{}'", part->name, setting);
     }
   }

@@ -35,10 +35,15 @@ void UserClient::start(std::size_t node) {
   });
 }
 
+void UserClient::note_activity() {
+  const auto count = ground_.counts.find(concat({kCountOfActiveRuns, workload_}));
+  if (count != ground_.counts.end()) count->second = 1;
+}
+
 void UserClient::before_call(std::string_view operation, const std::string& arguments) {
   operation_ = as_short_line(operation);
   call_ = operation_ + " " + as_short_line(arguments);
-  ground_.is_active = ground_.is_active || !workload_.empty();
+  note_activity();
   draw_fault();
   if (is_due(CallFault::pause_before)) pause("before");
   if (is_due(CallFault::kill_before)) kill("before");
@@ -78,7 +83,8 @@ void UserClient::after_call(Outcome outcome, const std::string& refusal, const s
   const std::string detail = as_short_line(refusal + value);
   const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
   world_.trace().note(0, OwnCallEvent{machine_.name(), call_, answer});
-  const auto expected = ground_.counts.find(concat({kCountOfExpectedRefusal, refusal}));
+  const auto expected =
+      ground_.counts.find(concat({kCountOfExpectedRefusal, refusal.empty() ? ending : refusal}));
   if (expected != ground_.counts.end()) ++expected->second;
   if (!workload_.empty())
     ++ground_

@@ -26,14 +26,13 @@ struct ClientGround {
   std::vector<CallFault> faults = {};
   std::uint32_t faults_per_million = 0;  // This share of the calls gets one.
   Evidence::Counts counts = {};          // scenarios/stage/test_events.h has their names.
-  bool is_active = false;                // The test has done something during the faults.
 };
 
 class UserClient : private CallWatcher {
  public:
   using Script = std::function<void(ClusterClient& client)>;
 
-  // The calls count for `workload`. If that is empty, they are neither counted nor struck.
+  // The calls count for `workload`. If that is empty, they are not counted.
   UserClient(ClientGround& ground, sim::Machine& machine, std::string workload, Script script)
       : ground_(ground),
         machine_(machine),
@@ -44,6 +43,8 @@ class UserClient : private CallWatcher {
   void start(std::size_t node);
   bool is_busy() const { return machine_.is_running() || is_killed_; }
   bool is_calling() const { return machine_.world().running() == &machine_; }
+  // Notes that its workload has done something to the cluster.
+  void note_activity();
   // The faults of the next calls belong to the operation of this time. So they stay with it when
   // shrinking removes others.
   void begin_operation(Duration at) { operation_at_ = at; }

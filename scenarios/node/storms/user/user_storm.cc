@@ -71,6 +71,11 @@ struct UserStorm::State {
     phase.emplace_back(ground, context.world.add_machine(name), workload, std::move(script));
   }
 
+  void note_activity() {
+    const auto caller = std::ranges::find_if(during, &UserClient::is_calling);
+    if (caller != during.end()) caller->note_activity();
+  }
+
   void prepare_clients() {
     ground.faults = call_faults_of(recipe);
     ground.faults_per_million =
@@ -182,11 +187,12 @@ void UserStorm::add_client(Script script) {
 
 void UserStorm::add_clients_of_workload(std::vector<Script> scripts) {
   const std::string name = fmt::format("workload {}", ++state_before_run().workloads);
+  state_->ground.counts[concat({kCountOfActiveRuns, name})] = 0;
   for (Script& script : scripts) state_->add(state_->during, name, std::move(script));
 }
 
 void UserStorm::after_faults(Script script) {
-  state_before_run().add(state_->after, "", std::move(script));
+  state_before_run().add(state_->after, kFinalScripts, std::move(script));
 }
 
 void UserStorm::add_invariant(std::string name, std::function<bool()> holds) {
@@ -225,7 +231,6 @@ bool UserStorm::run() {
   draft.run();
   if (context.report.failed()) return false;
   state.faults->count_evidence();
-  if (state.workloads > 0) context.report.count(kCountOfActiveRuns, state.ground.is_active ? 1 : 0);
   return true;
 }
 
@@ -239,7 +244,7 @@ bool UserStorm::is_healed() const {
 }
 
 Cluster& UserStorm::cluster() {
-  state_->ground.is_active = true;
+  state_->note_activity();
   return state_->running().cluster();
 }
 
@@ -255,7 +260,7 @@ std::size_t UserStorm::leader() const {
 bool UserStorm::strike(const std::string& fault) {
   if (!state_->faults_began || std::ranges::any_of(state_->after, &UserClient::is_busy))
     misuse("strike() works only during the faults: call it from add_client() or add_workload()");
-  state_->ground.is_active = true;
+  state_->note_activity();
   return state_->faults->strike(fault);
 }
 

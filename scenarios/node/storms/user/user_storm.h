@@ -33,7 +33,8 @@ class UserStorm {
   void after_faults(Script script);
   // `holds` is called every millisecond, from the first fault on. It must not wait.
   void add_invariant(std::string name, std::function<bool()> holds);
-  // A call with this `error` counts as evidence, as a success does.
+  // A call with this `error` counts as evidence, as a success does. "failed" and "unknown"
+  // stand for calls with those outcomes that no node has refused.
   void expect_refusal(const std::string& error);
 
   // Returns false if a promise was broken. No machine runs afterwards.
