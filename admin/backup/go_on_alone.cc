@@ -98,6 +98,15 @@ Result<GroupRemains> take_group(Survivor& survivor, GroupId group) {
                                                  "is compacted up to index {}; restore a backup",
                                                  to_string(group), remains.log.start.index.value)};
   }
+  const std::set<raft::LogIndex>& damaged = remains.log.damaged;
+  if (survivor.identity.founders.size() > 1 && !damaged.empty() &&
+      *damaged.rbegin() > remains.state.index) {
+    return Error{
+        ErrorCode::corrupt,
+        fmt::format("the log of {} is damaged, and another node may have what it lacks: start "
+                    "all surviving nodes, and run `keelsonctl recover` without --node",
+                    to_string(group))};
+  }
   const raft::Term last_term = std::max(remains.last().term, remains.state.term);
   if (raft::epoch_of(last_term) < raft::epoch_of(remains.log.hard_state.current_term)) {
     return Error{ErrorCode::invalid_argument,

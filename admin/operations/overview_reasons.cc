@@ -101,14 +101,16 @@ void judge_damage(const NodeReport& node, std::vector<Reason>& reasons) {
   std::string named = names.front();
   for (std::size_t i = 1; i < std::min(names.size(), kNamedMax); ++i) named += ", " + names[i];
   if (names.size() > kNamedMax) named += fmt::format(" and {} more", names.size() - kNamedMax);
-  reasons.push_back({.code = "damage",
-                     .text = fmt::format(
-                         "{} has damaged data, and finds no good copy of: {}. "
-                         "Start the nodes that are down, and upgrade older ones. If that does not "
-                         "help, write an object or item again. A message goes when it expires or "
-                         "its queue is purged. `keelsonctl recover --repair` rebuilds an index.",
-                         to_string(node.id), named),
-                     .node = node.id});
+  reasons.push_back(
+      {.code = "damage",
+       .text =
+           fmt::format("{} has damaged data, and finds no good copy of: {}. "
+                       "Start the nodes that are down, and upgrade older ones. If that does not "
+                       "help, write it again or delete it. Scans, streams and FIFO groups stop at "
+                       "it unless `keelsonctl recover --accept-lost-values` was run. "
+                       "`keelsonctl recover --repair` rebuilds an index.",
+                       to_string(node.id), named),
+       .node = node.id});
 }
 
 const NodeReport::Group* leader_report(const NodeReports& reports, GroupId group) {
@@ -201,8 +203,9 @@ void judge_rollback(const NodeReport& node, std::vector<Reason>& reasons) {
   reasons.push_back(
       {.code = "rollback",
        .text = fmt::format(
-           "The disk of {} was rolled back, so it has no vote in {} until a leader admits it "
-           "again. If all nodes run and none leads, run `keelsonctl recover`.",
+           "The disk of {} was rolled back or has lost the end of its log, so it has no vote in {} "
+           "until a leader admits it again. If all nodes run and none leads, run `keelsonctl "
+           "recover`.",
            to_string(node.id), list_of(waiting)),
        .node = node.id});
 }

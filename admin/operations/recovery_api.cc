@@ -8,6 +8,7 @@
 #include "admin/operations/affected.h"
 #include "admin/requests/json_body.h"
 #include "admin/requests/key_text.h"
+#include "core/recovery/advice.h"
 
 namespace keelson::admin {
 
@@ -35,6 +36,22 @@ json::array open_transactions(const recovery::Survey& survey) {
   return list;
 }
 
+const char* name_of_loss(recovery::Loss loss) {
+  constexpr const char* kNames[] = {"nothing", "damaged_rows", "latest_writes", "since_backup",
+                                    "whole_group"};
+  return kNames[static_cast<std::size_t>(loss)];
+}
+
+json::array ways_json(const recovery::Survey& survey) {
+  constexpr const char* kActions[] = {"start_nodes", "recover", "restore"};
+  json::array ways;
+  for (const recovery::Way& way : advise(survey).ways) {
+    ways.push_back(json::object{{"action", kActions[static_cast<std::size_t>(way.action)]},
+                                {"loses", name_of_loss(way.loss)}});
+  }
+  return ways;
+}
+
 json::object lost_group_json(GroupId group, const recovery::Survey& survey,
                              const kv::ShardMap& map) {
   json::object lost{{"id", to_string(group)},
@@ -50,6 +67,7 @@ json::object lost_group_json(GroupId group, const recovery::Survey& survey,
                                    {"index", best->last_index.value},
                                    {"is_damaged", best->is_damaged || best->lacks_entries}};
   }
+  lost["loses"] = name_of_loss(loss_of_recovery(survey, group));
   lost["voters"] = std::move(voters);
   return lost;
 }
@@ -103,6 +121,7 @@ Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline dead
                     {"without_leader", std::move(without_leader)},
                     {"transactions", open_transactions(survey)},
                     {"lost", json::array()},
+                    {"ways", ways_json(survey)},
                     {"affected", nullptr},
                     {"repair", repair_json(recovery, survey, deadline)}};
   if (lost.empty()) return body;
@@ -130,14 +149,28 @@ OrRefusal<std::set<Id>> ids_in(const JsonBody& body, std::string_view name,
   return ids;
 }
 
+OrRefusal<void> expect_only_flag(const JsonBody& body, std::string_view name) {
+  TRY(bool is_alone, body.flag(name));
+  for (const char* const other : {"accept_data_loss", "accept_lost_values", "lost", "repair"}) {
+    is_alone = is_alone && (other == name || body.find(other) == nullptr);
+  }
+  if (!is_alone) return bad_field(name, "must be true, and the only field");
+  return {};
+}
+
 api::HttpResponse request_repair(recovery::Recovery& recovery, const JsonBody& body,
                                  Deadline deadline) {
-  TRY(const bool is_wanted, body.flag("repair"));
-  if (!is_wanted || body.find("accept_data_loss") != nullptr || body.find("lost") != nullptr) {
-    return bad_field("repair", "must be true, and the only field");
-  }
+  TRY(expect_only_flag(body, "repair"));
   const auto requested = recovery.repairs().request(deadline);
   return requested ? no_content() : explain_error(requested.error());
+}
+
+api::HttpResponse accept_lost_values(recovery::Recovery& recovery, const JsonBody& body,
+                                     Deadline deadline) {
+  TRY(expect_only_flag(body, "accept_lost_values"));
+  const auto names = recovery.accept_losses(deadline);
+  if (!names) return explain_error(names.error());
+  return json_answer(200, json::object{{"accepted", json::array(names->begin(), names->end())}});
 }
 
 }  // namespace
@@ -150,7 +183,10 @@ api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRe
     const auto losses = describe_losses(recovery, deadline);
     return losses ? json_answer(200, *losses) : explain_error(losses.error());
   }
-  TRY(const JsonBody body, JsonBody::of(request, {"accept_data_loss", "lost", "repair"}));
+  TRY(const JsonBody body,
+      JsonBody::of(request, {"accept_data_loss", "accept_lost_values", "lost", "repair"}));
+  if (body.find("accept_lost_values") != nullptr)
+    return accept_lost_values(recovery, body, deadline);
   if (body.find("repair") != nullptr) return request_repair(recovery, body, deadline);
   TRY(const std::set<GroupId> groups, ids_in(body, "accept_data_loss", parse_group_id));
   TRY(const std::set<NodeId> machines, ids_in(body, "lost", parse_node_id));

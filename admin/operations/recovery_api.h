@@ -1,11 +1,13 @@
 // The admin API of core/recovery, at /admin/api/v1/recovery. The node that is asked does the work.
 //
 //   GET   {answered:[node], silent:[node], without_leader:[group], transactions:[id],
-//          lost:[{id, has_keys, voters:[node], replica: {node, term, index} | null}],
+//          lost:[{id, has_keys, loses, voters:[node], replica: {node, term, index} | null}],
+//          ways:[{action, loses}], the best first, with the names of core/recovery/advice.h,
 //          affected: see admin/operations/affected.h, or null if no group is lost,
 //          repair: {state: "none" | "due" | "done" | "unknown",
 //                   findings:[{kind, name, what, item, text, is_loss}]}}
 //   POST  {repair: true} asks for a repair pass, needs the role "full", and answers 204
+//   POST  {accept_lost_values: true} needs the role "full", and answers {accepted:[name]}
 //   POST  {accept_data_loss:[group], lost?:[machine]} needs the role "full", and answers
 //         {recovered:[{id, node, index}], transactions:[id]}. The index is 0 for an empty group.
 //

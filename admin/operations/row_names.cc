@@ -57,6 +57,9 @@ std::string name_of_row(const Clock& clock, kv::Store& store, BytesView key) {
     return fmt::format("a message of queue {} (row {})", name,
                        to_hex(key.substr(api::sqs::kKindAt + 1)));
   }
+  if (holds_client_data(key)) {
+    return fmt::format("a stream record of table {} (row {:016x})", name, hash64(key));
+  }
   return fmt::format("key {} of {} {}", key_text(key),
                      owner.kind == KeyOwner::Kind::table ? "table" : "queue", name);
 }

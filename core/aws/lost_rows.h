@@ -3,6 +3,9 @@
 // They work as those of kv::Store. But a row whose value is lost comes with its version and an
 // empty value, and its key is added to `lost`, unless that is null. The rows are then not of one
 // moment. A value that cannot be read for now still fails the call.
+//
+// No answer to a client may hide such a row. A reader returns what lies before it and then fails,
+// unless an operator has accepted the loss (core/kv/accepted_loss.h).
 #pragma once
 
 #include <optional>

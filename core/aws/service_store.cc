@@ -35,7 +35,7 @@ Kind kind_of(StoreCall call, ErrorCode code) {
 }  // namespace
 
 StoreFailure failure_of(StoreCall call, const Error& error) {
-  return {kind_of(call, error.code), error.message};
+  return {kind_of(call, error.code), error.message, error.code == ErrorCode::conflict};
 }
 
 std::string StoreFailure::message() const {

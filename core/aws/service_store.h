@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/aws/lost_rows.h"
+#include "core/kv/accepted_loss.h"
 #include "core/kv/store.h"
 #include "core/runtime/random.h"
 
@@ -34,7 +35,8 @@ struct StoreFailure {
     unknown,       // The write may have happened, or may yet happen.
   };
   Kind kind;
-  std::string why;  // What the store says.
+  std::string why;           // What the store says.
+  bool is_outdated = false;  // What the caller had assumed is not so any more.
 
   // The same in words for clients.
   std::string message() const;
@@ -96,6 +98,11 @@ class ServiceStore {
   }
   Outcome<kv::ScanReply> scan_around_lost(kv::ScanRequest request, Deadline deadline) {
     return explained(StoreCall::read, api::scan_around_lost(store_, std::move(request), deadline));
+  }
+  // True if an operator lets readers pass this version of a row, whose value is lost.
+  Outcome<bool> is_loss_accepted(BytesView key, std::uint64_t version, Deadline deadline) {
+    KEELSON_TRY(const Values found, get({kv::acceptance_key(key)}, deadline));
+    return kv::is_accepted(found[0], version);
   }
   // A batch without a token is given one.
   Outcome<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) {

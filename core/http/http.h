@@ -135,6 +135,7 @@ struct HttpRequest {
   bool is_secure = false;
   std::string tls_version;  // "1.2" or "1.3". Empty unless the client's TLS ends at this node.
   Instant arrived;  // When the last octet had been read; of the head, where the body is streamed.
+  bool lacks_memory = false;  // The server refuses it because other requests have all memory.
 
   // Compares the method. This costs less than `method == "GET"`, which calls strlen().
   bool is(std::string_view wanted_method) const { return method == wanted_method; }

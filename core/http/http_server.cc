@@ -276,7 +276,7 @@ bool HttpServer::serve_one(Session& session) {
       return refuse(session, session.parser().error()->status, session.parser().error()->message);
     case Reading::complete:
       if (session.memory != nullptr && !session.memory->admit_to_handler(request)) {
-        return refuse(session, 503, kShortOfMemory);
+        return refuse_for_memory(session);
       }
       return respond(session, nullptr);
     case Reading::streamed:
@@ -307,7 +307,7 @@ bool HttpServer::respond(Session& session, RequestBody* body) {
   if (request.body.size() > RequestMemory::kSmallBytes) Bytes().swap(request.body);
   if (session.memory != nullptr && !request.is("HEAD") &&
       !session.memory->admit_response(response)) {
-    return refuse(session, 503, kShortOfMemory);
+    return refuse_for_memory(session);
   }
   const bool ends_with_connection =
       response.source && !response.source->size() && request.minor_version == 0;
@@ -348,8 +348,8 @@ HttpServer::Reading HttpServer::read_request(Session& session) {
 HttpServer::Reading HttpServer::read_body(Session& session, Deadline deadline) {
   HttpRequestParser& parser = session.parser();
   Bytes& body = parser.request().body;
-  const auto lacks = [&](std::string_view what) {
-    refuse(session, 503, what);
+  const auto lacks = [&] {
+    refuse_for_memory(session);
     return Reading::closed;
   };
   // If it fails, so does the read that follows.
@@ -361,15 +361,18 @@ HttpServer::Reading HttpServer::read_body(Session& session, Deadline deadline) {
     if (session.reader.has_unread()) session.reader.parse();
     if (parser.error()) return Reading::refused;
     if (parser.body_bytes() > RequestMemory::kSmallBytes && options_.memory != nullptr) {
-      if (!arrived.append(std::exchange(body, {}))) return lacks(kShortOfMemory);
+      if (!arrived.append(std::exchange(body, {}))) return lacks();
     }
     if (parser.done()) break;
     if (!read_more(session, deadline)) return Reading::closed;
   }
   if (arrived.size() == 0) return Reading::complete;
-  if (!options_.memory->admit_body(arrived.size())) return lacks(kShortOfMemory);
+  if (!options_.memory->admit_body(arrived.size())) return lacks();
   auto whole = arrived.take_all();
-  if (!whole) return lacks(whole.error().message);
+  if (!whole) {
+    refuse(session, 503, whole.error().message);
+    return Reading::closed;
+  }
   body = *std::move(whole);
   return Reading::complete;
 }
@@ -462,6 +465,12 @@ bool HttpServer::refuse(Session& session, int status, std::string_view message) 
   if (status == 503) response.headers.set("Retry-After", "1");
   (void)answer(session, response, true);
   return false;
+}
+
+// The session ends, so no later request has the flag.
+bool HttpServer::refuse_for_memory(Session& session) {
+  session.parser().request().lacks_memory = true;
+  return refuse(session, 503, kShortOfMemory);
 }
 
 std::string_view HttpServer::date() {

@@ -109,6 +109,7 @@ class HttpServer {
   bool stream(Session& session, BodySource& source, std::uint64_t sent);
   bool send_out(Session& session, Bytes more);
   bool refuse(Session& session, int status, std::string_view message);
+  bool refuse_for_memory(Session& session);
 
   std::string_view date();
 

@@ -5,6 +5,7 @@
 // whatever copies, digests or counts rows carries it along:
 //   0 "c"                         the group's clock: last timestamp, safe point, ceiling
 //   0 "d" cluster                 in the default group: core/placement/directory.h
+//   0 "g"                         the gaps that a recovery has left: core/recovery/losses.h
 //   0 "h" key' end:u64 (big)      an old version of a key, which `end` has ended: as its version
 //                                 says, it had begun at that timestamp. key' is the key with each
 //                                 octet 0 as 0 255, and 0 1 at the end: the order of keys is kept

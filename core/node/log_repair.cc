@@ -23,8 +23,8 @@ std::string LogRepair::problem() const {
     const raft::Raft& core = raft_.core(group);
     if (core.last_applicable() == core.last_log_index()) continue;
     return fmt::format(
-        "Entry {} of {} is damaged in its log, and no peer has sent it yet. Start the nodes that "
-        "are down. If none is, run `keelsonctl recover`.",
+        "Entry {} of {} is damaged in its log, and no peer has sent it yet. "
+        "`keelsonctl recover` names the best way out.",
         core.last_applicable().next().value, to_string(group));
   }
   if (!wal_.damaged_segments().empty()) {
@@ -39,12 +39,15 @@ void LogRepair::run() {
   while (true) {
     // The damage to a large value may reach beyond it.
     wal_.note_damage(state_.damage().newest_damaged_segment());
-    if (wal_.damaged_segments().empty()) {
+    const bool is_damaged = !wal_.damaged_segments().empty();
+    const auto is_stuck = [this](GroupId group) { return wanted_in(group).has_value(); };
+    if (!is_damaged && env_.clock.now() >= scrub_at_.at) scrub_slice();
+    if (wal_.damaged_segments().empty() && std::ranges::none_of(raft_.groups(), is_stuck)) {
       pause = config_.heartbeat_interval;
-      env_.clock.now() >= scrub_at_.at ? scrub_slice() : state_.damage().wait(scrub_at_);
+      state_.damage().wait(scrub_at_);
       continue;
     }
-    for (const GroupId group : raft_.groups()) fetch_entries(group);
+    for (const GroupId group : raft_.groups()) ask_peers(group);
     const auto rewrite = [this](GroupId group) { return rewrite_large_entries(group).has_value(); };
     if (is_time_to_cut() && std::ranges::all_of(raft_.groups(), rewrite)) (void)raft_.compact_now();
     env_.scheduler.sleep_for(pause);
@@ -66,31 +69,51 @@ void LogRepair::scrub_slice() {
   scrub_at_ = Deadline::in(env_.clock, pause);
 }
 
-void LogRepair::fetch_entries(GroupId group) {
-  const raft::Raft& core = raft_.core(group);
-  std::vector<NodeId> peers = core.configuration().nodes();
-  std::erase(peers, config_.node_id);
-  // A peer that hangs must not hold up every entry.
-  std::set<NodeId> silent;
-  const auto call = [&, ask = recovery_.caller(2 * config_.election_timeout)](
-                        NodeId peer, const recovery::Request& request) {
-    auto reply = ask(peer, request);
-    if (!reply) silent.insert(peer);
-    return reply;
-  };
-  while (core.last_applicable() < core.last_log_index() && !core.is_replaced()) {
-    const raft::LogIndex index = core.last_applicable().next();
-    const auto copy = recovery::fetch_entry(call, peers, group, {index, core.log().term_at(index)});
-    if (!copy) return;
-    raft_.repair_entry(group, *copy);
-    std::erase_if(peers, [&](NodeId peer) { return silent.contains(peer); });
+// A node that has left the group may still have the entry, so all peers are asked.
+void LogRepair::ask_peers(GroupId group) {
+  std::set<NodeId> peers = recovery_.epochs().peers();
+  std::optional<raft::LogStart> asked;
+  while (const auto wanted = wanted_in(group)) {
+    if (std::exchange(asked, wanted) == wanted) return;
+    for (const NodeId donor : raft_.conclude(group, collect_answers(group, *wanted, peers))) {
+      const auto fetched = recovery_.snapshots().fetch(
+          recovery_.caller(10 * config_.election_timeout), donor, group);
+      if (fetched) break;
+      env_.log.event("raft", fmt::format("{}: gets no snapshot from {}: {}", to_string(group),
+                                         to_string(donor), fetched.error().message));
+    }
   }
+}
+
+std::optional<raft::LogStart> LogRepair::wanted_in(GroupId group) const {
+  return raft::EntryRepair::wanted_by(raft_.core(group));
+}
+
+// Removes the peers that do not answer, because one that hangs must not hold up every entry.
+raft::EntryRepair LogRepair::collect_answers(GroupId group, const raft::LogStart& entry,
+                                             std::set<NodeId>& peers) {
+  const recovery::CallPeer call = recovery_.caller(2 * config_.election_timeout);
+  raft::EntryRepair repair(entry);
+  for (const NodeId peer : std::set(peers)) {
+    auto reply = call(peer, {recovery::EntryRequest{group, entry, config_.node_id}});
+    if (!reply) {
+      peers.erase(peer);
+    } else if (reply->at == entry) {
+      repair.add(peer,
+                 {.kind = raft::EntryAnswer::Kind::has_entry, .data = std::move(reply->entry)});
+      break;
+    } else {
+      repair.add(peer, std::move(reply->answer));
+    }
+  }
+  return repair;
 }
 
 // Peers without a leader may still need this node's entries. But an entry that the state includes
 // is cut at once, because it keeps this node from becoming their leader. A node with a damaged
 // state keeps its log, since it can send no snapshot.
 bool LogRepair::is_time_to_cut() const {
+  if (wal_.damaged_segments().empty()) return false;
   return std::ranges::any_of(raft_.groups(), [this](GroupId group) {
     const raft::Raft& core = raft_.core(group);
     const std::set<raft::LogIndex>& damaged = core.log().damaged();

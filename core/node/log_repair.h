@@ -2,8 +2,9 @@
 // damaged segments.
 //
 // A leader sends such entries by itself (core/raft/damaged_entries.cc). But no node with one stands
-// for election, so without a leader this class asks the peers. A repaired entry is only in memory.
-// It reaches the disk again with the state, and then the log is cut behind the segment.
+// for election, so without a leader this class asks the peers (core/raft/entry_repair.h).
+// A repaired entry is only in memory. It reaches the disk again with the state, and then the log is
+// cut behind the segment.
 #pragma once
 
 #include <string>
@@ -39,7 +40,10 @@ class LogRepair {
  private:
   void run();
   void scrub_slice();
-  void fetch_entries(GroupId group);
+  void ask_peers(GroupId group);
+  std::optional<raft::LogStart> wanted_in(GroupId group) const;
+  raft::EntryRepair collect_answers(GroupId group, const raft::LogStart& entry,
+                                    std::set<NodeId>& peers);
   bool is_time_to_cut() const;
   Result<void> rewrite_large_entries(GroupId group);
 

@@ -17,6 +17,7 @@
 #include "core/http/spool.h"
 #include "core/node/cluster_shape.h"
 #include "core/node/collector_contexts.h"
+#include "core/node/gap_guard.h"
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
 #include "core/node/key_heat.h"
@@ -84,13 +85,14 @@ class Node::Adapters : public api::s3::BlobSharing {
   // What is read and written goes by `store`; the coordinator says who leads.
   Adapters(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
            const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
-           kv::Coordinator& coordinator, recovery::Repairs& repairs, api::Metrics& to_show,
+           kv::Coordinator& coordinator, recovery::Recovery& recovery, api::Metrics& to_show,
            api::RequestMemory& memory, const api::Credentials* credentials,
            const KeyRequirement& keys, const Clock& machine)
       : peer_versions(raft, transport, config.node_id),
-        s3(env.clock, env.scheduler, env.random, store, credentials,
+        guarded(store, recovery.losses()),
+        s3(env.clock, env.scheduler, env.random, guarded, credentials,
            options_of_listener(config, env.workers, memory, machine)),
-        collectors(env, store, repairs),
+        collectors(env, store, recovery.repairs()),
         s3_collector(collectors.gate(s3.context()), coordinator,
                      {.interval = config.s3_collect_interval,
                       .writer_grace = config.s3_collect_grace,
@@ -100,7 +102,7 @@ class Node::Adapters : public api::s3::BlobSharing {
                   [&](const Bytes& key) { return may_have(coordinator, state, key); }),
         s3_expirer(collectors.gate(s3.context()), coordinator,
                    {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
-        dynamodb(env.clock, env.scheduler, env.random, store, credentials,
+        dynamodb(env.clock, env.scheduler, env.random, guarded, credentials,
                  {.region = api::home_region(config.region),
                   .upkeep_interval = config.dynamodb_upkeep_interval,
                   .sweep_interval = config.dynamodb_sweep_interval,
@@ -118,7 +120,7 @@ class Node::Adapters : public api::s3::BlobSharing {
             sqs.context(), store, coordinator, to_show,
             {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         repair(env, {.interval = config.election_timeout, .step_time = config.request_timeout},
-               coordinator, repairs),
+               coordinator, recovery.repairs()),
         s3_guard(env, config, keys, s3, &s3),
         dynamodb_guard(env, config, keys, dynamodb),
         sqs_guard(env, config, keys, sqs),
@@ -190,6 +192,7 @@ class Node::Adapters : public api::s3::BlobSharing {
   }
 
   mutable PeerVersions peer_versions;
+  GapGuard guarded;
   api::S3Adapter s3;
   CollectorContexts collectors;
   api::s3::Janitor s3_collector;
@@ -385,7 +388,7 @@ void Node::start_placement() {
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   adapters_ = std::make_unique<Adapters>(
-      env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_, recovery_->repairs(),
+      env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_, *recovery_,
       metrics_, *request_memory_, credentials_.empty() ? nullptr : &credentials_, *key_requirement_,
       clock_.machine());
   listeners_ = std::make_unique<Listeners>(
@@ -507,6 +510,7 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   value_repair_->stop();
   state_replacement_->stop();
   log_repair_->stop();
+  recovery_->losses().stop();
   self_recovery_->stop();
   placement_->stop();
   recovery_->epochs().stop();

@@ -10,12 +10,21 @@
 namespace keelson {
 
 Result<void> Node::open_data_directory(Deadline deadline) {
-  const storage::WalOptions options{.segment_bytes = config_.wal_segment_bytes,
-                                    .preallocate_bytes = config_.wal_preallocate_bytes,
-                                    .large_entry_bytes = config_.body_bytes_least,
-                                    .keeps_outlines = true,
-                                    .summarize = kv::append_summary};
+  storage::WalOptions options{.segment_bytes = config_.wal_segment_bytes,
+                              .preallocate_bytes = config_.wal_preallocate_bytes,
+                              .large_entry_bytes = config_.body_bytes_least,
+                              .keeps_outlines = true,
+                              .summarize = kv::append_summary};
   TRY(restore_small_files(env_, deadline));
+  TRY(const auto before, storage::read_identity(env_.disk, deadline));
+  if (before && !before->founders.empty()) {
+    auto marks = raft::PeerMarks::read(env_.disk, deadline);
+    if (marks) options.batches_least = (*marks)[before->incarnation].synced;
+    options.accepts_lost_end = true;
+    options.on_lost_end = [this, identity = *before](const Error& loss) {
+      return rollback_.renew_at_start(loss, identity);
+    };
+  }
   TRY(wal_,
       storage::open_data_directory(
           env_, {.cluster_id = config_.cluster_id, .node_id = config_.node_id}, options, deadline));
@@ -26,6 +35,7 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   TRY(group_file_->open(deadline));
   rollback_.open(deadline);
   marks_ = std::make_unique<raft::PeerMarks>(env_, wal_->batches_synced());
+  marks_->store_own_as(identity_.incarnation);
   marks_->start(config_.heartbeat_interval / 2, deadline);
   log_ = std::make_unique<Log>(*wal_, *marks_);
   if (!identity_.founders.empty()) TRY(copy_small_files(env_.disk, deadline));

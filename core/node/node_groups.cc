@@ -34,6 +34,12 @@ void Node::add_group(GroupId group, const std::map<NodeId, Incarnation>& founder
     }
   }
   auto recovered = wal_->take_recovered(group);
+  // A log that has lost its end may not know the term of its state.
+  if (const raft::Term term = state_->label(group).term;
+      rollback_.noticed_ms() && term > recovered.hard_state.current_term) {
+    recovered.hard_state = {term, std::nullopt};
+    wal_->append(group, recovered.hard_state, {});
+  }
   raft_->add_group(group, options,
                    {.hard_state = recovered.hard_state,
                     .start = recovered.start,

@@ -42,12 +42,14 @@ void Node::start_recovery() {
   self_recovery_->start();
   log_repair_ = std::make_unique<LogRepair>(env_, config_, *raft_, *state_, *wal_, *recovery_);
   log_repair_->start();
+  recovery_->losses().watch();
 }
 
 // A part that has not started yet will take the incarnation from `identity_`.
 void Node::on_rolled_back(NodeId witness) {
   rollback_.renew(witness, identity_, [this](Incarnation incarnation) {
     identity_.incarnation = incarnation;
+    marks_->store_own_as(incarnation);
     if (raft_ != nullptr) raft_->renew_incarnation(incarnation);
     if (readiness_ != nullptr) readiness_->renew_incarnation(incarnation);
     if (recovery_ != nullptr) recovery_->renew_incarnation(incarnation);
@@ -70,7 +72,8 @@ std::vector<GroupId> Node::groups_before_rollback() const {
 
 std::vector<std::string> Node::disk_problems() const {
   if (log_repair_ == nullptr) return {};
-  std::vector<std::string> all{log_repair_->problem(), value_repair_->problem(), scrub_->problem()};
+  std::vector<std::string> all{log_repair_->problem(), value_repair_->problem(), scrub_->problem(),
+                               recovery_->losses().problem()};
   std::erase(all, "");
   return all;
 }

@@ -41,6 +41,13 @@ void Rollback::renew(NodeId witness, storage::Identity identity,
   });
 }
 
+Result<void> Rollback::renew_at_start(const Error& loss, storage::Identity identity) {
+  env_.log.event("node", "its log is damaged: " + loss.message +
+                             ". This node has no vote until it is admitted again");
+  identity.incarnation = storage::draw_incarnation(env_);
+  return store(identity, env_.clock.wall_ms());
+}
+
 Result<void> Rollback::store(const storage::Identity& identity, std::int64_t now_ms) {
   TRY(rollback_file().write(env_.disk, std::to_string(now_ms), Deadline::never()));
   TRY(storage::write_identity(env_.disk, identity, Deadline::never()));

@@ -1,5 +1,5 @@
 // Rollback: what a node does when it learns that its disk has gone back to an earlier state
-// (core/transport/peer_marks.h).
+// (core/transport/peer_marks.h), or that its log has lost its end.
 //
 // It has forgotten votes and acknowledgements, as if it had lost the disk. So its data directory
 // takes a new incarnation, which no group counts until a leader has admitted it
@@ -29,6 +29,8 @@ class Rollback {
   // Never suspends.
   void renew(NodeId witness, storage::Identity identity,
              std::function<void(Incarnation)> on_renewed);
+  // Does the same at once, for a start that finds the end of its log gone.
+  Result<void> renew_at_start(const Error& loss, storage::Identity identity);
   void stop() { fiber_.stop(); }
 
   // Returns when the last rollback was noticed, in milliseconds since 1970.

@@ -56,7 +56,9 @@ Result<void> restore_small_files(Env& env, Deadline deadline) {
     const Error& error = own.error();
     if (error.code != ErrorCode::corrupt && error.code != ErrorCode::not_found) continue;
     const auto copy = read_small_file(env.disk, storage::kCopiesFolder, name, deadline);
-    if (!copy && copy.error().code == ErrorCode::io_error) return copy.error();
+    // Only IDENTITY is sure to have existed.
+    const bool is_needed = error.code == ErrorCode::corrupt || name == "IDENTITY";
+    if (is_needed && !copy && copy.error().code == ErrorCode::io_error) return copy.error();
     if (!copy) continue;
     TRY(write_small_file(env.disk, "", name, *copy, deadline));
     TRY(env.disk.sync_directory("", deadline));

@@ -115,6 +115,10 @@ void StateReplacement::release_old_state() {
     // Without its state, this node may not know that it has left the group.
     const auto leader = client_.leader_of(group);
     const auto report = leader ? ask(*leader, group, /*wants_check=*/false) : std::nullopt;
+    if (leader && (!report || !report->leads)) {
+      client_.correct(group, *leader, report ? ErrorCode::not_leader : ErrorCode::timed_out,
+                      Deadline::in(env_.clock, config_.election_timeout));
+    }
     if (!report || !report->leads || report->has_caller) missing.push_back(group);
   }
   if (!missing.empty() && !new_state_fits_only_alone(missing)) return;

@@ -8,6 +8,7 @@
 #include "core/base/packed.h"
 #include "core/kv/command.h"
 #include "core/node/scrub.h"
+#include "core/placement/checked_file.h"
 #include "core/raft/protocol_version.h"
 
 namespace keelson {
@@ -20,6 +21,10 @@ constexpr char kHasCopy = 'v';
 constexpr BytesView kHasNoCopy = "n";
 
 constexpr std::size_t kNamedSeriesMax = 100;
+
+placement::CheckedFile damage_file() {
+  return {"DAMAGE", "keelson damage 1\n"};
+}
 
 std::set<GroupId> groups_in(const std::vector<std::pair<GroupId, kv::DamagedValue>>& values) {
   std::set<GroupId> groups;
@@ -115,10 +120,12 @@ std::string ValueRepair::name_of(BytesView key) {
 // Values that were just found come first. Those that had no copy take a tenth of the time at most.
 void ValueRepair::run() {
   kv::StateStore::Damage& damage = state_.damage();
+  recall_damage();
   Instant retry_at = env_.clock.now();
   while (true) {
     const Instant begun = env_.clock.now();
     const bool retries = begun >= retry_at;
+    store_damage();
     std::set<Bytes> tried;
     for (const auto& [group, value] : damage.values()) {
       if (!retries && unrepaired_.contains(value.key)) continue;
@@ -139,6 +146,7 @@ void ValueRepair::run() {
       }
     }
     unrepaired_ = std::move(left);
+    store_damage();
     const Instant now = env_.clock.now();
     if (retries) retry_at = now + 2 * config_.election_timeout + 10 * (now - begun);
     const auto is_known = [this](const auto& each) {
@@ -147,6 +155,29 @@ void ValueRepair::run() {
     if (!std::ranges::all_of(damage.values(), is_known)) continue;
     damage.wait(unrepaired_.empty() ? Deadline::never() : Deadline{retry_at});
   }
+}
+
+// A read notes the damage that is still there.
+void ValueRepair::recall_damage() {
+  const auto file = damage_file().read(env_.disk, Deadline::never());
+  if (!file || !*file || !unpack(**file, stored_)) return;
+  for (const auto& [group, key] : stored_) {
+    if (state_.applied_index(group) == raft::LogIndex()) continue;
+    if (!key.empty()) {
+      (void)state_.scan(group, key, key + '\0', 1);
+    } else if (const auto snapshot = state_.open_snapshot(group)) {
+      const auto checked = (*snapshot)->check_rest(UINT64_MAX);
+      if (!checked) state_.damage().note(group, checked.error());
+    }
+  }
+}
+
+void ValueRepair::store_damage() {
+  std::set<std::pair<GroupId, Bytes>> known;
+  for (const auto& [group, value] : state_.damage().values()) known.emplace(group, value.key);
+  for (const auto& [group, error] : state_.damage().groups()) known.emplace(group, Bytes());
+  if (known == stored_) return;
+  if (damage_file().write(env_.disk, packed(known), Deadline::never())) stored_ = std::move(known);
 }
 
 // Such a peer cannot give its copy, nor take a snapshot with a lost value. It can serve its copy.

@@ -2,10 +2,14 @@
 //
 // A read repairs what it meets by itself (core/state/state_damage.h). A fiber of this class repairs
 // what the scrub finds, and tries the rest again until a copy turns up or the row goes.
+//
+// The file DAMAGE lists the damage that is not repaired, so that a start looks there first. It is
+// only a hint: without it, reads and the scrub find the damage again.
 #pragma once
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,6 +51,8 @@ class ValueRepair : private kv::ValueSource {
   Result<Bytes> fetch(GroupId group, const kv::DamagedValue& value) override;
   std::string name_of(BytesView key) override;
   void run();
+  void recall_damage();
+  void store_damage();
   void hand_over_to_older_peer(GroupId group);
 
   Env& env_;
@@ -58,6 +64,8 @@ class ValueRepair : private kv::ValueSource {
   const raft::MessageSender* transport_ = nullptr;
   std::function<std::string(BytesView key)> name_;
   std::map<Bytes, std::string> unrepaired_;  // It has the name of each key.
+  // The file has these. An empty key stands for the pages of a group.
+  std::set<std::pair<GroupId, Bytes>> stored_;
   std::uint64_t bytes_fetched_ = 0;
   TaskGroup fiber_;
 };

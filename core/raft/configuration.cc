@@ -105,18 +105,17 @@ std::optional<LogIndex> Raft::propose_configuration(std::map<NodeId, Member> mem
     next.outgoing = present.members;
     std::erase_if(next.outgoing, [](const auto& member) { return !member.second.is_voter; });
   }
-  append_configuration(std::move(next), now);
+  append_configuration(std::move(next));
   after_input(now);
   return log_.last_index();
 }
 
-void Raft::append_configuration(Configuration next, Instant now) {
+void Raft::append_configuration(Configuration next) {
   next.index = log_.last_index().next();
   append_own(next.is_joint() ? EntryKind::joint_configuration : EntryKind::configuration,
              encode(next));
   note_configuration(log_.at(log_.last_index()));
   follow_configuration();
-  advance_commit_index(now);  // Of fewer voters, more may agree already.
 }
 
 // What the leader owes to a configuration that is committed, whoever began it.
@@ -129,8 +128,7 @@ void Raft::finish_change(Instant now) {
     SOMETIMES(marks_, "raft: joint configuration left");
     Configuration next = configuration();
     next.outgoing.clear();
-    append_configuration(std::move(next), now);
-    return finish_change(now);  // It may be the only voter.
+    return append_configuration(std::move(next));
   }
   // §6: "the leader steps down (returns to follower state) once it has committed the Cnew log
   // entry": by handing over, if it can, so that nobody need wait for an election timeout.

@@ -178,6 +178,10 @@ void Raft::stand(Instant now, bool leadership_transfer) {
   votes_ = {options_.id};
   reset_election_timer(now);
   if (is_quorum(configuration(), votes_)) return become_leader(now);
+  request_votes(leadership_transfer);
+}
+
+void Raft::request_votes(bool leadership_transfer) {
   for (const NodeId voter : other_voters()) {
     // With the request goes this node's own vote, which must be durable first: the reply() rule.
     reply(voter, RequestVote{.term = persistent_.current_term,

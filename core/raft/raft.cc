@@ -123,7 +123,7 @@ bool Raft::has_ready(bool may_apply) const {
                              handed_out_index_ < last_applicable();
   return !messages_.empty() || !promises_.empty() || !reads_.empty() || appends_due_ ||
          persistent_ != handed_out_ || log_.has_unwritten() || restart_to_write_ ||
-         !chunks_.empty() || !snapshots_wanted_.empty() ||
+         !chunks_.empty() || !snapshots_wanted_.empty() || has_dropped_ ||
          (may_apply && has_committed && !needs_snapshot_ && promises_are_durable());
 }
 
@@ -154,12 +154,13 @@ Ready Raft::take_ready_in_place(bool may_apply) {
 
   const bool new_hard_state = persistent_ != handed_out_;
   if (new_hard_state || log_.has_unwritten() || restart_to_write_ || !ready.after_sync.empty() ||
-      !ready.snapshot_chunks.empty()) {
+      !ready.snapshot_chunks.empty() || has_dropped_) {
     last_write_ = last_write_.next();
     ready.write = last_write_;
     ready.log_restart = std::exchange(restart_to_write_, {});
     if (ready.log_restart) restart_write_ = last_write_;
     ready.entries_in_log = log_.view_unwritten(last_write_);
+    if (has_dropped_) write_drop(ready);
     if (new_hard_state) {
       ready.hard_state = handed_out_ = persistent_;
       hard_state_write_ = last_write_;

@@ -60,6 +60,7 @@ struct Recovered {
 struct ReceivedChunk {
   NodeId from;
   InstallSnapshot message;
+  bool is_from_leader = true;  // Otherwise this node has fetched it, and does not reply.
 };
 
 // What the inputs since the last take_ready() ask of the caller. The type is the durability
@@ -178,6 +179,15 @@ class Raft {
 
   // Takes a peer's copy of one of log().damaged(). Does nothing if the term is another.
   void repair_entry(const Entry& copy);
+  // Moves this node and its voters to a later term, by an election that it does not try to win.
+  // REQUIRES: !may_stand(), !leader_is_alive().
+  void end_term(Instant now);
+  // Drops a damaged entry and all after it. REQUIRES: may_drop_from(), and the rules of
+  // entry_repair.h.
+  void drop_from(LogIndex first, Instant now);
+  bool may_drop_from(LogIndex first) const;
+  // This follower has acknowledged nothing in a later term.
+  Term last_led_term() const { return last_led_term_; }
   // Returns the end of the log, or the index before the first damaged entry that the state lacks.
   LogIndex last_applicable() const {
     if (log_.damaged().empty()) return log_.last_index();
@@ -203,6 +213,8 @@ class Raft {
   bool promises_are_durable() const;
   // True if this node would stand for election.
   bool may_stand() const;
+  // True while this node leads, or owes a leader its wait (leader_wait.h).
+  bool leader_is_alive(Instant now) const;
 
   // A node that cannot write hands its lead to one that can, if there is any, and until told
   // otherwise stands for election only after the others had four times as long to do so.
@@ -223,6 +235,7 @@ class Raft {
   // Takes back a Ready's list of messages when they are sent, so that its memory serves the next.
   void reuse(std::vector<Outgoing>&& sent);
 
+  Incarnation incarnation() const { return options_.incarnation; }
   Role role() const { return role_; }
   const HardState& hard_state() const { return persistent_; }
   Term current_term() const { return persistent_.current_term; }
@@ -295,7 +308,7 @@ class Raft {
   void become_candidate(Instant now);
   void stand(Instant now, bool leadership_transfer);
   std::vector<NodeId> other_voters() const;
-  bool leader_is_alive(Instant now) const;
+  void request_votes(bool leadership_transfer);
   bool may_lead_first() const;
   RequestVote pre_vote() const;
   void send_pre_vote(NodeId to);
@@ -324,7 +337,7 @@ class Raft {
   void note_match(NodeId follower, LogIndex match, Instant now);
 
   // configuration.cc
-  void append_configuration(Configuration next, Instant now);
+  void append_configuration(Configuration next);
   void finish_change(Instant now);
   void note_configuration(const Entry& entry);
   void forget_configurations_from(LogIndex first);
@@ -353,6 +366,7 @@ class Raft {
 
   // damaged_entries.cc
   void ask_for_damaged_entry(NodeId leader);
+  void write_drop(Ready& ready);
 
   // epoch.cc
   bool must_ignore(const Message& message) const;
@@ -375,6 +389,7 @@ class Raft {
   WriteId persisted_write_;   // The newest confirmed.
   WriteId hard_state_write_;  // The newest that carried handed_out_.
   std::optional<LogStart> restart_to_write_;
+  bool has_dropped_ = false;  // The disk still has entries that drop_from() has removed.
   WriteId restart_write_;     // The newest that carried one.
 
   // §6: "a server always uses the latest configuration in its log, regardless of whether the entry
@@ -393,6 +408,7 @@ class Raft {
   Instant election_deadline_;
   Duration election_timeout_drawn_ = Duration::zero();
   LeaderWait wait_;
+  Term last_led_term_ = persistent_.current_term;
   Round heard_round_;  // The newest of the current term's leader.
   // This is set from a refusal by the leader until it is heard, the term ends or the timeout comes.
   std::optional<EarlyPreVote> early_pre_vote_;

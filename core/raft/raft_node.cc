@@ -102,6 +102,8 @@ RaftNode::Group& RaftNode::find(GroupId group) const {
 const Raft& RaftNode::core(GroupId group) const { return find(group).core; }
 LogIndex RaftNode::last_applied(GroupId group) const { return find(group).last_applied; }
 
+const Configuration& RaftNode::founders(GroupId group) const { return find(group).founders; }
+
 RaftNode::ReadRounds RaftNode::read_rounds(GroupId group) const {
   return find(group).read_rounds;
 }

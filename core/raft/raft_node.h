@@ -32,6 +32,8 @@
 
 namespace keelson::raft {
 
+class EntryRepair;
+
 // The durable part of Figure 2's state, for all groups of a node: core/storage/wal.h. What is told
 // in order is durable in order.
 class Persistence {
@@ -232,6 +234,11 @@ class RaftNode {
 
   // See Raft::repair_entry().
   void repair_entry(GroupId group, const Entry& copy);
+  // See EntryRepair::conclude().
+  std::vector<NodeId> conclude(GroupId group, const EntryRepair& repair);
+  // Stages a chunk of a follower's snapshot, and installs that after its last chunk. Returns false
+  // if the snapshot is not wanted. Suspends.
+  bool take_fetched_chunk(GroupId group, NodeId from, InstallSnapshot message);
 
   // Ends the node because its state cannot be read. What is damaged is put aside first, so that the
   // next start is given the state again, by the log or by its peers. Does not return.
@@ -245,6 +252,7 @@ class RaftNode {
   // REQUIRES: the group was added.
   const Raft& core(GroupId group) const;
   LogIndex last_applied(GroupId group) const;
+  const Configuration& founders(GroupId group) const;
   std::vector<GroupId> groups() const;
   bool disk_is_full() const { return disk_is_full_; }
 

@@ -59,6 +59,7 @@ bool Raft::hear_leader(NodeId from, Term term, Round round, Instant now) {
   is_removed_ = false;  // Whoever is sent the log belongs to the group.
   heard_round_ = std::max(heard_round_, round);
   reset_election_timer(now);
+  last_led_term_ = term;
   return true;
 }
 
@@ -201,7 +202,8 @@ void Raft::on_append_entries_reply(NodeId from, const AppendEntriesReply& answer
 void Raft::advance_commit_index(Instant now) {
   CHECK(role_ == Role::leader);
   const LogIndex replicated = match_of_majority();
-  if (replicated <= commit_index_) return;
+  // Each replica that counts must know the quorum in which it counts (entry_repair.h).
+  if (replicated <= commit_index_ || replicated < configuration().index) return;
   if (log_.term_at(replicated) != persistent_.current_term) return;
   commit_index_ = replicated;
   begin_read_round_if_due(now);  // Reads may have waited for the first commit of this term.

@@ -53,6 +53,7 @@ bool Raft::forget_state_for(const InstallSnapshot& snapshot, LogIndex applied) {
 
 void Raft::answer_chunk(const ReceivedChunk& received, std::uint64_t next_chunk, bool installed,
                         std::uint64_t room_bytes) {
+  if (!received.is_from_leader) return;
   reply(received.from, InstallSnapshotReply{.term = persistent_.current_term,
                                             .id = received.message.id,
                                             .next_chunk = next_chunk,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/kv/lost_value.h"
+#include "core/recovery/losses.h"
 #include "core/state/set_aside_state.h"
 
 namespace keelson::recovery {
@@ -61,12 +62,27 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
   const kv::VersionedValue undecided{
       packed(kv::LostValue{1, kv::kChecksumOfUndecided}),
       std::max<std::uint64_t>(1, state_.memory(group_).clock.last.value)};
+  Doubts gaps(lost());
   for (const Bytes& key : doubts_.keys()) {
     if (!kv::is_user_key(key) || !holds_data || !holds_data(key)) continue;
     TRY(state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key),
                                               {{key, undecided, /*is_lost=*/true}}));
+    gaps.remove(range_of_key(key));
   }
-  return {};
+  return store_gaps(std::move(gaps), undecided.version);
+}
+
+// The gaps of an earlier recovery may not be accepted yet.
+Result<void> Merge::store_gaps(Doubts gaps, std::uint64_t version) {
+  gaps.remove({{}, kv::first_user_key({})});
+  if (gaps.is_empty() || at_.index == raft::LogIndex()) return {};
+  const kv::KeyRange place = range_of_key(Bytes(Gaps::kRow));
+  TRY(const std::vector<kv::Row> earlier, state_.scan(group_, place.from, place.to, 1));
+  for (const kv::Row& row : earlier) {
+    for (const kv::KeyRange& gap : Gaps::of(row.value).ranges) gaps.add(gap);
+  }
+  return state_.set_aside_state().replace_rows(group_, at_.index, place,
+                                               {Gaps{gaps.ranges(), version}.to_row()});
 }
 
 // --- the log ---
@@ -121,42 +137,76 @@ Result<void> Merge::take(const kv::KeyRange& range, const std::vector<kv::Row>& 
   return {};
 }
 
-// The token of a batch tells whether it took effect. Nothing tells that of another command.
-Result<void> Merge::take_logged_rows() {
-  const auto is_doubted = [this](const kv::Mutation& one) {
-    return doubts_.keys().contains(one.key);
-  };
-  std::map<Bytes, std::vector<kv::Row>> newest;
-  Doubts unsure;
-  for (raft::LogIndex index = core_.log_start().index.next(); index <= at_.index;
-       index = index.next()) {
-    if (!follows_log() || index <= core_.log_start().index || doubts_.keys().empty()) return {};
-    const raft::Entry& entry = core_.log_entry(index);
-    if (entry.kind != raft::EntryKind::command) continue;
-    const auto stamped = kv::decode_command(entry.data);
-    const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
-    if (batch != nullptr && std::ranges::none_of(batch->mutations, is_doubted)) continue;
-    std::optional<kv::BatchOutcome> outcome;
-    if (batch != nullptr && core_.log().has_intact(index)) {
-      TRY(outcome, state_.set_aside_state().outcome_of(group_, batch->token));
+Result<void> Merge::take_logged_rows(const kv::UnsureRows& unsure) {
+  std::set<Bytes> wanted = doubts_.keys();
+  for (const auto& [key, version] : unsure.versions) wanted.insert(key);
+  if (wanted.empty() || !follows_log()) return {};
+  LoggedRows logged(wanted, unsure);
+  TRY(read_log(logged, unsure.plain_after));
+  for (const Bytes& key : wanted) {
+    if (const std::vector<kv::Row>* const row = logged.newest(key)) {
+      TRY(take(range_of_key(key), *row));
+    } else if (!logged.is_untouched(key)) {
+      if (kv::is_user_key(key)) TRY(take(range_of_key(key), {}));
+      doubts_.add(range_of_key(key));
     }
-    if (stamped && !outcome) unsure.add_writes_of(stamped->command);
-    if (!stamped || unsure.has_unknown_writes()) {
-      newest.clear();
-      unsure = {};
-    }
-    if (!outcome || outcome->version != stamped->stamp.at.value) continue;
-    for (const kv::Mutation& mutation : batch->mutations) {
-      if (!is_doubted(mutation)) continue;
-      unsure.remove(range_of_key(mutation.key));
-      std::vector<kv::Row>& row = newest[mutation.key] = {};
-      if (mutation.value) row.push_back({mutation.key, {*mutation.value, outcome->version}});
-    }
-  }
-  for (const auto& [key, row] : newest) {
-    if (!unsure.keys().contains(key)) TRY(take(range_of_key(key), row));
   }
   return {};
+}
+
+Result<void> Merge::read_log(LoggedRows& logged, raft::LogIndex plain_after) {
+  std::map<Bytes, std::optional<kv::BatchOutcome>> decided;  // By token.
+  for (auto index = core_.log_start().index.next(); index <= at_.index; index = index.next()) {
+    if (!follows_log() || index <= core_.log_start().index) {
+      return Error{ErrorCode::conflict, "the log of " + to_string(group_) + " has changed"};
+    }
+    if (core_.log_entry(index).kind != raft::EntryKind::command) continue;
+    const auto stamped = kv::decode_command(core_.log_entry(index).data);
+    if (!stamped || !core_.log().has_intact(index)) {
+      logged.add_damaged(stamped);
+      continue;
+    }
+    std::optional<kv::BatchOutcome> outcome;
+    if (const auto* const batch = std::get_if<kv::Batch>(&stamped->command)) {
+      if (!logged.wants(*batch)) continue;
+      TRY(outcome, state_.set_aside_state().outcome_of(group_, batch->token));
+      const bool is_first = batch->token.empty() || !decided.contains(batch->token);
+      if (!is_first) outcome = decided[batch->token];
+      if (!outcome && is_first && index > plain_after) {
+        outcome = decide_again(*batch, stamped->stamp.at, logged);
+      }
+      decided[batch->token] = outcome;
+    }
+    logged.add(*stamped, outcome);
+  }
+  return {};
+}
+
+// Checks the conditions of a batch whose token is lost. Returns nothing if a row is not known.
+std::optional<kv::BatchOutcome> Merge::decide_again(const kv::Batch& batch, kv::Timestamp at,
+                                                    const LoggedRows& logged) {
+  using Kind = kv::Condition::Kind;
+  const kv::GroupMemory& memory = state_.memory(group_);
+  const kv::KeyRange rules{Bytes(kv::kOwnershipRow), kv::end_of(kv::kPreparedRows)};
+  if (doubts_.intersects(rules) || logged.wants(rules) || !memory.locks.is_empty() ||
+      !memory.ownership.serves(batch.conditions, batch.mutations)) {
+    return std::nullopt;
+  }
+  for (const kv::Condition& condition : batch.conditions) {
+    const kv::KeyRange row = range_of_key(condition.key);
+    std::optional<std::uint64_t> version = logged.version_before(row.from, at);
+    if (!logged.wants(row) && !doubts_.intersects(row)) {
+      const auto found = state_.scan(group_, row.from, row.to, 1);
+      if (found) version = found->empty() ? 0 : found->front().value.version;
+    }
+    if (!version || condition.kind == Kind::range_is) return std::nullopt;
+    const bool exists = *version > 0;
+    if (exists == (condition.kind == Kind::absent) ||
+        (condition.kind == Kind::version_is && *version != condition.version)) {
+      return kv::BatchOutcome();
+    }
+  }
+  return kv::BatchOutcome{.applied = true, .version = at.value};
 }
 
 Result<void> Merge::take_rows(NodeId donor) {

@@ -10,6 +10,7 @@
 
 #include "core/raft/raft.h"
 #include "core/recovery/doubts.h"
+#include "core/recovery/logged_rows.h"
 #include "core/recovery/messages.h"
 #include "core/state/state_store.h"
 
@@ -36,11 +37,13 @@ class Merge {
   // Returns what a recovery from this replica lists as lost.
   std::vector<kv::KeyRange> lost() const;
 
-  // Takes rows from the entries that the state already includes. REQUIRES: it is the first call.
-  Result<void> take_logged_rows();
+  // Takes rows from the entries that the state already includes. The unsure rows that those do not
+  // decide are in doubt afterwards. REQUIRES: it is the first call.
+  Result<void> take_logged_rows(const kv::UnsureRows& unsure = {});
   // Applies the log up to `last`, or up to an entry without a good copy. Then takes rows.
   Result<void> advance(raft::LogIndex last, const std::vector<NodeId>& donors);
   // Applies all of the log. A key that is still in doubt gets a lost value, if `holds_data`.
+  // All other doubts become gaps (losses.h).
   Result<void> finish(const std::vector<NodeId>& donors,
                       const std::function<bool(BytesView key)>& holds_data);
 
@@ -49,6 +52,10 @@ class Merge {
   Result<void> replay(raft::LogIndex last, const std::vector<NodeId>& donors);
   Result<void> apply(const raft::Entry& entry);
   Result<void> pass_over_damaged_entry();
+  Result<void> read_log(LoggedRows& logged, raft::LogIndex plain_after);
+  std::optional<kv::BatchOutcome> decide_again(const kv::Batch& batch, kv::Timestamp at,
+                                               const LoggedRows& logged);
+  Result<void> store_gaps(Doubts gaps, std::uint64_t version);
   Result<void> take(const kv::KeyRange& range, const std::vector<kv::Row>& rows);
   Result<void> take_rows(NodeId donor);
   Result<void> take_range(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range);

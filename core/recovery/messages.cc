@@ -32,7 +32,9 @@ constexpr auto wire_form(Of<Replica>) {
       encoded<kv::decode_ownership>(9, &Replica::ownership), field(10, &Replica::locks),
       field(11, &Replica::is_damaged), field(12, &Replica::is_set_aside),
       field(13, &Replica::missing), field(14, &Replica::applied),
-      field(15, &Replica::lacks_entries), field(16, &Replica::is_examined));
+      field(15, &Replica::lacks_entries), field(16, &Replica::is_examined),
+      field(17, &Replica::log_start, &raft::LogStart::index),
+      field(18, &Replica::log_start, &raft::LogStart::term), field(19, &Replica::damaged_keys));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(field(1, &NodeReport::id), field(2, &NodeReport::incarnation),
@@ -62,9 +64,13 @@ constexpr auto wire_form(Of<RestartRequest>) {
   return std::tuple(field(1, &RestartRequest::unused));
 }
 constexpr auto wire_form(Of<EntryRequest>) {
-  return std::tuple(field(1, &EntryRequest::group),
-                    field(2, &EntryRequest::entry, &raft::LogStart::index),
-                    field(3, &EntryRequest::entry, &raft::LogStart::term));
+  return std::tuple(
+      field(1, &EntryRequest::group), field(2, &EntryRequest::entry, &raft::LogStart::index),
+      field(3, &EntryRequest::entry, &raft::LogStart::term), field(4, &EntryRequest::asker));
+}
+constexpr auto wire_form(Of<ChunkRequest>) {
+  return std::tuple(field(1, &ChunkRequest::group), field(2, &ChunkRequest::snapshot),
+                    field(3, &ChunkRequest::chunk));
 }
 constexpr auto wire_form(Of<DoubtsRequest>) {
   return std::tuple(field(1, &DoubtsRequest::group));
@@ -77,10 +83,17 @@ constexpr auto wire_form(Of<Request>) {
   return std::tuple(protobuf::one_of<decltype(Request::what)>(1, &Request::what));
 }
 constexpr auto wire_form(Of<Reply>) {
-  return std::tuple(field(1, &Reply::report), field(2, &Reply::rows), field(3, &Reply::refusal),
-                    field(4, &Reply::at, &raft::LogStart::index),
-                    field(5, &Reply::at, &raft::LogStart::term), field(6, &Reply::entry),
-                    field(7, &Reply::missing));
+  const auto kind = protobuf::converted<std::uint64_t>(
+      8, [](const Reply& reply) { return static_cast<std::uint64_t>(reply.answer.kind); },
+      [](Reply& reply, std::uint64_t number) {
+        reply.answer.kind = static_cast<raft::EntryAnswer::Kind>(number);
+      });
+  return std::tuple(
+      field(1, &Reply::report), field(2, &Reply::rows), field(3, &Reply::refusal),
+      field(4, &Reply::at, &raft::LogStart::index), field(5, &Reply::at, &raft::LogStart::term),
+      field(6, &Reply::entry), field(7, &Reply::missing), kind,
+      field(9, &Reply::answer, &raft::EntryAnswer::term),
+      field(10, &Reply::answer, &raft::EntryAnswer::incarnation), field(11, &Reply::chunk));
 }
 
 Bytes encode(const Request& request) {

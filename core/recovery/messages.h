@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/raft/entry_repair.h"
 #include "core/recovery/survey.h"
 
 namespace keelson::recovery {
@@ -38,10 +39,18 @@ struct RestartRequest {
   bool unused = false;
 };
 
-// Asks for a good copy of a command in the node's log.
+// Asks what the node has of an entry (core/raft/entry_repair.h).
 struct EntryRequest {
   GroupId group;
   raft::LogStart entry = {};
+  NodeId asker = {};
+};
+
+// Asks a node that need not lead for a chunk of its snapshot. Chunk 0 opens a new one.
+struct ChunkRequest {
+  GroupId group;
+  std::uint64_t snapshot = 0;  // The asker draws this number.
+  std::uint64_t chunk = 0;
 };
 
 // Asks how far a sealed replica has applied its log, and which rows it doubts.
@@ -63,7 +72,7 @@ struct Ping {
 
 struct Request {
   std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest, RestartRequest, EntryRequest,
-               DoubtsRequest, MergeRequest>
+               DoubtsRequest, MergeRequest, ChunkRequest>
       what;
 };
 
@@ -75,6 +84,9 @@ struct Reply {
   raft::LogStart at = {};  // It names the entry, or the state that the rows and ranges are of.
   Bytes entry = {};
   std::vector<kv::KeyRange> missing = {};
+  // Releases up to 0.8.0 leave these empty.
+  raft::EntryAnswer answer = {};  // Its data travels in `entry`.
+  Bytes chunk = {};               // It is an encoded raft::InstallSnapshot.
 };
 
 Bytes encode(const Request& request);

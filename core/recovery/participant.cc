@@ -59,6 +59,13 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     if (replica.is_set_aside) report.shards = coordinator_.shards();
     report.replicas.push_back(std::move(replica));
   }
+  constexpr std::size_t kKeyBytesMax = 1 << 20;
+  std::size_t bytes = 0;
+  for (const auto& [group, value] : state_.damage().values()) {
+    if (!kv::is_user_key(value.key) || group.value >= report.replicas.size()) continue;
+    bytes += value.key.size();
+    if (bytes <= kKeyBytesMax) report.replicas[group.value].damaged_keys.push_back(value.key);
+  }
   return Reply{.report = std::move(report)};
 }
 
@@ -102,7 +109,8 @@ Replica Recovery::describe(GroupId group) const {
           .is_damaged = state_.damage().is_corrupt(group),
           .applied = state_.applied_index(group),
           .lacks_entries = state_.applied_index(group) >= core.log_start().index &&
-                           core.last_applicable() < core.last_log_index()};
+                           core.last_applicable() < core.last_log_index(),
+          .log_start = core.log_start()};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
@@ -154,15 +162,27 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   const kv::Command reset = kv::ResetGroup{request.group, encode(request.shards), request.at};
   TRY(raft_.refound(request.group, request.epoch, first_members(own, options_),
                     {kv::encode_command(reset)}, deadline));
+  losses_.watch();
   return reply;
 }
 
 Result<Reply> Recovery::carry_out(const EntryRequest& request, Deadline) {
   if (!raft_.has_group(request.group)) return Reply();
-  const raft::Log& log = raft_.core(request.group).log();
-  const auto [index, term] = request.entry;
-  if (!log.has_intact(index) || log.term_at(index) != term) return Reply();
-  return Reply{.at = request.entry, .entry = log.at(index).data};
+  // A damaged state gives no snapshot.
+  const bool is_damaged = state_.damage().is_corrupt(request.group);
+  const auto applied = is_damaged ? raft::LogIndex() : raft_.last_applied(request.group);
+  Reply reply{.answer = raft::EntryRepair::answer(raft_.core(request.group), applied, request.asker,
+                                                  request.entry, env_.clock.now())};
+  if (reply.answer.kind == raft::EntryAnswer::Kind::has_entry) reply.at = request.entry;
+  reply.entry = std::exchange(reply.answer.data, {});
+  return reply;
+}
+
+Result<Reply> Recovery::carry_out(const ChunkRequest& request, Deadline) {
+  TRY(const raft::Message chunk, snapshots_.serve(request));
+  Reply reply;
+  raft::encode(chunk, reply.chunk);
+  return reply;
 }
 
 Result<Reply> Recovery::carry_out(const DoubtsRequest& request, Deadline) {

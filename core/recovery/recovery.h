@@ -25,7 +25,9 @@
 #include <vector>
 
 #include "core/recovery/epochs.h"
+#include "core/recovery/losses.h"
 #include "core/recovery/messages.h"
+#include "core/recovery/peer_snapshots.h"
 #include "core/recovery/repairs.h"
 #include "core/recovery/salvage.h"
 
@@ -58,6 +60,8 @@ class Recovery {
   Epochs& epochs() { return epochs_; }
   const Clock& clock() const { return env_.clock; }
   Repairs& repairs() { return repairs_; }
+  PeerSnapshots& snapshots() { return snapshots_; }
+  Losses& losses() { return losses_; }
   void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
 
   // Asks all nodes, and waits at most an election timeout for one that hangs.
@@ -87,6 +91,11 @@ class Recovery {
   // would be, and the groups stay sealed), those above.
   Result<std::vector<Recovered>> recover_without_loss(const std::set<GroupId>& groups,
                                                       Deadline deadline);
+  // Lets readers pass every loss that a node knows of. See Losses::accept().
+  Result<std::vector<std::string>> accept_losses(Deadline deadline) {
+    return losses_.accept(survey(deadline), deadline);
+  }
+
   // Returns a function that calls a peer's serve(), and waits this long.
   CallPeer caller(Duration patience);
 
@@ -118,6 +127,7 @@ class Recovery {
   Result<Reply> carry_out(const EntryRequest& request, Deadline deadline);
   Result<Reply> carry_out(const DoubtsRequest& request, Deadline deadline);
   Result<Reply> carry_out(const MergeRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const ChunkRequest& request, Deadline deadline);
   Result<Replica> report_on(GroupId group, const ReportRequest& request, Deadline deadline);
   Replica describe(GroupId group) const;
 
@@ -131,6 +141,8 @@ class Recovery {
   bool is_recovering_ = false;
   Repairs repairs_;
   Salvage salvage_{env_, raft_, state_, caller(10 * options_.election_timeout)};
+  PeerSnapshots snapshots_{env_, raft_, state_, 10 * options_.election_timeout};
+  Losses losses_{env_, epochs_, state_, coordinator_};
 };
 
 }  // namespace keelson::recovery

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/recovery/logged_rows.h"
 #include "core/state/set_aside_state.h"
 #include "core/state/state_damage.h"
 
@@ -54,16 +55,27 @@ Result<void> Salvage::begin_merge(GroupId group) {
   if (merges_.contains(group) && merges_.at(group).is_current()) return {};
   merges_.erase(group);
   std::optional<std::vector<kv::KeyRange>> missing(std::in_place);
+  std::optional<kv::UnsureRows> unsure;
   if (is_needed(group)) {
     SOMETIMES(env_.marks, "recovery: rows were salvaged");
-    TRY(state_.set_aside_state().salvage(group));
+    TRY(unsure, unsure_rows(group));
+    TRY(state_.set_aside_state().salvage(group, unsure ? &*unsure : nullptr));
     missing = state_.set_aside_state().missing(group);
   }
   if (!missing) return Error{ErrorCode::io_error, "the saved rows cannot be read"};
   Merge merge(group, core, state_, *missing, call_);
-  TRY(merge.take_logged_rows());
+  TRY(merge.take_logged_rows(unsure.value_or(kv::UnsureRows())));
   merges_.emplace(group, std::move(merge));
   return {};
+}
+
+// A state that does not know its last checkpoint goes by the log, which is cut after one.
+Result<std::optional<kv::UnsureRows>> Salvage::unsure_rows(GroupId group) {
+  TRY(const auto oldest, state_.set_aside_state().oldest(group));
+  TRY(auto labels, state_.set_aside_state().labels());
+  const raft::Log& log = raft_.core(group).log();
+  return rows_written(log, oldest.value_or(log.start().index),
+                      {labels[group].index, labels[group].term});
 }
 
 Result<std::vector<kv::KeyRange>> Salvage::doubted(GroupId group) const {
@@ -90,9 +102,18 @@ std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
 Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
   // The log alone makes this state anew.
   if (raft_.core(group).log_start().index == raft::LogIndex()) return std::vector<kv::KeyRange>();
-  TRY(const auto missing,
-      is_needed(group) ? state_.set_aside_state().examine(group) : state_.damage().examine(group));
-  return Doubts(missing).ranges();
+  if (!is_needed(group)) {
+    TRY(const auto missing, state_.damage().examine(group));
+    return Doubts(missing).ranges();
+  }
+  TRY(const auto unsure, unsure_rows(group));
+  if (!unsure) return std::vector<kv::KeyRange>(1);
+  TRY(const auto missing, state_.set_aside_state().examine(group));
+  // The log may have these rows.
+  Doubts doubts(missing);
+  for (const auto& [key, version] : unsure->versions) doubts.remove(range_of_key(key));
+  for (const Bytes& key : unsure->removed) doubts.remove(range_of_key(key));
+  return doubts.ranges();
 }
 
 void Salvage::restart_soon() {

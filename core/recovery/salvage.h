@@ -54,6 +54,7 @@ class Salvage {
   };
 
   Result<void> begin_merge(GroupId group);
+  Result<std::optional<kv::UnsureRows>> unsure_rows(GroupId group);
   Result<std::vector<kv::KeyRange>> find_missing(GroupId group);
 
   Env& env_;

@@ -12,11 +12,7 @@ namespace keelson::recovery {
 namespace {
 
 bool can_read_every_row(const Survey& survey, GroupId group) {
-  std::vector<kv::KeyRange> unread(1);
-  for (const Replica* const replica : survey.replicas_of(group)) {
-    if (replica->has_data && replica->is_examined) unread = common_ranges(unread, replica->missing);
-  }
-  return unread.empty() || survey.best_replica(group) == nullptr;
+  return survey.unreadable(group).empty() || survey.best_replica(group) == nullptr;
 }
 
 // Returns the lost groups, if `self` is the first node with a damaged replica of one.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/raft/quorum.h"
+#include "core/recovery/salvage.h"
 
 namespace keelson::recovery {
 
@@ -67,11 +68,29 @@ bool Survey::is_lost(GroupId group) const {
   if (is_being_created(*this, group)) return false;
   const std::vector<const Replica*> replicas = replicas_of(group);
   const raft::Epoch epoch = epoch_of(group);
-  const auto is_whole = [](const Replica* one) { return one->has_data && !one->is_damaged; };
+  const auto is_whole = [this](const Replica* one) {
+    return one->has_data && !one->is_damaged && !is_outdated(*one);
+  };
   if (best_replica(group) != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
   return std::none_of(replicas.begin(), replicas.end(), [&](const Replica* replica) {
     return raft::epoch_of(replica->last_term) == epoch && could_win(*replica, replicas);
   });
+}
+
+bool Survey::is_outdated(const Replica& replica) const {
+  const Replica* source = leader(replica.group);
+  if (source == nullptr) source = best_replica(replica.group);
+  return source != nullptr && (replica.last_index < source->log_start.index ||
+                               replica.last_term < source->log_start.term);
+}
+
+std::vector<kv::KeyRange> Survey::unreadable(GroupId group) const {
+  std::vector<kv::KeyRange> unread(1);
+  for (const Replica* const replica : replicas_of(group)) {
+    if (!replica->has_data || !replica->is_examined || is_outdated(*replica)) continue;
+    unread = common_ranges(unread, replica->missing);
+  }
+  return unread;
 }
 
 bool Survey::could_win(const Replica& candidate,

@@ -31,6 +31,9 @@ struct Replica {
   raft::LogIndex applied = {};
   bool lacks_entries = false;  // Its log has a damaged entry that its state does not include.
   bool is_examined = false;
+  // Releases up to 0.8.0 leave these empty.
+  raft::LogStart log_start = {};
+  std::vector<Bytes> damaged_keys = {};  // It cannot read the values of these rows.
 };
 
 struct NodeReport {
@@ -53,8 +56,13 @@ class Survey {
   std::set<GroupId> groups() const;
   std::vector<const Replica*> replicas_of(GroupId group) const;
 
-  // True if no replica could win an election among the nodes that answered, or if all are damaged.
+  // True if no replica could win an election among the nodes that answered, or if each is damaged
+  // or outdated.
   bool is_lost(GroupId group) const;
+  // True if only a snapshot can bring the replica up to date, so that any of its rows may be old.
+  bool is_outdated(const Replica& replica) const;
+  // Returns the ranges in which no examined replica can read the current rows.
+  std::vector<kv::KeyRange> unreadable(GroupId group) const;
   // Returns the replica with data whose log is most up to date, or null.
   const Replica* best_replica(GroupId group) const;
   // True if the best replica's log is sure to have every entry that was committed.

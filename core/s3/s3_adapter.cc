@@ -537,7 +537,7 @@ HttpResponse S3Adapter::answer(const HttpRequest& http, const std::string& id,
 
 HttpResponse S3Adapter::refusal(const HttpRequest& head, int status,
                                 std::string_view message) const {
-  const ErrorType& busy = message == kShortOfMemory ? error::slow_down : error::service_unavailable;
+  const ErrorType& busy = head.lacks_memory ? error::slow_down : error::service_unavailable;
   const ErrorType& kind = status == 413   ? error::entity_too_large
                           : status == 403 ? error::access_denied
                           : status == 408 ? error::request_timeout

@@ -1,297 +1,306 @@
-// Tested by tests/core/node/damage_test.cc and the scenario damaged_pages.
+// Tested by tests/core/state/damaged_database_test.cc and tests/core/node/damage_table_test.cc.
 #include "core/state/damaged_database.h"
 
 #include <algorithm>
-#include <set>
-#include <utility>
 
-#include "core/runtime/bad_sectors.h"
-#include "core/state/state_damage.h"
-#include "core/state/state_mark.h"
-#include "core/state/state_schema.h"
-#include "core/state/state_writer.h"
-#include "core/storage/sqlite_rebuild.h"
+#include "core/base/packed.h"
+#include "core/state/state_bodies.h"
 
 namespace keelson::kv {
 
 namespace {
 
-// Passes on an error that says nothing about the stored bytes, so that it costs no row.
-template <typename T>
-Result<void> unless_damaged(const Result<T>& result) {
-  if (result) return {};
-  const ErrorCode code = result.error().code;
-  if (code == ErrorCode::corrupt || code == ErrorCode::not_found) return {};
-  return result.error();
+constexpr std::size_t kSingleKeysMax = 20'000;  // A list of them must fit into a message.
+
+// The tables and indexes of state_schema.h differ in their numbers of columns.
+enum class Shape : std::uint8_t { other, group, row, key, token, reference };
+
+Shape shape_of(const SqliteRecord& record) {
+  const std::size_t columns = record.columns.size();
+  if (columns == (record.row_id ? 7 : 8)) return Shape::group;
+  if (record.row_id) return columns == 4 ? Shape::row : Shape::other;
+  if (columns == 2) return Shape::reference;
+  if (columns == 3) return Shape::key;
+  return columns == 5 ? Shape::token : Shape::other;
 }
 
-// Drops what opening a database writes. A bad sector reads as zeros, and so fails only its page.
-class SetAsideFile final : public File {
+// These two keep the order of the index.
+Bytes start_of_store(std::uint64_t store) {
+  Bytes start;
+  append_number(start, store);
+  return start;
+}
+
+Bytes place_in_index(const SqliteRecord& record) {
+  return start_of_store(record.columns[0].integer) + record.columns[1].bytes;
+}
+
+const SqliteColumn* value_in(const SqliteRecord& record) {
+  if (shape_of(record) == Shape::row) return &record.columns[3];
+  return shape_of(record) == Shape::reference ? record.columns.data() : nullptr;
+}
+
+std::uint64_t checksum_of_value(const SqliteColumn& value) {
+  if (!value.is_text) return hash64(value.bytes);
+  const auto body = decode_body_reference(value.bytes);
+  return body ? body->checksum : 0;
+}
+
+// Keeps 16 bytes for each row, because all keys may not fit into memory.
+class NewestVersions {
  public:
-  // Without a file it is empty.
-  explicit SetAsideFile(std::unique_ptr<File> file) : file_(std::move(file)) {}
+  void add(BytesView key, std::uint64_t version) { rows_.emplace_back(hash64(key), ~version); }
+  void sort() { std::ranges::sort(rows_); }
 
-  Result<std::size_t> pread(std::span<char> into, std::uint64_t at, Deadline deadline) override {
-    std::vector<std::uint64_t> bad;
-    return file_ ? read_around_bad_sectors(*file_, into, at, bad, deadline) : std::size_t{0};
-  }
-  Result<std::uint64_t> size() override { return file_ ? file_->size() : std::uint64_t{0}; }
-  Result<void> pwrite(BytesView, std::uint64_t, Deadline) override { return {}; }
-  Result<void> sync(Deadline) override { return {}; }
-  Result<void> truncate(std::uint64_t, Deadline) override { return {}; }
-  Result<void> discard(std::uint64_t, std::uint64_t, Deadline) override { return {}; }
-
- private:
-  const std::unique_ptr<File> file_;
-};
-
-// Opens the files that were set aside under their former names, and allows nothing else.
-class SetAsideFiles final : public Disk {
- public:
-  SetAsideFiles(Disk& disk, bool with_wal) : disk_(disk), with_wal_(with_wal) {}
-
-  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode,
-                                     Deadline deadline) override {
-    std::unique_ptr<File> file;
-    if (with_wal_ || !path.ends_with("-wal")) {
-      TRY(file, disk_.open(path + ".damaged", mode, deadline));
-    }
-    return std::unique_ptr<File>(std::make_unique<SetAsideFile>(std::move(file)));
-  }
-  Result<void> rename(const std::string&, const std::string&, Deadline) override { return no(); }
-  Result<void> remove(const std::string&, Deadline) override { return no(); }
-  Result<void> create_directory(const std::string&, Deadline) override { return no(); }
-  Result<std::vector<std::string>> list(const std::string&, Deadline) override { return no(); }
-  Result<void> sync_directory(const std::string&, Deadline) override { return no(); }
-  Result<std::uint64_t> free_bytes() override { return no(); }
-
- private:
-  static Error no() { return {ErrorCode::unsupported, "these files are only read"}; }
-
-  Disk& disk_;
-  const bool with_wal_;
-};
-
-// One call of read_rows().
-class RowRescue {
- public:
-  RowRescue(SqliteDatabase& database, std::uint64_t store, const DamagedDatabase::SaveRows& save)
-      : database_(database), store_(store), save_(save) {}
-
-  Result<std::vector<KeyRange>> run() {
-    TRY(by_id_, database_.prepare(sql::kFindRowById));
-    TRY(const auto last_before, walk_index(sql::kWalkIndex));
-    if (last_before) {
-      TRY(const auto first_after, walk_index(sql::kWalkIndexBackwards));
-      const KeyRange unlisted{*last_before + '\0', first_after.value_or(Bytes())};
-      TRY(const bool is_whole, walk_table(unlisted));
-      if (!is_whole) add_gaps(unlisted);
-    }
-    TRY(save_(rows_));
-    std::ranges::sort(missing_, {}, &KeyRange::from);
-    return std::move(missing_);
+  // REQUIRES: sort() was called.
+  std::optional<std::uint64_t> of(BytesView key) const {
+    const std::pair<std::uint64_t, std::uint64_t> first(hash64(key), 0);
+    const auto found = std::ranges::lower_bound(rows_, first);
+    if (found == rows_.end() || found->first != first.first) return std::nullopt;
+    return ~found->second;
   }
 
  private:
-  static constexpr std::size_t kSingleKeysMax = 20'000;  // A list of them must fit into a message.
-
-  // The rows that the table has given are not missing, so a peer can take them.
-  void add_gaps(KeyRange range) {
-    for (const Bytes& key : unlisted_keys_) {
-      if (range.from < key) missing_.push_back({range.from, key});
-      range.from = key + '\0';
-    }
-    if (range.contains(range.from)) missing_.push_back(std::move(range));
-  }
-
-  // Returns nothing at the end of the index, and the last good key at a damaged page.
-  Result<std::optional<Bytes>> walk_index(const char* sql) {
-    TRY(SqliteStatement keys, database_.prepare(sql));
-    keys.bind(1, store_);
-    Bytes key;
-    for (bool was_missing = false;;) {
-      const auto is_key = keys.step();
-      TRY(unless_damaged(is_key));
-      if (!is_key) return std::optional(key);
-      if (!*is_key) return std::optional<Bytes>();
-      key = keys.bytes(0);
-      const StatementUse use(by_id_);
-      const auto is_row = by_id_.bind(1, keys.integer(1)).step();
-      TRY(unless_damaged(is_row));
-      const bool is_missing = !is_row || !*is_row || by_id_.bytes(0) != key;
-      if (!is_missing) {
-        TRY(add(by_id_));
-      } else if (was_missing && missing_.size() > kSingleKeysMax) {
-        CHECK(!missing_.empty());
-        KeyRange& range = missing_.back();
-        range = {std::min(range.from, key), std::max(range.to, key + '\0')};
-      } else {
-        missing_.push_back({key, key + '\0'});
-      }
-      was_missing = is_missing;
-    }
-  }
-
-  // Returns false if it had to pass over rows. It tries each id of a damaged page, and takes ever
-  // longer steps only where many pages cannot be reached.
-  Result<bool> walk_table(const KeyRange& range) {
-    constexpr std::uint64_t kSingleSteps = 4096;
-    TRY(SqliteStatement rows, database_.prepare(sql::kWalkRowsById));
-    bool is_whole = true;
-    std::uint64_t passed = 0;
-    for (std::uint64_t id = 0; id < INT64_MAX / 2; is_whole = false) {
-      auto is_row = rows.bind(1, id).step();
-      for (; is_row && *is_row; is_row = rows.step()) {
-        id = rows.integer(4);
-        passed = 0;
-        if (rows.integer(3) != store_ || !range.contains(rows.bytes(0))) continue;
-        if (unlisted_keys_.size() < kSingleKeysMax) unlisted_keys_.emplace(rows.bytes(0));
-        TRY(add(rows));
-      }
-      if (is_row) return is_whole;
-      TRY(unless_damaged(is_row));
-      const std::uint64_t step = passed < kSingleSteps ? 1 : passed / 16;
-      id += step;
-      passed += step;
-    }
-    return false;
-  }
-
-  Result<void> add(const SqliteStatement& row) {
-    constexpr std::size_t kSavedAtOnce = 256 << 10;
-    const bool is_reference = row.is_text(2);
-    rows_.push_back({Bytes(row.bytes(0)), row.integer(1), Bytes(row.bytes(2)), is_reference});
-    bytes_ += rows_.back().key.size() + rows_.back().value.size();
-    if (bytes_ < kSavedAtOnce) return {};
-    bytes_ = 0;
-    return save_(std::exchange(rows_, {}));
-  }
-
-  SqliteDatabase& database_;
-  const std::uint64_t store_;
-  const DamagedDatabase::SaveRows& save_;
-  SqliteStatement by_id_;
-  std::vector<DamagedDatabase::StoredRow> rows_;
-  std::size_t bytes_ = 0;
-  std::vector<KeyRange> missing_;
-  std::set<Bytes> unlisted_keys_;
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> rows_;
 };
 
 }  // namespace
 
-// A damaged -wal file would mix its first frames with the later pages of a checkpoint. Without it,
-// the database is as its last checkpoint has left it.
-Result<std::unique_ptr<DamagedDatabase>> DamagedDatabase::open(Env& env, const std::string& folder,
-                                                               Pacer& pacer) {
-  auto old = std::make_unique<DamagedDatabase>();
-  if (const auto opened = old->open_files(env, folder, /*with_wal=*/true); !opened) {
-    TRY(unless_damaged(opened));
-    old = std::make_unique<DamagedDatabase>();
-    TRY(old->open_files(env, folder, /*with_wal=*/false));
-  }
-  old->files_->set_pacer(pacer);
-  return old;
+Result<void> DamagedDatabase::open(const std::string& folder, const std::string& suffix) {
+  TRY(pages_.open(folder, suffix));
+  TRY(load_groups());
+  std::erase_if(groups_, [](const auto& group) { return group.second.label.index.value == 0; });
+  return {};
 }
 
-Result<void> DamagedDatabase::open_files(Env& env, const std::string& folder, bool with_wal) {
-  const Deadline never = Deadline::never();
-  CHECK(files_ == nullptr);
-  SetAsideFiles disk(env.disk, with_wal);
-  TRY(files_, SqliteFiles::open(disk, folder + "/state.db", SqliteFiles::Purpose::use,
-                                env.random.identifier(), never));
-  TRY(const auto successor, env.disk.open(folder + "/state.db", OpenMode::existing, never));
-  Bytes first_page(SqliteFiles::kPageSize, '\0');
-  TRY(successor->pread(first_page, 0, never));
-  files_->rescue_pages(PageRebuilder(*files_, std::move(first_page)));
-  TRY(database_, SqliteDatabase::open(*files_, {}));
-  // The files that tell old pages from new ones may be the damaged ones.
-  const auto mark = MarkFile::open(disk, folder + "/DURABLE", never);
-  TRY(unless_damaged(mark));
-  if (mark && with_wal) {
-    TRY((*mark)->check_wal(*files_));
-    PageChecksums& checksums = files_->page_checksums();
-    const auto loaded = checksums.load(disk, folder, (*mark)->mark().pages_root, never);
-    TRY(unless_damaged(loaded));
-    if (!loaded) checksums = {};
-  }
-  return load_groups();
-}
-
+// The groups are in a table, in its index, and in the note of the last checkpoint.
 Result<void> DamagedDatabase::load_groups() {
-  CHECK(groups_.empty());
-  const auto load = [this](const char* sql) -> Result<void> {
-    TRY(SqliteStatement rows, database_->prepare(sql));
-    return for_each_row(rows, [&] {
-      if (rows.integer(2) > 0) groups_[GroupId(rows.integer(0))] = group_row_of(rows);
-    });
+  const auto keep_newer = [this](GroupId id, const GroupRow& row) {
+    if (!groups_.contains(id) || groups_[id].label.index < row.label.index) groups_[id] = row;
   };
-  auto loaded = load(sql::kLoadGroups);
-  if (loaded || loaded.error().code != ErrorCode::corrupt) return loaded;
-  TRY(SqliteStatement copy, database_->prepare(sql::kHasGroupsCopy));
-  TRY(const bool has_copy, copy.step());
-  return has_copy ? load(sql::kLoadGroupsCopy) : loaded;
+  TRY(const std::uint32_t first, pages_.first_root());
+  for (const std::uint32_t root : {first, DamagedPages::kLastRoot}) {
+    are_labels_exact_ = !pages_.is_mixed();
+    TRY(walk_tree(pages_.newest(), root, [&](const SqliteRecord& record) {
+      are_labels_exact_ = are_labels_exact_ && shape_of(record) == Shape::group;
+      if (shape_of(record) != Shape::group) return;
+      const std::vector<SqliteColumn>& row = record.columns;
+      const raft::LogStart label{raft::LogIndex(row[2].integer), raft::Term(row[3].integer)};
+      keep_newer(GroupId(record.row_id.value_or(row[0].integer)),
+                 {row[1].integer, label, row[4].bytes, row[5].integer});
+    }));
+    if (are_labels_exact_) return {};
+  }
+  if (pages_.checkpoint()) {
+    for (const auto& [id, row] : pages_.checkpoint()->groups) keep_newer(id, row);
+  }
+  for (const auto& [id, marked] : pages_.mark().value_or(DurabilityMark()).groups) {
+    if (groups_.contains(id)) groups_[id].label = std::max(groups_[id].label, marked.label);
+  }
+  return {};
 }
 
-std::vector<UnsavedRows::Token> DamagedDatabase::tokens(const GroupRow& group,
-                                                        std::uint64_t tokens_limit) {
-  CHECK(tokens_limit > 0);
-  auto rows = database_->prepare(sql::kWalkTokens);
-  if (!rows) return {};
-  std::vector<UnsavedRows::Token> found;
-  std::uint64_t next = group.tokens - std::min(group.tokens, tokens_limit);
-  (void)for_each_row(rows->bind(1, group.store).bind(2, group.tokens % tokens_limit), [&] {
-    if (rows->integer(0) != next) return;
-    found.push_back({next++, Bytes(rows->bytes(1)), Bytes(rows->bytes(2))});
-  });
-  if (next != group.tokens) found.clear();
-  return found;
+std::optional<raft::LogIndex> DamagedDatabase::oldest(GroupId group) const {
+  if (are_labels_exact_) return groups_.at(group).label.index;
+  const std::optional<LastCheckpoint>& last = pages_.checkpoint();
+  if (!last) return std::nullopt;
+  const auto then = last->groups.find(group);
+  const bool is_same = then != last->groups.end() && then->second.store == groups_.at(group).store;
+  return is_same ? then->second.label.index : raft::LogIndex();
+}
+
+// --- the census ---
+
+Result<void> DamagedDatabase::take_census() {
+  if (census_) return {};
+  Census census;
+  TRY(census.unlisted, find_unlisted());
+  const auto count = [&](const Image& image, BytesView page) -> Result<void> {
+    TRY(const std::optional<TreePage> tree, parse_tree_page(page, pages_.consistent()));
+    if (tree) count_page(image, *tree, census);
+    return {};
+  };
+  TRY(const std::size_t lost, pages_.for_each(count));
+  // A lost root had no rows if other pages have some. One frame is not of both table and index.
+  if (census.has_rows && lost <= (pages_.is_mixed() ? 1 : 0)) census.unlisted.clear();
+  if (!census_) census_ = std::move(census);  // Another fiber may be using its own.
+  return {};
+}
+
+void DamagedDatabase::count_page(const Image& image, const TreePage& tree, Census& census) const {
+  bool lists_keys = tree.children.empty() && !tree.records.empty();
+  for (const SqliteRecord& record : tree.records) {
+    const Shape shape = shape_of(record);
+    lists_keys = lists_keys && shape == Shape::key;
+    census.has_rows = census.has_rows || shape == Shape::row;
+    const SqliteColumn* const value = value_in(record);
+    if (value != nullptr && (value->is_text || value->bytes.size() >= large_bytes_)) {
+      census.values.emplace(checksum_of_value(*value), image);
+    }
+    if (shape != Shape::row && shape != Shape::key && shape != Shape::token) continue;
+    std::vector<Image>& images = census.stores[record.columns[0].integer];
+    if (images.empty() || images.back() != image) images.push_back(image);
+  }
+  if (!lists_keys || census.unlisted.empty()) return;
+  census.listed.push_back(
+      {place_in_index(tree.records.front()), place_in_index(tree.records.back())});
+}
+
+Result<std::vector<KeyRange>> DamagedDatabase::find_unlisted() {
+  TRY(const std::uint32_t groups, pages_.first_root());
+  std::vector<KeyRange> holes;
+  Bytes next;
+  TRY(walk_tree(pages_.consistent(), groups + 2, [&](const SqliteRecord& record) {
+    const bool is_in_hole = !holes.empty() && holes.back().to.empty();
+    if (shape_of(record) == Shape::key) {
+      if (is_in_hole) holes.back().to = place_in_index(record);
+      next = place_in_index(record) + '\0';
+    } else if (!is_in_hole) {
+      holes.push_back({next, {}});
+    }
+  }));
+  if (holes.empty()) return holes;
+  bool is_table_whole = true;
+  TRY(walk_tree(pages_.consistent(), groups + 1, [&](const SqliteRecord& record) {
+    is_table_whole = is_table_whole && shape_of(record) == Shape::row;
+  }));
+  if (is_table_whole) holes.clear();
+  return holes;
+}
+
+// --- reading ---
+
+Result<void> DamagedDatabase::visit_image(const Image& image, const VisitRecord& visit) {
+  TRY(const Bytes page, pages_.read(image));
+  TRY(const std::optional<TreePage> tree, parse_tree_page(page, pages_.consistent()));
+  if (!tree) return Error{ErrorCode::io_error, "a page has changed while the state was read"};
+  for (const SqliteRecord& record : tree->records) {
+    if (!record.columns.empty()) TRY(visit(record));
+  }
+  return {};
+}
+
+Result<void> DamagedDatabase::visit_store(std::uint64_t store, const VisitRecord& visit) {
+  CHECK(store > 0);
+  TRY(take_census());
+  for (const Image& image : census_->stores[store]) {
+    TRY(visit_image(image, [&](const SqliteRecord& record) {
+      return record.columns[0].integer == store ? visit(record) : Result<void>();
+    }));
+  }
+  return {};
+}
+
+Result<std::vector<UnsavedRows::Token>> DamagedDatabase::tokens(std::uint64_t store,
+                                                                std::uint64_t limit) {
+  std::map<std::uint64_t, std::pair<Bytes, Bytes>> found;
+  TRY(visit_store(store, [&](const SqliteRecord& record) {
+    const std::vector<SqliteColumn>& row = record.columns;
+    if (shape_of(record) == Shape::token) found[row[2].integer] = {row[3].bytes, row[4].bytes};
+    if (found.size() > limit) found.erase(found.begin());
+    return Result<void>();
+  }));
+  std::vector<UnsavedRows::Token> renumbered;
+  renumbered.reserve(found.size());
+  for (auto& [number, token] : found) {
+    renumbered.push_back({renumbered.size(), std::move(token.first), std::move(token.second)});
+  }
+  return renumbered;
 }
 
 Result<std::vector<KeyRange>> DamagedDatabase::read_rows(std::uint64_t store,
                                                          const SaveRows& save) {
-  return read_rows(*database_, store, save);
+  NewestVersions newest;
+  std::set<Bytes> unlisted;
+  TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
+    if (shape_of(record) == Shape::token) return {};
+    if (record.row_id) newest.add(record.columns[1].bytes, record.columns[2].integer);
+    for (const KeyRange& range : census_->unlisted) {
+      if (unlisted.size() < kSingleKeysMax && range.contains(place_in_index(record))) {
+        unlisted.insert(place_in_index(record));
+      }
+    }
+    return {};
+  }));
+  newest.sort();
+  std::vector<KeyRange> missing = gaps_between(unlisted, store);
+  TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
+    const Bytes& key = record.columns[1].bytes;
+    if (shape_of(record) != Shape::key || newest.of(key)) return {};
+    if (missing.size() < 2 * kSingleKeysMax) missing.push_back({key, key + '\0'});
+    KeyRange& last = missing.back();
+    last = {std::min(last.from, key), std::max(last.to, key + '\0')};
+    return {};
+  }));
+  const auto is_newest = [&](const StoredRow& row) { return newest.of(row.key) == row.version; };
+  if (save) TRY(pass_on(store, save, is_newest));
+  std::ranges::sort(missing, {}, &KeyRange::from);
+  return missing;
 }
 
-Result<std::vector<KeyRange>> DamagedDatabase::read_rows(SqliteDatabase& database,
-                                                         std::uint64_t store,
-                                                         const SaveRows& save) {
-  CHECK(store > 0);
-  return RowRescue(database, store, save).run();
+Result<void> DamagedDatabase::pass_on(std::uint64_t store, const SaveRows& save,
+                                      const std::function<bool(const StoredRow&)>& is_wanted) {
+  constexpr std::size_t kSavedAtOnce = 256 << 10;
+  std::vector<StoredRow> rows;
+  std::size_t bytes = 0;
+  TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
+    if (shape_of(record) != Shape::row) return {};
+    const std::vector<SqliteColumn>& stored = record.columns;
+    StoredRow row{stored[1].bytes, stored[2].integer, stored[3].bytes, stored[3].is_text};
+    bytes += row.key.size() + row.value.size();
+    if (is_wanted(row)) rows.push_back(std::move(row));
+    if (bytes < kSavedAtOnce) return {};
+    bytes = 0;
+    return save(std::exchange(rows, {}));
+  }));
+  return save(rows);
 }
 
-Result<Bytes> DamagedDatabase::find_value(StateBodies& bodies, GroupId group, BytesView key,
-                                          std::uint64_t checksum) {
-  if (!groups_.contains(group)) return value_is_lost();
-  TRY(SqliteStatement row, database_->prepare(sql::kFindValue));
-  const auto is_row = row.bind(1, groups_.at(group).store).bind(2, key).step();
-  TRY(unless_damaged(is_row));
-  if (is_row && *is_row) {
-    auto value = bodies.value_of(row, 1);
-    TRY(unless_damaged(value));
-    if (value && hash64(*value) == checksum) return value;
+// The keys that were found are left out of the gaps, so that a peer can take their rows.
+std::vector<KeyRange> DamagedDatabase::gaps_between(const std::set<Bytes>& keys,
+                                                    std::uint64_t store) const {
+  const KeyRange all{start_of_store(store), start_of_store(store + 1)};
+  std::vector<KeyRange> gaps;
+  for (const KeyRange& hole : census_->unlisted) {
+    std::vector<KeyRange> known;
+    for (const KeyRange& leaf : census_->listed) {
+      if (leaf.intersects(hole)) known.push_back(leaf);
+    }
+    for (auto key = keys.lower_bound(hole.from); key != keys.end() && hole.contains(*key); ++key) {
+      known.push_back({*key, *key + '\0'});
+    }
+    const Bytes end = hole.to.empty() ? all.to : std::min(hole.to, all.to);
+    known.push_back({end, all.to});
+    std::ranges::sort(known, {}, &KeyRange::from);
+    Bytes from = std::max(hole.from, all.from);
+    for (const KeyRange& next : known) {
+      if (from < next.from && next.from <= end) {
+        gaps.push_back({from.substr(sizeof store), next.from.substr(sizeof store)});
+      }
+      from = std::max(from, next.to);
+    }
   }
-  return find_body(*database_, bodies, checksum);
+  return gaps;
 }
 
-Result<Bytes> DamagedDatabase::find_body(SqliteDatabase& database, StateBodies& bodies,
-                                         std::uint64_t checksum) {
-  const Bytes from = first_reference_into(0);
-  const Bytes to = first_reference_into(UINT32_MAX);
-  TRY(SqliteStatement all, database.prepare(sql::kWalkReferences));
-  all.bind_text(1, from).bind_text(2, to);
-  while (true) {
-    const auto is_row = all.step();
-    TRY(unless_damaged(is_row));
-    if (!is_row || !*is_row) return value_is_lost();
-    const auto body = decode_body_reference(all.bytes(0));
-    if (!body || body->checksum != checksum) continue;
-    auto value = bodies.read(*body);
-    if (value || value.error().code != ErrorCode::corrupt) return value;
+Result<std::vector<DamagedDatabase::StoredRow>> DamagedDatabase::find_values(
+    std::uint64_t checksum) {
+  TRY(take_census());
+  std::vector<StoredRow> found;
+  for (auto [next, end] = census_->values.equal_range(checksum); next != end; ++next) {
+    TRY(visit_image(next->second, [&](const SqliteRecord& record) {
+      const SqliteColumn* const value = value_in(record);
+      if (value != nullptr && checksum_of_value(*value) == checksum) {
+        found.push_back({{}, 0, value->bytes, value->is_text});
+      }
+      return Result<void>();
+    }));
   }
+  return found;
 }
 
 Result<std::uint64_t> DamagedDatabase::disk_bytes() {
-  TRY(std::uint64_t bytes, files_->database_size());
+  std::uint64_t bytes = pages_.file_bytes();
   const auto count = [&](const std::vector<StoredRow>& rows) -> Result<void> {
     for (const StoredRow& row : rows) {
       if (!row.is_reference) continue;

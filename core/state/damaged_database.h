@@ -1,5 +1,5 @@
-// DamagedDatabase: reads what is readable of a database that was set aside. For the state store
-// alone.
+// DamagedDatabase: reads the rows of a damaged state from its leaves, so it needs no other page.
+// For the state store alone.
 //
 // Each row is in a table, and its key also in an index. Either one is enough to go on: the index
 // names the rows of a damaged page of the table, and the table has the rows of one of the index.
@@ -7,16 +7,14 @@
 
 #include <functional>
 #include <map>
-#include <memory>
-#include <string>
 #include <vector>
 
-#include "core/state/state_bodies.h"
-#include "core/state/state_unsaved.h"
+#include "core/kv/key_range.h"
+#include "core/state/damaged_pages.h"
 
 namespace keelson::kv {
 
-// All functions but groups() suspend.
+// Calls that return a Result suspend. Errors: io_error (a file cannot be read now).
 class DamagedDatabase {
  public:
   struct StoredRow {
@@ -27,37 +25,56 @@ class DamagedDatabase {
   };
   using SaveRows = std::function<Result<void>(const std::vector<StoredRow>&)>;
 
-  // Errors: corrupt (the schema or the list of groups is damaged), not_found, io_error.
-  static Result<std::unique_ptr<DamagedDatabase>> open(Env& env, const std::string& folder,
-                                                       Pacer& pacer);
+  // find_values() finds those with at least `large_bytes`. The references outlive this object.
+  DamagedDatabase(Env& env, Pacer& pacer, std::uint64_t large_bytes)
+      : pages_(env, pacer), large_bytes_(large_bytes) {}
 
-  // Empty groups are left out.
+  // See DamagedPages::open().
+  Result<void> open(const std::string& folder, const std::string& suffix);
+
+  // No row is newer than its group's label. Empty groups are left out.
   const std::map<GroupId, GroupRow>& groups() const { return groups_; }
-  // Returns the group's tokens, or none unless all of them can be read.
-  std::vector<UnsavedRows::Token> tokens(const GroupRow& group, std::uint64_t tokens_limit);
-  // Passes on the readable rows, some at a time and in any order. Returns the ranges in which rows
-  // are missing. Errors: io_error, those of `save`.
+  // No row is older than this index. Returns nothing if that is not known.
+  std::optional<raft::LogIndex> oldest(GroupId group) const;
+
+  // Returns the newest tokens that can be read, numbered from 0.
+  Result<std::vector<UnsavedRows::Token>> tokens(std::uint64_t store, std::uint64_t limit);
+  // Passes on the newest readable version of each row, some at a time and in any order. Returns the
+  // ranges in which rows are missing. It also returns the errors of `save`, which may be empty.
   Result<std::vector<KeyRange>> read_rows(std::uint64_t store, const SaveRows& save);
-  // Does the same for a database that is still in use.
-  static Result<std::vector<KeyRange>> read_rows(SqliteDatabase& database, std::uint64_t store,
-                                                 const SaveRows& save);
-  // Returns the value with this checksum. Errors: kValueIsLost, or any other if it cannot be read
-  // now.
-  Result<Bytes> find_value(StateBodies& bodies, GroupId group, BytesView key,
-                           std::uint64_t checksum);
-  // Finds a large value by the index of references, so the page of its row may be damaged.
-  static Result<Bytes> find_body(SqliteDatabase& database, StateBodies& bodies,
-                                 std::uint64_t checksum);
+  // Returns the large values with this checksum, or references to them. They have no keys.
+  Result<std::vector<StoredRow>> find_values(std::uint64_t checksum);
   // Counts its file, and the large values of its readable rows.
   Result<std::uint64_t> disk_bytes();
 
  private:
-  Result<void> open_files(Env& env, const std::string& folder, bool with_wal);
-  Result<void> load_groups();
+  using Image = DamagedPages::Image;
+  using VisitRecord = std::function<Result<void>(const SqliteRecord&)>;
 
-  std::unique_ptr<SqliteFiles> files_;
-  std::unique_ptr<SqliteDatabase> database_;
+  // One pass over all pages finds these. Each key in it begins with its store.
+  struct Census {
+    std::map<std::uint64_t, std::vector<Image>> stores;
+    std::multimap<std::uint64_t, Image> values;  // By checksum.
+    std::vector<KeyRange> unlisted;              // Neither the index nor the table is whole here,
+    std::vector<KeyRange> listed;                // but these leaves of the index are.
+    bool has_rows = false;
+  };
+
+  Result<void> load_groups();
+  Result<void> take_census();
+  void count_page(const Image& image, const TreePage& tree, Census& census) const;
+  Result<std::vector<KeyRange>> find_unlisted();
+  std::vector<KeyRange> gaps_between(const std::set<Bytes>& keys, std::uint64_t store) const;
+  Result<void> visit_image(const Image& image, const VisitRecord& visit);
+  Result<void> visit_store(std::uint64_t store, const VisitRecord& visit);
+  Result<void> pass_on(std::uint64_t store, const SaveRows& save,
+                       const std::function<bool(const StoredRow&)>& is_wanted);
+
+  DamagedPages pages_;
+  const std::uint64_t large_bytes_;
   std::map<GroupId, GroupRow> groups_;
+  bool are_labels_exact_ = false;
+  std::optional<Census> census_;
 };
 
 }  // namespace keelson::kv

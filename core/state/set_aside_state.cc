@@ -22,7 +22,8 @@ namespace {
 
 constexpr const char* kUnreplaced = "UNREPLACED";
 // The database goes first: without its -wal file it would be an older state than was promised.
-constexpr const char* kStateFiles[] = {"state.db", "state.db-wal", "DURABLE", "PAGES.0", "PAGES.1"};
+constexpr const char* kStateFiles[] = {"state.db", "state.db-wal", "DURABLE",
+                                       "PAGES.0",  "PAGES.1",      LastCheckpoint::kName};
 
 Result<std::set<std::string>> names_in(Disk& disk, const std::string& folder, Deadline deadline) {
   const auto names = disk.list(folder, deadline);
@@ -45,6 +46,10 @@ Result<void> run_for_store(StateWriter& writer, const char* sql, std::uint64_t s
 }
 
 }  // namespace
+
+StateStore::SetAside::SetAside(Parts& parts) : parts_(parts), reading_(parts.env.scheduler) {}
+
+StateStore::SetAside::~SetAside() = default;
 
 Result<void> StateStore::SetAside::rename_files(Env& env, const std::string& folder,
                                                 Deadline deadline) {
@@ -96,23 +101,47 @@ Result<void> StateStore::SetAside::release() {
   is_kept_ = false;
   parts_.bodies.keep_all(false);
   parts_.applied.has_removed = true;
+  const FiberLock::Hold hold(reading_);
+  old_.reset();  // An open file keeps its space.
   return {};
+}
+
+Result<DamagedDatabase*> StateStore::SetAside::read_old() {
+  CHECK(reading_.is_held());
+  if (!is_kept_) return Error{ErrorCode::corrupt, "the state that was set aside is gone"};
+  if (old_ == nullptr) {
+    auto opened = std::make_unique<DamagedDatabase>(parts_.env, parts_.pacer,
+                                                    parts_.options.body_bytes_least);
+    TRY(opened->open(parts_.options.folder, ".damaged"));
+    old_ = std::move(opened);
+  }
+  return old_.get();
 }
 
 Result<std::uint64_t> StateStore::SetAside::disk_bytes() {
   if (!disk_bytes_) {
-    TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
+    const FiberLock::Hold hold(reading_);
+    TRY(DamagedDatabase* const old, read_old());
+    if (old->groups().empty()) return Error{ErrorCode::corrupt, "it has no group"};
     TRY(disk_bytes_, old->disk_bytes());
   }
   return *disk_bytes_;
 }
 
-Result<Bytes> StateStore::SetAside::find_copy(GroupId group, BytesView key,
-                                              std::uint64_t checksum) {
-  TRY(const auto held, labels());
-  if (!held.contains(group)) return value_is_lost();
-  TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
-  return old->find_value(parts_.bodies, group, key, checksum);
+Result<Bytes> StateStore::SetAside::find_copy(GroupId, BytesView, std::uint64_t checksum) {
+  if (!is_kept_) return value_is_lost();
+  const FiberLock::Hold hold(reading_);
+  TRY(DamagedDatabase* const old, read_old());
+  auto rows = old->find_values(checksum);
+  if (!rows) old_.reset();
+  TRY(const auto found, std::move(rows));
+  for (const DamagedDatabase::StoredRow& row : found) {
+    if (!row.is_reference) return row.value;
+    TRY(const BodyReference body, decode_body_reference(row.value));
+    auto value = parts_.bodies.read(body);
+    if (value || value.error().code != ErrorCode::corrupt) return value;
+  }
+  return value_is_lost();
 }
 
 std::set<GroupId> StateStore::SetAside::groups() {
@@ -127,10 +156,9 @@ Result<std::map<GroupId, raft::StateLabel>> StateStore::SetAside::labels() {
   std::map<GroupId, raft::StateLabel> found;
   if (!is_kept_) return found;
   if (labels_) return *labels_;
-  const auto old = DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer);
-  if (!old && old.error().code == ErrorCode::io_error) return old.error();
-  if (!old) return found;
-  for (const auto& [id, row] : (*old)->groups()) {
+  const FiberLock::Hold hold(reading_);
+  TRY(const DamagedDatabase* const old, read_old());
+  for (const auto& [id, row] : old->groups()) {
     TRY(raft::Configuration configuration, raft::decode_configuration(row.configuration));
     found[id] = {row.label.index, row.label.term, std::move(configuration)};
   }
@@ -139,44 +167,65 @@ Result<std::map<GroupId, raft::StateLabel>> StateStore::SetAside::labels() {
 }
 
 Result<std::vector<KeyRange>> StateStore::SetAside::examine(GroupId group) {
-  TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
-  if (!old->groups().contains(group)) return std::vector<KeyRange>(1);
-  return old->read_rows(old->groups().at(group).store, [](const auto&) { return Result<void>(); });
+  return examine_files(group, ".damaged");
+}
+
+Result<std::vector<KeyRange>> StateStore::SetAside::examine_in_use(GroupId group) {
+  if (!parts_.writer.committed().contains(group)) return std::vector<KeyRange>();
+  return examine_files(group, "");
+}
+
+// One pass serves all groups, and each result is used once.
+Result<std::vector<KeyRange>> StateStore::SetAside::examine_files(GroupId group,
+                                                                  const std::string& suffix) {
+  const FiberLock::Hold no_checkpoint(parts_.durability.lock);
+  auto& results = examined_[suffix];
+  if (!results.contains(group)) {
+    DamagedDatabase files(parts_.env, parts_.pacer, UINT64_MAX);
+    TRY(files.open(parts_.options.folder, suffix));
+    for (const auto& [id, row] : files.groups()) {
+      TRY(results[id], files.read_rows(row.store, {}));
+    }
+  }
+  auto result = results.extract(group);
+  return result ? std::move(result.mapped()) : std::vector<KeyRange>(suffix.empty() ? 0 : 1);
+}
+
+Result<std::optional<raft::LogIndex>> StateStore::SetAside::oldest(GroupId group) {
+  const FiberLock::Hold hold(reading_);
+  TRY(const DamagedDatabase* const old, read_old());
+  if (!old->groups().contains(group)) return Error{ErrorCode::corrupt, "its row cannot be read"};
+  return old->oldest(group);
+}
+
+Result<void> StateStore::SetAside::write(const std::function<Result<void>()>& work) {
+  TRY(GrowingWriter(parts_.env.disk, parts_.writer, &parts_.durability.lock).in_transaction(work));
+  const FiberLock::Hold one_at_a_time(parts_.durability.lock);
+  return parts_.has_long_wal() ? parts_.shorten_files() : Result<void>();
 }
 
 // The rows go into a store that is listed as garbage until the last transaction, so that a crash
 // leaves nothing behind. Large values stay where they are.
-Result<void> StateStore::SetAside::salvage(GroupId group) {
-  if (!is_kept_) return Error{ErrorCode::corrupt, "the state that was set aside is gone"};
-  TRY(const auto old, DamagedDatabase::open(parts_.env, parts_.options.folder, parts_.pacer));
-  if (!old->groups().contains(group)) return Error{ErrorCode::corrupt, "its row cannot be read"};
+Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
+  TRY(const auto expected, oldest(group));
+  DamagedDatabase old(parts_.env, parts_.pacer, UINT64_MAX);
+  TRY(old.open(parts_.options.folder, ".damaged"));
+  TRY(auto known, labels());
+  if (!old.groups().contains(group) || old.oldest(group) != expected ||
+      old.groups().at(group).label.index != known[group].index) {
+    const FiberLock::Hold hold(reading_);
+    old_.reset();
+    labels_.reset();
+    return Error{ErrorCode::io_error, "the damage has changed while the state was read"};
+  }
   StateWriter& writer = parts_.writer;
-  GroupRow row = old->groups().at(group);
-  const auto tokens = old->tokens(row, parts_.options.tokens_remembered);
-  if (tokens.empty()) row.tokens = 0;
-  const std::uint64_t old_store = std::exchange(row.store, writer.new_store());
-  const auto write = [&](const StateWriter::Work& work) -> Result<void> {
-    TRY(GrowingWriter(parts_.env.disk, writer, &parts_.durability.lock).in_transaction(work));
-    const FiberLock::Hold one_at_a_time(parts_.durability.lock);
-    return parts_.has_long_wal() ? parts_.shorten_files() : Result<void>();
-  };
+  GroupRow row = old.groups().at(group);
+  TRY(const auto tokens, old.tokens(row.store, parts_.options.tokens_remembered));
+  row.tokens = tokens.size();
+  row.store = writer.new_store();
   TRY(write([&] { return run_for_store(writer, sql::kAddGarbage, row.store); }));
   GroupClock clock;
-  Timestamp newest;
-  const auto save = [&](const std::vector<DamagedDatabase::StoredRow>& rows) {
-    return write([&]() -> Result<void> {
-      for (const auto& [key, version, value, is_reference] : rows) {
-        if (key == kClockRow && decode_clock(value)) clock = *decode_clock(value);
-        newest = std::max(newest, Timestamp(version));
-        TRY(writer.put(row.store, key, version, value, is_reference));
-      }
-      return {};
-    });
-  };
-  TRY(std::vector<KeyRange> ranges, old->read_rows(old_store, save));
-  // Without its -wal file, the database may have pages of several moments.
-  if (clock.last != Timestamp() && newest > clock.last) ranges.assign(1, {});
-  clock.last = std::max(clock.last, newest);  // Its row may be among the missing ones.
+  TRY(const std::vector<KeyRange> ranges, copy_rows(old, group, row.store, unsure, clock));
   return install(group, row, [&]() -> Result<void> {
     for (const auto& [number, token, outcome] : tokens) {
       TRY(writer.put_token(row.store, number, token, outcome));
@@ -185,6 +234,40 @@ Result<void> StateStore::SetAside::salvage(GroupId group) {
     TRY(writer.put(row.store, kMissingRangesRow, 0, packed(ranges)));
     return run_for_store(writer, sql::kDropGarbage, row.store);
   });
+}
+
+// Returns the ranges in which rows are missing.
+Result<std::vector<KeyRange>> StateStore::SetAside::copy_rows(DamagedDatabase& old, GroupId group,
+                                                              std::uint64_t store,
+                                                              UnsureRows* unsure,
+                                                              GroupClock& clock) {
+  const GroupRow& from = old.groups().at(group);
+  const bool is_mixed = old.oldest(group) != from.label.index;
+  // An older page must not bring back a transaction that has ended.
+  const auto is_dropped = [&](const Bytes& key) {
+    if (!is_mixed || key.starts_with(kHistoryRows)) return is_mixed;
+    return unsure != nullptr ? unsure->removed.contains(key) : key.starts_with(kPreparedRows);
+  };
+  Timestamp newest;
+  const auto save = [&](const std::vector<DamagedDatabase::StoredRow>& rows) {
+    return write([&]() -> Result<void> {
+      for (const auto& [key, version, value, is_reference] : rows) {
+        const auto stored = key == kClockRow ? decode_clock(value) : clock;
+        if (stored && stored->last >= clock.last) clock = *stored;
+        newest = std::max(newest, Timestamp(version));
+        if (unsure != nullptr && unsure->versions.contains(key)) unsure->versions[key] = version;
+        if (!is_dropped(key)) TRY(parts_.writer.put(store, key, version, value, is_reference));
+      }
+      return {};
+    });
+  };
+  TRY(std::vector<KeyRange> ranges, old.read_rows(from.store, save));
+  clock.last = std::max(clock.last, newest);  // Its row may be among the missing ones.
+  if (is_mixed && unsure == nullptr) return std::vector<KeyRange>(1);
+  std::erase_if(ranges, [&](const KeyRange& one) {
+    return one.to == one.from + '\0' && is_dropped(one.from);
+  });
+  return ranges;
 }
 
 // `more` runs in the same transaction.

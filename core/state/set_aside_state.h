@@ -6,15 +6,26 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/state/fiber_lock.h"
 #include "core/state/state_store.h"
 
 namespace keelson::kv {
 
+class DamagedDatabase;
 struct GroupRow;
+
+// The log names these rows between the oldest and the newest page of a state.
+struct UnsureRows {
+  std::map<Bytes, std::uint64_t> versions;  // salvage() sets the newest one that it has found.
+  std::set<Bytes> removed;                  // These are known to be gone.
+  // No transaction or move follows this index, so only its conditions have decided each batch.
+  raft::LogIndex plain_after{UINT64_MAX};
+};
 
 // A salvaged group has this row until its recovery ends.
 inline constexpr BytesView kMissingRangesRow{"\0s", 2};
@@ -22,7 +33,10 @@ inline constexpr BytesView kMissingRangesRow{"\0s", 2};
 // All functions but is_kept() and keep() suspend. Errors: io_error, no_space, corrupt.
 class StateStore::SetAside {
  public:
-  explicit SetAside(Parts& parts) : parts_(parts) {}
+  explicit SetAside(Parts& parts);
+  ~SetAside();
+  SetAside(const SetAside&) = delete;
+  SetAside& operator=(const SetAside&) = delete;
 
   static Result<void> rename_files(Env& env, const std::string& folder, Deadline deadline);
   // Ends a rename_files() that a crash has interrupted. Returns true if a state is to be kept.
@@ -41,14 +55,19 @@ class StateStore::SetAside {
 
   // --- for a recovery (core/recovery/salvage.h) ---
 
-  // Returns the groups that it has. There are none if it is not kept, or cannot be opened.
+  // Returns the groups that it has. There are none if it is not kept.
   std::set<GroupId> groups();
   // Returns their labels. It fails if the state cannot be read for now.
   Result<std::map<GroupId, raft::StateLabel>> labels();
   // Returns the ranges in which salvage() would lack rows, and changes nothing.
   Result<std::vector<KeyRange>> examine(GroupId group);
-  // Makes the group's readable rows its state. REQUIRES: nothing is applied to it meanwhile.
-  Result<void> salvage(GroupId group);
+  // Does the same for the state that is in use, as if it were set aside now.
+  Result<std::vector<KeyRange>> examine_in_use(GroupId group);
+  // No row of the group is older than this index. Returns nothing if that is not known.
+  Result<std::optional<raft::LogIndex>> oldest(GroupId group);
+  // Makes the group's readable rows its state. If they may be older than its label, all count as
+  // missing unless `unsure` is given. REQUIRES: nothing is applied to the group meanwhile.
+  Result<void> salvage(GroupId group, UnsureRows* unsure = nullptr);
   // Returns the ranges in which a salvaged group lacks rows, or nothing for any other group. They
   // are kept in a row until end_salvage(), so that a restart does not make the group look whole.
   std::optional<std::vector<KeyRange>> missing(GroupId group);
@@ -65,11 +84,20 @@ class StateStore::SetAside {
   Result<void> add_row(GroupId group, const Row& row);
 
  private:
+  // REQUIRES: `reading_` is held while the result is used.
+  Result<DamagedDatabase*> read_old();
+  Result<std::vector<KeyRange>> copy_rows(DamagedDatabase& old, GroupId group, std::uint64_t store,
+                                          UnsureRows* unsure, GroupClock& clock);
+  Result<std::vector<KeyRange>> examine_files(GroupId group, const std::string& suffix);
+  Result<void> write(const std::function<Result<void>()>& work);
   Result<void> install(GroupId group, const GroupRow& row,
                        const std::function<Result<void>()>& more);
 
   Parts& parts_;
   bool is_kept_ = false;
+  FiberLock reading_;
+  std::unique_ptr<DamagedDatabase> old_;
+  std::map<std::string, std::map<GroupId, std::vector<KeyRange>>> examined_;  // By suffix.
   std::optional<std::map<GroupId, raft::StateLabel>> labels_;
   std::optional<std::uint64_t> disk_bytes_;
 };

@@ -7,8 +7,8 @@
 
 #include "core/kv/history_rows.h"
 #include "core/kv/lost_value.h"
-#include "core/state/damaged_database.h"
 #include "core/state/state_parts.h"
+#include "core/state/state_schema.h"
 
 namespace keelson::kv {
 
@@ -16,6 +16,23 @@ namespace {
 
 // A read repairs its value even if the list has no room for it.
 constexpr std::size_t kListedValuesMax = 100'000;
+
+// Finds a large value by the index of references, so the page of its row may be damaged.
+Result<Bytes> find_body(SqliteDatabase& database, StateBodies& bodies, std::uint64_t checksum) {
+  const Bytes from = first_reference_into(0);
+  const Bytes to = first_reference_into(UINT32_MAX);
+  TRY(SqliteStatement all, database.prepare(sql::kWalkReferences));
+  all.bind_text(1, from).bind_text(2, to);
+  while (true) {
+    const auto is_row = all.step();
+    if (!is_row && is_row.error().code != ErrorCode::corrupt) return is_row.error();
+    if (!is_row || !*is_row) return value_is_lost();
+    const auto body = decode_body_reference(all.bytes(0));
+    if (!body || body->checksum != checksum) continue;
+    auto value = bodies.read(*body);
+    if (value || value.error().code != ErrorCode::corrupt) return value;
+  }
+}
 
 }  // namespace
 
@@ -171,22 +188,14 @@ ValueCopy StateStore::Damage::look_for(GroupId group, const DamagedValue& wanted
   }
   if (!is_row_damaged) return {state};
   const auto database = SqliteDatabase::open(*parts_.files, {});
-  auto body = database ? DamagedDatabase::find_body(**database, parts_.bodies, wanted.body.checksum)
-                       : database.error();
+  auto body =
+      database ? find_body(**database, parts_.bodies, wanted.body.checksum) : database.error();
   if (body) return {State::good, *std::move(body)};
   return {body.error().code == kValueIsLost ? state : State::unreadable};
 }
 
 Result<std::vector<KeyRange>> StateStore::Damage::examine(GroupId group) {
-  const auto saved = parts_.writer.committed().find(group);
-  if (saved == parts_.writer.committed().end()) return std::vector<KeyRange>();
-  const auto read = [&, store = saved->second.store]() -> Result<std::vector<KeyRange>> {
-    TRY(const auto database, SqliteDatabase::open(*parts_.files, {}));
-    return DamagedDatabase::read_rows(*database, store, [](const auto&) { return Result<void>(); });
-  };
-  auto missing = read();
-  if (!missing && missing.error().code == ErrorCode::corrupt) return std::vector<KeyRange>(1);
-  return missing;
+  return parts_.set_aside.examine_in_use(group);
 }
 
 void StateStore::Damage::note(GroupId group, const Error& error) {

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "core/state/last_checkpoint.h"
 #include "core/state/state_schema.h"
 
 namespace keelson::kv {
@@ -47,6 +48,33 @@ Result<void> StateDurability::forget(GroupId group) {
   const FiberLock::Hold hold(mark_lock_);
   DurabilityMark mark = mark_->mark();
   return mark.groups.erase(group) == 0 ? Result<void>() : mark_->write(mark);
+}
+
+Result<SqliteDatabase::Checkpoint> StateDurability::checkpoint() {
+  CHECK(lock.is_held());
+  const std::uint64_t salt = wal_extent(files_).salt;
+  std::map<GroupId, GroupRow> rows = writer_.committed();
+  TRY(const SqliteDatabase::Checkpoint done, connection_->checkpoint());
+  if (last_checkpoint_ != nullptr && done.frames > 0 && done.copied == done.frames) {
+    TRY(note_checkpoint({salt, done.frames}, std::move(rows)));
+  }
+  return done;
+}
+
+// The checksums go to the file that the mark does not name. So mark_new_wal() finds them written.
+Result<void> StateDurability::note_checkpoint(const WalExtent& copied,
+                                              std::map<GroupId, GroupRow> rows) {
+  if (copied == noted_) return {};
+  TRY(files_.sync_database());  // SQLite leaves that out if the -wal file has grown meanwhile.
+  auto use = read_page_use([this](std::uint32_t number) { return files_.page_if_whole(number); });
+  if (!use || !*use) return {};
+  const FiberLock::Hold hold(mark_lock_);
+  const Deadline never = Deadline::never();
+  TRY(const std::uint64_t root, files_.page_checksums().save(mark_->mark().pages_root, never));
+  const LastCheckpoint last{copied, root, **std::move(use), std::move(rows)};
+  if (!last_checkpoint_->pwrite(last.encode(), 0, never)) return {};
+  noted_ = copied;
+  return last_checkpoint_->sync(never);
 }
 
 // Called before the -wal file is begun anew. Otherwise a header that is torn then would be taken

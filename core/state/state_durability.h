@@ -33,13 +33,13 @@ class StateDurability {
   // Errors: as above.
   Result<void> forget(GroupId group);
   // Copies the -wal file to the database file as far as readers let it. Errors: as above, corrupt.
-  Result<SqliteDatabase::Checkpoint> checkpoint() {
-    KEELSON_CHECK(lock.is_held());
-    return connection_->checkpoint();
-  }
+  Result<SqliteDatabase::Checkpoint> checkpoint();
+  // From now on, each complete checkpoint is noted in this file (last_checkpoint.h).
+  void note_checkpoints_in(std::unique_ptr<File> file) { last_checkpoint_ = std::move(file); }
 
  private:
   std::map<GroupId, DurabilityMark::Group> groups() const;
+  Result<void> note_checkpoint(const WalExtent& copied, std::map<GroupId, GroupRow> rows);
   Result<void> mark_new_wal(std::uint64_t salt);
 
   SqliteFiles& files_;
@@ -47,6 +47,8 @@ class StateDurability {
   std::unique_ptr<SqliteDatabase> connection_;
   FiberLock mark_lock_;
   std::unique_ptr<MarkFile> mark_;
+  std::unique_ptr<File> last_checkpoint_;
+  WalExtent noted_;
   std::uint64_t wal_begun_ = 0;  // How often the -wal file was begun anew.
 };
 

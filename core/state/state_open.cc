@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/raft/messages.h"
+#include "core/state/last_checkpoint.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_schema.h"
 
@@ -30,6 +31,12 @@ Result<void> make_if_missing(Env& env, const std::string& folder, Deadline deadl
     return std::find(names.begin(), names.end(), name) != names.end();
   };
   TRY(PageChecksums::create_files(disk, folder, deadline));  // Older releases have none.
+  // Another SQLite would copy the -wal file without our checksums, and delete it. Each looks for a
+  // journal first, and gives up if it cannot read that.
+  if (!has("state.db-journal")) (void)disk.create_directory(path + "-journal", deadline);
+  const std::string checkpoint = folder + "/" + LastCheckpoint::kName;
+  if (!has("state.db") && has(LastCheckpoint::kName)) TRY(disk.remove(checkpoint, deadline));
+  (void)disk.open(checkpoint, OpenMode::create, deadline);
   if (has("state.db")) {
     if (has("state.db-wal")) return disk.sync_directory(folder, deadline);
     return Error{ErrorCode::corrupt, fmt::format("{}-wal: it is missing, from offset 0", path)};
@@ -69,6 +76,9 @@ Result<void> StateStore::Parts::open(Deadline deadline) {
         writer.in_transaction([&] { return writer.database().execute(sql::kAddGroupsCopy); });
     if (!added && added.error().code != ErrorCode::no_space) return added;
   }
+  auto checkpoint =
+      env.disk.open(options.folder + "/" + LastCheckpoint::kName, OpenMode::existing, deadline);
+  if (checkpoint) durability.note_checkpoints_in(*std::move(checkpoint));
   files->set_deadline(Deadline::never());
   files->set_pages_together(options.checkpoint_write_bytes);
   files->set_pause([this] { env.scheduler.sleep_for(Duration(1)); });

@@ -166,6 +166,18 @@ Result<void> SqliteFiles::read_page(std::span<char> into, std::uint64_t offset) 
   return rescue_page(into, offset, checked.error());
 }
 
+Result<Bytes> SqliteFiles::page_if_whole(std::uint32_t number) {
+  Bytes page(kPageSize, '\0');
+  const auto read = read_page(page, (number - 1) * kPageSize);
+  if (read) return page;
+  if (read.error().code == ErrorCode::corrupt) return Bytes();
+  return read.error();
+}
+
+std::uint32_t SqliteFiles::checksum_in(BytesView page) {
+  return short_checksum(page);
+}
+
 Result<void> SqliteFiles::rescue_page(std::span<char> page, std::uint64_t offset,
                                       const Error& damage) {
   // The entry comes first, because rebuilding reads other pages, which may lead back to this one.

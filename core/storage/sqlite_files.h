@@ -91,6 +91,10 @@ class SqliteFiles {
   Result<std::size_t> read_header(std::span<char> into, std::uint64_t offset);
   // A whole page. Errors: corrupt.
   Result<void> read_page(std::span<char> into, std::uint64_t offset);
+  // Returns the page of a number, from 1, or no bytes if it is damaged.
+  Result<Bytes> page_if_whole(std::uint32_t number);
+  // Returns what PageChecksums has for a page that was read.
+  static std::uint32_t checksum_in(BytesView page);
   // Newer versions of SQLite read long values past their cache. The whole page is still checked.
   Result<void> read_part_of_page(std::span<char> into, std::uint64_t offset);
   Result<void> write_page(BytesView page, std::uint64_t offset);

@@ -2,6 +2,7 @@
 #include "core/storage/sqlite_wal.h"
 
 #include <array>
+#include <bit>
 #include <cstring>
 
 namespace keelson {
@@ -26,6 +27,21 @@ std::uint32_t read_word(const char* bytes, bool is_big_endian) {
   return value;
 }
 
+using WalSums = std::pair<std::uint32_t, std::uint32_t>;
+
+WalSums add_words(WalSums sums, BytesView bytes,
+                  bool is_big_endian = std::endian::native == std::endian::big) {
+  for (std::size_t at = 0; at < bytes.size(); at += 8) {
+    sums.first += read_word(bytes.data() + at, is_big_endian) + sums.second;
+    sums.second += read_word(bytes.data() + at + 4, is_big_endian) + sums.first;
+  }
+  return sums;
+}
+
+WalSums stored_sums(const char* bytes) {
+  return {read_word(bytes, true), read_word(bytes + 4, true)};
+}
+
 }  // namespace
 
 WalExtent wal_extent(SqliteFiles& files) {
@@ -45,14 +61,37 @@ Result<bool> has_wal_header(SqliteFiles& files) {
   if (count < kHeaderSize) return false;
   const std::uint32_t magic = read_word(header.data(), true);
   if ((magic & ~1u) != kMagic) return false;
-  std::uint32_t first = 0;
-  std::uint32_t second = 0;
-  for (std::size_t at = 0; at < kHeaderChecked; at += 8) {
-    first += read_word(header.data() + at, (magic & 1) != 0) + second;
-    second += read_word(header.data() + at + 4, (magic & 1) != 0) + first;
+  return stored_sums(header.data() + kHeaderChecked) ==
+         add_words({}, {header.data(), kHeaderChecked}, (magic & 1) != 0);
+}
+
+// A frame's checksum continues the one before. That is known twice: as stored, and as computed.
+Result<std::vector<WalFrame>> read_wal_frames(File& file, std::optional<std::uint64_t>& salt,
+                                              Pacer& pacer) {
+  constexpr std::size_t kFrameHeadBytes = 24;
+  Bytes bytes(kFrameHeadBytes + SqliteFiles::kPageSize, '\0');
+  const BytesView frame = bytes;
+  const BytesView page = frame.substr(kFrameHeadBytes);
+  const auto after_frame = [&](WalSums sums) {
+    return add_words(add_words(sums, frame.substr(0, 8)), page);
+  };
+  TRY(file.pread(std::span(bytes).first(kHeaderSize), 0, Deadline::never()));
+  if (!salt) std::memcpy(&salt.emplace(), bytes.data() + 16, sizeof *salt);
+  WalSums stored = stored_sums(bytes.data() + kHeaderChecked);
+  WalSums computed = add_words({}, frame.substr(0, kHeaderChecked));
+  std::vector<WalFrame> frames;
+  for (std::uint64_t at = kHeaderSize;; at += bytes.size()) {
+    pacer.yield_if_due();
+    TRY(const std::size_t count, file.pread(bytes, at, Deadline::never()));
+    if (count < bytes.size()) return frames;
+    const WalSums stored_before = std::exchange(stored, stored_sums(bytes.data() + 16));
+    computed = after_frame(computed);
+    if (computed != stored) computed = after_frame(stored_before);
+    frames.emplace_back();
+    if (computed != stored || std::memcmp(&*salt, bytes.data() + 8, sizeof *salt) != 0) continue;
+    frames.back() = {read_word(bytes.data(), true), read_word(bytes.data() + 4, true) != 0,
+                     at + kFrameHeadBytes, hash64(page)};
   }
-  return read_word(header.data() + kHeaderChecked, true) == first &&
-         read_word(header.data() + kHeaderChecked + 4, true) == second;
 }
 
 }  // namespace keelson

@@ -65,6 +65,7 @@
 // the zeros or the shorter file that were there before.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -111,8 +112,12 @@ struct WalOptions {
   // Appends what the outline is to keep of a command. It may be null.
   void (*summarize)(Bytes& out, BytesView command) = nullptr;
   // Ends the log where its outline does, if its own end is gone. The node may have promised more,
-  // so it must not return to its cluster.
+  // so it must not return to its cluster as the same member.
   bool accepts_lost_end = false;
+  // The log is known to have had this many batches. With fewer, its end is gone.
+  std::uint64_t batches_least = 0;
+  // An accepted loss is reported here first, while the next start would still find it.
+  std::function<Result<void>(const Error& loss)> on_lost_end = {};
 };
 
 class Wal {

@@ -39,6 +39,7 @@ struct StoredSegment {
   BytesView content;
   std::vector<std::uint64_t> bad_sectors;
   Bytes outline;
+  Result<void> outline_error;
 
   BytesView from(std::uint64_t position) const {
     return content.substr(std::min<std::uint64_t>(position, content.size()));
@@ -49,7 +50,12 @@ Result<StoredSegment> load_segment(Disk& disk, std::uint32_t segment, bool with_
                                    Deadline deadline) {
   StoredSegment stored;
   if (with_outline) {
-    TRY(stored.outline, read_outline(disk, segment, deadline));
+    auto outline = read_outline(disk, segment, deadline);
+    if (outline) {
+      stored.outline = *std::move(outline);
+    } else {
+      stored.outline_error = outline.error();
+    }
   }
   auto opened = disk.open(wal_format::segment_path(segment), OpenMode::existing, deadline);
   if (!opened && opened.error().code == ErrorCode::not_found) return stored;
@@ -95,6 +101,7 @@ class LogReader {
     }
     const bool has_log = log_.segment != 0;
     if (has_log) TRY(check_begin(first));
+    if (has_log) TRY(check_length());
     TRY(repair());
     if (!has_log) return std::optional<RecoveredLog>();
     TRY(make_durable());
@@ -104,10 +111,12 @@ class LogReader {
 
   // After read() has failed, returns the earlier segment with which the log begins, or 0.
   std::uint32_t missing_begin() const { return missing_begin_; }
+  const Result<void>& outline_error() const { return outline_error_; }
 
  private:
   Result<void> read_segment(std::uint32_t segment, bool is_first, bool is_last) {
     TRY(StoredSegment stored, load_segment(env_.disk, segment, options_.keeps_outlines, deadline_));
+    if (!stored.outline_error) outline_error_ = stored.outline_error;
     Outline outline(stored.outline);
     TRY(auto header, wal_format::decode_segment_header(stored.content));
     // Nothing follows a header before it is durable: only what is no longer than a header can be
@@ -155,13 +164,25 @@ class LogReader {
     };
     const bool is_end_lost = content.size() < kSegmentHeaderBytes ||
                              std::ranges::any_of(stored.bad_sectors, hides_batch);
-    if (is_end_lost && !options_.accepts_lost_end) {
-      unexplained_end_ =
-          corrupt_at(log_.segment, log_.position, "the end of the log is missing or unreadable");
-    }
-    if (is_end_lost) is_torn_ = false;  // A cut would hide the loss from the next start.
+    if (is_end_lost) note_lost_end("the end of the log is missing or unreadable");
+    if (!is_last && is_end_lost) unexplained_end_ = std::exchange(lost_end_, {});
     if (!unexplained_end_) log_.damaged_segments.insert(log_.segment);
     return is_last ? unexplained_end_ : Result<void>();
+  }
+
+  void note_lost_end(std::string_view what) {
+    lost_end_ = corrupt_at(log_.segment, log_.position, what);
+    log_.damaged_segments.insert(log_.segment);
+    is_torn_ = false;  // A cut would hide the loss from the next start.
+  }
+
+  Result<void> check_length() {
+    if (lost_end_ && log_.next_sequence <= options_.batches_least) {
+      note_lost_end(fmt::format("the end of the log is missing: it had {} batches, and has {}",
+                                options_.batches_least, log_.next_sequence - 1));
+    }
+    if (lost_end_ || !options_.accepts_lost_end || !outline_error_) return lost_end_;
+    return options_.on_lost_end ? options_.on_lost_end(lost_end_.error()) : Result<void>();
   }
 
   Result<void> check_header(const wal_format::SegmentHeader& header, std::uint32_t segment,
@@ -326,6 +347,8 @@ class LogReader {
   bool is_torn_ = false;  // The last segment, after log_.position.
   std::optional<std::uint32_t> unfinished_;
   std::uint32_t missing_begin_ = 0;
+  Result<void> lost_end_;
+  Result<void> outline_error_;  // An outline could not be read. That matters only beside damage.
   Result<void> unexplained_end_;  // Says what is wrong behind the batches that were read last.
 
   // The last batch of the segment that was read last, or its header when it has none.
@@ -341,13 +364,14 @@ Result<std::optional<RecoveredLog>> recover_log(Env& env, const WalOptions& opti
   // Only its outline shows that the newest segment is missing. In a directory that need not have a
   // log, outlines are left from an earlier one.
   if (options.keeps_outlines && options.must_exist) {
-    TRY(const std::set<std::uint32_t> outlined, list_outlines(env.disk, deadline));
-    const std::uint32_t newest = outlined.empty() ? 0 : *outlined.rbegin();
+    const auto outlined = list_outlines(env.disk, deadline);
+    const std::uint32_t newest = !outlined || outlined->empty() ? 0 : *outlined->rbegin();
     if (newest > (segments.empty() ? 0 : *segments.rbegin())) segments.insert(newest);
   }
   if (segments.empty()) return std::optional<RecoveredLog>();
   LogReader reader(env, options, deadline);
   auto log = reader.read(*segments.begin(), *segments.rbegin());
+  if (!log) TRY(reader.outline_error());
   if (log || reader.missing_begin() == 0 || !options.keeps_outlines) return log;
   return LogReader(env, options, deadline).read(reader.missing_begin(), *segments.rbegin());
 }

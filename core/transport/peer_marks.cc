@@ -68,12 +68,17 @@ PeerMarks::ByDirectory PeerMarks::decode(BytesView file) {
   return marks;
 }
 
+Result<PeerMarks::ByDirectory> PeerMarks::read(Disk& disk, Deadline deadline) {
+  TRY(const auto file, disk.open(kPath, OpenMode::existing, deadline));
+  TRY(const std::uint64_t size, file->size());
+  Bytes bytes(size, '\0');
+  TRY(file->pread(bytes, 0, deadline));
+  return decode(bytes);
+}
+
 Result<void> PeerMarks::load(Deadline deadline) {
   TRY(file_, env_.disk.open(kPath, OpenMode::create, deadline));
-  TRY(const std::uint64_t size, file_->size());
-  Bytes bytes(size, '\0');
-  TRY(file_->pread(bytes, 0, deadline));
-  peers_ = decode(bytes);
+  TRY(peers_, read(env_.disk, deadline));
   return {};
 }
 

@@ -7,6 +7,8 @@
 // Only synced batches are told, and only their owner compares. So neither a torn tail nor a late
 // message looks like a rollback.
 //
+// A node also stores its own mark, so that even the only node notices a shortened log.
+//
 // The marks are written in the background, and no request waits for that:
 //
 //   MARKS  = first_line record*                                32 bytes each
@@ -49,7 +51,12 @@ class PeerMarks {
   void stop(Deadline deadline);
 
   const LogMark& own() const { return own_; }
-  void note_synced(std::uint64_t batches) { own_.synced = batches; }
+  void note_synced(std::uint64_t batches) {
+    own_.synced = batches;
+    if (directory_) note_peer(*directory_, own_);
+  }
+  // From now on, the file has this node's own mark under that name.
+  void store_own_as(Incarnation directory) { directory_ = directory; }
   // True if a peer recalls a batch that this node's log has lost.
   bool has_forgotten(const LogMark& recalled) const;
 
@@ -57,6 +64,8 @@ class PeerMarks {
   LogMark recall(Incarnation directory) const;
 
   static ByDirectory decode(BytesView file);
+  // Errors: not_found, io_error.
+  static Result<ByDirectory> read(Disk& disk, Deadline deadline);
 
  private:
   Result<void> load(Deadline deadline);
@@ -66,6 +75,7 @@ class PeerMarks {
   Env& env_;
   const std::uint64_t found_at_start_;
   LogMark own_;
+  std::optional<Incarnation> directory_;
   ByDirectory peers_;
   std::unique_ptr<File> file_;
   bool has_news_ = false;

@@ -41,6 +41,7 @@ struct Options {
   std::string machines;            // "n1,n2,n3".
   std::optional<std::uint64_t> replicas;
   bool repairs = false;
+  bool accepts_lost_values = false;
   bool no_wait = false;
   bool waits = false;
   bool forced = false;
@@ -167,9 +168,13 @@ int recover_groups(const Options& options) {
 }
 
 int recover(Options& options) {
+  const bool is_alone = options.survivor.empty() && options.lost_groups.empty() &&
+                        options.machines.empty() && options.restore.cluster_id.empty();
+  if (options.accepts_lost_values) {
+    if (is_alone && !options.repairs) return with_operator(options, &Operator::accept_lost_values);
+    return bad_usage({ErrorCode::invalid_argument, "--accept-lost-values recovers no group: use it alone"});
+  }
   if (options.repairs) {
-    const bool is_alone = options.survivor.empty() && options.lost_groups.empty() &&
-                          options.machines.empty() && options.restore.cluster_id.empty();
     if (is_alone) return with_operator(options, &Operator::repair);
     return bad_usage({ErrorCode::invalid_argument,
                       "--repair recovers no group, and every recovery includes it: use it alone"});
@@ -435,6 +440,8 @@ void add_recover_command(Commands& commands, Options& options) {
   command
       .add("--lost IDS", options.machines, "The lost machines, as in n4,n5; all others must answer")
       .by_default("none");
+  command.add_switch("--accept-lost-values", options.accepts_lost_values,
+                     "Instead, let readers pass the data that is known to be lost");
   command.add_switch("--repair", options.repairs,
                      "Instead, only run the repair that follows every recovery");
   command

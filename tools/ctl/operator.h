@@ -97,6 +97,8 @@ class Operator {
   int show_losses();
   int recover(const std::vector<std::string>& groups, const std::vector<std::string>& machines);
   int repair();
+  // Lets readers pass the data that is known to be lost.
+  int accept_lost_values();
 
   // users.cc
   int user(const UserOptions& options);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <map>
 
 #include "admin/requests/json_members.h"
 #include "tools/ctl/operator.h"
@@ -34,10 +35,14 @@ void print_lost_group(const json::object& group) {
     return fmt::print("{} has no replica left. It would start empty{}\n", id,
                       has_keys ? ": ALL ITS DATA IS LOST" : ", and it has no keys");
   }
+  const std::string loss = admin::text_in(group, "loses");
+  const bool has_all_writes = loss == "nothing" || loss == "damaged_rows";
   fmt::print("{} (voters {}) would continue from {}, at index {}. {}\n", id,
              fmt::join(names_in(group, "voters"), ", "), admin::text_in(*replica, "node"),
              admin::number_in(*replica, "index"),
-             has_keys ? "Any later writes are lost" : "It has no keys");
+             !has_keys        ? "It has no keys"
+             : has_all_writes ? "Its log has every acknowledged write"
+                              : "Any later writes are lost");
   if (!admin::flag_in(*replica, "is_damaged")) return;
   fmt::print("  That replica is damaged. Every row that some replica can read would be saved\n");
 }
@@ -80,6 +85,27 @@ void print_repair(const json::object& repair) {
   }
 }
 
+// A node of an earlier release compares no ways.
+void print_ways(const json::object& losses) {
+  if (!losses.contains("ways")) return;
+  std::map<std::string, std::string> words{
+      {"start_nodes", fmt::format("Start {}, if the data directory is left",
+                                  fmt::join(names_in(losses, "silent"), " or "))},
+      {"recover", "Recover from the nodes that answer"},
+      {"restore", "Restore a backup"},
+      {"nothing", "loses nothing"},
+      {"damaged_rows", "loses only data that none of them can read"},
+      {"latest_writes", "may lose the latest writes"},
+      {"since_backup", "loses all writes since the backup"},
+      {"whole_group", "loses all data of a group"}};
+  fmt::print("The ways out, the best first:\n");
+  int rank = 0;
+  for (const json::value& way : losses.at("ways").as_array()) {
+    fmt::print("  {}. {}. That {}.\n", ++rank, words[admin::text_in(way.as_object(), "action")],
+               words[admin::text_in(way.as_object(), "loses")]);
+  }
+}
+
 void print_losses(const json::object& losses) {
   print_names("nodes that answer", names_in(losses, "answered"));
   print_names("nodes that do not answer", names_in(losses, "silent"));
@@ -99,11 +125,26 @@ void print_losses(const json::object& losses) {
   print_names("these groups also hold the lists of all", names_in(affected, "catalogues"));
   print_names("no replica is left to name the affected", names_in(affected, "unknown"));
   print_names("not searched for copies that share lost bytes", names_in(affected, "unsearched"));
+  print_ways(losses);
+  const std::string lost = lost_flag(names_in(losses, "silent"));
   fmt::print(
-      "Nothing was changed. If the missing nodes may return, wait for them.\n"
-      "Otherwise make sure that they are stopped, and run:\n"
-      "    keelsonctl recover {}--accept-data-loss {}\n",
-      lost_flag(names_in(losses, "silent")), fmt::join(groups, ","));
+      "Nothing was changed. To recover, {}run:\n    keelsonctl recover {}--accept-data-loss {}\n",
+      lost.empty() ? "" : "make sure that the missing nodes are stopped, and ", lost,
+      fmt::join(groups, ","));
+}
+
+void print_lost_ranges(const json::array& ranges) {
+  if (ranges.empty()) return;
+  const std::string from = admin::text_in(ranges.front().as_object(), "from");
+  const std::string to = admin::text_in(ranges.back().as_object(), "to");
+  if (ranges.size() == 1 && from.empty() && to.empty()) {
+    fmt::print("  LOST      writes whose keys are not known. Any key may have an older value\n");
+  } else {
+    fmt::print(
+        "  LOST      rows from '{}' to before '{}', in {} places. The node's log lists them\n",
+        from, to, ranges.size());
+  }
+  fmt::print("  Reads of lost data fail. `keelsonctl overview` names it, and says how to go on\n");
 }
 
 void print_recovered(const json::object& answer) {
@@ -113,18 +154,7 @@ void print_recovered(const json::object& answer) {
     fmt::print("{} continues on {}, {}\n", admin::text_in(group, "id"),
                admin::text_in(group, "node"),
                index == 0 ? "empty" : fmt::format("from index {}", index));
-    if (!group.contains("lost_ranges")) continue;
-    for (const json::value& range : group.at("lost_ranges").as_array()) {
-      if (admin::text_in(range.as_object(), "from").empty() &&
-          admin::text_in(range.as_object(), "to").empty()) {
-        fmt::print(
-            "  LOST      writes whose keys are not known. Any key may have an older value\n");
-        continue;
-      }
-      fmt::print("  LOST      rows from '{}' to before '{}'\n",
-                 admin::text_in(range.as_object(), "from"),
-                 admin::text_in(range.as_object(), "to"));
-    }
+    if (group.contains("lost_ranges")) print_lost_ranges(group.at("lost_ranges").as_array());
   }
 }
 
@@ -201,6 +231,22 @@ int Operator::wait_until_recovered(const std::vector<std::string>& groups,
   }
   fmt::print(stderr, "keelsonctl: recover: not finished in time; run the command again\n");
   return kUnknown;
+}
+
+int Operator::accept_lost_values() {
+  const auto answer = client_.post("recovery", R"({"accept_lost_values":true})");
+  if (!answer) return explain("recover", answer.error());
+  if (answer->status != 200) return explain("recover", *answer);
+  const auto names =
+      names_in(admin::parse_object(answer->body).value_or(json::object()), "accepted");
+  if (options_.json) {
+    fmt::print("{}\n", answer->body);
+  } else if (names.empty()) {
+    fmt::print("No node knows of a loss that is not accepted yet.\n");
+  } else {
+    fmt::print("Readers now pass over:\n  {}\n", fmt::join(names, "\n  "));
+  }
+  return kDone;
 }
 
 int Operator::repair() {

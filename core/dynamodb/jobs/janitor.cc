@@ -238,7 +238,13 @@ Outcome<bool> Janitor::enter(const Table& table, const Index& index, std::uint32
 Outcome<std::vector<Janitor::FullRow>> Janitor::read_full_rows(std::vector<kv::ScannedRow> rows) {
   std::vector<FullRow> full;
   for (kv::ScannedRow& row : rows) {
-    if (is_lost_row(row.value)) continue;
+    if (is_lost_row(row.value)) {
+      // An index without the item would hide its loss.
+      TRY(const bool is_accepted,
+          context_.store.is_loss_accepted(row.key, row.value.version, deadline()));
+      if (is_accepted) continue;
+      return internal_error(kv::stopped_at_loss("An item"));
+    }
     if (row.value.value.size() == kScannedOctets) {
       TRY(auto found, context_.store.get({row.key}, deadline()));
       if (!found[0]) continue;

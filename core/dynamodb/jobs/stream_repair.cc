@@ -66,8 +66,8 @@ Result<void> match_changes(RepairPass& pass, const Table& stream, const Bytes& p
         prefix + kChangeRow +
         (is_numbered ? row.value.value.substr(kSizeBytes) : row.key.substr(prefix.size() + 1));
     if (unmatched.erase(change) > 0) return {};
-    TRY(const RepairPass::Value found, pass.get_one(change));
-    if (found) return {};
+    TRY(const auto found, pass.get_around_lost({change}));
+    if (found[0]) return {};
     TRY(pass.report(kRecordsLost, stream.name, label));
     return pass.commit({.conditions = {exists(row.key)}, .mutations = {{row.key, std::nullopt}}});
   };

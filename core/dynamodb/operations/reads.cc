@@ -142,24 +142,6 @@ Outcome<bool> needs_items(const Table& table, const Index* index, const ReadRequ
   return false;
 }
 
-Outcome<void> fetch_items(const Context& context, const Table& table, std::vector<Item>& rows,
-                          Deadline deadline) {
-  const RowSpace items{table};
-  for (std::size_t begin = 0; begin < rows.size(); begin += kItemsFetchedAtOnce) {
-    const std::size_t end = std::min(rows.size(), begin + kItemsFetchedAtOnce);
-    std::vector<Bytes> keys;
-    for (std::size_t i = begin; i < end; ++i) keys.push_back(items.row_key(rows[i]));
-    TRY(const auto values, context.store.get(std::move(keys), deadline));
-    for (std::size_t i = begin; i < end; ++i) {
-      if (!values[i - begin]) continue;  // It has just been deleted: what the index had is given.
-      auto item = decode_item(values[i - begin]->value);
-      if (!item) return internal_error(item.error().message);
-      rows[i] = *std::move(item);
-    }
-  }
-  return {};
-}
-
 // The attributes of a row that say where the next page begins.
 Item position_of(const RowSpace& space, const Item& row) {
   Item position;
@@ -167,6 +149,36 @@ Item position_of(const RowSpace& space, const Item& row) {
     for (const std::string& name : key->names()) position.emplace(name, *find(row, name));
   }
   return position;
+}
+
+// Puts the items in the place of the page's index entries. Returns the position of the last entry
+// that the page covers then.
+Outcome<Item> fetch_items(const Context& context, const RowSpace& space, RowPage& page,
+                          Deadline deadline) {
+  const std::vector<Item> entries = std::exchange(page.rows, {});
+  const bool was_cut = std::exchange(page.is_cut, false);
+  for (std::size_t begin = 0; begin < entries.size(); begin += kItemsFetchedAtOnce) {
+    const std::size_t end = std::min(entries.size(), begin + kItemsFetchedAtOnce);
+    std::vector<Bytes> keys;
+    for (std::size_t i = begin; i < end; ++i)
+      keys.push_back(RowSpace{space.table}.row_key(entries[i]));
+    TRY(const auto values, context.store.get_around_lost(keys, deadline));
+    for (std::size_t i = begin; i < end; ++i) {
+      const auto& value = values[i - begin];
+      if (value && is_lost_row(*value)) {
+        TRY(meet_lost_item(context, space.table, position_of(space, entries[i]), value->version,
+                           page, deadline));
+        if (page.is_cut) return position_of(space, entries[i - 1]);
+        continue;
+      }
+      // If the item has just been deleted, what the index had is given.
+      auto item = value ? decode_item(value->value) : entries[i];
+      if (!item) return internal_error(item.error().message);
+      page.rows.push_back(*std::move(item));
+    }
+  }
+  page.is_cut = was_cut;
+  return was_cut ? position_of(space, entries.back()) : Item();
 }
 
 // The key of the row that the start key names; there may be no such row any more.
@@ -185,11 +197,12 @@ Outcome<Bytes> find_start(const RowSpace& space, const Item& start) {
   return space.row_key(start);
 }
 
-std::string answer_to(const RowSpace& space, const ReadRequest& read, const RowPage& page) {
+std::string answer_to(const RowSpace& space, const ReadRequest& read, const RowPage& page,
+                      const Item& last) {
   std::string answer = "{";
   if (page.is_cut) {
     answer += "\"LastEvaluatedKey\":";
-    append_json(answer, position_of(space, page.rows.back()));
+    append_json(answer, last);
     answer += ',';
   }
   for (const Item& key : page.lost) {
@@ -235,14 +248,11 @@ Answer read_page(const Context& context, const ReadRequest& read, const FindPlac
           .ranges = std::move(places.ranges), .is_forward = places.is_forward, .space = &space};
       if (read.limit) rows.rows_max = static_cast<std::size_t>(*read.limit);
       TRY(RowPage page, read_rows(context, rows, deadline));
-      // An empty answer would say that there is no such item.
-      if (page.rows.empty() && !page.lost.empty() && !read.start) {
-        std::string key;
-        append_json(key, page.lost.front());
-        return internal_error("The item " + key + " is damaged, and no replica has a good copy.");
+      Item last = page.is_cut ? position_of(space, page.rows.back()) : Item();
+      if (is_incomplete) {
+        TRY(last, fetch_items(context, space, page, deadline));
       }
-      if (is_incomplete) TRY(fetch_items(context, table, page.rows, deadline));
-      return answer_to(space, read, page);
+      return answer_to(space, read, page, last);
     }();
     // What was read, or refused, holds if the table was the same all the while.
     TRY(const auto mark, context.store.get({mark_key(table, partition)}, deadline));

@@ -230,8 +230,12 @@ Answer get_records(const Context& context, const Call& call) {
     const auto appended = append_json(answer, record, stream.stream->view, context.options.region);
     if (!appended) return internal_error(appended.error().message);
   }
+  for (const SequenceNumber& number : page.lost) {
+    answer += &number == &page.lost.front() ? R"(],"LostKeys":[)" : ",";
+    answer += R"({"SequenceNumber":)" + json_quote(number.to_string()) + "}";
+  }
   // Some clients drop records that come with the end of a shard, so the end comes alone.
-  if (!stream.has_stream() && page.records.empty()) return answer + "]}";
+  if (!stream.has_stream() && page.records.empty() && page.lost.empty()) return answer + "]}";
   iterator.after = page.end;
   return answer + R"(],"NextShardIterator":)" + issue_iterator(context, iterator) + "}";
 }

@@ -6,6 +6,7 @@
 
 #include "core/dynamodb/store/backward_scan.h"
 #include "core/dynamodb/store/index_entries.h"
+#include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
 
 namespace keelson::api::dynamodb {
@@ -75,7 +76,7 @@ class PageReader {
     return {};
   }
 
-  // Makes an index entry anew from its item. A lost item is only noted.
+  // Makes an index entry anew from its item.
   Outcome<void> replace_lost(kv::ScannedRow& row) {
     if (request_.space == nullptr) return internal_error("The stored data is damaged.");
     const auto& [table, index] = *request_.space;
@@ -85,8 +86,7 @@ class PageReader {
     TRY(const auto found, context_.store.get_around_lost({item_key}, deadline_));
     if (!found[0]) return {};
     if (is_lost_row(*found[0])) {
-      page_.lost.push_back(*key);
-      return {};
+      return meet_lost_item(context_, table, *key, found[0]->version, page_, deadline_);
     }
     const auto item = decode_item(found[0]->value);
     if (!item) return internal_error(item.error().message);
@@ -110,7 +110,7 @@ class PageReader {
       fetched.push_back(i);
       keys.push_back(rows[i].key);
     }
-    TRY(auto values, context_.store.get(std::move(keys), deadline_));
+    TRY(auto values, context_.store.get_around_lost(keys, deadline_));
     for (std::size_t n = 0; n < fetched.size(); ++n) {
       rows[fetched[n]].value = values[n] ? *std::move(values[n]) : kv::VersionedValue();
     }
@@ -124,6 +124,21 @@ class PageReader {
 };
 
 }  // namespace
+
+Outcome<void> meet_lost_item(const Context& context, const Table& table, Item key,
+                             std::uint64_t version, RowPage& page, Deadline deadline) {
+  TRY(const bool is_accepted,
+      context.store.is_loss_accepted(RowSpace{table}.row_key(key), version, deadline));
+  if (is_accepted) {
+    page.lost.push_back(std::move(key));
+    return {};
+  }
+  page.is_cut = true;
+  if (!page.rows.empty()) return {};
+  std::string name = "The item ";
+  append_json(name, key);
+  return internal_error(kv::stopped_at_loss(name));
+}
 
 Outcome<RowPage> read_rows(const Context& context, const RowRequest& request, Deadline deadline) {
   return PageReader(context, request, deadline).read();

@@ -30,9 +30,14 @@ struct RowRequest {
 struct RowPage {
   std::vector<Item> rows;
   std::size_t bytes = 0;        // This is the size of all rows, as DynamoDB counts it.
-  bool is_cut = false;          // By one of the limits: there may be more.
-  std::vector<Item> lost = {};  // It has the keys of the lost items that were passed over.
+  bool is_cut = false;          // A limit or a lost item has ended it: there may be more.
+  std::vector<Item> lost = {};  // It has the keys of the lost items that it may pass.
 };
+
+// Takes a lost item that follows the page's rows. The page passes it if its loss is accepted, and
+// otherwise ends before it. Errors: InternalServerError (the page would be empty).
+Outcome<void> meet_lost_item(const Context& context, const Table& table, Item key,
+                             std::uint64_t version, RowPage& page, Deadline deadline);
 
 Outcome<RowPage> read_rows(const Context& context, const RowRequest& request, Deadline deadline);
 

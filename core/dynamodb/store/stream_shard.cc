@@ -153,23 +153,42 @@ Outcome<StreamShard::Page> StreamShard::read(std::optional<SequenceNumber> after
     TRY(std::vector<StreamRecord> records,
         scan_numbered({start.version, start.position + 1}, {UINT64_MAX}, limit, kRecordPageBytes,
                       deadline));
-    std::vector<Bytes> keys{prefix_ + kBoundsRow};
+    std::vector<Bytes> keys;
     for (const StreamRecord& record : records) keys.push_back(prefix_ + kChangeRow + record.id);
+    keys.push_back(prefix_ + kBoundsRow);
     // The bounds are read after the scan, so they show any trimming that has shortened it.
-    TRY(auto found, store_.get(std::move(keys), deadline));
-    TRY(const Bounds bounds, decode_bounds(found[0]));
+    TRY(auto found, store_.get_around_lost(keys, deadline));
+    TRY(const Bounds bounds, decode_bounds(found.back()));
     if (bounds.trimmed > start) {
       if (after) return trimmed_data();
       start = bounds.trimmed;
       if (records.empty() || records.front().number <= start) continue;
     }
-    for (std::size_t i = 0; i < records.size(); ++i) {
-      if (!found[i + 1]) return internal_error("A stream record is missing");
-      records[i].record = std::move(found[i + 1]->value);
-    }
-    const SequenceNumber end = records.empty() ? start : records.back().number;
-    return Page{std::move(records), end};
+    return fill({{}, start}, std::move(records), std::move(found), deadline);
   }
+}
+
+// Adds the records with their changes, up to a loss that is not accepted.
+Outcome<StreamShard::Page> StreamShard::fill(Page page, std::vector<StreamRecord> records,
+                                             TableStore::Values changes, Deadline deadline) {
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (!changes[i]) return internal_error("A stream record is missing");
+    const SequenceNumber number = records[i].number;
+    if (is_lost_row(*changes[i])) {
+      TRY(const bool is_accepted, store_.is_loss_accepted(prefix_ + kChangeRow + records[i].id,
+                                                          changes[i]->version, deadline));
+      if (!is_accepted && i > 0) break;
+      if (!is_accepted) {
+        return internal_error(kv::stopped_at_loss("The stream record " + number.to_string()));
+      }
+      page.lost.push_back(number);
+    } else {
+      records[i].record = std::move(changes[i]->value);
+      page.records.push_back(std::move(records[i]));
+    }
+    page.end = number;
+  }
+  return page;
 }
 
 Outcome<void> StreamShard::trim(kv::Timestamp before, Deadline deadline) {

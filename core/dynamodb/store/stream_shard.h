@@ -48,7 +48,8 @@ class StreamShard {
   };
   struct Page {
     std::vector<StreamRecord> records;
-    SequenceNumber end;  // The next page begins after this number.
+    SequenceNumber end;                     // The next page begins after this number.
+    std::vector<SequenceNumber> lost = {};  // It has passed these, on an operator's word.
   };
 
   // `store` outlives this object. REQUIRES: table.stream is set.
@@ -87,6 +88,8 @@ class StreamShard {
   Outcome<std::vector<StreamRecord>> scan_numbered(SequenceNumber from, SequenceNumber to,
                                                    std::size_t limit, std::size_t bytes_max,
                                                    Deadline deadline);
+  Outcome<Page> fill(Page page, std::vector<StreamRecord> records, TableStore::Values changes,
+                     Deadline deadline);
   Outcome<bool> commit(std::vector<kv::Mutation> mutations, const Bounds& bounds,
                        Deadline deadline);
   kv::Mutation write_bounds(const Bounds& bounds) const;

@@ -17,7 +17,9 @@ Refusal Refusal::of(const StoreFailure& failure) {
     case StoreFailure::Kind::nothing_done:
       return {error::service_unavailable,
               std::string(error::service_unavailable.message) + " (" + failure.why + ")",
-              try_again};
+              try_again,
+              {},
+              failure.is_outdated};
     case StoreFailure::Kind::too_large:
       return {error::entity_too_large, {}, {{kOutcome, "not_applied"}}};
     case StoreFailure::Kind::damaged:

@@ -8,15 +8,8 @@
 
 namespace keelson::api::s3 {
 
-namespace {
-
-constexpr const char* kHasDenials = "the bucket's policy has changed just now";
-
-}  // namespace
-
 bool UndeniedStore::asks_for_judgement(const Refusal& refusal) {
-  return refusal.error.code == error::service_unavailable.code &&
-         refusal.message.find(kHasDenials) != std::string::npos;
+  return refusal.is_outdated;
 }
 
 void UndeniedStore::remember(const std::string& bucket, bool has_denials) {
@@ -29,7 +22,7 @@ void UndeniedStore::remember(const std::string& bucket, bool has_denials) {
 
 Error UndeniedStore::denied(const std::string& bucket) {
   remember(bucket, true);
-  return {ErrorCode::unavailable, kHasDenials};
+  return {ErrorCode::conflict, "the bucket's policy has changed just now"};
 }
 
 Result<kv::BatchOutcome> UndeniedStore::execute(kv::Batch batch, Deadline deadline) {

@@ -150,6 +150,7 @@ struct Refusal {
   std::string message = {};  // Says more than the error's own, unless empty.
   HttpHeaders headers = {};  // Of the answer.
   std::string region = {};   // That should have been signed for, unless empty.
+  bool is_outdated = false;  // See StoreFailure.
 };
 
 template <typename T>

@@ -107,11 +107,15 @@ Outcome<std::vector<MovedMessage>> next_messages(const Context& context, const Q
       const bool is_later = queue.is_fifo() && state->sent_ms > task.started_ms;
       const bool is_hidden = visible_at_ms(*state, row.value.version) > now_ms;
       if (is_later || is_hidden || found.size() == most) continue;
-      if (context.store.is_lost(queue, place_of_state_row(queue, row.key))) continue;
-      found.push_back({.row_key = row.key,
-                       .place = place_of_state_row(queue, row.key),
-                       .state = *state,
-                       .version = row.value.version});
+      const Bytes place = place_of_state_row(queue, row.key);
+      if (context.store.is_lost(queue, place)) {
+        TRY(const bool may_pass, may_pass_lost(context.store, queue, place, deadline));
+        if (may_pass || !queue.is_fifo()) continue;
+        if (found.empty()) return internal_failure(stopped_at_message(place));
+        return found;
+      }
+      found.push_back(
+          {.row_key = row.key, .place = place, .state = *state, .version = row.value.version});
     }
     range.from = reply.covered_to;
   }
@@ -131,7 +135,8 @@ Outcome<std::map<std::string, std::vector<MovedMessage>>> by_destination(
   for (const MovedMessage& one : messages) keys.push_back(message_key(queue, one.place));
   TRY(const auto rows, read_message_rows(context.store, keys, deadline));
   for (std::size_t i = 0; i < messages.size(); ++i) {
-    if (!rows[i] || rows[i]->version == kVersionOfDamagedRow) continue;
+    if (!rows[i]) continue;
+    if (rows[i]->version == kVersionOfDamagedRow) break;  // The next step knows that it is lost.
     const auto message = Message::decode(rows[i]->value);
     if (!message) return internal_failure(message.error().message);
     destinations[message->source].push_back(std::move(messages[i]));

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/sqs/receiving/receive_attempts.h"
+#include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api::sqs {
@@ -19,16 +20,29 @@ constexpr std::size_t kMessagesOfGroup = 10;  // More than one receive takes.
 constexpr int kFilingsInARowMax = 8;
 constexpr Duration kPrefersOwnGroupsFor = std::chrono::seconds(10);
 
-// Returns the state rows of a group's first messages that are not lost.
-Outcome<kv::ScanReply> first_messages(QueueStore& store, const Queue& queue, const Bytes& group,
-                                      bool& has_lost, Deadline deadline) {
-  const auto is_lost = [&](const kv::ScannedRow& row) {
-    return store.is_lost(queue, BytesView(row.key).substr(kKindAt + 1));
-  };
+// Returns the state rows of a group's first messages, up to a loss that is not accepted. If it
+// meets a lost message, it sets when to look at the group again.
+Outcome<std::vector<kv::ScannedRow>> first_messages(QueueStore& store, const Queue& queue,
+                                                    const Bytes& group,
+                                                    std::optional<std::int64_t>& again_ms,
+                                                    Deadline deadline) {
+  constexpr std::int64_t kBlockedForMs = 1000;
+  std::vector<kv::ScannedRow> rows;
   for (kv::KeyRange range = ordered_rows(queue, group);;) {
     TRY(kv::ScanReply reply, store.scan({range.from, range.to, kMessagesOfGroup}, deadline));
-    if (std::erase_if(reply.rows, is_lost) > 0) has_lost = true;
-    if (!has_lost || !reply.rows.empty() || reply.covered_to == range.to) return reply;
+    for (kv::ScannedRow& row : reply.rows) {
+      const BytesView place = BytesView(row.key).substr(kKindAt + 1);
+      if (!store.is_lost(queue, place)) {
+        rows.push_back(std::move(row));
+        continue;
+      }
+      TRY(const bool may_pass, may_pass_lost(store, queue, place, deadline));
+      again_ms = store.now_ms() + (may_pass ? QueueStore::kLostForMs : kBlockedForMs);
+      if (may_pass) continue;
+      if (rows.empty()) store.blocking_losses().set(queue.content, Bytes(place));
+      return rows;
+    }
+    if (!again_ms || !rows.empty() || reply.covered_to == range.to) return rows;
     range.from = reply.covered_to;
   }
 }
@@ -89,13 +103,11 @@ bool FifoReceiver::is_own(const Group& group) const {
 // --- what is in them ---
 
 Outcome<void> FifoReceiver::look_at(Group& group) {
-  bool has_lost = false;
-  TRY(const kv::ScanReply reply,
-      first_messages(context_.store, queue_, group.id, has_lost, step_deadline()));
-  if (has_lost) group.hidden_until_ms = context_.store.now_ms() + QueueStore::kLostForMs;
+  TRY(const std::vector<kv::ScannedRow> rows,
+      first_messages(context_.store, queue_, group.id, group.hidden_until_ms, step_deadline()));
   const OverRules rules = over_rules();
   const std::int64_t now_ms = context_.store.now_ms();
-  for (const kv::ScannedRow& row : reply.rows) {
+  for (const kv::ScannedRow& row : rows) {
     const auto state = MessageState::decode(row.value.value, row.value.version);
     if (!state) return internal_failure(state.error().message);
     const std::int64_t visible_ms = visible_at_ms(*state, row.value.version);

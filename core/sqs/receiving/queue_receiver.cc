@@ -20,18 +20,39 @@ constexpr Duration kWaitGrain = std::chrono::milliseconds(1);
 // Where no replica of this node says that something was written.
 constexpr Duration kLooksWhenDeafAfter = std::chrono::seconds(1);
 
-// A lost message stays hidden, as if its consumer had failed. In a FIFO queue that would hold up
-// its group, so there it is put back.
+// A lost message stays hidden, as if its consumer had failed. In a FIFO queue it is put back, and
+// unless its loss is accepted, so is the rest of its group.
 Outcome<std::optional<std::vector<ReceivedMessage>>> without_damaged(
-    const Queue& queue, std::vector<ReceivedMessage> messages,
-    std::vector<ReceivedMessage>& to_put_back) {
-  const std::size_t lost = std::erase_if(messages, [&](const ReceivedMessage& one) {
-    const bool is_lost = one.message_version == kVersionOfDamagedRow;
-    if (is_lost && queue.is_fifo()) to_put_back.push_back(one);
-    return is_lost;
+    QueueStore& store, const Queue& queue, std::vector<ReceivedMessage> messages,
+    std::vector<ReceivedMessage>& to_put_back, Deadline deadline) {
+  std::map<Bytes, Bytes> stops;  // Each group stops at this place.
+  for (const ReceivedMessage& one : messages) {
+    if (one.message_version != kVersionOfDamagedRow) continue;
+    const Outcome<bool> may_pass = may_pass_lost(store, queue, one.place, deadline);
+    if (!may_pass || !*may_pass) stops.emplace(one.place.substr(0, kGroupOctets), one.place);
+  }
+  std::erase_if(messages, [&](const ReceivedMessage& one) {
+    const auto stop = stops.empty() ? stops.end() : stops.find(one.place.substr(0, kGroupOctets));
+    const bool is_withheld = one.message_version == kVersionOfDamagedRow ||
+                             (stop != stops.end() && one.place > stop->second);
+    if (is_withheld && queue.is_fifo()) to_put_back.push_back(one);
+    return is_withheld;
   });
-  if (lost == 0 || !messages.empty()) return std::optional(std::move(messages));
-  return internal_failure("A message is damaged, and no replica has a good copy.");
+  if (stops.empty() || !messages.empty()) return std::optional(std::move(messages));
+  return internal_failure(stopped_at_message(stops.begin()->second));
+}
+
+// An empty answer would hide the messages that wait behind a lost one.
+Outcome<void> check_no_group_is_blocked(QueueStore& store, const Queue& queue, Deadline deadline) {
+  const Bytes* const known = store.blocking_losses().find(queue.content);
+  if (known == nullptr) return {};
+  const Bytes place = *known;
+  TRY(const auto rows, store.get_around_lost({message_key(queue, place)}, deadline));
+  TRY(const bool may_pass, may_pass_lost(store, queue, place, deadline));
+  if (rows[0] && is_lost_row(*rows[0]) && !may_pass)
+    return internal_failure(stopped_at_message(place));
+  store.blocking_losses().erase(queue.content);
+  return {};
 }
 
 // For a request that messages are being taken for, or were: they may be hidden by now.
@@ -111,7 +132,8 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
         return may_be_received("another client deleted a message before it was received");
       }
       joined.was_answered = true;
-      return without_damaged(queue_, with_messages(std::move(request.handed), read), left_behind_);
+      return without_damaged(context_.store, queue_, with_messages(std::move(request.handed), read),
+                             left_behind_, deadline);
     }
     // What is being taken for it was there before the queue changed, if it can be had.
     const bool waits = request.stage == Stage::waits;
@@ -119,6 +141,8 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
     const Instant now = context_.clock.now();
     const bool may_end = waits && request.was_looked_for;
     if (may_end && (is_ending_ || now >= waits_until)) {
+      request.stage = Stage::done;  // It must be handed nothing during the check.
+      TRY(check_no_group_is_blocked(context_.store, queue_, deadline));
       return std::optional(std::vector<ReceivedMessage>());
     }
     if (now >= deadline.at) {

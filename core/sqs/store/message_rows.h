@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_store.h"
 
 namespace keelson::api::sqs {
@@ -24,6 +25,16 @@ inline Outcome<QueueStore::Values> read_message_rows(QueueStore& store,
     store.note_lost(keys[i]);
   }
   return rows;
+}
+
+// No key of a message is used twice, so any acceptance counts.
+inline Outcome<bool> may_pass_lost(QueueStore& store, const Queue& queue, BytesView place,
+                                   Deadline deadline) {
+  return store.is_loss_accepted(message_key(queue, place), 0, deadline);
+}
+
+inline std::string stopped_at_message(BytesView place) {
+  return kv::stopped_at_loss("The message in row " + to_hex(place));
 }
 
 }  // namespace keelson::api::sqs

@@ -42,17 +42,20 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   };
   BoundedMap<std::string, FeedOwner>& feed_owners() { return feed_owners_; }
 
-  // Receivers and moves pass over a message whose row this node has lately found lost. They try it
+  // Receivers and moves take no message whose row this node has lately found lost. They try it
   // again afterwards, because a copy may turn up.
   static constexpr std::int64_t kLostForMs = 60'000;
   void note_lost(const Bytes& key) { lost_until_ms_.set(key, now_ms() + kLostForMs); }
   bool is_lost(const Queue& queue, BytesView place);
+  // Has the place of a lost message that holds up its group, by the content of its FIFO queue.
+  BoundedMap<Bytes, Bytes>& blocking_losses() { return blocking_losses_; }
 
   CountedPages& counted_pages() { return counted_pages_; }
 
  private:
   CountedPages counted_pages_;
   BoundedMap<Bytes, std::int64_t> lost_until_ms_;
+  BoundedMap<Bytes, Bytes> blocking_losses_;
   BoundedMap<std::string, FeedOwner> feed_owners_{1000};
   BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
   kv::Timestamp last_number_;

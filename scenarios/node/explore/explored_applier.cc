@@ -60,7 +60,8 @@ ExploredApplier::Outcome ExploredApplier::take_chunk(const raft::ReceivedChunk& 
   }
   const bool includes_it = message.id.index <= applied_ && !core.needs_snapshot();
   if (includes_it || !core.may_install(message.id)) return {};
-  const bool makes_room = !has_room && core.forget_state_for(message, applied_);
+  const bool makes_room =
+      !has_room && received.is_from_leader && core.forget_state_for(message, applied_);
   if (makes_room) delete_state();
   if (message.chunk.is_last) {
     state_.label = {message.id.index, message.id.term, message.configuration};

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/raft/entry_repair.h"
 
 namespace keelson::scenarios {
 
@@ -206,6 +207,23 @@ void ExploredNode::send_chunks(bool are_last) {
     CHECK(message.has_value());
     effects_.sent.push_back({follower, *std::move(message)});
   }
+}
+
+bool ExploredNode::fetch_snapshot(const ExploredNode& donor) {
+  const auto& [label, entries] = donor.applier_.state();
+  const raft::InstallSnapshot snapshot{
+      .term = donor.core().current_term(),
+      .id = {1, label.index, label.term},
+      .configuration =
+          label.configuration.members.empty() ? material_->founders : label.configuration,
+      .chunk = {.is_last = true, .data = entries.to_bytes()},
+      .round = {}};
+  if (!raft::EntryRepair::may_give_snapshot(donor.core()) ||
+      !raft::EntryRepair::may_take_snapshot(*core_, snapshot, now())) {
+    return false;
+  }
+  ask_applier(raft::ReceivedChunk{donor.id_, snapshot, /*is_from_leader=*/false});
+  return true;
 }
 
 ExploredNode::Effects ExploredNode::effects() {

@@ -84,6 +84,8 @@ class ExploredNode {
   // Sends a chunk to each follower that needs a snapshot.
   void send_chunks(bool are_last);
   bool sends_snapshots() const { return !snapshots_.empty(); }
+  // Queues the snapshot of a node that does not lead. Returns false if either side refuses.
+  bool fetch_snapshot(const ExploredNode& donor);
   void lose_state_and_restart();
   // This copy of a node starts as the image of its disk, and learns of that from its first peer.
   void restart_as_image(Incarnation renewed);

@@ -113,8 +113,9 @@ class Walk {
     strike_if_exposed(id);
     if (refusal_odds_ > 0 && refusals_.chance(refusal_odds_)) refuse_some(id);
     if (image_odds_ > 0 && imaging_.chance(image_odds_)) take_or_restore_image(id);
-    if (is_damaged(id) && damage_.chance(50'000)) {
-      cluster_.fetch_entries(id, NodeId(1 + damage_.choose(size())));
+    if (needs_repair(id) && damage_.chance(200'000)) {
+      cluster_.ask_for_entry(id, NodeId(1 + damage_.choose(size())));
+      if (damage_.chance(500'000)) cluster_.conclude_repair(id);
     }
   }
 
@@ -193,6 +194,9 @@ class Walk {
 
   std::uint64_t size() const { return cluster_.nodes().size(); }
   bool is_damaged(NodeId id) { return !cluster_.node(id).core().log().damaged().empty(); }
+  bool needs_repair(NodeId id) {
+    return is_damaged(id) || cluster_.node(id).core().needs_snapshot();
+  }
   bool has_last_disk(NodeId id) {
     return cluster_.node(id).observed().incarnation.value + 1 == OrderChecks::kDisksOfANode;
   }
@@ -323,18 +327,28 @@ class Walk {
 
   // Does what LogRepair does.
   void repair_log(NodeId id) {
-    for (NodeId peer(1); peer.value <= size(); peer = peer.next()) cluster_.fetch_entries(id, peer);
+    for (NodeId peer(1); peer.value <= size(); peer = peer.next()) cluster_.ask_for_entry(id, peer);
+    cluster_.conclude_repair(id);
     if (!is_damaged(id)) return;
     cluster_.give(id, "saves its state", [](ExploredNode& node) { node.compact(0); });
   }
 
-  // A leader repairs every member, so damage excuses only a group without one.
+  // True if an entry has no good copy, and a quorum has it damaged, so that it may be committed.
   bool lacks_an_entry() const {
-    const auto is_stuck = [](const auto& node) {
-      return node->core().last_applicable() < node->core().last_log_index();
-    };
-    return std::ranges::any_of(cluster_.nodes(), is_stuck) &&
-           std::ranges::none_of(cluster_.nodes(), &ExploredNode::leads);
+    return std::ranges::any_of(cluster_.nodes(), [this](const auto& node) {
+      const raft::Raft& core = node->core();
+      if (core.last_applicable() == core.last_log_index()) return false;
+      const raft::LogIndex index = core.last_applicable().next();
+      DiskSet holders = 0;
+      for (const auto& other : cluster_.nodes()) {
+        if (other->applier().state().label.index >= index) return false;
+        if (!other->log().holds({index, core.log().term_at(index)})) continue;
+        if (other->core().log().has_intact(index)) return false;
+        holders |= other->observed().disk();
+      }
+      return node->log().at(length_at(index)).voters.have_quorum_in(holders) ||
+             node->log().last().voters.have_quorum_in(holders) || index <= core.commit_index();
+    });
   }
 
   // A group may need a forced recovery only if it has lost states, disks or an entry.
@@ -365,7 +379,7 @@ class Walk {
       for (NodeId id(1); id.value <= size(); id = id.next()) {
         const ExploredNode& node = cluster_.node(id);
         if (node.observed().epoch() < epoch) operator_.recover(id, operator_.recoveries() - 1);
-        if (is_damaged(id)) repair_log(id);
+        if (needs_repair(id)) repair_log(id);
         if (!node.leads()) continue;
         if (all_members_are_past(node.core().configuration(), goal)) return true;
         if (node.core().last_log_index() <= goal) propose(id);
@@ -374,6 +388,7 @@ class Walk {
       for (int done = 0; done < kJobsBetween && cluster_.jobs() != 0; ++done) {
         cluster_.work(cluster_.jobs(), Mishap::none);
       }
+      if (!cluster_.node(next_to_time_out()).has_timer()) cluster_.pass(kElectionTimeout);
       cluster_.time_out(next_to_time_out());
     }
     return false;
@@ -433,6 +448,7 @@ Scenario raft_walk() {
                      "raft: configuration rolled back", "raft: joint configuration left",
                      "raft: snapshot installed", "raft: log of a group forgotten after a removal",
                      "raft: damaged entry repaired", "raft: asked the leader for a damaged entry",
+                     "raft: damaged entry dropped", WalkedCluster::kFetchedSnapshot,
                      "raft: the last leader leads again at once",
                      "raft: the leader's port refused a connection",
                      "raft: all voters restarted, one stands at once",

@@ -144,15 +144,25 @@ void WalkedCluster::damage_command(NodeId id, std::uint64_t nth) {
   count_fault("walk.damaged_entry");
 }
 
-void WalkedCluster::fetch_entries(NodeId id, NodeId peer) {
-  const raft::Log& theirs = node(peer).core().log();
-  const std::set<raft::LogIndex> wanted = node(id).core().log().damaged();
-  for (const raft::LogIndex index : wanted) {
-    if (!theirs.has_intact(index)) continue;
-    give(id, "fetches an entry", [&](ExploredNode& at) {
-      at.call([&](raft::Raft& core) { core.repair_entry(theirs.at(index)); });
-    });
-  }
+void WalkedCluster::ask_for_entry(NodeId id, NodeId peer) {
+  const auto wanted = raft::EntryRepair::wanted_by(node(id).core());
+  if (!wanted || peer == id) return;
+  raft::EntryRepair& repair = repairs_.try_emplace(id, *wanted).first->second;
+  if (repair.entry() != *wanted) repair = raft::EntryRepair(*wanted);
+  const ExploredNode& asked = node(peer);
+  repair.add(peer,
+             raft::EntryRepair::answer(asked.core(), asked.applier().applied(), id, *wanted, now_));
+}
+
+void WalkedCluster::conclude_repair(NodeId id) {
+  if (!repairs_.contains(id)) return;
+  give(id, "repairs its log", [&](ExploredNode& at) {
+    std::vector<NodeId> donors;
+    at.call([&](raft::Raft& core) { donors = repairs_.at(id).conclude(core, now_); });
+    for (const NodeId donor : donors) {
+      if (at.fetch_snapshot(node(donor))) context_.report.reached(kFetchedSnapshot);
+    }
+  });
 }
 
 void WalkedCluster::deliver(NodeId from, NodeId to, Mishap mishap) {

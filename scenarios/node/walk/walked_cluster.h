@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/raft/entry_repair.h"
 #include "scenarios/node/walk/order_checks.h"
 
 namespace keelson::scenarios {
@@ -14,6 +15,7 @@ namespace keelson::scenarios {
 class WalkedCluster : private Narrator, private Random {
  public:
   static constexpr std::uint64_t kNodesMax = 5;
+  static constexpr std::string_view kFetchedSnapshot = "walk: a snapshot without a leader";
 
   // A job is work that a healthy cluster does by itself. Its number is a bit in a set of jobs.
   using Jobs = std::uint64_t;
@@ -60,8 +62,10 @@ class WalkedCluster : private Narrator, private Random {
   void restore(const ExploredNode& image);
   // See ExploredNode::damage_command().
   void damage_command(NodeId id, std::uint64_t nth);
-  // Offers the node what a peer's log has at the indexes of its damaged entries, in any term.
-  void fetch_entries(NodeId id, NodeId peer);
+  // These are the steps of LogRepair. Any time may pass between them, so answers may be old.
+  void ask_for_entry(NodeId id, NodeId peer);
+  void conclude_repair(NodeId id);
+  void pass(Duration time) { pass_until(now_ + time); }
 
  private:
   void deliver(NodeId from, NodeId to, Mishap mishap);
@@ -99,6 +103,7 @@ class WalkedCluster : private Narrator, private Random {
   Facts facts_;
   OrderChecks checks_{context_, material_, nodes_, facts_};
   std::array<Link, 64> links_;  // By the number of the job.
+  std::map<NodeId, raft::EntryRepair> repairs_;
   Jobs waiting_ = 0;
   Jobs stalled_ = 0;
   std::size_t backlog_ = 0;

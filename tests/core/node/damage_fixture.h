@@ -7,6 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "core/node/state_replacement.h"
+#include "core/recovery/advice.h"
+#include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
 #include "scenarios/node/oracles/good_copies.h"
 #include "scenarios/node/storms/damage/damaged_cluster.h"
@@ -70,11 +72,15 @@ class DamageBench {
     EXPECT_TRUE(cluster.disk(node).harm_at(sim::HarmKind::zeroed_sector, path, at, bytes));
   }
 
+  // A gap is a known loss, and needs no repair.
+  static bool has_disk_problem(Node& node) {
+    return node.disk_problems().size() > (node.recovery().losses().problem().empty() ? 0U : 1U);
+  }
   bool is_well() {
     if (!cluster.is_whole()) return false;
     for (std::size_t number = 1; number <= size(); ++number) {
-      const Node& node = *cluster.nodes().node(number);
-      if (!node.state_replacement().problem().empty() || !node.disk_problems().empty())
+      Node& node = *cluster.nodes().node(number);
+      if (!node.state_replacement().problem().empty() || has_disk_problem(node))
         return false;
     }
     return true;
@@ -96,6 +102,14 @@ class DamageBench {
     }
     return false;
   }
+  // Runs the recovery that `keelsonctl recover` prints, if any. Returns true if there was one.
+  bool follow_advice() {
+    recovery::Advice advice;
+    cluster.on(1, [&](Env&, Node& node) { advice = advise(node.recovery().survey(Deadline::never())); });
+    if (!advice.groups.empty()) cluster.recover(1, advice.silent, listed);
+    return !advice.groups.empty();
+  }
+
   std::set<std::string> all_objects() const {
     std::set<std::string> names;
     for (const auto& [name, body] : cluster.objects()) names.insert(name);

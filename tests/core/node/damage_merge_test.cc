@@ -137,6 +137,7 @@ TEST(DamageMergeTest, ALostVersionCanBeReplaced) {
   EXPECT_FALSE(bench.heals());
   EXPECT_THAT(bench.overview(), HasSubstr("is damaged in its log"));
   ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.accept_losses();
   EXPECT_EQ(bench.cluster.ask({.target = "/data?versions"}).status, 200);
   const std::set<std::string> lost = bench.cluster.read_all({}, DamageBench::kLost);
   EXPECT_THAT(lost, testing::IsSupersetOf({"small-20", "small-40"}));
@@ -154,6 +155,70 @@ TEST(DamageMergeTest, NoLeaderIsElectedWithoutADamagedEntry) {
   for (const std::size_t node : {1, 3}) bench.cluster.nodes().machine(node).restart();
   EXPECT_EQ(bench.status_of("cat"), 503);
   ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all({"cat"}, "");
+}
+
+TEST(DamageMergeTest, AFollowerGivesItsSnapshotWithoutALeader) {
+  for (const bool is_state_lost : {false, true}) {
+    DamageBench bench(3);
+    fill_state(bench);
+    bench.cluster.put("cat", 400);
+    bench.world.run_for(200ms);
+    bench.cluster.on(2, [](Env&, Node& node) { *node.raft().compact_now(); });
+    bench.cluster.nodes().machine(2).crash();
+    bench.cluster.put("dog", 400);
+    bench.stop();
+    erase_in_log(bench, 1, "cat");
+    if (is_state_lost) bench.erase(1, "state/state.db-wal", 0, 32);
+    for (const std::size_t node : {1, 2}) bench.cluster.nodes().machine(node).restart();
+    bench.cluster.read_all(bench.all_objects(), "");
+  }
+}
+
+TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
+  DamageBench bench(1);
+  bench.put_many("small", 200, 400);
+  bench.settle();
+  bench.stop();
+  erase_page_with(bench, 1, "small-150");
+  bench.erase(1, kStateFile, bench.page_with(1, "small-150", 10), DamageBench::kPage);
+  bench.erase(1, "state/state.db-wal", 0, 32);
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.stop();
+  ASSERT_TRUE(bench.heals());
+  EXPECT_THAT(bench.overview(), HasSubstr("gaps in g0"));
+  EXPECT_LT(bench.cluster.read_all({"small-199"}, DamageBench::kLost).size(), 12U);
+  EXPECT_EQ(bench.status_of(""), 500);
+  EXPECT_THAT(bench.cluster.accept_losses(), HasSubstr("gaps in g0"));
+  EXPECT_EQ(bench.status_of("small-150"), 404);
+  EXPECT_EQ(bench.status_of(""), 200);
+  bench.world.run_for(1s);
+  EXPECT_THAT(bench.overview(), testing::Not(HasSubstr("gaps")));
+}
+
+TEST(DamageMergeTest, AShortenedLogWithoutItsOutlineIsNoticed) {
+  DamageBench bench(1);
+  for (int version = 0; version < 2; ++version) bench.cluster.put("cat", 400);
+  bench.stop();
+  sim::DiskContent left = bench.cluster.disk(1).visible_content();
+  const auto [path, offset] = bench.place_of(1, "cat", "wal/0");
+  left.files.at(path).resize(offset);
+  std::erase_if(left.files, [](const auto& file) { return file.first.ends_with(".outline"); });
+  bench.cluster.disk(1).fill(left);
+  EXPECT_FALSE(bench.heals(5));
+  EXPECT_EQ(bench.status_of("cat"), 503);
+  EXPECT_THAT(bench.cluster.ask({.target = "/admin/api/v1/recovery"}, kAdminPort).body,
+              HasSubstr(R"("ways":[{"action":"recover","loses":"latest_writes"})"));
+  EXPECT_TRUE(bench.heals_by_recovery());
+}
+
+TEST(DamageMergeTest, UnreadableCopiesStopNoStart) {
+  DamageBench bench(1);
+  bench.cluster.put("cat", 400);
+  bench.stop();
+  bench.cluster.disk(1).set_conditions(
+      {.rules = {{.path_prefix = "copies", .read_error_per_million = 1'000'000}}});
+  bench.cluster.start();
   bench.cluster.read_all({"cat"}, "");
 }
 

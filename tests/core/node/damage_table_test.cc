@@ -1,5 +1,6 @@
 // Takes each structure of a data directory through each kind of harm: on the only node, on one of
-// three, and on all three. docs/internals/data-directory.md has the list.
+// three, on all three, in a checkpoint, and while a node lags or is down.
+// docs/internals/data-directory.md has the list.
 #include "core/base/packed.h"
 #include "tests/core/node/damage_fixture.h"
 #include "tests/support/campaign.h"
@@ -8,6 +9,9 @@ namespace keelson::scenarios {
 namespace {
 
 enum class Injury : std::uint8_t { wrong_bit, bad_sector, missing_file, passing_error };
+
+// A lagging node is behind the logs of the others, and one that is down stays so.
+enum class Third : std::uint8_t { runs, lags, is_down };
 
 struct Structure {
   const char* name;
@@ -88,23 +92,40 @@ std::vector<Structure> all_structures() {
           {"sqlite_wal_frame", in_file("state/state.db-wal", 5000)},
           {"first_mark", in_file("state/DURABLE", 20)},
           {"second_mark", in_file("state/DURABLE", (64 << 10) + 20)},
+          {"last_checkpoint", in_file("state/CHECKPOINT", 20)},
+          {"marks", in_file("MARKS", 40)},
           {"first_checksums", in_file("state/PAGES.0", 8)},
           {"second_checksums", in_file("state/PAGES.1", 8)}};
 }
 
 class DamageTrial : public DamageBench {
  public:
-  explicit DamageTrial(std::size_t nodes) : DamageBench(nodes) {
+  explicit DamageTrial(std::size_t nodes, Third third = Third::runs) : DamageBench(nodes), third_(third) {
     put_many("large", 11, 1504);
     for (const char* const name : {"logged-00", "logged-15", "logged-30", "deleted"})
       cluster.put(name, 400);
     cluster.compact();
+    if (third != Third::runs) cluster.nodes().machine(3).crash();
     put_many("small", 90, 400);
     settle();
     put_many("logged-large", 9, 1504);
     put_many("logged", 45, 400);
     cluster.remove("deleted");
-    stop();
+  }
+
+  // Returns the disk of n1 before each write of a checkpoint.
+  std::vector<sim::DiskContent> run_checkpoint() {
+    std::vector<sim::DiskContent> steps;
+    world.run_for(std::chrono::milliseconds(300));
+    cluster.disk(1).lose_writes([&](const std::string& path, std::uint64_t) {
+      if (path == kDatabase || (!steps.empty() && path.starts_with("state/"))) {
+        steps.push_back(cluster.disk(1).visible_content());
+      }
+      return false;
+    });
+    cluster.on(1, [](Env&, Node& node) { CHECK(node.state().make_durable()); });
+    cluster.disk(1).lose_writes({});
+    return steps;
   }
 
   void injure(std::size_t node, const Structure& structure, Injury injury) {
@@ -132,7 +153,7 @@ class DamageTrial : public DamageBench {
   // Returns the objects that some disk has, together with what names them.
   std::set<std::string> owed() {
     std::set<std::string> names;
-    for (std::size_t node = 1; node <= size(); ++node) {
+    for (std::size_t node = 1; node <= (third_ == Third::runs ? size() : 2); ++node) {
       const GoodCopies copies(cluster.disk(node));
       if (content(node, kDatabase).empty()) continue;
       for (const auto& [name, body] : cluster.objects()) {
@@ -144,16 +165,37 @@ class DamageTrial : public DamageBench {
 
   // Returns true if the operator had to do anything.
   bool needs_operator() {
-    cluster.nodes().start();
-    world.run_for(std::chrono::seconds(1));
+    run_nodes(1);
     for (std::size_t node = 1; node <= size(); ++node) cluster.disk(node).heal();
-    if (heals()) return false;
-    if (cluster.nodes().node(1) == nullptr) cluster.disk(1).wipe();
-    EXPECT_TRUE(heals(6) || heals_by_recovery());
+    const bool is_down = third_ == Third::is_down;
+    bool has_acted = false;
+    for (int tries = 0; tries < 5; ++tries) {
+      if (is_down) run_nodes(4);
+      if (!is_down && heals(has_acted ? 6 : 30)) return has_acted;
+      if (!follow_advice() && is_down) return has_acted;
+      has_acted = true;
+    }
+    ADD_FAILURE() << "the advice does not help: " << overview();
     return true;
   }
 
+  // A listing has every object, or fails.
+  void check_listing() {
+    const HttpResponse listing = cluster.ask({.target = "/data"});
+    for (const std::string& name : all_objects()) {
+      EXPECT_TRUE(listing.status != 200 || listing.body.find(">" + name + "<") != Bytes::npos) << name;
+    }
+  }
+
  private:
+  void run_nodes(int seconds) {
+    for (std::size_t node = 1; node <= (third_ == Third::is_down ? 2 : size()); ++node) {
+      sim::Machine& machine = cluster.nodes().machine(node);
+      if (!machine.is_running()) machine.restart();
+    }
+    world.run_for(std::chrono::seconds(seconds));
+  }
+
   void harm(std::size_t node, const GoodCopies::Place& at, Injury injury, std::uint64_t sector) {
     using Kind = sim::HarmKind;
     sim::SimDisk& disk = cluster.disk(node);
@@ -178,37 +220,39 @@ class DamageTrial : public DamageBench {
       });
     });
   }
+
+  const Third third_;
 };
 
 class DamageTableTest : public testing::TestWithParam<Structure> {
  protected:
-  static void run(std::size_t nodes, std::size_t harmed) {
-    CaseSample sample(nodes == 1 ? 1 : 4, hash64(GetParam().name) + harmed);
-    for (const Injury injury :
-         {Injury::wrong_bit, Injury::bad_sector, Injury::missing_file, Injury::passing_error}) {
+  static constexpr std::array kInjuries{Injury::wrong_bit, Injury::bad_sector, Injury::missing_file,
+                                        Injury::passing_error};
+
+  static void run(std::size_t nodes, std::size_t harmed, Third third = Third::runs) {
+    const std::uint64_t period = nodes == 1 ? 1 : 4;
+    CaseSample sample(third == Third::runs ? period : 8, hash64(GetParam().name) + harmed);
+    for (const Injury injury : kInjuries) {
+      // Then only an outdated replica has a state, and the advice says that writes are lost.
+      const bool leaves_no_state = injury == Injury::missing_file && third == Third::lags;
       if (sample.skips_next()) continue;
       SCOPED_TRACE(testing::Message() << "injury " << static_cast<int>(injury));
-      DamageTrial trial(nodes);
+      DamageTrial trial(nodes, third);
+      trial.stop();
       for (std::size_t node = 1; node <= harmed; ++node) trial.injure(node, GetParam(), injury);
-      judge(trial, injury, /*are_all_harmed=*/harmed == nodes);
+      if (leaves_no_state && trial.owed().empty()) continue;
+      const bool is_end_lost = GetParam().name == std::string_view("end_of_log") &&
+                               (injury == Injury::bad_sector || injury == Injury::missing_file);
+      judge(trial, nodes > 1 && third != Third::is_down && (harmed == 1 || !is_end_lost));
     }
   }
 
-  static void judge(DamageTrial& trial, Injury injury, bool are_all_harmed) {
-    const bool is_end_lost = GetParam().name == std::string_view("end_of_log") &&
-                             (injury == Injury::bad_sector || injury == Injury::missing_file);
-    if (is_end_lost && are_all_harmed) {
-      // No node knows what it has promised. DamageMergeTest has the way out.
-      EXPECT_FALSE(trial.heals(3));
-      EXPECT_THAT(trial.cluster.nodes().start_failure(1), testing::HasSubstr("the end of the log"));
-      return;
-    }
+  static void judge(DamageTrial& trial, bool repairs_itself) {
     const std::set<std::string> owed = trial.owed();
     const bool needs_operator = trial.needs_operator();
-    if (trial.size() > 1 && owed == trial.all_objects()) {
-      EXPECT_EQ(needs_operator, is_end_lost);
-    }
+    EXPECT_FALSE(needs_operator && repairs_itself && owed == trial.all_objects());
     trial.cluster.read_all(owed, owed.empty() ? "NoSuchBucket" : DamageBench::kLost);
+    trial.check_listing();
     EXPECT_NE(trial.status_of("deleted"), 200);
     if (!owed.empty()) trial.cluster.put("afterwards", 400);
   }
@@ -224,6 +268,33 @@ TEST_P(DamageTableTest, OnOneOfThree) {
 
 TEST_P(DamageTableTest, OnAllThree) {
   run(3, 3);
+}
+
+TEST_P(DamageTableTest, OnTwoWhileTheThirdLags) {
+  run(3, 2, Third::lags);
+}
+
+TEST_P(DamageTableTest, OnOneWhileAnotherIsDown) {
+  run(3, 1, Third::is_down);
+}
+
+TEST_P(DamageTableTest, AtEachStepOfACheckpoint) {
+  const std::size_t steps = DamageTrial(1).run_checkpoint().size();
+  ASSERT_GT(steps, 10U);
+  const bool is_needed = std::string_view(GetParam().name).starts_with("sqlite_wal");
+  CaseSample sample(is_needed ? 5 : 61, hash64(GetParam().name));
+  for (std::size_t step = 0; step < steps; ++step) {
+    for (const Injury injury : kInjuries) {
+      if (sample.skips_next()) continue;
+      SCOPED_TRACE(testing::Message() << "step " << step << ", injury " << static_cast<int>(injury));
+      DamageTrial trial(1);
+      const sim::DiskContent left = trial.run_checkpoint().at(step);
+      trial.stop();
+      trial.cluster.disk(1).fill(left);
+      trial.injure(1, GetParam(), injury);
+      judge(trial, /*repairs_itself=*/false);
+    }
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, DamageTableTest, testing::ValuesIn(all_structures()),

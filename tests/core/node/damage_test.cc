@@ -107,6 +107,8 @@ TEST_F(DamageTest, ALostObjectIsNamedUntilItIsOverwritten) {
   EXPECT_THAT(cluster_.nodes().node(2)->metrics().render(),
               HasSubstr(R"(keelson_damaged_value{name="object data/cat"} 1)"));
   restart_all();  // The damage was in the log.
+  world_.run_for(2s);
+  EXPECT_THAT(overview(), HasSubstr("object data/cat."));
   EXPECT_EQ(cluster_.read_all({"dog"}, kLost).size(), 1u);
   cluster_.put("cat", 1500);
   world_.run_for(10s);
@@ -190,7 +192,7 @@ TEST_F(DamageTest, LostItemsCanBeOverwrittenAndDeleted) {
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }
 
-TEST_F(DamageTest, ALostMessageHoldsUpNoOther) {
+TEST_F(DamageTest, ALostMessageHoldsUpOnlyItsGroupUntilItIsAccepted) {
   for (const bool is_fifo : {false, true}) {
     const std::string name = is_fifo ? "jobs.fifo" : "jobs";
     const auto queue = [&](const std::string& action, const std::string& members) {
@@ -207,7 +209,13 @@ TEST_F(DamageTest, ALostMessageHoldsUpNoOther) {
     lose(padding_);
     const Bytes received = queue("ReceiveMessage", R"("MaxNumberOfMessages":10)");
     EXPECT_THAT(received, HasSubstr("beside"));
-    EXPECT_THAT(received, HasSubstr("after"));
+    EXPECT_EQ(received.find("after") == Bytes::npos, is_fifo);
+    if (!is_fifo) continue;
+    world_.run_for(2s);
+    EXPECT_THAT(sqs("ReceiveMessage", name), HasSubstr(kLost));
+    EXPECT_THAT(cluster_.accept_losses(), HasSubstr("a message of queue jobs.fifo"));
+    world_.run_for(2s);
+    EXPECT_THAT(queue("ReceiveMessage", R"("MaxNumberOfMessages":10)"), HasSubstr("after"));
   }
 }
 
@@ -222,7 +230,8 @@ TEST_F(DamageTest, ALostMessageStaysUntilItsCopyTurnsUp) {
     cluster_.compact();
     const auto [path, offset] = GoodCopies(cluster_.disk(1)).of(body, "wal/kept-").at(0);
     lose(body);
-    Bytes received;
+    Bytes received = sqs("ReceiveMessage", name);
+    cluster_.accept_losses();
     for (int i = 0; i < 12; ++i, world_.run_for(600ms)) received += sqs("ReceiveMessage", name);
     EXPECT_THAT(received, HasSubstr("after"));
     EXPECT_THAT(overview(), HasSubstr("a message of queue " + name));
@@ -248,7 +257,7 @@ TEST_F(DamageTest, AValueThatOneNodeCannotReadNowIsNotLost) {
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }
 
-TEST_F(DamageTest, AScanPassesOverALostItemAndAnIndexIsRebuilt) {
+TEST_F(DamageTest, AScanPassesOnlyAnAcceptedLossAndAnIndexIsRebuilt) {
   table("CreateTable", R"(,"BillingMode":"PAY_PER_REQUEST",
       "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"},
                               {"AttributeName":"age","AttributeType":"N"}],
@@ -268,13 +277,16 @@ TEST_F(DamageTest, AScanPassesOverALostItemAndAnIndexIsRebuilt) {
     const auto [path, offset] = GoodCopies(cluster_.disk(node)).of("bob" + padding_, "wal/").at(1);
     ASSERT_TRUE(cluster_.disk(node).harm_at(sim::HarmKind::flipped_bits, path, offset, 1));
   }
+  const char* const query = R"(,"KeyConditionExpression":"id = :a",
+      "ExpressionAttributeValues":{":a":{"S":"ann"}})";
+  EXPECT_THAT(table("Query", query), HasSubstr(kLost));
+  EXPECT_THAT(table("Scan", ""), testing::AnyOf(HasSubstr("LastEvaluatedKey"), HasSubstr(kLost)));
+  EXPECT_THAT(cluster_.accept_losses(), HasSubstr("item people: ann"));
   for (const char* const index : {"", R"(,"IndexName":"ages")"}) {
     EXPECT_THAT(table("Scan", index),
                 HasSubstr(R"("LostKeys":[{"age":{"N":"7"},"id":{"S":"ann"}}],"Count":2)"));
   }
-  EXPECT_THAT(table("Query", R"(,"KeyConditionExpression":"id = :a",
-      "ExpressionAttributeValues":{":a":{"S":"ann"}})"),
-              HasSubstr(kLost));
+  EXPECT_THAT(table("Query", query), HasSubstr("LostKeys"));
   table("DeleteItem", R"(,"Key":{"id":{"S":"ann"},"age":{"N":"7"}})");
   EXPECT_THAT(overview(), HasSubstr("damage"));
   cluster_.on(1, [](Env&, Node& node) { *node.recovery().repairs().request(Deadline::never()); });

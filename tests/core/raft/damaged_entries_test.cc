@@ -1,4 +1,5 @@
 // The rules of core/raft/damaged_entries.cc. Entry 2 of three is damaged.
+#include "core/raft/entry_repair.h"
 #include "tests/core/raft/raft_fixture.h"
 
 namespace keelson::raft {
@@ -6,8 +7,23 @@ namespace {
 
 class DamagedEntriesTest : public RaftTest {
  protected:
-  void SetUp() override {
-    start(3, {1, 1, 1});
+  void SetUp() override { start_damaged(3); }
+
+  // Returns true if the entry is dropped when these peers lack it.
+  bool drops(std::initializer_list<NodeId> peers, Term term, Incarnation changed = {}) {
+    EntryRepair repair(*EntryRepair::wanted_by(*core_));
+    for (const NodeId peer : peers) {
+      const Incarnation known = core_->configuration().find(peer)->incarnation;
+      repair.add(peer, {EntryAnswer::Kind::never_had_it, term, std::max(known, changed)});
+    }
+    (void)repair.conclude(*core_, now_);
+    const Ready ready = core_->take_ready();
+    if (ready.write) core_->persisted(*ready.write, now_);
+    return !ready.entries.empty() && ready.entries.back().index == LogIndex(1);
+  }
+
+  void start_damaged(std::size_t voters) {
+    start(voters, {1, 1, 1});
     Recovered recovered = recovered_from(node_->disk, options_);
     good_ = recovered.log[1];
     recovered.log[1].data = "wrong";
@@ -61,6 +77,23 @@ TEST_F(DamagedEntriesTest, OnlyACopyOfTheSameTermRepairsIt) {
   EXPECT_FALSE(core_->may_stand());
   core_->repair_entry(good_);
   EXPECT_EQ(core_->log_entry(LogIndex(2)), good_);
+}
+
+TEST_F(DamagedEntriesTest, ItIsDroppedOnlyOnceAllHaveLeftItsTerm) {
+  start_damaged(2);
+  EXPECT_FALSE(drops({kN2}, Term(1)));
+  EXPECT_EQ(core_->current_term(), Term(2));
+  EXPECT_FALSE(drops({kN2}, Term(1)));
+  EXPECT_TRUE(drops({kN2}, Term(2)));
+  EXPECT_TRUE(core_->may_stand());
+}
+
+TEST_F(DamagedEntriesTest, ItStaysWhileAQuorumMayHaveHadIt) {
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_FALSE(drops({kN2}, Term(9)));
+    EXPECT_FALSE(drops({kN2, kN3}, Term(9), Incarnation(UINT64_MAX)));
+  }
+  EXPECT_EQ(core_->current_term(), Term(1));
 }
 
 TEST_F(DamagedEntriesTest, ASealedLogIsLeftToTheRecovery) {

@@ -1,11 +1,14 @@
 """Wrong bits in the data directories of real nodes. KEELSON_DAMAGE_TRIALS sets the number of random trials."""
 
+import contextlib
 import os
 import pathlib
 import random
 import re
+import sqlite3
 
 import pytest
+from botocore.exceptions import ClientError
 
 from tests.support.clients import boto
 from tests.support.cluster import Cluster, loopback_nodes
@@ -118,3 +121,64 @@ def test_a_backup_that_lacks_a_value_fails_but_is_kept(children, programs, tmp_p
             path.write_bytes(path.read_bytes().replace(part, bytes(len(part))))
     trial.cluster.ctl("backup", "--out", str(tmp_path / "backup"), expect=1)
     assert "object data/0" in trial.cluster.ctl("verify", str(tmp_path / "backup"), expect=1).stdout
+
+
+def test_another_sqlite_refuses_the_state(children, programs):
+    trial = Trial(children, programs, "look", nodes=1)
+    trial.write([1])
+    trial.compact()
+    state = pathlib.Path(trial.cluster.data_directory(trial.cluster.nodes[0]), "state")
+    with contextlib.closing(sqlite3.connect(state / "state.db")) as database, pytest.raises(sqlite3.Error):
+        database.execute("SELECT count(*) FROM kv")
+    assert (state / "state.db-wal").exists()
+    trial.check()
+
+
+def test_every_reader_stops_at_a_loss_until_it_is_accepted(children, programs):
+    trial = Trial(children, programs, "readers", nodes=1)
+    node, tables = trial.cluster.nodes[0], trial.tables
+    keys = [{"AttributeName": "id", "KeyType": "HASH"}, {"AttributeName": "n", "KeyType": "RANGE"}]
+    arn = tables.create_table(
+        TableName="revisions", BillingMode="PAY_PER_REQUEST", KeySchema=keys,
+        AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("id", "n")],
+        LocalSecondaryIndexes=[{"IndexName": "keys", "KeySchema": keys, "Projection": {"ProjectionType": "KEYS_ONLY"}}],
+        StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})["TableDescription"]["LatestStreamArn"]
+    for n in "123":
+        tables.put_item(TableName="revisions", Item={"id": {"S": "a"}, "n": {"S": n}, "text": {"S": n * 100_000}})
+    trial.compact()
+    for path in trial.files(node):
+        if path.name.startswith("kept-"):
+            path.write_bytes(path.read_bytes().replace(b"2" * 64, bytes(64)))
+    tables, streams = (boto(service, node.addresses["s3"], key=None, region="us-east-1", retries={"max_attempts": 0})
+                       for service in ("dynamodb", "dynamodbstreams"))
+
+    def pages(operation, **members):
+        return tables.get_paginator(operation).paginate(TableName="revisions", **members).search("Items[]")
+
+    def query(**members):
+        return pages("query", KeyConditionExpression="id = :a", ExpressionAttributeValues={":a": {"S": "a"}}, **members)
+
+    def statement(**token):
+        page = tables.execute_statement(Statement="SELECT * FROM revisions", **token)
+        yield from page["Items"]
+        if "NextToken" in page:
+            yield from statement(NextToken=page["NextToken"])
+
+    def stream():
+        for shard in streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]:
+            at = streams.get_shard_iterator(StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
+            while (page := streams.get_records(ShardIterator=at))["Records"]:
+                yield from (record["dynamodb"]["Keys"] for record in page["Records"])
+                at = page["NextShardIterator"]
+
+    def readers():
+        return [pages("scan"), query(), query(ScanIndexForward=False), query(IndexName="keys", Select="ALL_ATTRIBUTES"),
+                statement(), stream()]
+
+    for reader in readers():
+        next(reader)
+        with pytest.raises(ClientError, match="no replica has a good copy"):
+            next(reader)
+    assert "a stream record of table revisions" in trial.cluster.ctl("recover", "--accept-lost-values").stdout
+    for reader in readers():
+        assert sorted(item["n"]["S"] for item in reader) == ["1", "3"]

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
 
 namespace keelson::scenarios {
@@ -153,14 +154,20 @@ bool DamagedCluster::is_whole() {
   return true;
 }
 
+Bytes DamagedCluster::accept_losses() {
+  const HttpRequest request{"POST",
+                            "/admin/api/v1/recovery",
+                            {{"Content-Type", "application/json"}},
+                            R"({"accept_lost_values":true})"};
+  return ask(request, kAdminPort).body;
+}
+
 bool DamagedCluster::recover(std::size_t node, const std::set<NodeId>& lost_machines,
                              std::vector<kv::KeyRange>& lost) {
   bool has_recovered = false;
   on(node, [&](Env& env, Node& its_node) {
     const Deadline deadline = Deadline::in(env.clock, kDamageStepTime / 2);
-    const recovery::Survey survey = its_node.recovery().survey(deadline);
-    std::set<GroupId> groups = survey.groups();
-    std::erase_if(groups, [&](GroupId group) { return !survey.is_lost(group); });
+    const std::set<GroupId> groups = advise(its_node.recovery().survey(deadline)).groups;
     const auto recovered = its_node.recovery().recover(groups, lost_machines, deadline);
     if (!recovered) return;
     for (const recovery::Recovered& group : *recovered) {

@@ -48,6 +48,8 @@ class DamagedCluster {
   // `lost`, and returns false if nothing was recovered.
   bool recover(std::size_t node, const std::set<NodeId>& lost_machines,
                std::vector<kv::KeyRange>& lost);
+  // Does what `keelsonctl recover --accept-lost-values` does, and returns its answer.
+  Bytes accept_losses();
   // Runs `work` in the node's process, if that serves.
   void on(std::size_t node, const std::function<void(Env&, Node&)>& work);
 

@@ -67,6 +67,13 @@ class Damage : public DrawnEpisode {
       if (trouble && now() > limit) return context_.fail("damage", trouble->kind, trouble->message);
       if (trouble && (draft_.has("damaged_pages") || draft_.has("damaged_files"))) recover();
     }
+    // The vault's readers stop at each loss, until an operator accepts it.
+    cluster_.spawn_client(1, [](Env& env, Node& node) {
+      for (int left = 200; left > 0; --left) {
+        (void)node.recovery().accept_losses(Deadline::in(env.clock, seconds(5)));
+        env.scheduler.sleep_for(milliseconds(500));
+      }
+    });
   }
 
   void at_rest() override {

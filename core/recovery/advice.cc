@@ -1,0 +1,37 @@
+// Tested by tests/core/node/damage_table_test.cc, which follows the advice.
+#include "core/recovery/advice.h"
+
+#include <algorithm>
+
+namespace keelson::recovery {
+
+Loss loss_of_recovery(const Survey& survey, GroupId group) {
+  const Replica* const best = survey.best_replica(group);
+  if (best == nullptr) return Loss::whole_group;
+  if (!survey.has_whole_log(group)) return Loss::latest_writes;
+  // Only the merge shows whether a readable row is also current.
+  return best->lacks_entries || best->is_damaged ? Loss::damaged_rows : Loss::nothing;
+}
+
+Advice advise(const Survey& survey) {
+  Advice advice;
+  advice.silent = survey.silent();
+  bool may_return = false;
+  for (const GroupId group : survey.groups()) {
+    if (!survey.is_lost(group)) continue;
+    advice.groups.insert(group);
+    advice.loss = std::max(advice.loss, loss_of_recovery(survey, group));
+    const Replica* const best = survey.best_replica(group);
+    may_return = may_return || std::ranges::any_of(advice.silent, [best](NodeId node) {
+                   return best == nullptr || best->configuration.find(node) != nullptr;
+                 });
+  }
+  if (advice.groups.empty()) return advice;
+  if (may_return) advice.ways.push_back({Way::Action::start_nodes, Loss::nothing});
+  advice.ways.push_back({Way::Action::recover, advice.loss});
+  advice.ways.push_back({Way::Action::restore, Loss::since_backup});
+  std::ranges::stable_sort(advice.ways, {}, &Way::loss);
+  return advice;
+}
+
+}  // namespace keelson::recovery

@@ -1,0 +1,67 @@
+// Losses: the data that readers may pass only on an operator's word.
+//
+// A lost value keeps its row (core/kv/accepted_loss.h). Where a recovery cannot even tell which
+// rows there were, it leaves a gap. Each group lists its gaps in one row until they are accepted:
+//
+//   0 "g"    format:u8 count:u64 (from to)*      older rows within a gap may be outdated
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/recovery/epochs.h"
+#include "core/recovery/survey.h"
+
+namespace keelson::recovery {
+
+struct Gaps {
+  static constexpr BytesView kRow{"\0g", 2};
+
+  // A row that cannot be decoded stands for one gap with all keys.
+  static Gaps of(const kv::VersionedValue& row);
+  kv::Row to_row() const;
+
+  std::vector<kv::KeyRange> ranges;
+  std::uint64_t version = 0;  // A row of a later version was written after the recovery.
+};
+
+// Errors of the calls with a deadline: timed_out, unavailable.
+class Losses {
+ public:
+  // The references outlive this object.
+  Losses(Env& env, const Epochs& epochs, kv::StateStore& state, kv::Coordinator& coordinator)
+      : env_(env),
+        epochs_(epochs),
+        state_(state),
+        coordinator_(coordinator),
+        fiber_(env.scheduler) {}
+
+  // False if no group was recovered, or all are known to be without gaps.
+  bool may_have_gaps() const { return without_gaps_ != epochs_.known(); }
+  // Returns the gaps that reach into the range.
+  Result<Gaps> gaps_in(const kv::KeyRange& range, Deadline deadline);
+
+  // Accepts all gaps, and the lost values that the survey names. Returns what people call them.
+  Result<std::vector<std::string>> accept(const Survey& survey, Deadline deadline);
+
+  // Keeps problem() up to date, for as long as a replica of this node has gaps.
+  void watch();
+  void stop() { fiber_.stop(); }
+  const std::string& problem() const { return problem_; }
+
+ private:
+  Result<Gaps> gaps_of(GroupId group, Deadline deadline);
+  Result<bool> accept_value(const Bytes& key, Deadline deadline);
+  std::string find_problem();
+
+  Env& env_;
+  const Epochs& epochs_;
+  kv::StateStore& state_;
+  kv::Coordinator& coordinator_;
+  std::map<GroupId, raft::Epoch> without_gaps_;  // Only a later epoch brings new ones.
+  std::string problem_;
+  TaskGroup fiber_;
+};
+
+}  // namespace keelson::recovery
