@@ -519,7 +519,7 @@ Outcome<void> S3Adapter::authenticate(const HttpRequest& http, const Request& re
 
 HttpResponse S3Adapter::answer(const HttpRequest& http, const std::string& id,
                                const Refusal& refusal) const {
-  const auto& [error, message, headers, region] = refusal;
+  const auto& [error, message, headers, region, is_outdated] = refusal;
   HttpResponse response{.status = error.status, .headers = headers};
   response.headers.add("Content-Type", "application/xml");
   if (error.status == 405 && response.headers.find("Allow") == nullptr)
