@@ -19,6 +19,8 @@ ALLOWED = [
             "which fiber runs on this thread: there is no other way to ask"),
     Allowed("banned_name", "core/runtime/fiber.cc", "current_fiber",
             "the same"),
+    *[Allowed(rule, "core/runtime/knob.h", "present_", "constants have no Env; a run sets it for its own length")
+      for rule in ("mutable_static", "banned_name")],
     Allowed("banned_name", "core/runtime/unwinding.cc", "throw FiberKilled", "this is how a fiber's stack is unwound"),
     *[Allowed(rule, f"core/runtime/{file}", name, "the C++ runtime keeps exceptions by thread, and calls back without a context")
       for rule in ("mutable_static", "banned_name")

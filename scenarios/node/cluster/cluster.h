@@ -115,6 +115,7 @@ class Cluster {
   // The operators that the node lets in, from now on and after each start: as if its files were
   // changed, and it was sent SIGHUP.
   void renew_admin(std::size_t number, const AdminKeys& keys);
+  const AdminKeys& admin_keys(std::size_t number) const { return admin_keys_.at(number - 1); }
 
   // Changes the flags of each machine from its next start on. Siblings get those of their machine.
   void set_flags(std::function<void(NodeConfig&)> change) { change_flags_ = std::move(change); }

@@ -139,8 +139,11 @@ class VaultRoutine : public Routine {
       ground_.report.reached(sizes_.at(name) > Vault::kLargeBytes
                                  ? "damage: a value had no good copy"
                                  : "damage: a row had no good copy");
-      if (value && kind_of_record(name) == RecordKind::object)
-        vault_.missing.insert(api::s3::object_record_key(kName, name));
+      if (!value) return true;
+      absent_.insert(name);
+      vault_.missing.insert(kind_of_record(name) == RecordKind::object
+                                ? api::s3::object_record_key(kName, name)
+                                : vault_.item_keys.at(name));
       return true;
     }
     if (is_called_lost)
@@ -165,6 +168,7 @@ class VaultRoutine : public Routine {
     for (const std::string& name : registers_) {
       if (!await("a damaged record got no final answer", [&] { return read(name); })) return false;
     }
+    check_for_silent_gaps();
     if (!await("a scan lacked an item with a good copy", [this] { return scans_all(""); }) ||
         !await("an index lacked an item with a good copy",
                [this] { return scans_all(R"(,"IndexName":"shelves")"); }) ||
@@ -178,6 +182,27 @@ class VaultRoutine : public Routine {
       vault_.lost.erase(name);
       return await("an overwritten record was not read", [&] { return read(name); });
     });
+  }
+
+  // No operator has accepted a loss yet, so no reader may pass one.
+  void check_for_silent_gaps() {
+    const JsonReply scan = dynamodb("Scan", R"({"TableName":"vault","ConsistentRead":true})");
+    std::set<std::string> found = absent_;
+    for (const std::string& item : scan.elements("/Items")) found.insert(scan.text(item + "/id/S"));
+    const bool is_complete = scan.is_done() && scan.text("/LastEvaluatedKey/id/S").empty();
+    for (const std::string& name : registers_) {
+      if (!is_complete || kind_of_record(name) != RecordKind::item || found.contains(name))
+        continue;
+      blame("a silent gap", "a scan succeeded without " + name);
+    }
+    std::size_t next = 0;
+    for (const ClusterClient::Message& message : client().receive_messages(kFifo).value) {
+      const std::string name = fmt::format("{}f{:02}", kVaultMark, next++);
+      if (!message.body.starts_with(name))
+        blame("a silent gap", "a FIFO group passed over " + name);
+      unreceived_.erase(name);
+      (void)client().delete_message(kFifo, message.receipt);
+    }
   }
 
   bool scans_all(const std::string& members) {
@@ -214,6 +239,7 @@ class VaultRoutine : public Routine {
   std::vector<std::string> registers_;  // The names of objects and items.
   std::map<std::string, RegisterHistory> histories_;
   std::set<std::string> unreceived_;
+  std::set<std::string> absent_;
 };
 
 }  // namespace
@@ -229,6 +255,7 @@ void Vault::give_up(const kv::Row& row) {
   for (auto at = text.find(kVaultMark); at != Bytes::npos; at = text.find(kVaultMark, at + 1)) {
     const std::string name = text.substr(at, kVaultNameBytes);
     if (kind_of_record(name) == RecordKind::item && text.find(name + "=") == Bytes::npos) continue;
+    if (kind_of_record(name) == RecordKind::item) item_keys[name] = row.key;
     lost.insert(name);
     objects.erase(name);
   }

@@ -21,8 +21,9 @@ struct Vault {
   void give_up(const kv::Row& row);
 
   bool is_damaged = false;
-  std::set<std::string> lost;  // The names of the records that may fail.
-  // The keys in the store of lost objects that were answered as if they did not exist.
+  std::set<std::string> lost;              // The names of the records that may fail.
+  std::map<std::string, Bytes> item_keys;  // It has the key in the store of each lost item.
+  // The keys in the store of lost records that were answered as if they did not exist.
   std::set<Bytes> missing;
   // The values that the audit has read, of objects that are never overwritten.
   std::map<std::string, Bytes> objects;

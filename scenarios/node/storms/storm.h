@@ -142,6 +142,7 @@ class Storm : public ApplyBroadcast {
   std::unique_ptr<ShardOperator> shard_operator_;  // Null if shards stay where they are.
   WorkloadSet workloads_{context_};
   std::vector<std::unique_ptr<Episode>> episodes_;
+  sim::TrueTime rage_began_;
   sim::TrueTime rage_ends_;  // It is 0 until the faults begin.
   std::set<std::size_t> damaged_;
 };

@@ -78,7 +78,8 @@ void Storm::rage() {
   oracles_.start();
   if (operator_) operator_->start();
   if (shard_operator_) shard_operator_->start();
-  rage_ends_ = context_.world.now() + options_.safety_span;
+  rage_began_ = context_.world.now();
+  rage_ends_ = rage_began_ + options_.safety_span;
   if (options_.stop_clocks_per_thousand > 0) watch_for_leaders(0);
   if (play_episodes()) context_.run_until(std::max(rage_ends_, context_.world.now()));
   for (const auto& [kind, count] : nemesis_->begun()) {
@@ -103,6 +104,7 @@ bool Storm::calm_down() {
 
 void Storm::rage_on(Duration span) {
   nemesis_->resume(span);
+  nemesis_->prolong(context_.world.now() + span - rage_began_);
   rage_ends_ = std::max(rage_ends_, context_.world.now() + span);
 }
 

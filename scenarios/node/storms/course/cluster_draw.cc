@@ -14,6 +14,16 @@ using std::chrono::seconds;
 // This says how the cluster of a run differs from the one that the options describe.
 enum class Reshaping { none, more_groups, placement, two_cores };
 
+void draw_sizes(sim::ChoiceStream& chance, NodeConfig& config) {
+  config.wal_segment_bytes = pick<std::uint64_t>(chance, {64 << 20, 64 << 10, 4 << 10});
+  config.append_bytes_max = pick<std::size_t>(chance, {1 << 20, 1 << 10, 1});
+  config.log_bytes_max = pick<std::uint64_t>(chance, {16 << 20, 16 << 10, 1 << 10});
+  config.wal_bytes_max = config.wal_segment_bytes * pick<std::uint64_t>(chance, {16, 4, 2});
+  config.wal_preallocate_bytes = pick<std::uint64_t>(chance, {0, 4 << 10});
+  config.snapshot_chunk_bytes = pick<std::size_t>(chance, {256 << 10, 4 << 10, 100});
+  config.state_unsaved_bytes_limit = pick<std::uint64_t>(chance, {4 << 20, 2 << 10, 0});
+}
+
 void draw_limits(sim::ChoiceStream& chance, NodeConfig& config) {
   config.committed_bytes_max = pick<std::size_t>(chance, {4 << 20, 1 << 10, 1});
   config.inflight_appends_max = pick<std::size_t>(chance, {64, 3, 1});
@@ -63,13 +73,7 @@ NodeConfig draw_config(sim::Choices& choices, const StormOptions& options, Resha
   config.probe_timeout = milliseconds(pick<int>(chance, {500, 100, 1000}));
   const bool lease = chance.chance(500'000);
   if (lease && options.leases) config.lease = config.election_timeout * 9 / 10;
-  config.wal_segment_bytes = pick<std::uint64_t>(chance, {64 << 20, 64 << 10, 4 << 10});
-  config.append_bytes_max = pick<std::size_t>(chance, {1 << 20, 1 << 10, 1});
-  config.log_bytes_max = pick<std::uint64_t>(chance, {16 << 20, 16 << 10, 1 << 10});
-  config.wal_bytes_max = config.wal_segment_bytes * pick<std::uint64_t>(chance, {16, 4, 2});
-  config.wal_preallocate_bytes = pick<std::uint64_t>(chance, {0, 4 << 10});
-  config.snapshot_chunk_bytes = pick<std::size_t>(chance, {256 << 10, 4 << 10, 100});
-  config.state_unsaved_bytes_limit = pick<std::uint64_t>(chance, {4 << 20, 2 << 10, 0});
+  draw_sizes(chance, config);
   // Shorter than the clients' patience, or they never hear how their requests end.
   config.request_timeout = milliseconds(pick<int>(chance, {2000, 800, 300}));
   if (chance.chance(500'000)) config.peer_secret = "the secret of a storm";
@@ -103,6 +107,33 @@ DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchH
     }
   }
   return {std::move(config), reshaping >= Reshaping::placement};
+}
+
+void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, NodeConfig& config) {
+  using C = NodeConfig;
+  NodeConfig drawn = config;
+  draw_sizes(chance, drawn);
+  draw_limits(chance, drawn);
+  drawn.body_bytes_least = pick<std::uint64_t>(chance, {64 << 10, 100, 8});
+  drawn.state_cache_bytes = pick<std::uint64_t>(chance, {256 << 10, 64 << 10});
+  drawn.state_wal_bytes_limit = pick<std::uint64_t>(chance, {256 << 10, 16 << 10});
+  drawn.state_checkpoint_write_bytes = pick<std::size_t>(chance, {4 << 10, 32 << 10});
+  drawn.s3_chunk_bytes = pick<std::size_t>(chance, {1 << 20, 4 << 10, 512});
+  drawn.s3_inline_bytes_max = pick<std::size_t>(chance, {512, 100});
+  drawn.transaction_ttl = milliseconds(pick<int>(chance, {400, 100, 1000}));
+  drawn.timestamps_ahead = milliseconds(pick<int>(chance, {1500, 500}));
+  drawn.balance_interval = milliseconds(pick<int>(chance, {0, 500, 2000}));
+  if (chance.chance(300'000)) drawn.lease = Duration::zero();
+  drawn.credentials = {};  // The adjustment adds them.
+  if (options.adjust) options.adjust(drawn);
+  const auto take = [&](auto... settings) { ((config.*settings = drawn.*settings), ...); };
+  take(&C::wal_segment_bytes, &C::wal_bytes_max, &C::wal_preallocate_bytes, &C::log_bytes_max,
+       &C::append_bytes_max, &C::committed_bytes_max, &C::inflight_appends_max,
+       &C::inflight_bytes_max, &C::peer_queue_bytes_max, &C::snapshot_chunk_bytes,
+       &C::body_bytes_least, &C::state_unsaved_bytes_limit, &C::state_cache_bytes,
+       &C::state_wal_bytes_limit, &C::state_checkpoint_write_bytes, &C::s3_chunk_bytes,
+       &C::s3_inline_bytes_max, &C::transaction_ttl, &C::timestamps_ahead, &C::balance_interval,
+       &C::lease);
 }
 
 std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node) {

@@ -14,6 +14,9 @@ struct DrawnCluster {
 // It also settles what `options` leave to the seed: placement, and whether there is an operator.
 DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchHook hook);
 
+// Draws other settings for one start of one node. `options.adjust` keeps the last word.
+void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, NodeConfig& config);
+
 // Draws the version of the peer protocol with which the node at this position starts again.
 std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node);
 

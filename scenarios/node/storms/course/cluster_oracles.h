@@ -54,6 +54,8 @@ class ClusterOracles : public ApplyObserver {
   bool is_whole(std::size_t node) const;
   // True if some node has lost its disk, and is not whole again.
   bool lacks_a_disk() const;
+  bool has_wiped() const { return !logs_->wiped.empty(); }
+  bool has_rolled_back() const { return !rolled_back_.empty(); }
 
  private:
   // These follow the logs of one cluster.

@@ -18,6 +18,8 @@ void add_shared_port(StormDraft& draft);
 void add_keys(StormDraft& draft);
 void add_mixed_versions(StormDraft& draft);
 void add_small_chunks(StormDraft& draft);
+void add_changing_settings(StormDraft& draft);
+void add_small_knobs(StormDraft& draft);
 void add_failed_batches(StormDraft& draft);
 
 // operators.cc
@@ -60,6 +62,9 @@ void add_disaster(StormDraft& draft);
 
 // damage.cc
 void add_damage(StormDraft& draft);
+
+// ruin.cc
+void add_ruin(StormDraft& draft);
 
 // wrong_clocks.cc
 void add_wrong_clocks(StormDraft& draft);

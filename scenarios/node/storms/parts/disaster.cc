@@ -33,6 +33,7 @@ class Disaster : public DrawnEpisode {
  public:
   Disaster(Storm& storm, StormDraft& draft);
 
+  Turn turn() const override { return Turn::last; }
   void play() override;
   void after_healing() override;
 
@@ -57,7 +58,7 @@ class Disaster : public DrawnEpisode {
 
   const StormDraft& draft_;
   DataLoss& loss_;
-  LogWatch logs_{context_, storm_.config()};
+  LogWatch logs_{storm_.config()};
   const std::size_t founders_ = storm_.config().peers.size();  // Only these machines are lost.
   std::string cluster_id_ = storm_.config().cluster_id;
   std::set<std::size_t> lost_;
@@ -78,13 +79,12 @@ Disaster::Disaster(Storm& storm, StormDraft& draft)
 
 void Disaster::play() {
   constexpr Duration kFaultSpan = milliseconds(1200);
-  if (!context_.run_for(kFaultSpan) || !storm_.calm_down()) return;
+  if (!context_.run_for(kFaultSpan) || !storm_.calm_down() || !storm_.prepare_for_loss()) return;
   if (!chance_.chance(400'000)) {
     // The oracles know more about a loss without moves. One that goes on only makes them lenient.
     pause_moves(true);
     (void)context_.run_until([this] { return !logs_.shards().move(); }, now() + seconds(2));
   }
-  storm_.end_epoch();
   if (!(draft_.has("recovery") ? lose_and_recover() : back_up_and_restore())) return;
   pause_moves(false);
   storm_.rage_on(kFaultSpan);
@@ -171,6 +171,7 @@ void Disaster::lose_machines(std::size_t count) {
   context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
   loss_.strike(now());
   for (const std::size_t machine : lost_) {
+    storm_.claim().given_up(NodeId(machine));
     for (sim::Machine* const node : nodes_of(machine)) node->kill();
   }
   for (sim::Machine* const node : laggard) node->restart();
@@ -236,7 +237,6 @@ bool Disaster::recover() {
       groups.push_back(survey.text(lost + "/id"));
       const GroupId group(number_in(groups.back()));
       give_up(group, has_surviving_voter(group));
-      logs_.note_sealed(group);
     }
     if (groups.empty()) return true;
     needs_repair_ = true;
@@ -281,6 +281,7 @@ bool Disaster::back_up_and_restore() {
   cluster_id_ = "restored";
   const auto end_outage =
       storm_.nemesis().strike_until({.kind = FaultKind::crash_all, .targets = {}}, "for a restore");
+  storm_.end_epoch();
   if (!restore(*backup)) return false;
   cluster_.start();
   if (storm_.options().probes) storm_.probes().start();
@@ -339,7 +340,6 @@ bool Disaster::restore(const Bytes& backup) {
                                         : "all protocols: a whole backup was restored");
   loss_.give_up({}, copied_until_);
   loss_.note_recovery(now());
-  logs_.note_restore();
   return true;
 }
 

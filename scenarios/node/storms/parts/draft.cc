@@ -19,13 +19,6 @@ void append_call(std::function<void(Arguments...)>& calls, std::function<void(Ar
   };
 }
 
-void spare_durable_data(FaultProfile& profile) {
-  for (std::size_t number = 0; number < kFaultKinds; ++number) {
-    const auto kind = static_cast<FaultKind>(number);
-    if (row_of(kind).has(FaultRow::damages)) profile.set(kind, 0);
-  }
-}
-
 }  // namespace
 
 StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWishes& wishes)
@@ -37,9 +30,12 @@ StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWis
     if (part->add != nullptr) part->add(*this);
   }
   // Random faults and shapes must keep the guarantees, too.
-  if (needs(kNewVersions)) options.has_old_nodes = false;
+  if (needs(kNewVersions) || needs(kNewestVersion)) {
+    options.has_old_nodes = has("mixed_versions");
+    options.oldest_version = raft::kVersionOfCachedRules;
+  }
   if (needs(kRunningClocks)) options.profile.set(FaultKind::freeze_clock, 0);
-  if (needs(kFaultBudget)) spare_durable_data(options.profile);
+  if (needs(kFaultBudget)) spare_durable_data();
   if (options.shards) std::ranges::copy(shard_keys, std::back_inserter(options.shards->keys));
 }
 
@@ -89,6 +85,13 @@ void StormDraft::add_workload(WorkloadDemands demands,
   additions.emplace_back([demands = std::move(demands), make = std::move(make)](Storm& storm) {
     storm.add(make(storm), demands);
   });
+}
+
+void StormDraft::spare_durable_data() {
+  for (std::size_t number = 0; number < kFaultKinds; ++number) {
+    const auto kind = static_cast<FaultKind>(number);
+    if (row_of(kind).has(FaultRow::damages)) options.profile.set(kind, 0);
+  }
 }
 
 StormOptions small_storm() {

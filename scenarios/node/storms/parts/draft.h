@@ -39,6 +39,8 @@ struct StormDraft {
   void allow_calm() { options.profile.set(FaultKind::freeze_clock, 0); }
   // An episode will restart nodes. The nemesis ends none whose last write has gone astray.
   void allow_restarts() { options.profile.set(FaultKind::misdirected_write, 0); }
+  // An episode will damage disks, so random faults must not.
+  void spare_durable_data();
 
   RunContext& context;
   StormOptions options;

@@ -9,6 +9,9 @@
 namespace keelson::scenarios {
 
 class DrawnEpisode : public Episode {
+ public:
+  Turn turn() const override { return Turn::together; }
+
  protected:
   // `name` is that of its stream of choices, and of its client machine.
   DrawnEpisode(Storm& storm, const StormDraft& draft, const std::string& name)

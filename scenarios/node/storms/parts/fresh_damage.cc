@@ -14,6 +14,8 @@ class FreshDamage : public DrawnEpisode {
 
   FreshDamage(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "vandal") {}
 
+  Turn turn() const override { return Turn::first; }
+
   // Other faults wait, because a restart would lose those copies.
   void play() override {
     const auto write = [this](Node& node, Deadline deadline) {
@@ -25,7 +27,8 @@ class FreshDamage : public DrawnEpisode {
       return;
     }
     storm_.keep_all_nodes();
-    for (sim::Machine* const machine : cluster_.machines()) damage_copies(machine->disk());
+    for (const auto& [id, address] : storm_.config().peers)
+      damage_copies(cluster_.machine(id.value).disk());
     if (await_value("a value was not repaired from the log in memory")) {
       storm_.rage_on(std::chrono::milliseconds(500));
     }
@@ -39,7 +42,7 @@ class FreshDamage : public DrawnEpisode {
       return rows && rows->size() == 1 && rows->front().value.value == value_ &&
              node.state().make_durable().has_value();
     };
-    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+    for (std::size_t number = 1; number <= storm_.config().peers.size(); ++number) {
       if (!achieve_in_node(context_, cluster_, number, otherwise, has_value)) return false;
     }
     return true;
@@ -63,6 +66,7 @@ class FreshDamage : public DrawnEpisode {
 
 void add_fresh_damage(StormDraft& draft) {
   draft.allow_calm();
+  draft.spare_durable_data();
   draft.configure([](NodeConfig& config) {
     config.body_bytes_least =
         std::min<std::uint64_t>(config.body_bytes_least, FreshDamage::kValueBytes);

@@ -1,16 +1,13 @@
 #include "scenarios/node/storms/parts/log_watch.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "core/kv/command.h"
-#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 
 namespace keelson::scenarios {
 
-LogWatch::LogWatch(RunContext& context, const NodeConfig& config) : context_(context) {
+LogWatch::LogWatch(const NodeConfig& config) {
   for (GroupId group(0); group.value < config.group_count; group = group.next()) {
     for (const auto& [id, address] : config.peers) groups_[group].members[id] = {};
   }
@@ -31,15 +28,6 @@ void LogWatch::on_applied(const sim::Machine&, GroupId group, const raft::Entry&
   const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
   if (change != nullptr && change->version == shards_.version())
     (void)shards_.apply(change->change);
-}
-
-void LogWatch::on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
-                        std::uint64_t digest) {
-  if (sealed_.contains(group) && index < raft::first_index_of(raft::Epoch(1))) return;
-  if (digests_.try_emplace({group, index}, digest).first->second == digest) return;
-  context_.fail("agreement", "replicas differ",
-                fmt::format("{} has another state of {} than its peers at index {}", machine.name(),
-                            to_string(group), index.value));
 }
 
 }  // namespace keelson::scenarios

@@ -99,13 +99,17 @@ std::vector<Scenario> small_presets() {
       {.name = "damaged_disks",
        .promise = "No acknowledged write is lost while one good copy exists, whichever files are "
                   "damaged or cannot be read for a while.",
-       .must_reach = {},
+       .must_reach = {"damage: it struck a node that was down"},
        .run = small_preset({{"damage"},
                             {"damaged_values", 350},
                             {"damaged_pages", 300},
                             {"damaged_logs", 500},
                             {"damaged_files", 300},
                             {"passing_errors", 300},
+                            {"member_changes", 150},
+                            {"placement", 150},
+                            {"two_voters", 150},
+                            {"ruin", 200},
                             {"one_voter", 250}})}};
 }
 

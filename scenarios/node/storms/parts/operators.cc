@@ -14,6 +14,7 @@ class WipedMachine : public DrawnEpisode {
 
   void play() override {
     if (!wait_up_to(milliseconds(800)) || storm_.nemesis().budget().harmed_count() > 0) return;
+    if (storm_.oracles().has_rolled_back()) return;
     for (const std::size_t node : with_siblings(chance_.choose(storm_.config().peers.size()))) {
       storm_.nemesis().lose_disk(node);
     }
@@ -99,6 +100,7 @@ void add_shard_moves(StormDraft& draft) {
 }
 
 void add_wiped_machine(StormDraft& draft) {
+  if (draft.has("damage")) return;  // That part wipes it, and counts what it has lost.
   // A node that may bootstrap needs this time to hear of the running cluster.
   draft.configure([](NodeConfig& config) { config.bootstrap_wait = milliseconds(100); });
   draft.add_episode<WipedMachine>();

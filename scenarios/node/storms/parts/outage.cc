@@ -14,12 +14,18 @@ using std::chrono::seconds;
 
 class Outage : public DrawnEpisode {
  public:
-  Outage(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "outage") {}
+  Outage(Storm& storm, StormDraft& draft)
+      : DrawnEpisode(storm, draft, "outage"),
+        is_alone_(!draft.stream("overlap").chance(400'000) && !draft.has("damage")) {}
+
+  Turn turn() const override { return is_alone_ ? Turn::last : Turn::together; }
 
   void play() override {
     if (!wait_up_to(seconds(1))) return;
     // Further faults would end most of the processes that wait for a timeout.
-    if (!storm_.calm_down() || !context_.run_for(2 * storm_.config().election_timeout)) return;
+    if (is_alone_ &&
+        (!storm_.calm_down() || !context_.run_for(2 * storm_.config().election_timeout)))
+      return;
     const bool is_aimed = !chance_.chance(150'000) && interrupt_shared_work();
     if (context_.report.failed()) return;
     if (!is_aimed) begin(draw_faults());
@@ -132,6 +138,7 @@ class Outage : public DrawnEpisode {
       pick<FaultKind>(chance_, {FaultKind::kill, FaultKind::isolate, FaultKind::crash,
                                 FaultKind::pause, FaultKind::stuck_disk});
   const bool aims_early_ = chance_.chance(200'000);  // The transaction is not decided yet.
+  const bool is_alone_;  // A damaged node may not start, so such a storm cannot calm down.
   bool is_aiming_ = false;
   std::map<GroupId, raft::LogIndex> applied_;
   std::map<Bytes, GroupId> participants_;  // Has a group beside the primary, by transaction.

@@ -19,7 +19,7 @@ enum Guarantee : std::uint32_t {
   kNoPlanner = 1 << 2,     // Placement is off.
   kFixedMembers = 1 << 3,  // No operator adds or removes a member.
   kFixedShards = 1 << 4,   // No operator moves a shard.
-  kNewVersions = 1 << 5,   // All nodes have all features.
+  kNewVersions = 1 << 5,   // No node is older than release 0.8.0.
   kOpenServices = 1 << 6,  // A request succeeds without a key of the workload's own.
   kOpenAdmin = 1 << 7,     // The admin API asks for no token.
   kTrueDate = 1 << 8,      // Most wall clocks are wrong by minutes at most.
@@ -31,6 +31,7 @@ enum Guarantee : std::uint32_t {
   kOneEpoch = 1 << 14,        // No recovery begins a new log.
   kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
   kCloseClocks = 1 << 16,     // A node knows the date even before it has heard a peer.
+  kNewestVersion = 1 << 17,   // All nodes are of this release.
 };
 
 // This says how likely a part is. With kAlways, the part is required.
@@ -51,7 +52,7 @@ struct StormPart {
   std::vector<Odds> brings = {};
 };
 
-// If two parts conflict, the earlier one stays. Episodes play in this order, too.
+// If two parts conflict, the earlier one stays. Episodes that play alone have this order, too.
 const std::vector<StormPart>& storm_parts();
 
 }  // namespace keelson::scenarios

@@ -5,16 +5,18 @@ namespace keelson::scenarios {
 
 namespace {
 
+// No workload needs kKeptWrites: it ends before a loss, or knows what was given up.
 // These workloads compare with the logs, or count deliveries, which a recovery may repeat.
-constexpr std::uint32_t kWholeLogs = kOneEpoch | kKeptWrites;
-constexpr std::uint32_t kPlainClients = kOpenServices | kKeptWrites;
+constexpr std::uint32_t kWholeLogs = kOneEpoch;
+constexpr std::uint32_t kPlainClients = kOpenServices;
 constexpr std::uint32_t kJobs = kOpenServices | kNewVersions | kTrueDate;
 // Days pass in these workloads, and a majority of the clocks outvotes one that is wrong.
-constexpr std::uint32_t kCalendar = kWholeLogs | kJobs | kThreeVoters | kFixedMembers;
-constexpr std::uint32_t kStableReplicas = kFaultBudget | kFixedMembers | kNoPlanner | kNewVersions;
-constexpr std::uint32_t kBeforeLoss =
-    kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions | kOpenAdmin | kKeptWrites;
-constexpr std::uint32_t kLoss = kFaultBudget | kOpenAdmin | kWholeLogs;
+constexpr std::uint32_t kCalendar = kJobs | kThreeVoters | kFixedMembers;
+// These episodes follow one row on every replica, so that row must stay where it is.
+constexpr std::uint32_t kStableReplicas = kFixedMembers | kNoPlanner | kFixedShards | kNewVersions;
+// Two founders are lost. The oracle takes each other founder for a voter with a whole copy.
+constexpr std::uint32_t kBeforeLoss = kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions;
+constexpr std::uint32_t kLoss = kFaultBudget | kKeptWrites;
 
 std::vector<Odds> with_jobs(std::vector<Odds> odds) {
   for (const char* const part : {"object_jobs", "expiry_jobs", "item_jobs", "table_jobs",
@@ -28,11 +30,25 @@ std::vector<Odds> with_jobs(std::vector<Odds> odds) {
 std::vector<StormPart> episode_rows() {
   return {
     // name, function, runs in 1,000, needs, weakens, brings
-    {"wiped_machine", add_wiped_machine, 30, kThreeVoters | kFixedMembers | kReadableValues},
-    {"joining_machine", add_joining_machine, 30,
-     kThreeVoters | kFixedMembers | kReadableValues | kNewVersions},
-    {"new_peer_secret", add_new_peer_secret, 30, kNewVersions | kOpenAdmin},
-    {"lost_keys", add_lost_keys, 30, kNewVersions | kOpenAdmin, 0, {{"keys"}}},
+    // Only a majority can outvote a row.
+    {"wrong_row", add_wrong_row, 15, kStableReplicas | kThreeVoters},
+    {"tight_disk", nullptr, 10, 0, 0, {{"wrong_row"}}},
+    // An operator with a token could cut the logs, which have the last good copy.
+    {"fresh_damage", add_fresh_damage, 15, kStableReplicas | kOpenAdmin, 0, {{"one_voter", 400}}},
+    {"damaged_values", nullptr, 50, 0, 0, {{"damage"}, {"damaged_pages", 200}}},
+    {"damaged_pages", nullptr, 50, 0, kOneEpoch, {{"damage"}, {"placement", 150}}},
+    {"damaged_logs", nullptr, 60, 0, 0, {{"damage"}, {"two_voters", 200}}},
+    {"damaged_files", nullptr, 20, 0, kOneEpoch, {{"damage"}}},
+    {"passing_errors", nullptr, 20, 0, 0, {{"damage"}}},
+    // It spends all that a group can lose. Earlier releases repair less.
+    {"damage", add_damage, 0, kFaultBudget | kJobs | kNewestVersion, kFaultBudget | kReadableValues,
+     {{"one_voter", 150}}},
+    // With fewer voters, the machine is no minority.
+    {"wiped_machine", add_wiped_machine, 30, kThreeVoters},
+    // The operator of members would admit or remove the same machine.
+    {"joining_machine", add_joining_machine, 30, kFixedMembers | kNewVersions},
+    {"new_peer_secret", add_new_peer_secret, 30, kNewVersions},
+    {"lost_keys", add_lost_keys, 30, kNewVersions, 0, {{"keys"}}},
     {"replaced_leader", add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
     {"late_replies", add_late_replies, 100, 0, kRunningClocks},
@@ -40,40 +56,31 @@ std::vector<StormPart> episode_rows() {
     {"outage", add_outage, 200, 0, 0,
      {{"placement", 350}, {"three_groups", 900}, {"cycle", 750}, {"appends", 250}}},
     {"drain", add_drain, 30, 0, 0, {{"two_cores", 300}}},
+    // It demands that all are served soon, and a megabyte in tiny chunks takes longer.
     {"crowds", add_crowds, 60, kPlainClients | kLargeChunks | kFreeListeners},
     {"full_listener", add_full_listener, 30, 0, kFreeListeners},
-    {"wrong_row", add_wrong_row, 15, kStableReplicas | kThreeVoters | kFixedShards,
-     kFaultBudget | kReadableValues},
-    {"tight_disk", nullptr, 15, 0, 0, {{"wrong_row"}}},
-    // An operator could compact the logs.
-    {"fresh_damage", add_fresh_damage, 20, kStableReplicas | kFixedShards | kOpenAdmin,
-     kFaultBudget | kReadableValues, {{"one_voter", 400}}},
-    {"recovery", add_disaster, 50, kBeforeLoss, kLoss,
+    {"recovery", add_disaster, 55, kBeforeLoss, kLoss,
      with_jobs({{"placement", 500}, {"three_groups", 700}})},
     {"restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
     {"partial_restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({{"placement"}})},
-    {"damaged_values", nullptr, 100, 0, 0, {{"damage"}, {"damaged_pages", 250}}},
-    {"damaged_pages", nullptr, 50, 0, kOneEpoch, {{"damage"}}},
-    {"damaged_logs", nullptr, 40, 0, 0, {{"damage"}}},
-    {"damaged_files", nullptr, 20, 0, kOneEpoch, {{"damage"}}},
-    {"passing_errors", nullptr, 30, 0, 0, {{"damage"}}},
-    {"damage", add_damage, 0, kStableReplicas | kJobs | kLargeChunks,
-     kFaultBudget | kReadableValues,
-     {{"one_voter", 200}}},
+    // It counts as a lost disk. Only peers of this release notice it, if they have been members.
     {"restored_image", add_restored_image, 120,
-     kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions, kFaultBudget},
+     kFaultBudget | kThreeVoters | kFixedMembers | kNewestVersion, kFaultBudget},
+    // The wrong clocks must stay a minority, also after a loss. Earlier releases do not tell theirs.
     {"wrong_clocks", add_wrong_clocks, 120,
-     kTrueDate | kThreeVoters | kFixedMembers | kNewVersions | kOneEpoch, kCloseClocks,
+     kTrueDate | kThreeVoters | kFixedMembers | kNewestVersion | kKeptWrites, kCloseClocks,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
   };
 }
 
 std::vector<StormPart> shape_rows() {
   return {
+    // The planner would undo the changes.
     {"member_changes", add_member_changes, 120, kNoPlanner, kFixedMembers, {{"few_voters", 400}}},
     {"few_voters", add_few_voters, 0, 0, kThreeVoters, {{"member_changes"}}},
     {"transfers", add_transfers, 120},
     {"shard_moves", add_shard_moves, 200, 0, kFixedShards, {{"three_groups", 800}, {"bulk", 100}}},
+    // A cluster has one shape.
     {"placement", add_placement, 50, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
     {"two_cores", add_two_cores, 40, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
     {"one_voter", add_one_voter, 80, kUsualShape, kUsualShape | kThreeVoters},
@@ -84,8 +91,10 @@ std::vector<StormPart> shape_rows() {
     {"three_groups", add_three_groups, 0},
     {"many_groups", add_many_groups, 30},
     {"shared_port", add_shared_port, 200},
-    {"mixed_versions", add_mixed_versions, 100, 0, kNewVersions},
+    {"mixed_versions", add_mixed_versions, 70, 0, kNewestVersion},
     {"failed_batches", add_failed_batches, 100},
+    {"changing_settings", add_changing_settings, 300},
+    {"small_knobs", add_small_knobs, 500},
   };
 }
 
@@ -126,7 +135,10 @@ std::vector<StormPart> workload_rows() {
     {"topic_jobs", add_topic_jobs, 30, kJobs, 0, jobs},
     {"redrive_jobs", add_redrive_jobs, 30, kJobs, 0, jobs},
     {"small_chunks", add_small_chunks, 50, 0, kLargeChunks},
+    // The rows of a lost value stay on purpose.
     {"stored_rows", add_stored_rows, 200, kReadableValues | kNewVersions | kTrueDate},
+    // It leaves no cluster, so it comes last.
+    {"ruin", add_ruin, 40, kOpenServices | kNewestVersion, kKeptWrites},
   };
 }
 // clang-format on

@@ -25,7 +25,9 @@ class RestoredImage : public DrawnEpisode {
       const FaultKind kind = chance_.chance(500'000) ? FaultKind::pause : FaultKind::isolate;
       strike(kind, chance_.choose(cluster_.size()), 3 * timeout_);
     }
-    if (!wait_up_to(3 * timeout_)) return;
+    // Another episode may have wiped a disk meanwhile.
+    if (!wait_up_to(3 * timeout_) || storm_.oracles().has_wiped()) return;
+    if (storm_.nemesis().budget().harmed_count() > 0) return;
     const auto leader = storm_.latest_leader();
     if (leader && chance_.chance(600'000)) strike(FaultKind::crash, *leader, 4 * timeout_);
     restore();

@@ -1,6 +1,8 @@
 // The parts in which the secrets of a running cluster change.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/node/secret_watch.h"
 #include "scenarios/node/storms/parts/drawn_episode.h"
 
@@ -11,6 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // The operator replaces the peers' secret in the three steps of the runbook, while faults strike.
+// Each step reaches the machines at different times.
 class NewPeerSecret : public DrawnEpisode {
  public:
   NewPeerSecret(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "locksmith") {
@@ -18,9 +21,14 @@ class NewPeerSecret : public DrawnEpisode {
   }
 
   void play() override {
-    while (step_ < 3 && wait_up_to(milliseconds(600))) {
-      ++step_;
-      for (std::size_t node = 0; node < cluster_.size(); ++node) reload(node);
+    for (int step = 1; step <= 3; ++step) {
+      const std::size_t first = chance_.choose(steps_.size());
+      for (std::size_t turn = 0; turn < steps_.size(); ++turn) {
+        if (!wait_up_to(milliseconds(pick<int>(chance_, {0, 50, 800})))) return;
+        const std::size_t machine = (first + turn) % steps_.size();
+        steps_[machine] = step;
+        for (const std::size_t node : with_siblings(machine)) reload(node);
+      }
     }
   }
 
@@ -43,27 +51,30 @@ class NewPeerSecret : public DrawnEpisode {
   void set_secrets(NodeConfig& config) const {
     constexpr const char* kOld = "the old secret of a storm";
     constexpr const char* kNew = "the new secret of a storm";
-    config.peer_secret = step_ < 2 ? kOld : kNew;
+    const int step = steps_[machine_of(config.node_id).value - 1];
+    config.peer_secret = step < 2 ? kOld : kNew;
     config.other_peer_secrets.clear();
-    if (step_ == 1 || step_ == 2) config.other_peer_secrets.emplace_back(step_ == 1 ? kNew : kOld);
+    if (step == 1 || step == 2) config.other_peer_secrets.emplace_back(step == 1 ? kNew : kOld);
   }
 
   // A node that does not serve yet has read its files already, so it is started again.
   void reload(std::size_t position) {
-    const bool serves = cluster_.spawn_client(position + 1, [this](Env&, Node& node) {
+    const bool serves = cluster_.spawn_client(position + 1, [this, position](Env&, Node& node) {
       NodeConfig renewed = node.config();
       set_secrets(renewed);
+      renewed.admin_keys = cluster_.admin_keys(position + 1);
       for (const Error& error : node.reload(renewed))
         context_.fail("secrets", "reload", error.message);
       if (is_difference_reported()) {
         context_.report.reached("secrets: a node saw that a peer has others");
       }
-      if (step_ == 3) context_.report.reached("secrets: a node gave up the peers' old secret");
+      if (std::ranges::min(steps_) == 3)
+        context_.report.reached("secrets: a node gave up the peers' old secret");
     });
     if (!serves) restart(position);
   }
 
-  int step_ = 0;
+  std::vector<int> steps_ = std::vector<int>(cluster_.first_nodes());  // By machine.
 };
 
 // One machine starts without its credentials for a while. It must not serve a stranger.

@@ -98,7 +98,7 @@ void add_routine(StormDraft& draft, std::unique_ptr<Routine> (*make)(const Routi
   const bool lets_expire = draft.stream("fading messages").chance(20'000);
   // Each step of a routine has its own, shorter bound.
   draft.add_workload({service, "a healthy cluster did not set up a client", "an audit did not end",
-                      std::chrono::seconds(200)},
+                      std::chrono::seconds(200), /*outlasts_loss=*/true},
                      [&draft, make, lets_expire](Storm& storm) {
                        return make({draft.context.world, draft.context.report, draft.loss,
                                     storm.cluster().size(), lets_expire});
@@ -120,7 +120,8 @@ void add_appends(StormDraft& draft) {
 void add_bulk(StormDraft& draft) {
   prefer_shard_key(draft, BulkWorkload::first_key(), 24);
   draft.add_workload(
-      {"shards", "a healthy cluster took no rows", "the rows that had moved were not read"},
+      {"shards", "a healthy cluster took no rows", "the rows that had moved were not read",
+       std::chrono::seconds(20), /*outlasts_loss=*/true},
       [&draft](Storm& storm) {
         return std::make_unique<BulkWorkload>(draft.context.world, storm.cluster(),
                                               draft.context.report,

@@ -18,6 +18,8 @@ class WrongRow : public DrawnEpisode {
   WrongRow(Storm& storm, StormDraft& draft)
       : DrawnEpisode(storm, draft, "forger"), has_tight_disk_(draft.has("tight_disk")) {}
 
+  Turn turn() const override { return Turn::first; }
+
   // Other faults wait, because a wrong replica that sends a snapshot would win the vote.
   void play() override {
     const auto write = [this](Node& node, Deadline deadline) {
@@ -28,13 +30,18 @@ class WrongRow : public DrawnEpisode {
         !await_right_rows("a replica did not catch up")) {
       return;
     }
-    const std::size_t victim = chance_.choose(cluster_.size());
+    const std::size_t victim = chance_.choose(storm_.config().peers.size());
     storm_.excuse_ends_of(victim);
     storm_.keep_all_nodes();
     if (!change_row(victim) || !tighten_disk(victim) ||
         !await_right_rows("the scrub did not repair a wrong row"))
       return;
     context_.report.reached("damage: the majority outvoted a wrong row");
+    // Other damage may follow.
+    if (!context_.demand("damage", "a node did not get its new state", std::chrono::seconds(20),
+                         [&] { return storm_.oracles().is_whole(victim); })) {
+      return;
+    }
     storm_.rage_on(std::chrono::milliseconds(500));
   }
 
@@ -74,7 +81,7 @@ class WrongRow : public DrawnEpisode {
       return rows && rows->size() == 1 && rows->front().value.value == kRight &&
              node.state().make_durable().has_value();
     };
-    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+    for (std::size_t number = 1; number <= storm_.config().peers.size(); ++number) {
       if (!achieve_in_node(context_, cluster_, number, otherwise, has_row)) return false;
     }
     return true;
@@ -108,6 +115,7 @@ class WrongRow : public DrawnEpisode {
 
 void add_wrong_row(StormDraft& draft) {
   draft.allow_calm();
+  draft.spare_durable_data();
   draft.configure(
       [](NodeConfig& config) { config.scrub_interval = std::chrono::milliseconds(400); });
   if (draft.has("tight_disk")) {

@@ -1,0 +1,122 @@
+// Tested by tests/scenarios/copy_census_test.cc.
+#include "scenarios/node/storms/harm/copy_census.h"
+
+#include <algorithm>
+
+#include "scenarios/node/routines/vault.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+// A log is cut once the state has its entries, so a lost state may cost those, too.
+bool is_total(const DamageCost& cost) {
+  return cost.has(DamageCost::kState) || cost.has(DamageCost::kPromises);
+}
+
+template <typename Predicate>
+std::ptrdiff_t count_machines(const std::map<std::size_t, DamageCost>& losses, Predicate holds) {
+  return std::ranges::count_if(losses, [&](const auto& each) { return holds(each.second); });
+}
+
+}  // namespace
+
+void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
+  if (entry.index <= applied_[group] || entry.kind != raft::EntryKind::command) return;
+  applied_[group] = entry.index;
+  for (kv::Mutation& row : mutations_in(entry.data)) {
+    if (!row.value) continue;
+    if (row.value->size() >= Vault::kLargeBytes) large_values_[*row.value].insert(row.key);
+    writes_[row.key] = {*std::move(row.value), group, {entry.index, entry.term}};
+  }
+}
+
+kv::Row CopyCensus::row_of(const Bytes& key) const {
+  const auto write = writes_.find(key);
+  return {key, {write == writes_.end() ? Bytes() : write->second.value}};
+}
+
+// A peer that has cut a damaged entry has only its rows, and those may be damaged there.
+bool CopyCensus::lacks_row(const DamageCost& cost, const Bytes& key) const {
+  return is_total(cost) || cost.rows.contains(key) ||
+         (options_.harms_states && cost.logged_rows.contains(key));
+}
+
+std::set<Bytes> CopyCensus::rows_at_risk(const Losses& losses) const {
+  std::set<Bytes> keys;
+  for (const auto& [machine, lost] : losses) {
+    for (const Bytes& key : lost.rows) {
+      const auto lacks_it = [&](const DamageCost& cost) { return lacks_row(cost, key); };
+      if (is_majority(count_machines(losses, lacks_it))) keys.insert(key);
+    }
+  }
+  return keys;
+}
+
+bool CopyCensus::can_afford(std::size_t machine, const DamageCost& cost) const {
+  Losses losses = lost_;
+  losses[machine].add(cost);
+  const auto has_no_vote = [](const DamageCost& each) { return each.has(DamageCost::kPromises); };
+  const auto forgetful = static_cast<std::size_t>(count_machines(losses, has_no_vote));
+  if (2 * forgetful >= options_.voters || is_majority(count_machines(losses, is_total)))
+    return false;
+  for (const auto& [other, lost] : losses) {
+    for (const EntryName& entry : lost.entries) {
+      const auto lacks_it = [&](const DamageCost& each) {
+        return is_total(each) || each.entries.contains(entry);
+      };
+      if (is_majority(count_machines(losses, lacks_it))) return false;
+    }
+  }
+  return std::ranges::all_of(rows_at_risk(losses),
+                             [this](const Bytes& key) { return Vault::owns(row_of(key)); });
+}
+
+bool CopyCensus::is_lost_elsewhere(std::size_t machine, const DamageCost& cost) const {
+  return std::ranges::any_of(lost_, [&](const auto& other) {
+    const auto is_lost = [&](const Bytes& key) { return other.second.rows.contains(key); };
+    return other.first != machine && std::ranges::any_of(cost.rows, is_lost);
+  });
+}
+
+bool CopyCensus::may_have_forgotten_promises(std::size_t machine) const {
+  return lost_.contains(machine) && lost_.at(machine).has(DamageCost::kPromises);
+}
+
+// A checksum shows that a large value is current. Only a log shows that for the rows of a page.
+bool CopyCensus::has_current_copy(std::size_t machine, const Bytes& key) const {
+  const auto write = writes_.find(key);
+  if (options_.do_replicas_move || write == writes_.end()) return false;
+  if (lost_.contains(machine) && lacks_row(lost_.at(machine), key)) return false;
+  const NodeId node(machine + 1);
+  return logs_.has_stored(node, write->second.group, write->second.entry) &&
+         !(options_.harms_states && logs_.has_fallen_behind(node, write->second.group));
+}
+
+std::vector<kv::Row> CopyCensus::rows_without_copy() const {
+  std::vector<kv::Row> rows;
+  for (const Bytes& key : rows_at_risk(lost_)) {
+    std::size_t holder = 0;
+    while (holder < options_.voters && !has_current_copy(holder, key)) ++holder;
+    if (holder == options_.voters) rows.push_back(row_of(key));
+  }
+  return rows;
+}
+
+bool CopyCensus::has_all_without(std::size_t absent) const {
+  const auto has_good_copy = [&](const EntryName& entry) {
+    const auto& [group, index, term] = entry;
+    for (std::size_t machine = 0; machine < options_.voters; ++machine) {
+      const bool is_damaged = lost_.contains(machine) && lost_.at(machine).entries.contains(entry);
+      if (machine == absent || is_damaged) continue;
+      if (logs_.has_stored(NodeId(machine + 1), group, {index, term})) return true;
+    }
+    return false;
+  };
+  if (options_.do_replicas_move || options_.harms_states || options_.voters < 3) return false;
+  return std::ranges::all_of(lost_, [&](const auto& each) {
+    return !is_total(each.second) && std::ranges::all_of(each.second.entries, has_good_copy);
+  });
+}
+
+}  // namespace keelson::scenarios

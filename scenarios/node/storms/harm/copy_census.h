@@ -1,0 +1,69 @@
+// CopyCensus: knows which rows and entries still have a good, current copy while disks are damaged.
+//
+// A majority has stored each committed write. So whoever lags or is down, a write survives if fewer
+// machines than a majority have lost it. Only rows of the vault may be damaged on more. For those
+// the census looks afterwards, and again and again, whether some other machine is up to date.
+// It never counts on a repair, so it never demands too much.
+#pragma once
+
+#include <map>
+#include <set>
+#include <vector>
+
+#include "scenarios/node/oracles/raft_checks.h"
+#include "scenarios/node/storms/harm/disk_spots.h"
+
+namespace keelson::scenarios {
+
+// Machines count from 0.
+class CopyCensus {
+ public:
+  struct Options {
+    std::size_t voters = 3;         // No group ever has fewer.
+    bool do_replicas_move = false;  // Otherwise the first `voters` machines have all rows.
+    bool harms_states = false;
+  };
+
+  // `logs` outlives this object.
+  CopyCensus(Options options, const RaftChecks& logs) : options_(options), logs_(logs) {}
+
+  void on_applied(GroupId group, const raft::Entry& entry);
+  const KeysOfValues& large_values() const { return large_values_; }
+
+  // True if nothing but rows of the vault could lose their last copy.
+  bool can_afford(std::size_t machine, const DamageCost& cost) const;
+  void note(std::size_t machine, const DamageCost& cost) { lost_[machine].add(cost); }
+
+  // True if another machine has lost one of these rows.
+  bool is_lost_elsewhere(std::size_t machine, const DamageCost& cost) const;
+  bool may_have_forgotten_promises(std::size_t machine) const;
+  // Returns the rows that may have no good, current copy now.
+  std::vector<kv::Row> rows_without_copy() const;
+  // True if the other machines have all their states, and a good copy of each damaged entry.
+  bool has_all_without(std::size_t absent) const;
+
+ private:
+  using Losses = std::map<std::size_t, DamageCost>;
+  struct Write {
+    Bytes value;
+    GroupId group;
+    raft::LogStart entry;
+  };
+
+  kv::Row row_of(const Bytes& key) const;
+  bool lacks_row(const DamageCost& cost, const Bytes& key) const;
+  std::set<Bytes> rows_at_risk(const Losses& losses) const;
+  bool has_current_copy(std::size_t machine, const Bytes& key) const;
+  bool is_majority(std::ptrdiff_t machines) const {
+    return 2 * static_cast<std::size_t>(machines) > options_.voters;
+  }
+
+  const Options options_;
+  const RaftChecks& logs_;
+  std::map<GroupId, raft::LogIndex> applied_;
+  std::map<Bytes, Write> writes_;  // It has the last value of each key.
+  KeysOfValues large_values_;
+  Losses lost_;
+};
+
+}  // namespace keelson::scenarios

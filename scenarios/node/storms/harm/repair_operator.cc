@@ -1,0 +1,89 @@
+#include "scenarios/node/storms/harm/repair_operator.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/node/state_replacement.h"
+#include "core/recovery/recovery.h"
+
+namespace keelson::scenarios {
+
+std::optional<RepairOperator::Trouble> RepairOperator::find_trouble() const {
+  for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+    if (cluster_.start_failure(number).empty()) continue;
+    return Trouble{"a node does not start", fmt::format("n{} does not run after its damage: {}",
+                                                        number, cluster_.start_failure(number))};
+  }
+  for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
+    const auto leader = cluster_.leader_of(group);
+    if (!leader) return Trouble{"a group has no leader", to_string(group) + " has no leader"};
+    const raft::Raft& core = cluster_.node(*leader)->raft().core(group);
+    for (const auto& [id, member] : core.committed_configuration().members) {
+      if (auto trouble = find_trouble(group, id, member)) return trouble;
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<RepairOperator::Trouble> RepairOperator::find_trouble(
+    GroupId group, NodeId id, const raft::Member& member) const {
+  Node* const node = cluster_.node(cluster_.number_of(id));
+  if (node == nullptr) {
+    return Trouble{"a node does not start", to_string(id) + " does not run after its damage"};
+  }
+  if (const std::string problem = node->state_replacement().problem(); !problem.empty()) {
+    return Trouble{"a state is not repaired",
+                   fmt::format("the state of {} is not repaired: {}", to_string(id), problem)};
+  }
+  const bool may_stand = node->raft().has_group(group) && node->raft().core(group).may_stand();
+  if (member.is_voter ? may_stand : !member.regains_vote) return std::nullopt;
+  return Trouble{"a group is not whole",
+                 fmt::format("{} lacks its voter {}", to_string(group), to_string(id))};
+}
+
+void RepairOperator::compact(std::size_t node) {
+  cluster_.spawn_client(node + 1, [](Env&, Node& asked) { (void)asked.raft().compact_now(); });
+}
+
+// The second compaction begins the -wal file anew.
+void RepairOperator::compact_all() {
+  for (int round = 0; round < 2; ++round) {
+    for (std::size_t node = 0; node < cluster_.size(); ++node) compact(node);
+    storm_.context().run_for(std::chrono::milliseconds(100));
+  }
+}
+
+// The node may end meanwhile. Then the operator tries again later.
+void RepairOperator::follow_advice() {
+  const bool compacts = chance_.chance(500'000);  // That frees the values to which no row refers.
+  const std::size_t number = 1 + chance_.choose(cluster_.size());
+  const auto is_done = std::make_shared<bool>(false);
+  cluster_.spawn_client(number, [this, compacts, is_done](Env& env, Node& node) {
+    if (compacts) (void)node.raft().compact_now();
+    recover_at(node, Deadline::in(env.clock, std::chrono::seconds(5)));
+    *is_done = true;
+  });
+  (void)storm_.context().run_until([&] { return *is_done || cluster_.node(number) == nullptr; },
+                                   storm_.context().world.now() + std::chrono::seconds(6));
+}
+
+void RepairOperator::recover_at(Node& node, Deadline deadline) {
+  const recovery::Survey survey = node.recovery().survey(deadline);
+  std::set<GroupId> groups = survey.groups();
+  std::erase_if(groups, [&](GroupId group) { return !survey.is_lost(group); });
+  if (groups.empty()) return;
+  const auto recovered = node.recovery().recover(groups, {}, deadline);
+  if (!recovered) return;
+  for (const recovery::Recovered& group : *recovered) {
+    listed_.insert(listed_.end(), group.lost.begin(), group.lost.end());
+    if (group.last_index == raft::LogIndex()) listed_.emplace_back();  // It began empty.
+  }
+}
+
+bool RepairOperator::has_listed(const kv::KeyRange& keys) const {
+  return std::ranges::any_of(listed_,
+                             [&](const kv::KeyRange& lost) { return lost.intersects(keys); });
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,43 @@
+// RepairOperator: follows the runbook for damaged data, and remembers what it was told is lost.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "scenarios/node/storms/storm.h"
+
+namespace keelson::scenarios {
+
+class RepairOperator {
+ public:
+  struct Trouble {
+    const char* kind;
+    std::string message;
+  };
+
+  // The arguments outlive this object, which outlives the nodes' processes.
+  RepairOperator(Storm& storm, sim::ChoiceStream& chance) : storm_(storm), chance_(chance) {}
+
+  // Returns what keeps the cluster from being whole.
+  std::optional<Trouble> find_trouble() const;
+  // Tells the node at this position to save its state and cut its log, and does not wait.
+  void compact(std::size_t node);
+  // These two run the world. After the first, the rows are read from the database files.
+  void compact_all();
+  void follow_advice();
+
+  // True if a recovery has called some of these keys lost.
+  bool has_listed(const kv::KeyRange& keys) const;
+
+ private:
+  std::optional<Trouble> find_trouble(GroupId group, NodeId id, const raft::Member& member) const;
+  void recover_at(Node& node, Deadline deadline);
+
+  Storm& storm_;
+  sim::ChoiceStream& chance_;
+  Cluster& cluster_ = storm_.cluster();
+  std::vector<kv::KeyRange> listed_;
+};
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,128 @@
+// At the very end of a run, all machines lose power in a checkpoint, and any of their bytes are
+// damaged. Last copies are not spared, so any read may fail. But none may give an old value, or
+// hide a loss.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/s3/store/records.h"
+#include "scenarios/node/clients/cluster_client.h"
+#include "scenarios/node/storms/harm/disk_spots.h"
+#include "scenarios/node/storms/harm/repair_operator.h"
+#include "scenarios/node/storms/parts/drawn_episode.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+class Ruin : public DrawnEpisode {
+ public:
+  Ruin(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "wrecker") {
+    storm.keep_all_nodes();
+  }
+
+  void at_rest() override {
+    if (!as_client([this](ClusterClient& client) { write(client, 1, 'o'); })) return;
+    operator_.compact_all();
+    if (!as_client([this](ClusterClient& client) { write(client, 3, 'n'); })) return;
+    std::vector<std::function<void()>> starts(cluster_.first_nodes());
+    for (std::size_t node = 0; node < starts.size(); ++node)
+      starts[node] = crash_in_checkpoint(node);
+    for (std::size_t node = 0; node < cluster_.size(); ++node) damage(node);
+    for (const auto& start : starts) start();
+    for (int round = 0; round < 6 && context_.run_for(std::chrono::milliseconds(500)); ++round) {
+      if (!operator_.find_trouble()) break;
+      operator_.follow_advice();
+    }
+    (void)as_client([this](ClusterClient& client) { read(client); });
+    (void)storm_.nemesis().strike_until({.kind = FaultKind::crash_all, .targets = {}}, "for good");
+  }
+
+ private:
+  static constexpr const char* kBucket = "ruin";
+  static constexpr std::size_t kObjects = 24;
+
+  bool as_client(const std::function<void(ClusterClient&)>& work) {
+    client_.start([this, work](Env& env) {
+      ClusterClient client(env, client_, context_.report, cluster_.size());
+      client.use_node(1 + storm_.core().front());
+      work(client);
+    });
+    return context_.demand("ruin", "a client did not finish", std::chrono::seconds(30),
+                           [this] { return !client_.is_running(); });
+  }
+
+  void write(ClusterClient& client, std::size_t step, char filling) {
+    while (!client.create_bucket(kBucket).is_done())
+      client.sleep_for(std::chrono::milliseconds(50));
+    for (std::size_t number = 0; number < kObjects; number += step) {
+      const std::string name = std::to_string(number);
+      const Bytes& value = values_[name] = Bytes(450, filling);
+      if (!client.put_object(kBucket, name, value).is_done()) unknown_.insert(name);
+    }
+  }
+
+  // Returns a function that starts the machine again.
+  std::function<void()> crash_in_checkpoint(std::size_t node) {
+    sim::SimDisk& disk = cluster_.machine(node + 1).disk();
+    disk.set_conditions({.at_power_loss = {.lose_write_per_million = 500'000}});
+    bool has_begun = false;
+    disk.lose_writes([&has_begun](const std::string& path, std::uint64_t) {
+      has_begun = has_begun || path == "state/state.db";
+      return false;  // It only watches.
+    });
+    operator_.compact(node);
+    if (context_.run_until([&] { return has_begun; }, now() + std::chrono::milliseconds(100))) {
+      context_.report.reached("ruin: power was lost in a checkpoint");
+    }
+    disk.lose_writes({});
+    return storm_.nemesis().strike_until({.kind = FaultKind::crash, .targets = {node}},
+                                         "while its disk is damaged");
+  }
+
+  void damage(std::size_t node) {
+    sim::SimDisk& disk = cluster_.machine(node + 1).disk();
+    storm_.excuse_ends_of(node);
+    for (auto left = 1 + chance_.rarely(300'000, 3); left > 0; --left) {
+      const auto structure = pick<Structure>(
+          chance_, {Structure::other, Structure::other, Structure::page, Structure::log});
+      std::vector<Spot> spots = find_spots(disk, structure, {});
+      // Only this file can complete the checkpoint.
+      if (structure == Structure::other && !chance_.chance(400'000)) {
+        std::erase_if(spots, [](const Spot& spot) { return spot.path != "state/state.db-wal"; });
+      }
+      if (spots.empty()) continue;
+      const Spot& aim = spots[chance_.choose(spots.size())];
+      (void)draw_injury(chance_, spots, aim).inflict(disk);
+    }
+  }
+
+  void read(ClusterClient& client) {
+    const sim::TrueTime limit = now() + std::chrono::seconds(3);
+    for (const auto& [name, value] : values_) {
+      if (now() > limit) return;
+      const auto reply = client.get_object(kBucket, name);
+      if (!reply.is_done() || unknown_.contains(name)) continue;
+      context_.report.reached("ruin: an object was read");
+      const Bytes key = api::s3::object_record_key(kBucket, name);
+      // The repair removes an object whose chunks or bucket are lost.
+      const kv::KeyRange needed = reply.value ? kv::KeyRange{key, key + '\0'} : kv::KeyRange();
+      if (reply.value == value || operator_.has_listed(needed)) continue;
+      context_.fail(
+          "damage", reply.value ? "an old value" : "a silent loss",
+          fmt::format("{}/{} lacks its last write, and no recovery has said so", kBucket, name));
+    }
+  }
+
+  RepairOperator operator_{storm_, chance_};
+  std::map<std::string, Bytes> values_;
+  std::set<std::string> unknown_;  // A write of these objects may take effect at any time.
+};
+
+}  // namespace
+
+void add_ruin(StormDraft& draft) {
+  draft.add_episode<Ruin>();
+}
+
+}  // namespace keelson::scenarios
