@@ -64,7 +64,6 @@ class Damage : public DrawnEpisode {
     }
     if (draft_.has("wiped_machine") || chance_.chance(100'000)) wipe_machine();
     for (auto waves = 1 + chance_.choose(3); waves > 0; --waves) {
-      chance_.begin_item();
       if (!wait_up_to(milliseconds(700))) return;
       strike_wave();
     }

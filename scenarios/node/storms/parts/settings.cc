@@ -50,7 +50,6 @@ void add_small_knobs(StormDraft& draft) {
 void add_changing_settings(StormDraft& draft) {
   draft.flags.emplace_back([&draft](NodeConfig& config) {
     sim::ChoiceStream& chance = draft.stream("settings/" + to_string(config.node_id));
-    chance.begin_item();
     if (!chance.chance(600'000)) return;
     redraw_settings(chance, draft.options, config);
     draft.context.report.reached("storm: a node started with other settings");

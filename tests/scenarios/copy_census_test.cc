@@ -1,0 +1,62 @@
+#include "scenarios/node/storms/harm/copy_census.h"
+
+#include <gtest/gtest.h>
+
+namespace keelson::scenarios {
+namespace {
+
+class CopyCensusTest : public testing::Test {
+ protected:
+  Report report_;
+  RaftChecks logs_{report_};
+  const GroupId group_{0};
+  const DamageCost row_{.rows = {"a row"}};
+  const DamageCost vault_row_{.rows = {"vault-o01"}};
+  const DamageCost entry_{.entries = {{group_, raft::LogIndex(1), raft::Term(1)}}};
+  const raft::Entry write_{raft::Term(1), raft::LogIndex(1), raft::EntryKind::command,
+                           kv::encode_command(kv::Batch{.mutations = {{"vault-o01", "v"}}})};
+};
+
+TEST_F(CopyCensusTest, OnlyTheVaultMayBeDamagedOnAMajority) {
+  const DamageCost state{DamageCost::kState};
+  const DamageCost disk{DamageCost::kPromises};
+  const struct {
+    std::size_t voters;
+    DamageCost first;
+    DamageCost second;
+    bool is_affordable;
+  } cases[] = {{3, row_, row_, false},     {5, row_, row_, true},   {3, row_, entry_, true},
+               {3, entry_, entry_, false}, {3, state, row_, false}, {3, entry_, state, false},
+               {3, disk, vault_row_, true}, {2, {}, entry_, true},  {2, {}, disk, false},
+               {4, state, state, true},    {4, disk, disk, false}};
+  for (const auto& each : cases) {
+    CopyCensus census({.voters = each.voters}, logs_);
+    census.note(0, each.first);
+    EXPECT_EQ(census.can_afford(1, each.second), each.is_affordable) << &each - std::data(cases);
+  }
+}
+
+TEST_F(CopyCensusTest, TheLastCopyCountsOnlyWhileItIsCurrent) {
+  CopyCensus census({.harms_states = true}, logs_);
+  census.on_applied(group_, write_);
+  census.note(0, vault_row_);
+  EXPECT_EQ(census.rows_without_copy().size(), 0);
+  census.note(1, vault_row_);
+  EXPECT_EQ(census.rows_without_copy().size(), 1);
+  logs_.on_durable_entry(NodeId(3), group_, write_, {});
+  EXPECT_EQ(census.rows_without_copy().size(), 0);
+  logs_.on_durable_start(NodeId(1), group_, {raft::LogIndex(9), raft::Term(1)}, true, {});
+  EXPECT_EQ(census.rows_without_copy().size(), 1);
+}
+
+TEST_F(CopyCensusTest, AMajorityOwesServiceOnlyIfItHasEachDamagedEntry) {
+  CopyCensus census({}, logs_);
+  logs_.on_durable_entry(NodeId(1), group_, write_, {});
+  logs_.on_durable_entry(NodeId(2), group_, write_, {});
+  census.note(0, entry_);
+  EXPECT_TRUE(census.has_all_without(2));
+  EXPECT_FALSE(census.has_all_without(1));
+}
+
+}  // namespace
+}  // namespace keelson::scenarios
