@@ -25,10 +25,10 @@ TEST_F(CopyCensusTest, OnlyTheVaultMayBeDamagedOnAMajority) {
     DamageCost first;
     DamageCost second;
     bool is_affordable;
-  } cases[] = {{3, row_, row_, false},     {5, row_, row_, true},   {3, row_, entry_, true},
-               {3, entry_, entry_, false}, {3, state, row_, false}, {3, entry_, state, false},
-               {3, disk, vault_row_, true}, {2, {}, entry_, true},  {2, {}, disk, false},
-               {4, state, state, true},    {4, disk, disk, false}};
+  } cases[] = {{3, row_, row_, false},      {5, row_, row_, true},   {3, row_, entry_, true},
+               {3, entry_, entry_, false},  {3, state, row_, false}, {3, entry_, state, false},
+               {3, disk, vault_row_, true}, {2, {}, entry_, true},   {2, {}, disk, false},
+               {4, state, state, true},     {4, disk, disk, false}};
   for (const auto& each : cases) {
     CopyCensus census({.voters = each.voters}, logs_);
     census.note(0, each.first);

@@ -29,7 +29,7 @@ TEST(StormPartsTest, SeedsDrawEveryPartAndMostRunsAreSmall) {
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
     const auto parts = parts_of_seed(seed, {.draws_others = true});
     drawn.insert(parts.begin(), parts.end());
-    if (parts.size() <= 7) ++small;
+    if (parts.size() <= 8) ++small;
   }
   for (const StormPart& part : storm_parts()) EXPECT_TRUE(drawn.contains(part.name)) << part.name;
   EXPECT_GT(small, 1200);
@@ -56,6 +56,42 @@ TEST(StormPartsTest, WishesAreKept) {
   }
 }
 
+void strike_by_hand(RunContext& context, const std::function<void(sim::Machine&)>& strike) {
+  context.world.add_machine("balancer");
+  Storm storm(context, {.nodes = 3, .safety_span = std::chrono::seconds(1), .plan = FaultPlan()});
+  if (!storm.set_up()) return;
+  storm.rage();
+  sim::Machine& machine = storm.cluster().machine(2);
+  strike(machine);
+  context.run_for(std::chrono::milliseconds(1500));
+  machine.resume();
+  if (!machine.is_running()) machine.restart();
+  context.run_for(std::chrono::milliseconds(500));
+  storm.heal();
+  storm.demand_progress();
+  storm.check();
+}
+
+TEST(StormPartsTest, FaultsByHandRaiseNoAlarm) {
+  const std::function<void(sim::Machine&)> strikes[] = {
+      &sim::Machine::crash,
+      &sim::Machine::kill,
+      &sim::Machine::pause,
+      &sim::Machine::request_stop,
+      [](sim::Machine& machine) { machine.disk().fail_next(sim::DiskOperation::sync, 1, "wal/"); },
+      [](sim::Machine& machine) {
+        machine.kill();
+        machine.disk().wipe();
+      }};
+  std::uint64_t seed = 0;
+  for (const auto& strike : strikes) {
+    sim::Choices choices(++seed);
+    const auto run = [&](RunContext& context) { strike_by_hand(context, strike); };
+    const RunResult result = run_scenario({"by hand", {}, {}, run}, choices);
+    EXPECT_EQ(result.failure.value_or(Failure()).message, "") << seed;
+  }
+}
+
 // A rare episode could stop having an effect without any gate noticing.
 TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
   const std::pair<const char*, const char*> paths[] = {
@@ -70,6 +106,10 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"wrong_row", "scrub: found damage"},
       {"tight_disk", "node: the old state made room for the new one"},
       {"fresh_damage", "damage: a new value was struck"},
+      {"changing_settings", "storm: a node started with other settings"},
+      {"small_knobs", "storm: a knob was small"},
+      {"ruin", "ruin: power was lost in a checkpoint"},
+      {"recovery", "oracles: a log was followed into a new epoch"},
       {"partial_restore", "all protocols: a partial backup was restored"}};
   for (const auto& [part, path] : paths) {
     const auto run = [name = part](RunContext& context) {

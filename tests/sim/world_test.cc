@@ -14,6 +14,7 @@
 #include "sim/choices.h"
 #include "sim/machine.h"
 #include "sim/shrinking/repro.h"
+#include "sim/side_by_side.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace keelson::sim {
@@ -28,6 +29,27 @@ struct Recorder : EventTarget {
   void on_event(std::uint64_t argument) override { seen.push_back(argument); }
   std::vector<std::uint64_t> seen;
 };
+
+TEST(SideBySideTest, ScriptsWaitAtTheSameTime) {
+  Choices choices(1);
+  World world(choices, kQuiet);
+  std::string order;
+  const auto sleeper = [&] {
+    world.run_for(1s);
+    world.add_machine("m").start([&](Env&) { order += "a"; });
+    world.run_for(2s);
+    order += "c";
+  };
+  const auto watcher = [&] {
+    EXPECT_TRUE(world.run_until([&] { return order == "a"; }, world.now() + 2s));
+    EXPECT_EQ(world.now(), TrueTime() + 1s);
+    EXPECT_FALSE(world.run_until([] { return false; }, world.now() + 1s));
+    order += "b";
+  };
+  run_side_by_side(world, {sleeper, watcher});
+  EXPECT_EQ(order, "abc");
+  EXPECT_EQ(world.now(), TrueTime() + 3s);
+}
 
 TEST(EventQueueTest, EventsComeByTimeAndThoseOfOneTimeInTheOrderOfScheduling) {
   EventQueue events;

@@ -117,7 +117,7 @@ class Damage : public DrawnEpisode {
     for (std::size_t turn = 1; do_all_fail && turn <= cluster_.first_nodes(); ++turn) {
       const std::size_t node = machine_of_node(leader + turn);
       if (chance_.chance(400'000)) operator_.compact(node);
-      if (!wait_up_to(milliseconds(node == leader ? 300 : 60))) return;
+      if (!wait_up_to(milliseconds(node == leader ? 500 : 60))) return;
       starts.push_back(take_down(node, "while its disk is damaged"));
     }
     const std::size_t first = leader + chance_.rarely(500'000, cluster_.size());
