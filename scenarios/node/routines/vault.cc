@@ -206,6 +206,7 @@ class VaultRoutine : public Routine {
   }
 
   bool scans_all(const std::string& members) {
+    vault_.accept_losses();  // That covers only the losses which a reader has met.
     const JsonReply reply = dynamodb("Scan", R"({"TableName":"vault")" + members + "}");
     std::set<std::string> found = vault_.lost;
     for (const std::string& item : reply.elements("/Items"))
@@ -218,6 +219,7 @@ class VaultRoutine : public Routine {
   }
 
   bool receives_all() {
+    if (!vault_.lost.empty()) vault_.accept_losses();
     for (const char* const queue : {kName, kDeadLetters, kFifo}) {
       for (const ClusterClient::Message& message : client().receive_messages(queue).value) {
         const std::string name = message.body.substr(0, kVaultNameBytes);

@@ -2,6 +2,7 @@
 // has its name in its key and in its value, so an oracle can tell which rows belong to it.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -20,6 +21,7 @@ struct Vault {
   // This row has no good copy any more. Its record may fail, unless the row can be derived.
   void give_up(const kv::Row& row);
 
+  std::function<void()> accept_losses;  // It asks the operator for that, and does not wait.
   bool is_damaged = false;
   std::set<std::string> lost;              // The names of the records that may fail.
   std::map<std::string, Bytes> item_keys;  // It has the key in the store of each lost item.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/node/state_replacement.h"
+#include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
 
 namespace keelson::scenarios {
@@ -46,6 +47,12 @@ void RepairOperator::compact(std::size_t node) {
   cluster_.spawn_client(node + 1, [](Env&, Node& asked) { (void)asked.raft().compact_now(); });
 }
 
+void RepairOperator::accept_losses() {
+  cluster_.spawn_client(storm_.core().front() + 1, [](Env& env, Node& node) {
+    (void)node.recovery().accept_losses(Deadline::in(env.clock, std::chrono::seconds(1)));
+  });
+}
+
 // The second compaction begins the -wal file anew.
 void RepairOperator::compact_all() {
   for (int round = 0; round < 2; ++round) {
@@ -69,11 +76,10 @@ void RepairOperator::follow_advice() {
 }
 
 void RepairOperator::recover_at(Node& node, Deadline deadline) {
-  const recovery::Survey survey = node.recovery().survey(deadline);
-  std::set<GroupId> groups = survey.groups();
-  std::erase_if(groups, [&](GroupId group) { return !survey.is_lost(group); });
-  if (groups.empty()) return;
-  const auto recovered = node.recovery().recover(groups, {}, deadline);
+  const recovery::Advice advice = recovery::advise(node.recovery().survey(deadline, true));
+  // No machine is lost, so a silent one is about to start.
+  if (advice.groups.empty() || !advice.silent.empty()) return;
+  const auto recovered = node.recovery().recover(advice.groups, {}, deadline);
   if (!recovered) return;
   for (const recovery::Recovered& group : *recovered) {
     listed_.insert(listed_.end(), group.lost.begin(), group.lost.end());

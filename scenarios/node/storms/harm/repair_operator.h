@@ -23,6 +23,8 @@ class RepairOperator {
   std::optional<Trouble> find_trouble() const;
   // Tells the node at this position to save its state and cut its log, and does not wait.
   void compact(std::size_t node);
+  // Lets readers pass the losses that the nodes know of, and does not wait.
+  void accept_losses();
   // These two run the world. After the first, the rows are read from the database files.
   void compact_all();
   void follow_advice();

@@ -44,6 +44,7 @@ class Damage : public DrawnEpisode {
     if (draft.has("damaged_logs")) structures_.push_back(Structure::log);
     if (draft.has("damaged_files")) structures_.push_back(Structure::other);
     storm.keep_all_nodes();
+    vault_.accept_losses = [this] { operator_.accept_losses(); };
     storm.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false},
                             vault_),
               {"damage", "a healthy cluster did not fill the vault", "the vault was not read",
