@@ -38,6 +38,10 @@ struct ClientAccess {
 class ApplyObserver {
  public:
   virtual ~ApplyObserver() = default;
+  // A process of the node begins, whoever has started it. It has not touched its disk yet.
+  virtual void on_starting(const sim::Machine& /*machine*/, const NodeConfig& /*config*/) {}
+  // The node has opened its data directory, and serves.
+  virtual void on_started(const sim::Machine& /*machine*/) {}
   virtual void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) = 0;
   virtual void on_installed(const sim::Machine& machine, GroupId group,
                             const raft::StateLabel& label) = 0;
@@ -79,6 +83,11 @@ class Cluster {
   std::size_t number_of(NodeId id) const {
     return core_of(id) * first_nodes() + machine_of(id).value;
   }
+  // Returns 0 for a machine that is no node.
+  std::size_t number_of(const sim::Machine& machine) const {
+    const std::size_t position = machine.index() - machines_.front()->index();
+    return position < size() ? position + 1 : 0;
+  }
   // From 1.
   sim::Machine& machine(std::size_t number) { return *machines_.at(number - 1); }
 
@@ -106,6 +115,7 @@ class Cluster {
   // The operators that the node lets in, from now on and after each start: as if its files were
   // changed, and it was sent SIGHUP.
   void renew_admin(std::size_t number, const AdminKeys& keys);
+  const AdminKeys& admin_keys(std::size_t number) const { return admin_keys_.at(number - 1); }
 
   // Changes the flags of each machine from its next start on. Siblings get those of their machine.
   void set_flags(std::function<void(NodeConfig&)> change) { change_flags_ = std::move(change); }
