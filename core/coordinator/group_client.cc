@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/coordinator/group_leader.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
@@ -19,7 +20,7 @@ constexpr std::uint32_t kHopsMax = 1;
 constexpr std::size_t kCommandOverheadMax = 64 << 10;
 
 // A search in the background gives up after this many nodes, and goes on with its next round.
-constexpr int kNodesAskedAtOnce = 8;
+constexpr Knob<int> kNodesAskedAtOnce{"coordinator.group_client.nodes_asked_at_once", 8, 2};
 // A node that is asked who leads gets this many retry intervals to answer.
 constexpr int kIntervalsForHint = 10;
 // A member that knows no leader looks again after this many: it may have left the group meanwhile.
@@ -91,7 +92,7 @@ bool GroupClient::knows_leader(GroupId group) const {
 
 void GroupClient::look_for_leaders(Deadline deadline) {
   for (const GroupId group : raft_.groups()) {
-    for (int asked = 0; asked < kNodesAskedAtOnce; ++asked) {
+    for (int asked = 0; asked < kNodesAskedAtOnce(); ++asked) {
       if (knows_leader(group) || !is_outside(group) || env_.clock.now() >= deadline.at) break;
       if (const auto node = leader_of(group)) ask_who_leads(*node, group, deadline);
     }
@@ -243,7 +244,8 @@ void GroupClient::note_answer(GroupId group, NodeId from, const ForwardReply& re
 
 Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max,
                                    const std::function<bool()>& is_congested) {
-  constexpr std::size_t kLargeReplyBytes = 64 << 10;
+  static constexpr Knob<std::size_t> kLargeReplyBytes{"coordinator.group_client.large_reply_bytes",
+                                                      64 << 10, 256};
   ForwardReply reply;
   auto request = forward_request_from_bytes(bytes);
   if (!request) {
@@ -276,7 +278,7 @@ Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max,
   }
   Bytes whole = to_bytes(reply);
   const bool is_large_read =
-      whole.size() >= kLargeReplyBytes && std::holds_alternative<ReadRequest>(request->work);
+      whole.size() >= kLargeReplyBytes() && std::holds_alternative<ReadRequest>(request->work);
   if (is_large_read && is_congested && is_congested()) {
     reply.result = Error{ErrorCode::unavailable, "too many replies wait for the network"};
     return to_bytes(reply);

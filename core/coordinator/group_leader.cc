@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/kv/frees_space.h"
 #include "core/raft/protocol_version.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
@@ -18,7 +19,7 @@ namespace {
 constexpr Duration kLockPatience = std::chrono::milliseconds(2);
 constexpr Duration kLockPatienceMax = std::chrono::milliseconds(50);
 // What a Prepare waits for; then its transaction gives up, so that two cannot wait for each other.
-constexpr int kLocksMetByPrepare = 4;
+constexpr Knob<int> kLocksMetByPrepare{"coordinator.group_leader.locks_met_by_prepare", 4, 1};
 
 using Room = raft::RaftNode::Room;
 
@@ -114,7 +115,7 @@ Result<Answer> GroupLeader::work_on(GroupId group, const CommandRequest& request
     if (result->status == CommandResult::Status::rejected) {
       return Error{ErrorCode::unavailable, fmt::format("{}: a stamp went back", to_string(group))};
     }
-    if (result->status != CommandResult::Status::locked || locks_met == kLocksMetByPrepare) {
+    if (result->status != CommandResult::Status::locked || locks_met == kLocksMetByPrepare()) {
       return Answer(*std::move(result));
     }
     const auto is_gone = resolver_.resolve(group, *result->lock, deadline);

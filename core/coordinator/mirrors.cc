@@ -10,12 +10,13 @@
 #include "core/coordinator/coordinator.h"
 #include "core/kv/rows.h"
 #include "core/raft/protocol_version.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
 namespace {
 
-constexpr std::size_t kAddsAtOnceMax = 64;
+constexpr Knob<std::size_t> kAddsAtOnceMax{"coordinator.mirrors.adds_at_once_max", 64, 1};
 
 // The cluster's identity voids the mirrors of a restored or recovered cluster, whose groups may
 // come from different moments.
@@ -169,7 +170,7 @@ void Mirrors::add_later(GroupId group, std::vector<Bytes> keys) {
   are_known_to_all_ =
       are_known_to_all_ || (!coordinator_.client().is_outside(everybody) &&
                             raft_.all_members_speak(everybody, raft::kVersionOfGrowth));
-  if (!are_known_to_all_ || adding_.size() >= kAddsAtOnceMax) return;
+  if (!are_known_to_all_ || adding_.size() >= kAddsAtOnceMax()) return;
   const Bytes list = list_of(keys.front());
   std::erase_if(keys, [&](const Bytes& key) { return list_of(key) != list; });
   if (!adding_.emplace(group, list).second) return;

@@ -7,17 +7,21 @@
 #include "core/kv/group_machine.h"
 #include "core/kv/lost_value.h"
 #include "core/kv/rows.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
 namespace {
 
-constexpr std::size_t kFinishingMax = 256;
+constexpr Knob<std::size_t> kFinishingMax{"coordinator.resolver.finishing_max", 256, 1};
 // For telling all groups what was decided; the leaders look after the rest.
-constexpr Duration kFinishTime = std::chrono::seconds(5);
-constexpr Duration kLookAfterInterval = std::chrono::seconds(1);
+constexpr Knob<Duration> kFinishTime{"coordinator.resolver.finish_time", std::chrono::seconds(5),
+                                     std::chrono::milliseconds(200)};
+constexpr Knob<Duration> kLookAfterInterval{"coordinator.resolver.look_after_interval",
+                                            std::chrono::seconds(1),
+                                            std::chrono::milliseconds(100)};
 // Decisions looked at in one turn.
-constexpr std::size_t kRecordsAtOnce = 64;
+constexpr Knob<std::size_t> kRecordsAtOnce{"coordinator.resolver.records_at_once", 64, 2};
 
 }  // namespace
 
@@ -95,21 +99,21 @@ bool Resolver::finish(const Bytes& transaction, Timestamp committed_at,
 
 void Resolver::finish_later(const Bytes& transaction, Timestamp committed_at,
                             std::vector<GroupId> groups, std::optional<GroupId> primary) {
-  if (finishing_.size() >= kFinishingMax) return;
-  finishing_.spawn("finish transaction", [this, transaction, committed_at, primary,
-                                          groups = std::move(groups)] {
-    const Deadline deadline = Deadline::in(env_.clock, kFinishTime);
-    if (!finish(transaction, committed_at, groups, deadline) || !primary) return;
-    // If it fails, the primary's leader looks after it.
-    (void)client_.command(*primary, Forget{transaction}, {}, deadline);
-  });
+  if (finishing_.size() >= kFinishingMax()) return;
+  finishing_.spawn("finish transaction",
+                   [this, transaction, committed_at, primary, groups = std::move(groups)] {
+                     const Deadline deadline = Deadline::in(env_.clock, kFinishTime());
+                     if (!finish(transaction, committed_at, groups, deadline) || !primary) return;
+                     // If it fails, the primary's leader looks after it.
+                     (void)client_.command(*primary, Forget{transaction}, {}, deadline);
+                   });
 }
 
 // --- what nobody meets ---
 
 void Resolver::look_after_loop() {
   while (true) {
-    env_.scheduler.sleep_for(kLookAfterInterval);
+    env_.scheduler.sleep_for(kLookAfterInterval());
     for (const GroupId group : raft_.groups()) {
       if (!client_.leads(group)) continue;
       look_after_locks(group);
@@ -124,12 +128,12 @@ void Resolver::look_after_locks(GroupId group) {
     if (timestamps_.now() <= lock.expires_at) continue;
     SOMETIMES(env_.marks, "kv: a leader resolved an expired lock");
     // What fails comes again.
-    (void)resolve(group, lock, Deadline::in(env_.clock, kLookAfterInterval));
+    (void)resolve(group, lock, Deadline::in(env_.clock, kLookAfterInterval()));
   }
 }
 
 void Resolver::look_after_records(GroupId group) {
-  const auto rows = records_.scan(group, kRecordsAtOnce);
+  const auto rows = records_.scan(group, kRecordsAtOnce());
   if (!rows) return;
   const Duration is_over = 2 * options_.transaction_ttl;
   for (const Row& row : *rows) {
@@ -137,7 +141,7 @@ void Resolver::look_after_records(GroupId group) {
     const auto record = decode_record(row.value.value);
     if (!record || timestamps_.now() < decided + is_over) continue;
     const Bytes transaction = row.key.substr(kRecordRows.size());
-    const Deadline deadline = Deadline::in(env_.clock, kLookAfterInterval);
+    const Deadline deadline = Deadline::in(env_.clock, kLookAfterInterval());
     if (!finish(transaction, record->committed_at, record->participants, deadline)) continue;
     ++counts_.looked_after;
     SOMETIMES(env_.marks, "kv: a leader carried out a decision");
@@ -159,7 +163,7 @@ void Resolver::collect_garbage(GroupId group) {
     return;
   }
   // Clients may write many pages of old versions in one interval, so one command is not enough.
-  const Deadline deadline = Deadline::in(env_.clock, kLookAfterInterval);
+  const Deadline deadline = Deadline::in(env_.clock, kLookAfterInterval());
   for (from = first; !from.empty() && env_.clock.now() < deadline.at;) {
     const auto done = client_.command(group, CollectGarbage{from}, {}, deadline);
     if (!done) return;

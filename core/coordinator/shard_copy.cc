@@ -5,18 +5,21 @@
 #include <utility>
 
 #include "core/raft/protocol_version.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
 namespace {
 
-constexpr Duration kCopyStepTime = std::chrono::seconds(5);
+constexpr Knob<Duration> kCopyStepTime{"coordinator.shard_copy.copy_step_time",
+                                       std::chrono::seconds(5), std::chrono::milliseconds(300)};
 // These limit one command, unless a single row is larger.
-constexpr std::size_t kCopiedBytesMax = 256 << 10;
-constexpr std::size_t kCopiedRowsMax = 256;
+constexpr Knob<std::size_t> kCopiedBytesMax{"coordinator.shard_copy.copied_bytes_max", 256 << 10,
+                                            256};
+constexpr Knob<std::size_t> kCopiedRowsMax{"coordinator.shard_copy.copied_rows_max", 256, 3};
 // Writers may be faster than the copy. After this many rounds the fence stops them.
-constexpr int kRoundsMax = 8;
-constexpr std::size_t kFewChanges = 16;
+constexpr Knob<int> kRoundsMax{"coordinator.shard_copy.rounds_max", 8, 1};
+constexpr Knob<std::size_t> kFewChanges{"coordinator.shard_copy.few_changes", 16, 0};
 
 }  // namespace
 
@@ -50,7 +53,7 @@ ShardCopy::~ShardCopy() {
 }
 
 Result<void> ShardCopy::copy_all() {
-  TRY(raft_.linearizable_read(move_.source, Deadline::in(env_.clock, kCopyStepTime)));
+  TRY(raft_.linearizable_read(move_.source, Deadline::in(env_.clock, kCopyStepTime())));
   KeyRange rest{first_user_key(move_.range.from), move_.range.to};
   do {
     KeyRange part = rest;
@@ -58,7 +61,7 @@ Result<void> ShardCopy::copy_all() {
     std::size_t rows = 0;
     TRY(const std::vector<RowSize> sizes, sizes_in(rest));
     for (const RowSize& row : sizes) {
-      if (rows > 0 && (bytes + row.bytes > kCopiedBytesMax || rows == kCopiedRowsMax)) {
+      if (rows > 0 && (bytes + row.bytes > kCopiedBytesMax() || rows == kCopiedRowsMax())) {
         part.to = row.key;
         break;
       }
@@ -67,9 +70,9 @@ Result<void> ShardCopy::copy_all() {
     }
     rest.from = part.to;
     TRY(send({std::move(part)}));
-    if (changed_.keys.size() >= kCopiedRowsMax) TRY(copy_changes());
+    if (changed_.keys.size() >= kCopiedRowsMax()) TRY(copy_changes());
   } while (rest.from != rest.to);
-  for (int round = 0; round < kRoundsMax && changed_.keys.size() > kFewChanges; ++round) {
+  for (int round = 0; round < kRoundsMax() && changed_.keys.size() > kFewChanges(); ++round) {
     TRY(copy_changes());
   }
   return {};
@@ -83,7 +86,8 @@ Result<void> ShardCopy::copy_changes() {
     KeyRange range{key, key + '\0'};
     TRY(const std::vector<RowSize> found, sizes_in(range));
     const std::size_t size = 2 * key.size() + (found.empty() ? 0 : found.front().bytes);
-    if (!ranges.empty() && (bytes + size > kCopiedBytesMax || ranges.size() == kCopiedRowsMax)) {
+    if (!ranges.empty() &&
+        (bytes + size > kCopiedBytesMax() || ranges.size() == kCopiedRowsMax())) {
       TRY(send(std::exchange(ranges, {})));
       bytes = 0;
     }
@@ -108,7 +112,7 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
   while (true) {
     const auto result =
-        client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime));
+        client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime()));
     // A leader of an earlier release cannot read the command.
     if (!result && result.error().code == ErrorCode::invalid_argument) return too_old;
     if (!result) return result.error();
@@ -127,7 +131,7 @@ Result<void> ShardCopy::check_leadership() const {
 }
 
 Result<std::vector<RowSize>> ShardCopy::sizes_in(const KeyRange& range) {
-  return state_.scan_sizes(move_.source, range.from, range.to, kCopiedRowsMax + 1);
+  return state_.scan_sizes(move_.source, range.from, range.to, kCopiedRowsMax() + 1);
 }
 
 }  // namespace keelson::kv

@@ -6,6 +6,7 @@
 
 #include "core/coordinator/shard_copy.h"
 #include "core/raft/protocol_version.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
@@ -13,12 +14,13 @@ namespace {
 
 // While a shard moves it is looked at so much more often: a move that was held up goes on.
 constexpr int kBusyTimes = 10;
-constexpr Duration kStepTime = std::chrono::seconds(5);
+constexpr Knob<Duration> kStepTime{"coordinator.shard_mover.step_time", std::chrono::seconds(5),
+                                   std::chrono::milliseconds(300)};
 constexpr Duration kLockPatience = std::chrono::milliseconds(10);
 
 // Of one ReceiveRows, unless a single row is larger.
-constexpr std::size_t kBytesAtOnce = 512 << 10;
-constexpr std::size_t kRowsAtOnce = 256;
+constexpr Knob<std::size_t> kBytesAtOnce{"coordinator.shard_mover.bytes_at_once", 512 << 10, 256};
+constexpr Knob<std::size_t> kRowsAtOnce{"coordinator.shard_mover.rows_at_once", 256, 3};
 
 }  // namespace
 
@@ -53,8 +55,7 @@ void ShardMover::found_shards() {
   const GroupId group = options_.default_group();
   if (shards_.map().version() != 0 || !client_.leads(group)) return;
   if (!raft_.all_members_speak(group, raft::kVersionOfShards)) return;
-  (void)shards_.change(FoundShards{options_.groups}, 0,
-                                   Deadline::in(env_.clock, kStepTime));
+  (void)shards_.change(FoundShards{options_.groups}, 0, Deadline::in(env_.clock, kStepTime()));
 }
 
 Result<void> ShardMover::carry_on(const ShardMove& move) {
@@ -63,11 +64,11 @@ Result<void> ShardMover::carry_on(const ShardMove& move) {
     TRY(const CommandResult owned, command(move.target, OwnRange{move.number}, time_of(move)));
     CHECK(owned.status == CommandResult::Status::done);
     return shards_.change(SwitchShard{move.number}, shards_.map().version(),
-                                      Deadline::in(env_.clock, kStepTime));
+                          Deadline::in(env_.clock, kStepTime()));
   }
   TRY(drop_rows(move));
   TRY(shards_.change(EndMove{move.number}, shards_.map().version(),
-                                 Deadline::in(env_.clock, kStepTime)));
+                     Deadline::in(env_.clock, kStepTime())));
   ++counts_.moved;
   SOMETIMES(env_.marks, "kv: a shard has moved");
   return {};
@@ -91,8 +92,8 @@ Result<void> ShardMover::fence(const ShardMove& move) {
     TRY(const CommandResult fenced, command(move.source, FenceRange{move.number, move.range}));
     if (!fenced.lock) return {};
     SOMETIMES(env_.marks, "kv: a move waited for a transaction");
-    const auto is_gone = resolver_.resolve(move.source, *fenced.lock,
-                                                         Deadline::in(env_.clock, kStepTime));
+    const auto is_gone =
+        resolver_.resolve(move.source, *fenced.lock, Deadline::in(env_.clock, kStepTime()));
     if (!is_gone || !*is_gone) env_.scheduler.sleep_for(kLockPatience);
   }
 }
@@ -113,7 +114,7 @@ bool ShardMover::is_fenced(const ShardMove& move) const {
 // know of the fence yet; or another has come so far that rows are dropped.
 Result<void> ShardMover::send_rows(const ShardMove& move) {
   Bytes next = first_user_key(move.range.from);
-  std::size_t limit = kRowsAtOnce;
+  std::size_t limit = kRowsAtOnce();
   while (true) {
     const bool was_fenced = is_fenced(move);
     TRY(auto rows, read_rows_to_move(raft_, state_, move, {next, move.range.to}, limit));
@@ -123,7 +124,7 @@ Result<void> ShardMover::send_rows(const ShardMove& move) {
     const bool is_last = rows.size() < limit;
     std::size_t bytes = 0;
     for (const Row& row : rows) bytes += row.key.size() + row.value.value.size();
-    if (bytes > kBytesAtOnce && rows.size() > 1) {
+    if (bytes > kBytesAtOnce() && rows.size() > 1) {
       limit = rows.size() / 2;
       continue;
     }
@@ -135,7 +136,7 @@ Result<void> ShardMover::send_rows(const ShardMove& move) {
     TRY(command(move.target, ReceiveRows{move.number, move.range, std::move(rows)},
                 time_of(move)));
     if (is_last) return {};
-    limit = std::min(2 * limit, kRowsAtOnce);
+    limit = std::min(2 * limit, kRowsAtOnce());
   }
 }
 
@@ -148,7 +149,7 @@ Result<void> ShardMover::drop_rows(const ShardMove& move) {
 
 Result<CommandResult> ShardMover::command(GroupId group, const Command& command,
                                           Timestamp at_least) {
-  return client_.command(group, command, at_least, Deadline::in(env_.clock, kStepTime));
+  return client_.command(group, command, at_least, Deadline::in(env_.clock, kStepTime()));
 }
 
 }  // namespace keelson::kv

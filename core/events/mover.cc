@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/events/event_message.h"
+#include "core/runtime/knob.h"
 #include "core/s3/buckets/bucket_region.h"
 #include "core/sns/fan_out.h"
 #include "core/sqs/receiving/receivers.h"
@@ -18,8 +19,8 @@ namespace {
 
 constexpr const char* kSweepJob = "The search for bucket events";
 // A move takes several round trips, and must keep up with writers that need one.
-constexpr std::size_t kRowsPerMove = 500;
-constexpr std::size_t kActiveOutboxesMax = 256;
+constexpr Knob<std::size_t> kRowsPerMove{"events.mover.rows_per_move", 500, 2};
+constexpr Knob<std::size_t> kActiveOutboxesMax{"events.mover.active_outboxes_max", 256, 1};
 // An event waits this long for a destination that does not exist.
 constexpr Duration kRetention = std::chrono::hours(24);
 
@@ -29,7 +30,7 @@ void remove_once(const kv::ScannedRow& row, kv::Batch& batch) {
 }
 
 kv::ScanRequest first_rows(const kv::KeyRange& range) {
-  return {.from = range.from, .to = range.to, .rows_limit = kRowsPerMove};
+  return {.from = range.from, .to = range.to, .rows_limit = kRowsPerMove()};
 }
 
 using Target = std::variant<sqs::Queue, sns::Topic>;
@@ -78,7 +79,7 @@ sqs::Outcome<std::optional<Target>> keep_deliverable(const sqs::Context& queues,
 
 std::size_t rows_per_move(const Target& target) {
   const auto* const topic = std::get_if<sns::Topic>(&target);
-  return topic == nullptr ? kRowsPerMove : 1 + kRowsPerMove / (1 + topic->subscriptions.size());
+  return topic == nullptr ? kRowsPerMove() : 1 + kRowsPerMove() / (1 + topic->subscriptions.size());
 }
 
 // Sends the messages together with the batch. Returns false if a condition failed.
@@ -191,7 +192,7 @@ sqs::Outcome<void> Mover::sweep_bucket(const std::string& bucket) {
     TRY(const kv::ScanReply reply, queues_.store.scan(request, deadline()));
     for (const kv::ScannedRow& row : reply.rows) {
       // Waiting for room keeps the first buckets from starving the last.
-      while (active_.size() >= kActiveOutboxesMax) queues_.scheduler.sleep_for(pause());
+      while (active_.size() >= kActiveOutboxesMax()) queues_.scheduler.sleep_for(pause());
       if (const auto outbox = s3::Outbox::of_key(row.key)) wake(*outbox);
     }
     request.from = reply.covered_to;
@@ -200,7 +201,7 @@ sqs::Outcome<void> Mover::sweep_bucket(const std::string& bucket) {
 }
 
 void Mover::wake(const s3::Outbox& outbox) {
-  const bool has_room = active_.size() < kActiveOutboxesMax || active_.contains(outbox);
+  const bool has_room = active_.size() < kActiveOutboxesMax() || active_.contains(outbox);
   if (!has_room || !leadership_.is_leader()) {
     must_sweep_ = true;
   } else if (active_.insert_or_assign(outbox, true).second) {
@@ -231,7 +232,7 @@ void Mover::empty(const s3::Outbox& outbox) {
       const Duration took = queues_.clock.now() - pass.began;
       queues_.scheduler.sleep_for(std::clamp(4 * took, pause(), options_.sweep_interval));
     }
-    if (active_.size() >= kActiveOutboxesMax) break;  // Other outboxes wait for a fiber.
+    if (active_.size() >= kActiveOutboxesMax()) break;  // Other outboxes wait for a fiber.
   }
   if (has_work) must_sweep_ = true;
   health_.forget(job);

@@ -9,13 +9,14 @@
 
 #include "core/base/check.h"
 #include "core/kv/history_rows.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
 namespace {
 
 // Rows looked at at a time where the number is not bounded by the request.
-constexpr std::size_t kPage = 256;
+constexpr Knob<std::size_t> kPage{"kv.versions.page", 256, 2};
 
 // Calls visit(row) for the rows of a range, page by page, until it says false.
 template <typename Visit>
@@ -23,13 +24,13 @@ Result<void> for_each_row(Rows& rows, BytesView from, BytesView to, std::size_t 
                           const Visit& visit) {
   Bytes next(from);
   while (true) {
-    TRY(const std::vector<Row> page, rows.scan_heads(next, to, kPage, value_bytes));
-    CHECK(page.size() <= kPage);
+    TRY(const std::vector<Row> page, rows.scan_heads(next, to, kPage(), value_bytes));
+    CHECK(page.size() <= kPage());
     for (const Row& row : page) {
       TRY(const bool goes_on, visit(row));
       if (!goes_on) return {};
     }
-    if (page.size() < kPage) return {};
+    if (page.size() < kPage()) return {};
     next = page.back().key + '\0';
   }
 }
@@ -80,7 +81,7 @@ class SnapshotReader {
       const Bytes before = reply.covered_to;
       fold(reply, std::move(part));
       const bool has_folded = !reply.rows.empty() && reply.rows.back().value.version == 0;
-      page = has_folded ? 1 : std::min(2 * page, kPage);
+      page = has_folded ? 1 : std::min(2 * page, kPage());
       CHECK(reply.covered_to.empty() || reply.covered_to > before);
     } while (reply.covered_to != range.to && reply.rows.size() < request_.rows_limit);
     return {};

@@ -38,6 +38,7 @@
 #include "core/recovery/recovery.h"
 #include "core/recovery/self_recovery.h"
 #include "core/runtime/address.h"
+#include "core/runtime/knob.h"
 #include "core/s3/jobs/expirer.h"
 #include "core/s3/jobs/janitor.h"
 #include "core/s3/s3_adapter.h"
@@ -52,6 +53,17 @@ namespace {
 
 // How long a client of SQS may wait for a message.
 constexpr Duration kReceiveWaitMax = std::chrono::seconds(20);
+
+constexpr Knob<Duration> kGiveBackAfter{"raft.give_back_after",
+                                        raft::RaftNodeOptions().give_back_after,
+                                        std::chrono::milliseconds(200)};
+constexpr Knob<std::uint32_t> kSnapshotTriesMax{"raft.snapshot_tries_max",
+                                                raft::RaftNodeOptions().snapshot_tries_max, 2};
+constexpr Knob<Duration> kVersionsKept{"coordinator.versions_kept", kv::TimestampsOptions().kept,
+                                       std::chrono::milliseconds(300)};
+constexpr Knob<Duration> kKeptAfterReader{"coordinator.kept_after_reader",
+                                          kv::TimestampsOptions().kept_after_reader,
+                                          std::chrono::milliseconds(500)};
 
 // Whether the store may have the key, by what this node has applied. It asks no other node, so a
 // new key is seen a little later. A node that does not belong to the key's group cannot say.
@@ -165,11 +177,14 @@ class Node::Adapters : public api::s3::BlobSharing {
 
   api::sqs::Options sqs_options(const NodeConfig& config) {
     const auto self = config.peers.find(config.node_id);
+    const Knob<Duration> sweep_interval{"sqs.sweep_interval", api::sqs::Options().sweep_interval,
+                                        std::chrono::milliseconds(500)};
     return {.region = api::home_region(config.region),
             .follows_client_region = config.region == api::kAnyRegion,
             .public_url = config.sqs_public_url,
             .action_time = config.request_timeout,
             .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
+            .sweep_interval = sweep_interval(),
             .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
             .nodes = static_cast<std::uint32_t>(config.peers.size()),
             .is_upgraded = [this] { return peer_versions.all_speak(raft::kVersionOfStreams); },
@@ -328,8 +343,10 @@ void Node::build_groups() {
                                            .log_bytes_max = config_.log_bytes_max,
                                            .wal_bytes_max = config_.wal_bytes_max,
                                            .compaction_interval = config_.heartbeat_interval,
+                                           .give_back_after = kGiveBackAfter(),
                                            .disk_reserve_bytes = config_.disk_reserve_bytes,
                                            .snapshot_patience = config_.election_timeout,
+                                           .snapshot_tries_max = kSnapshotTriesMax(),
                                            .balance_interval = config_.balance_interval};
   raft_ =
       std::make_unique<raft::RaftNode>(env_, node_options, *log_, *state_, *transport_, observer_);
@@ -341,6 +358,8 @@ void Node::build_groups() {
                                              .mirror_list_of = api::s3::mirror_list_of,
                                              .cluster = cluster(),
                                              .batch_hook = config_.batch_hook};
+  coordinator_options.timestamps.kept = kVersionsKept();
+  coordinator_options.timestamps.kept_after_reader = kKeptAfterReader();
   coordinator_options.read_meter = {
       .try_add = std::bind_front(&api::RequestMemory::try_add_read, request_memory_.get()),
       .wait = std::bind_front(&api::RequestMemory::admit_read, request_memory_.get())};

@@ -8,6 +8,7 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
+#include "core/runtime/knob.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
 #include "core/sqs/jobs/queue_repair.h"
@@ -18,7 +19,8 @@ namespace {
 
 // The default group's log goes to every machine. Beyond this number a finding is stored without
 // its item, which only the node's log has then.
-constexpr std::size_t kFindingsWithItemsMax = 1000;
+constexpr Knob<std::size_t> kFindingsWithItemsMax{"node.repair_job.findings_with_items_max", 1000,
+                                                  2};
 
 // If shards may have moved since the loss, any of them may come from a recovered group, and any two
 // may have been in different groups.
@@ -153,7 +155,7 @@ Result<void> RepairJob::report(recovery::Finding finding, Deadline deadline) {
   };
   if (reported_.contains(line())) return {};
   env_.log.event("repair", line());
-  if (reported_.size() >= kFindingsWithItemsMax && !finding.item.empty()) {
+  if (reported_.size() >= kFindingsWithItemsMax() && !finding.item.empty()) {
     finding.item.clear();
     finding.text = "there are more findings of this kind in the log of the leader of g0";
     if (reported_.contains(line())) return {};

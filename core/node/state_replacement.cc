@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
 #include "core/state/state_damage.h"
 
@@ -12,7 +13,8 @@ namespace keelson {
 namespace {
 
 // A check of a large group takes long, and those of the node's other groups must outlast it.
-constexpr Duration kCheckLifetime = std::chrono::hours(6);
+constexpr Knob<Duration> kCheckLifetime{"node.state_replacement.check_lifetime",
+                                        std::chrono::hours(6), std::chrono::seconds(2)};
 
 //   request = group:u64 wants_check:u8     answered by these fields
 auto fields_of_report(auto& report) {
@@ -95,7 +97,7 @@ bool StateReplacement::are_checked(const std::vector<GroupId>& groups) {
   const auto is_checked = [this](GroupId group) {
     const auto check = checked_.find(group);
     return check != checked_.end() && check->second.by == raft_.core(group).leader() &&
-           env_.clock.now() - check->second.at < kCheckLifetime;
+           env_.clock.now() - check->second.at < kCheckLifetime();
   };
   for (const GroupId group : groups) {
     const auto leader = raft_.core(group).leader();

@@ -6,14 +6,15 @@
 
 #include "core/raft/raft_node_state.h"
 #include "core/raft/snapshot_receiver.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::raft {
 
 namespace {
 
 // Of one call of StateMachine::apply().
-constexpr std::size_t kApplyEntriesMax = 256;
-constexpr std::size_t kApplyBytesMax = 4 << 20;
+constexpr Knob<std::size_t> kApplyEntriesMax{"raft.apply.apply_entries_max", 256, 1};
+constexpr Knob<std::size_t> kApplyBytesMax{"raft.apply.apply_bytes_max", 4 << 20, 256};
 // On a full disk, what is applied at once must fit into what little the state may still write.
 constexpr std::size_t kApplyEntriesFull = 1;
 
@@ -49,9 +50,9 @@ void RaftNode::apply_loop() {
 std::vector<Committed> RaftNode::take_entries() {
   std::vector<Committed> entries;
   std::size_t bytes = 0;
-  const std::size_t most = disk_is_full_ ? kApplyEntriesFull : kApplyEntriesMax;
+  const std::size_t most = disk_is_full_ ? kApplyEntriesFull : kApplyEntriesMax();
   entries.reserve(std::min(most, to_apply_.size()));
-  while (!to_apply_.empty() && entries.size() < most && bytes < kApplyBytesMax) {
+  while (!to_apply_.empty() && entries.size() < most && bytes < kApplyBytesMax()) {
     auto* const entry = std::get_if<Entry>(&to_apply_.front().what);
     if (entry == nullptr) break;
     const Group& group = *to_apply_.front().group;

@@ -7,13 +7,14 @@
 #include "core/raft/protocol_version.h"
 #include "core/raft/quorum.h"
 #include "core/raft/raft_node_state.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::raft {
 
 namespace {
 
 // A learner that lacks no more entries than this has caught up: what is missing is on its way.
-constexpr std::uint64_t kLagMax = 16;
+constexpr Knob<std::uint64_t> kLagMax{"raft.operations.lag_max", 16, 1};
 
 Error senseless(NodeId id, std::string_view what) {
   return {ErrorCode::invalid_argument, fmt::format("{} {}", to_string(id), what)};
@@ -114,7 +115,7 @@ bool RaftNode::has_caught_up(const Group& group, NodeId id) const {
   if (progress == nullptr || progress->state() == Progress::State::snapshotting) return false;
   const LogIndex copied = progress->copied_index();
   if (copied == LogIndex()) return false;
-  if (copied.value + kLagMax >= group.core.last_log_index().value) return true;
+  if (copied.value + kLagMax() >= group.core.last_log_index().value) return true;
   const auto pace = group.learner_paces.find(id);
   if (pace == group.learner_paces.end()) return false;
   const auto& reached = pace->second.reached;

@@ -8,22 +8,23 @@
 
 #include "core/raft/catch_up.h"
 #include "core/raft/raft_node_state.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::raft {
 
 namespace {
 
 // Sent at once by one node: each holds back what it reads from being written over.
-constexpr std::size_t kStreamsMax = 4;
+constexpr Knob<std::size_t> kStreamsMax{"raft.snapshot_sender.streams_max", 4, 1};
 // A follower that restarts asks again for the chunks of the value that it was receiving.
-constexpr std::size_t kRecentChunksMax = 8;
+constexpr Knob<std::size_t> kRecentChunksMax{"raft.snapshot_sender.recent_chunks_max", 8, 2};
 
 }  // namespace
 
 void RaftNode::CatchUp::begin_snapshots(RaftNode& node, Group& group,
                                         const std::set<NodeId>& followers) {
   for (const NodeId follower : followers) {
-    if (group.catch_ups.contains(follower) || node.snapshots_under_way_ >= kStreamsMax) continue;
+    if (group.catch_ups.contains(follower) || node.snapshots_under_way_ >= kStreamsMax()) continue;
     // An open snapshot keeps deleted data on the disk, so none waits for a node that is down.
     if (!node.sender_.version_of(follower)) continue;
     ++node.snapshots_under_way_;
@@ -62,7 +63,7 @@ bool RaftNode::CatchUp::send_chunks(Snapshot& snapshot, const StateLabel& label)
       }
       CHECK(next->number == wanted);
       snapshot_bytes_ += next->data.size();
-      if (recent.size() == kRecentChunksMax) recent.pop_front();
+      if (recent.size() == kRecentChunksMax()) recent.pop_front();
       recent.push_back(*std::move(next));
     }
     const auto answer = send_chunk(label, recent[wanted - recent.front().number]);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/kv/lost_value.h"
+#include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
 
 namespace keelson::recovery {
@@ -190,7 +191,8 @@ std::vector<kv::KeyRange> Merge::written_since(raft::LogIndex index) const {
 }
 
 Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range) {
-  constexpr std::size_t kRowsAtOnce = 8;  // Each may have 1 MiB.
+  // Each may have 1 MiB.
+  static constexpr Knob<std::size_t> kRowsAtOnce{"recovery.merge.rows_at_once", 8, 1};
   // A donor that is ahead tells only of the rows that have not changed since. A transaction may
   // write a row later than its version says.
   const auto is_unchanged = [this](const kv::Row& row) {
@@ -199,11 +201,11 @@ Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state, kv
            memory.locks.writer_of(row.key, kv::Timestamp(UINT64_MAX)) == nullptr;
   };
   while (true) {
-    TRY(const Reply reply, call_(donor, {RowsRequest{group_, range, kRowsAtOnce}}));
+    TRY(const Reply reply, call_(donor, {RowsRequest{group_, range, kRowsAtOnce()}}));
     if (reply.at != its_state) {
       return Error{ErrorCode::unavailable, to_string(donor) + " takes part in another recovery"};
     }
-    const Bytes end = reply.rows.size() < kRowsAtOnce ? range.to : reply.rows.back().key + '\0';
+    const Bytes end = reply.rows.size() < kRowsAtOnce() ? range.to : reply.rows.back().key + '\0';
     if (its_state.index <= at_.index) {
       TRY(take({range.from, end}, reply.rows));
     } else {

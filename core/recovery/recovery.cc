@@ -9,6 +9,7 @@
 
 #include "core/kv/spread.h"
 #include "core/recovery/map_repair.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::recovery {
 
@@ -317,13 +318,13 @@ Result<void> Recovery::visit_rows_with_log(const Replica& replica, kv::KeyRange 
 Result<void> Recovery::visit_pages(NodeId node, RowsRequest request,
                                    const std::function<void(const kv::Row&)>& visit,
                                    Deadline deadline) {
-  constexpr std::size_t kRowsAtOnce = 100;
-  request.limit = kRowsAtOnce;
+  static constexpr Knob<std::size_t> kRowsAtOnce{"recovery.recovery.rows_at_once", 100, 2};
+  request.limit = kRowsAtOnce();
   while (true) {
     if (env_.clock.now() >= deadline.at) return Error{ErrorCode::unavailable, "too many rows"};
     TRY(const Reply reply, call(node, {request}, deadline));
     for (const kv::Row& row : reply.rows) visit(row);
-    if (reply.rows.size() < kRowsAtOnce) return {};
+    if (reply.rows.size() < kRowsAtOnce()) return {};
     request.range.from = reply.rows.back().key + '\0';
   }
 }

@@ -5,6 +5,7 @@
 
 #include "core/base/packed.h"
 #include "core/kv/full_disk.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::recovery {
 
@@ -86,12 +87,12 @@ Result<RepairReport> Repairs::report(Deadline deadline) {
 }
 
 Result<void> Repairs::begin(const RepairOrder& order, Deadline deadline) {
-  constexpr std::size_t kRemovedAtOnce = 256;
+  static constexpr Knob<std::size_t> kRemovedAtOnce{"recovery.repairs.removed_at_once", 256, 2};
   TRY(const std::vector<kv::Row> rows, read_findings(deadline));
   kv::Batch batch;
   for (const kv::Row& row : rows) {
     if (row.value.version <= order.last_end) batch.mutations.push_back({row.key, std::nullopt});
-    if (batch.mutations.size() == kRemovedAtOnce) TRY(write(std::exchange(batch, {}), deadline));
+    if (batch.mutations.size() == kRemovedAtOnce()) TRY(write(std::exchange(batch, {}), deadline));
   }
   return batch.mutations.empty() ? Result<void>() : write(std::move(batch), deadline);
 }
@@ -113,11 +114,11 @@ Result<void> Repairs::finish(const RepairOrder& order, Deadline deadline) {
 }
 
 Result<std::vector<kv::Row>> Repairs::read_findings(Deadline deadline) {
-  constexpr std::size_t kRowsRead = 256;
+  static constexpr Knob<std::size_t> kRowsRead{"recovery.repairs.rows_read", 256, 2};
   std::vector<kv::Row> rows;
   for (kv::KeyRange range{Bytes(kFindingRows), kv::end_of(kFindingRows)}; range.from < range.to;) {
     TRY(kv::ReadReply reply,
-        client_.read(kGroupOfRepairs, {.range = range, .rows_limit = kRowsRead}, deadline));
+        client_.read(kGroupOfRepairs, {.range = range, .rows_limit = kRowsRead()}, deadline));
     rows.insert(rows.end(), reply.rows.begin(), reply.rows.end());
     range.from = std::move(reply.covered_to);
   }

@@ -5,6 +5,7 @@
 
 #include "core/base/packed.h"
 #include "core/http/json.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/store/delivery.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/rights.h"
@@ -16,10 +17,10 @@ namespace {
 namespace json = boost::json;
 
 // A batch takes no further subscription once it has this size.
-constexpr std::size_t kPartBytes = 3 << 20;
+constexpr Knob<std::size_t> kPartBytes{"sns.fan_out.part_bytes", 3 << 20, 512};
 constexpr char kPublicationFormat = 1;
 // The janitor leaves a publication to its own node for this long after each batch.
-constexpr std::int64_t kAbandonedAfterMs = 2000;
+constexpr Knob<std::int64_t> kAbandonedAfterMs{"sns.fan_out.abandoned_after_ms", 2000, 50};
 
 using StoredNotification = std::tuple<Bytes, std::string, std::string>;
 
@@ -61,7 +62,7 @@ class Copier {
   Outcome<std::string> add_part(const std::string& first, sqs::Delivery& delivery) {
     const auto& subscriptions = publication_.topic.subscriptions;
     for (auto at = subscriptions.lower_bound(first); at != subscriptions.end(); ++at) {
-      if (delivery.bytes() >= kPartBytes) return std::string(at->first);
+      if (delivery.bytes() >= kPartBytes()) return std::string(at->first);
       TRY(serve(at->first, at->second, delivery));
     }
     return std::string();
@@ -191,7 +192,7 @@ Outcome<bool> finish_abandoned(const Context& context) {
       const std::int64_t idle_ms =
           context.store.now_ms() - kv::ms_of(kv::Timestamp(row.value.version));
       const std::string name = row.key.substr(cursor_key({}).size());
-      if (idle_ms < kAbandonedAfterMs) {
+      if (idle_ms < kAbandonedAfterMs()) {
         if (are_finished) are_finished = false;
       } else if (const Outcome<void> done = finish_stored(context, name, deadline()); !done) {
         are_finished = Refusal{done.error().type, "topic " + name + ": " + done.error().message};

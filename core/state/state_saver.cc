@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/raft/messages.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
@@ -43,9 +44,10 @@ void StateSaver::sweep_some() {
 // A scan passes over each unsaved removal in its range, in memory and in the database. A save ends
 // that. It is due once the scans have passed as many rows as it has to write.
 bool StateSaver::are_scans_slowed() const {
-  constexpr std::uint64_t kRemovalsLeast = 10'000;
+  static constexpr Knob<std::uint64_t> kRemovalsLeast{"state.state_saver.removals_least", 10'000,
+                                                      4};
   const std::uint64_t rows = applied_.unsaved.bytes() / Unsaved::kRowBytes;
-  return !error_ && applied_.removals_passed >= std::max(rows, kRemovalsLeast);
+  return !error_ && applied_.removals_passed >= std::max(rows, kRemovalsLeast());
 }
 
 Result<void> StateSaver::make_room() {
@@ -150,8 +152,8 @@ Result<void> StateSaver::write_row(std::uint64_t store, const UnsavedRows& rows,
 
 // Lets everybody else have a turn after some rows; not while more is applied than is saved.
 void StateSaver::pause_if_ahead(std::uint64_t rows_written) {
-  constexpr std::uint64_t kRowsAtOnce = 64;
-  if (rows_written % kRowsAtOnce != 0) return;
+  static constexpr Knob<std::uint64_t> kRowsAtOnce{"state.state_saver.rows_at_once", 64, 2};
+  if (rows_written % kRowsAtOnce() != 0) return;
   if (applied_.unsaved.bytes() < options_.unsaved_bytes_limit) {
     env_.scheduler.sleep_for(Duration(1));
   }

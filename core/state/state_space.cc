@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/runtime/knob.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_room.h"
 #include "core/state/state_schema.h"
@@ -41,7 +42,7 @@ bool StateStore::may_give_back() const {
 }
 
 Result<bool> StateStore::reclaim_space() {
-  constexpr int kSweepsAtOnce = 16;
+  static constexpr Knob<int> kSweepsAtOnce{"state.state_space.sweeps_at_once", 16, 1};
   Env& env = parts_->env;
   StateWriter& writer = parts_->writer;
   if (!writer.has_garbage() && !parts_->applied.has_removed) {
@@ -52,7 +53,7 @@ Result<bool> StateStore::reclaim_space() {
     TRY(env.disk.sync_directory(parts_->options.folder, Deadline::never()));
     return true;
   }
-  for (int i = 0; i < kSweepsAtOnce && writer.has_garbage(); ++i) {
+  for (int i = 0; i < kSweepsAtOnce() && writer.has_garbage(); ++i) {
     env.scheduler.sleep_for(Duration(1));
     const FiberLock::Hold writing(writer.lock);
     TRY(writer.in_transaction([&] { return writer.sweep(rows_with_room(env.disk, 256)); }));
@@ -149,13 +150,13 @@ Result<void> StateStore::Parts::shrink_database() {
 // so the rest is left to the next call after a second.
 Result<void> StateStore::Parts::cut_free_pages() {
   CHECK(durability.lock.is_held());
-  constexpr std::uint64_t kPagesAtOnce = 64;
+  static constexpr Knob<std::uint64_t> kPagesAtOnce{"state.state_space.pages_at_once", 64, 1};
   const Instant end = env.clock.now() + std::chrono::seconds(1);
   // The -wal file keeps the size that it reaches.
   const std::uint64_t wal_bytes_max = options.wal_bytes_limit / 8;
   for (std::uint64_t left = free_pages; left > 0 && env.clock.now() < end && open_snapshots == 0;) {
     env.scheduler.sleep_for(Duration(1));
-    const std::uint64_t count = std::min(left, rows_with_room(env.disk, kPagesAtOnce));
+    const std::uint64_t count = std::min(left, rows_with_room(env.disk, kPagesAtOnce()));
     const std::string sql = fmt::format("PRAGMA incremental_vacuum({})", count);
     const FiberLock::Hold writing(writer.lock);
     TRY(writer.in_transaction([&] { return writer.database().execute(sql.c_str()); }));

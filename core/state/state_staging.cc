@@ -8,6 +8,7 @@
 #include "core/base/packed.h"
 #include "core/kv/lost_value.h"
 #include "core/raft/messages.h"
+#include "core/runtime/knob.h"
 #include "core/state/snapshot_format.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_schema.h"
@@ -33,7 +34,7 @@ struct Staging {
 
 namespace {
 
-constexpr std::uint64_t kHeldBytesMax = 64 << 20;
+constexpr Knob<std::uint64_t> kHeldBytesMax{"state.state_staging.held_bytes_max", 64 << 20, 1024};
 
 // The column `progress`.
 auto progress_of(auto& staging) {
@@ -179,7 +180,7 @@ class StateStore::Stager {
     head += data.substr(0, kSizeBytes);
     if (head.size() < kSizeBytes) return false;
     const std::uint64_t size = read_u32(head);
-    return size >= parts_.options.body_bytes_least && size <= kHeldBytesMax &&
+    return size >= parts_.options.body_bytes_least && size <= kHeldBytesMax() &&
            staging.rest.size() + held_.data.size() + data.size() < kSizeBytes + size;
   }
 

@@ -4,18 +4,19 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/runtime/knob.h"
 #include "core/storage/wal_format.h"
 
 namespace keelson::storage {
 
 namespace {
 
-constexpr std::uint64_t kBodyFileBytes = 64 << 20;
+constexpr Knob<std::uint64_t> kBodyFileBytes{"storage.body_files.body_file_bytes", 64 << 20, 4096};
 
 }  // namespace
 
 Result<EntryPlace> BodyFiles::append(BytesView body) {
-  if (file_ == nullptr || end_.position >= kBodyFileBytes) TRY(begin_file());
+  if (file_ == nullptr || end_.position >= kBodyFileBytes()) TRY(begin_file());
   const EntryPlace place = end_;
   is_synced_ = false;
   TRY(file_->pwrite(body, place.position, Deadline::never()));

@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/packed.h"
 #include "core/runtime/bad_sectors.h"
+#include "core/runtime/knob.h"
 
 namespace keelson {
 
@@ -22,8 +23,8 @@ constexpr std::uint64_t kWalHeader = 32;
 constexpr std::uint64_t kFrameHeader = 24;
 constexpr std::uint64_t kFrame = kFrameHeader + SqliteFiles::kPageSize;
 // Longer runs of frames are written before their commit.
-constexpr std::size_t kGatheredMost = 256 * 1024;
-constexpr std::uint64_t kPauseBytes = 256 * 1024;
+constexpr Knob<std::size_t> kGatheredMost{"storage.sqlite_files.gathered_most", 256 * 1024, 8192};
+constexpr Knob<std::uint64_t> kPauseBytes{"storage.sqlite_files.pause_bytes", 256 * 1024, 8192};
 
 std::uint64_t page_number(std::uint64_t offset) { return offset / SqliteFiles::kPageSize + 1; }
 
@@ -246,7 +247,7 @@ Result<void> SqliteFiles::lengthen_database(std::uint64_t size) {
   if (failure_) return *failure_;
   TRY(write_pages());
   TRY(std::uint64_t now, database_.file->size());
-  const Bytes zeros(std::min<std::uint64_t>(size - std::min(now, size), kPauseBytes), '\0');
+  const Bytes zeros(std::min<std::uint64_t>(size - std::min(now, size), kPauseBytes()), '\0');
   while (now < size) {
     const std::uint64_t part = std::min<std::uint64_t>(size - now, zeros.size());
     TRY(put(database_, BytesView(zeros).substr(0, part), now));
@@ -307,7 +308,7 @@ Result<void> SqliteFiles::write_wal(BytesView bytes, std::uint64_t offset) {
       frame_checksum((offset - kWalHeader) / kFrame + 1) = checksum_of_frame(bytes);
       if (continues) {
         TRY(gather(bytes, offset));
-        if (frame_commits_ || gathered_.size() >= kGatheredMost) return write_gathered();
+        if (frame_commits_ || gathered_.size() >= kGatheredMost()) return write_gathered();
         return {};
       }
     }
@@ -334,7 +335,7 @@ Result<void> SqliteFiles::write_gathered() {
     if (written.error().code == ErrorCode::no_space) TRY(wal_.file->truncate(size, deadline_));
     return written;
   }
-  if (gathered_.empty() && frames.capacity() <= 2 * kGatheredMost) {
+  if (gathered_.empty() && frames.capacity() <= 2 * kGatheredMost()) {
     frames.clear();
     gathered_ = std::move(frames);  // Its capacity.
   }
@@ -378,7 +379,7 @@ Result<void> SqliteFiles::put(OneFile& file, BytesView bytes, std::uint64_t offs
   ++file.writes;
   writing.has_ended = true;
   written_since_pause_ += bytes.size();
-  if (written_since_pause_ >= kPauseBytes) {
+  if (written_since_pause_ >= kPauseBytes()) {
     written_since_pause_ = 0;
     if (pause_) pause_();
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/runtime/bad_sectors.h"
+#include "core/runtime/knob.h"
 #include "core/storage/outline_files.h"
 #include "core/storage/wal.h"
 #include "core/storage/wal_format.h"
@@ -35,12 +36,13 @@ Result<EntryPlace> Wal::scrub(EntryPlace from) {
 
 // Returns the position of the first batch that it has not read.
 Result<std::uint64_t> Wal::check_some(EntryPlace from, std::uint64_t end) {
-  constexpr std::uint64_t kSliceBytes = 256 << 10;
+  static constexpr Knob<std::uint64_t> kSliceBytes{"storage.wal_scrub.slice_bytes", 256 << 10,
+                                                   1024};
   const std::string path = wal_format::segment_path(from.segment);
   TRY(const auto file, env_.disk.open(path, OpenMode::existing, Deadline::never()));
   if (from.position == 0 && outlines_ != nullptr) TRY(outlines_->check(from.segment));
   const std::uint64_t left = end - from.position;
-  for (std::uint64_t size = std::min(kSliceBytes, left);;) {
+  for (std::uint64_t size = std::min(kSliceBytes(), left);;) {
     Bytes bytes(size, '\0');
     TRY(read_stored(*file, bytes, from.position, Deadline::never()));
     std::uint64_t checked = 0;

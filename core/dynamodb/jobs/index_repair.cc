@@ -7,6 +7,7 @@
 #include "core/dynamodb/store/index_entries.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
@@ -56,10 +57,11 @@ class IndexRepair {
 
   // The two rows are of different moments here, so a difference is only a suspicion.
   Result<void> check(const std::vector<Pair>& pairs, bool has_items) {
-    constexpr std::size_t kRowsAtOnce = 8;  // Each may have 400 KB.
-    for (std::size_t first = 0; first < pairs.size(); first += kRowsAtOnce) {
+    // Each may have 400 KB.
+    static constexpr Knob<std::size_t> kRowsAtOnce{"dynamodb.index_repair.rows_at_once", 8, 2};
+    for (std::size_t first = 0; first < pairs.size(); first += kRowsAtOnce()) {
       std::vector<Bytes> keys;
-      for (std::size_t i = first; i < std::min(first + kRowsAtOnce, pairs.size()); ++i) {
+      for (std::size_t i = first; i < std::min(first + kRowsAtOnce(), pairs.size()); ++i) {
         keys.push_back(has_items ? pairs[i].entry_key : pairs[i].item_key);
       }
       TRY(const auto others, pass_.get_around_lost(keys));

@@ -13,15 +13,18 @@
 #include "core/dynamodb/store/stream_catalogue.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
 namespace {
 
-constexpr std::size_t kRowsPerPage = 256;
-constexpr std::size_t kItemsPerPage = 32;  // Each may have 400 KB, and comes whole.
-constexpr Duration kStepTime = std::chrono::seconds(10);
-constexpr int kUpkeepsPerStreamPass = 5;
+constexpr Knob<std::size_t> kRowsPerPage{"dynamodb.janitor.rows_per_page", 256, 2};
+// Each may have 400 KB, and comes whole.
+constexpr Knob<std::size_t> kItemsPerPage{"dynamodb.janitor.items_per_page", 32, 2};
+constexpr Knob<Duration> kStepTime{"dynamodb.janitor.step_time", std::chrono::seconds(10),
+                                   std::chrono::milliseconds(500)};
+constexpr Knob<int> kUpkeepsPerStreamPass{"dynamodb.janitor.upkeeps_per_stream_pass", 5, 1};
 constexpr std::int64_t kTtlSecondsMax = 5LL * 365 * 24 * 3600;
 
 constexpr const char* kRemovalJob = "The removal of deleted tables and indexes";
@@ -61,12 +64,12 @@ void Janitor::start() {
     return may_have_tables_() || !fills_.empty() ? start_fills() : Outcome<void>();
   });
   repeat(kSweepJob, context_.options.sweep_interval, [this] { return sweep(); });
-  repeat(kStreamJob, kUpkeepsPerStreamPass * upkeep,
+  repeat(kStreamJob, kUpkeepsPerStreamPass() * upkeep,
          [this] { return may_have_tables_() ? tend_streams() : Outcome<void>(); });
 }
 
 Deadline Janitor::deadline() const {
-  return Deadline::in(context_.clock, kStepTime);
+  return Deadline::in(context_.clock, kStepTime());
 }
 
 template <typename Visit>
@@ -75,7 +78,7 @@ Outcome<void> Janitor::for_each_page(kv::KeyRange range, std::size_t value_octet
   while (range.from < range.to) {
     TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = range.from,
                                                               .to = range.to,
-                                                              .rows_limit = kRowsPerPage,
+                                                              .rows_limit = kRowsPerPage(),
                                                               .value_octets = value_octets},
                                                              deadline()));
     TRY(visit(std::move(reply.rows)));
@@ -139,7 +142,7 @@ Outcome<void> Janitor::tend_streams() {
   const auto visit = [&](const std::vector<kv::ScannedRow>& rows) -> Outcome<void> {
     for (const kv::ScannedRow& row : rows) {
       const auto stream = decode_stream(row.value);
-      Outcome<void> tended = stream ? tend_stream(context_, *stream, kStepTime) : stream.error();
+      Outcome<void> tended = stream ? tend_stream(context_, *stream, kStepTime()) : stream.error();
       if (!tended) result = std::move(tended);
     }
     return {};
@@ -193,7 +196,7 @@ Outcome<void> Janitor::fill_index(const Table& table, const Index& index) {
 
 Outcome<void> Janitor::fill_from(const Table& table, const Index& index, std::uint32_t partition) {
   kv::KeyRange range = RowSpace{table}.rows(partition);
-  std::size_t rows_limit = kItemsPerPage;
+  std::size_t rows_limit = kItemsPerPage();
   while (range.from < range.to) {
     TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = range.from,
                                                               .to = range.to,
@@ -204,7 +207,7 @@ Outcome<void> Janitor::fill_from(const Table& table, const Index& index, std::ui
     TRY(const bool is_done, enter(table, index, partition, rows));
     if (is_done) {
       range.from = std::move(reply.covered_to);
-      rows_limit = kItemsPerPage;
+      rows_limit = kItemsPerPage();
       continue;
     }
     // An item has changed since it was read: look again, at fewer.

@@ -13,6 +13,7 @@
 #include "core/dynamodb/store/item_writer.h"
 #include "core/dynamodb/store/table.h"
 #include "core/dynamodb/values/attribute_json.h"
+#include "core/runtime/knob.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson::api::dynamodb {
@@ -25,7 +26,7 @@ constexpr std::size_t kItemsGotMax = 100;
 constexpr std::size_t kItemsWrittenMax = 25;
 constexpr std::size_t kAnswerBytesMax = 16 << 20;
 // All of 400 KB, they still fit into one answer of the store.
-constexpr std::size_t kItemsReadAtOnce = 25;
+constexpr Knob<std::size_t> kItemsReadAtOnce{"dynamodb.batches.items_read_at_once", 25, 2};
 
 Outcome<Members> request_items(const Members& request) {
   TRY(const auto tables, request.object("RequestItems"));
@@ -86,7 +87,7 @@ class BatchReader {
     std::size_t next = 0;
     while (next < wanted.keys.size() && bytes_ < kAnswerBytesMax) {
       std::vector<WantedItem> some;
-      const std::size_t end = std::min(wanted.keys.size(), next + kItemsReadAtOnce);
+      const std::size_t end = std::min(wanted.keys.size(), next + kItemsReadAtOnce());
       for (std::size_t i = next; i < end; ++i) some.push_back({wanted.table, wanted.keys[i]});
       TRY(const std::vector<FoundItem> items, read_items(context_, some, deadline_));
       for (const FoundItem& one : items) {

@@ -15,6 +15,7 @@
 #include "core/dynamodb/store/table_keys.h"
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
@@ -23,7 +24,7 @@ namespace {
 namespace json = boost::json;
 
 // What a local index lacks is fetched so many items at a time: each may have 400 KB.
-constexpr std::size_t kItemsFetchedAtOnce = 8;
+constexpr Knob<std::size_t> kItemsFetchedAtOnce{"dynamodb.reads.items_fetched_at_once", 8, 2};
 
 // What Query and Scan have in common.
 struct ReadRequest {
@@ -145,8 +146,8 @@ Outcome<bool> needs_items(const Table& table, const Index* index, const ReadRequ
 Outcome<void> fetch_items(const Context& context, const Table& table, std::vector<Item>& rows,
                           Deadline deadline) {
   const RowSpace items{table};
-  for (std::size_t begin = 0; begin < rows.size(); begin += kItemsFetchedAtOnce) {
-    const std::size_t end = std::min(rows.size(), begin + kItemsFetchedAtOnce);
+  for (std::size_t begin = 0; begin < rows.size(); begin += kItemsFetchedAtOnce()) {
+    const std::size_t end = std::min(rows.size(), begin + kItemsFetchedAtOnce());
     std::vector<Bytes> keys;
     for (std::size_t i = begin; i < end; ++i) keys.push_back(items.row_key(rows[i]));
     TRY(const auto values, context.store.get(std::move(keys), deadline));

@@ -7,15 +7,16 @@
 #include "core/dynamodb/store/backward_scan.h"
 #include "core/dynamodb/store/index_entries.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
 namespace {
 
-constexpr std::size_t kRowsAtOnce = 256;
-constexpr std::size_t kFetchedBytes = 1 << 20;
+constexpr Knob<std::size_t> kRowsAtOnce{"dynamodb.row_pages.rows_at_once", 256, 2};
+constexpr Knob<std::size_t> kFetchedBytes{"dynamodb.row_pages.fetched_bytes", 1 << 20, 256};
 // Looking for fewer would take more steps.
-constexpr std::size_t kLastRowsMin = 16;
+constexpr Knob<std::size_t> kLastRowsMin{"dynamodb.row_pages.last_rows_min", 16, 1};
 
 class PageReader {
  public:
@@ -32,7 +33,7 @@ class PageReader {
 
  private:
   std::size_t rows_wanted() const {
-    return std::min(kRowsAtOnce, request_.rows_max - page_.rows.size());
+    return std::min(kRowsAtOnce(), request_.rows_max - page_.rows.size());
   }
 
   Outcome<void> read_forwards(const kv::KeyRange& range) {
@@ -52,7 +53,7 @@ class PageReader {
   Outcome<void> read_backwards(const kv::KeyRange& range) {
     kv::KeyRange left = range;
     while (left.from < left.to && !page_.is_cut) {
-      TRY(LastRows last, scan_last(context_, left, std::max(kLastRowsMin, rows_wanted()),
+      TRY(LastRows last, scan_last(context_, left, std::max(kLastRowsMin(), rows_wanted()),
                                    kScannedOctets, deadline_));
       std::reverse(last.rows.begin(), last.rows.end());
       TRY(add(std::move(last.rows)));
@@ -101,7 +102,7 @@ class PageReader {
     std::vector<std::size_t> fetched;
     std::vector<Bytes> keys;
     std::size_t bytes = 0;
-    for (; i < rows.size() && bytes < kFetchedBytes; ++i) {
+    for (; i < rows.size() && bytes < kFetchedBytes(); ++i) {
       if (is_lost_row(rows[i].value)) continue;
       const auto size = size_of_record(rows[i].value.value);
       if (!size) return internal_error(size.error().message);

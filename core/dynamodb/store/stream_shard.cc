@@ -8,6 +8,7 @@
 #include "core/aws/bulk_removal.h"
 #include "core/aws/keys.h"
 #include "core/dynamodb/store/table_keys.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
@@ -16,7 +17,7 @@ namespace {
 constexpr std::size_t kNonceOctets = 7;
 constexpr std::size_t kSequenceOctets = 12;
 constexpr std::uint32_t kPositions = 100;  // A transaction has at most this many actions.
-constexpr std::size_t kChangesPerBatch = 1000;
+constexpr Knob<std::size_t> kChangesPerBatch{"dynamodb.stream_shard.changes_per_batch", 1000, 2};
 constexpr std::size_t kRecordPageBytes = 1 << 20;
 
 void append_sequence(Bytes& out, SequenceNumber number) {
@@ -100,7 +101,7 @@ Outcome<StreamShard::Unnumbered> StreamShard::scan_unnumbered(std::uint64_t unti
   Bytes to = from;
   append_number(to, until + 1);
   // A scan that is cut short may find only rows that were committed after the time where it ends.
-  for (std::size_t limit = kChangesPerBatch;; limit *= 2) {
+  for (std::size_t limit = kChangesPerBatch();; limit *= 2) {
     TRY(kv::ScanReply reply, store_.scan({.from = from, .to = to, .rows_limit = limit}, deadline));
     Unnumbered found{.ready = {}, .complete_to = until};
     const bool is_cut = reply.covered_to != to;
@@ -128,7 +129,7 @@ Outcome<bool> StreamShard::give_numbers(const std::vector<kv::ScannedRow>& rows,
   std::vector<kv::Mutation> mutations;
   for (const kv::ScannedRow& row : rows) {
     const std::uint64_t version = row.value.version;
-    if (mutations.size() >= 2 * kChangesPerBatch && version != bounds.last.version) break;
+    if (mutations.size() >= 2 * kChangesPerBatch() && version != bounds.last.version) break;
     const Bytes id = row.key.substr(prefix_.size() + 1);
     bounds.last = number_after(bounds.last, version, static_cast<unsigned char>(id.back()));
     mutations.push_back({numbered_key(bounds.last), row.value.value + id});
@@ -176,7 +177,7 @@ Outcome<void> StreamShard::trim(kv::Timestamp before, Deadline deadline) {
   while (first_.version < before.value) {
     TRY(Bounds bounds, read_bounds(deadline));
     TRY(const std::vector<StreamRecord> records,
-        scan_numbered(first_, {before.value}, kChangesPerBatch, kRemovedBytesMax, deadline));
+        scan_numbered(first_, {before.value}, kChangesPerBatch(), kRemovedBytesMax, deadline));
     if (records.empty()) break;
     std::vector<kv::Mutation> mutations;
     for (const StreamRecord& record : records) {

@@ -6,6 +6,7 @@
 
 #include "core/aws/bulk_removal.h"
 #include "core/kv/full_disk.h"
+#include "core/runtime/knob.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/store/log_time.h"
 #include "core/s3/store/versions.h"
@@ -14,9 +15,9 @@ namespace keelson::api::s3 {
 
 namespace {
 
-constexpr std::size_t kExpiryRowsAtOnce = 1000;
+constexpr Knob<std::size_t> kExpiryRowsAtOnce{"s3.expirer.expiry_rows_at_once", 1000, 2};
 // Removals that run together share a sync of the log. More of them would slow clients down.
-constexpr std::size_t kRemovalsAtOnce = 8;
+constexpr Knob<std::size_t> kRemovalsAtOnce{"s3.expirer.removals_at_once", 8, 1};
 constexpr const char* kLifecycleJob = "The expiry by lifecycle rules";
 
 }  // namespace
@@ -51,7 +52,7 @@ Outcome<void> Expirer::expire() {
   JobPass<Refusal> pass(leadership_, health_, kLifecycleJob);
   while (range.from != range.to) {
     TRY(kv::ScanReply reply,
-        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kExpiryRowsAtOnce},
+        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kExpiryRowsAtOnce()},
                             deadline()));
     for (const kv::ScannedRow& row : reply.rows) {
       TRY(const BucketEntry entry, decode_record<BucketEntry>(row.value.value));
@@ -122,7 +123,7 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
   while (from != range.to) {
     TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = std::move(from),
                                                               .to = range.to,
-                                                              .rows_limit = kExpiryRowsAtOnce,
+                                                              .rows_limit = kExpiryRowsAtOnce(),
                                                               .value_octets = value_octets},
                                                              deadline()));
     bucket.progress.from = reply.covered_to;
@@ -130,7 +131,7 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
       std::erase_if(reply.rows, [](const auto& row) { return is_lost_row(row.value); });
     // A version is judged by the versions before it, so those go one by one.
     const bool is_ordered = bucket.progress.stage == ExpiryRecord::Stage::versions;
-    TRY(for_each_at_once(context_.scheduler, reply.rows.size(), is_ordered ? 1 : kRemovalsAtOnce,
+    TRY(for_each_at_once(context_.scheduler, reply.rows.size(), is_ordered ? 1 : kRemovalsAtOnce(),
                          [&](std::size_t i) { return visit(reply.rows[i]); }));
     from = std::move(reply.covered_to);
     if (from != range.to) TRY(save(bucket));

@@ -6,6 +6,7 @@
 
 #include "core/aws/bulk_removal.h"
 #include "core/kv/full_disk.h"
+#include "core/runtime/knob.h"
 #include "core/s3/jobs/blob_owners.h"
 #include "core/s3/store/outbox.h"
 
@@ -13,8 +14,8 @@ namespace keelson::api::s3 {
 
 namespace {
 
-constexpr std::size_t kCollectedRowsAtOnce = 500;
-constexpr std::size_t kOwnersAtOnce = 100;
+constexpr Knob<std::size_t> kCollectedRowsAtOnce{"s3.janitor.collected_rows_at_once", 500, 2};
+constexpr Knob<std::size_t> kOwnersAtOnce{"s3.janitor.owners_at_once", 100, 2};
 constexpr const char* kCollectorJob = "The collector of deleted objects";
 
 kv::Batch removal_of(const Bytes& key, std::uint64_t version) {
@@ -93,7 +94,8 @@ Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit) {
   while (range.from != range.to) {
     TRY(kv::ScanReply reply,
         context_.store.scan(
-            {.from = range.from, .to = range.to, .rows_limit = kCollectedRowsAtOnce}, deadline()));
+            {.from = range.from, .to = range.to, .rows_limit = kCollectedRowsAtOnce()},
+            deadline()));
     if (!reply.rows.empty()) TRY(visit(reply.rows));
     range.from = std::move(reply.covered_to);
   }
@@ -154,7 +156,7 @@ Outcome<void> Janitor::collect_page(const std::string& bucket,
         }
         break;
       case BlobRecord::State::used:
-        if (used.empty() || owners >= kOwnersAtOnce) {
+        if (used.empty() || owners >= kOwnersAtOnce()) {
           used.emplace_back();
           owners = 0;
         }
@@ -242,7 +244,7 @@ Outcome<void> Janitor::remove(const std::string& bucket, const std::vector<Blob>
     std::uint32_t number = 0;
     for (; number + 1 < blob.record.chunks; ++number) {
       chunks.add(without_chunk(number), full);
-      if (++gathered % kCollectedRowsAtOnce == 0) TRY(execute(chunks));
+      if (++gathered % kCollectedRowsAtOnce() == 0) TRY(execute(chunks));
     }
     kv::Batch last = without_chunk(number);
     last.mutations.push_back({key, std::nullopt});

@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/runtime/knob.h"
 #include "core/s3/store/versions.h"
 
 namespace keelson::api::s3 {
@@ -124,7 +125,8 @@ class VersionRepair {
 
   // A client's write changes the object row, or adds a place above all others.
   Result<bool> write(std::vector<kv::Mutation> changes) {
-    constexpr std::size_t kChangesMax = 8;  // A record may have some hundred KB.
+    // A record may have some hundred KB.
+    static constexpr Knob<std::size_t> kChangesMax{"s3.version_repair.changes_max", 8, 1};
     const auto unchanged = [this](const Bytes& row) {
       const auto found = rows_.find(row);
       return found == rows_.end() ? is_absent(row) : version_is(row, found->second.version);
@@ -133,8 +135,8 @@ class VersionRepair {
     const auto top = rows_.lower_bound(newer.from);
     if (top != rows_.end() && newer.contains(top->first)) newer.to = top->first;
     kv::Batch batch{.conditions = {unchanged(object_), kv::nothing_between(newer.from, newer.to)}};
-    const bool is_all = changes.size() <= kChangesMax;
-    changes.resize(std::min(changes.size(), kChangesMax));
+    const bool is_all = changes.size() <= kChangesMax();
+    changes.resize(std::min(changes.size(), kChangesMax()));
     for (const kv::Mutation& change : changes) batch.conditions.push_back(unchanged(change.key));
     batch.mutations = std::move(changes);
     TRY(pass_.commit(std::move(batch)));

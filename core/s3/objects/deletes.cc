@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runtime/knob.h"
 #include "core/runtime/task_group.h"
 #include "core/s3/access/judge.h"
 #include "core/s3/objects/locks.h"
@@ -20,7 +21,7 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::size_t kKeysMax = 1000;
-constexpr std::size_t kKeysAtOnce = 16;
+constexpr Knob<std::size_t> kKeysAtOnce{"s3.deletes.keys_at_once", 16, 2};
 
 struct Item {
   std::string key;
@@ -212,7 +213,7 @@ void delete_each(const Context& context, const Call& call, Deletion& deletion) {
     }
   };
   TaskGroup fibers(context.scheduler);
-  for (std::size_t i = 0; i < kKeysAtOnce && i < keys.size(); ++i) {
+  for (std::size_t i = 0; i < kKeysAtOnce() && i < keys.size(); ++i) {
     fibers.spawn("delete objects", delete_next);
   }
   (void)fibers.join(Deadline::never());  // Each step has a deadline of its own.

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/http/date.h"
+#include "core/runtime/knob.h"
 #include "core/s3/buckets/lifecycle.h"
 #include "core/s3/objects/listing.h"
 #include "core/s3/objects/multipart.h"
@@ -19,7 +20,7 @@ namespace {
 constexpr std::size_t kUploadsOnPage = 1000;
 constexpr std::size_t kPartsOnPage = 1000;
 // An upload's record may have some KiB.
-constexpr std::size_t kUploadsAtOnce = 256;
+constexpr Knob<std::size_t> kUploadsAtOnce{"s3.listing_uploads.uploads_at_once", 256, 2};
 
 struct UploadsAsked {
   NameFilter filter;
@@ -89,7 +90,7 @@ Outcome<UploadsPage> find_uploads(const Context& context, const Call& call,
                                   const UploadsAsked& asked) {
   const kv::KeyRange range = upload_records(call.request.bucket, asked.filter.prefix);
   kv::ScanRequest scan{
-      .from = std::max(range.from, asked.from), .to = range.to, .rows_limit = kUploadsAtOnce};
+      .from = std::max(range.from, asked.from), .to = range.to, .rows_limit = kUploadsAtOnce()};
   UploadsPage page;
   std::optional<BucketRecord> bucket;
   do {

@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/digest/checksums.h"
+#include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/buckets/lifecycle.h"
 #include "core/s3/buckets/tags.h"
@@ -20,7 +21,7 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::uint32_t kPartsMax = 10'000;
-constexpr std::size_t kRowsAtOnce = 1000;
+constexpr Knob<std::size_t> kRowsAtOnce{"s3.multipart.rows_at_once", 1000, 2};
 // Another client's part, which came while this one completed the upload, makes it look again.
 constexpr int kAttemptsMax = 8;
 
@@ -242,7 +243,7 @@ Outcome<std::vector<PartRecord>> Multipart::find_parts(const Call& call, BytesVi
   Bytes from = part_record_key(call.request.bucket, upload, asked.front().number);
   while (parts.size() < asked.size() && from != all.to) {
     TRY(const kv::ScanReply reply,
-        context_.store.scan({.from = from, .to = all.to, .rows_limit = kRowsAtOnce},
+        context_.store.scan({.from = from, .to = all.to, .rows_limit = kRowsAtOnce()},
                             call.deadline()));
     for (const kv::ScannedRow& row : reply.rows) {
       if (parts.size() == asked.size()) break;

@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/http/date.h"
+#include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/buckets/lifecycle.h"
 #include "core/s3/buckets/tags.h"
@@ -30,7 +31,7 @@ constexpr std::array<std::string_view, 8> kKeptHeaders = {
     "x-amz-storage-class", "x-amz-server-side-encryption"};
 
 // Whoever sends more than that should not have to, if it is known before that it is in vain.
-constexpr std::uint64_t kLargeBytes = 1 << 20;
+constexpr Knob<std::uint64_t> kLargeBytes{"s3.objects.large_bytes", 1 << 20, 100};
 
 // Each attempt to commit that fails is another client's that has succeeded. The store ends them at
 // the deadline.
@@ -170,7 +171,7 @@ namespace {
 bool is_large(const Call& call) {
   if (call.http.body_source == nullptr) return false;
   const auto size = call.http.body_source->size();
-  return !size || *size > kLargeBytes;
+  return !size || *size > kLargeBytes();
 }
 
 // The log has found that the object's own condition does not hold.

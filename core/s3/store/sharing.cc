@@ -6,14 +6,16 @@
 #include <utility>
 #include <vector>
 
+#include "core/runtime/knob.h"
+
 namespace keelson::api::s3 {
 
 namespace {
 
 // A blob's record is written anew for each owner.
-constexpr std::size_t kOwnersMax = 1000;
+constexpr Knob<std::size_t> kOwnersMax{"s3.sharing.owners_max", 1000, 2};
 // The record of each piece's blob is a condition of one commit.
-constexpr std::size_t kPiecesMax = 1000;
+constexpr Knob<std::size_t> kPiecesMax{"s3.sharing.pieces_max", 1000, 2};
 
 // Where the octets lie, as an object in the bucket `into` says it.
 std::vector<Piece> pieces_of(const ObjectOctets& octets, const std::string& into) {
@@ -40,7 +42,7 @@ std::vector<Piece> pieces_of(const ObjectOctets& octets, const std::string& into
 bool add_owner(BlobRecord& record, BlobOwner owner) {
   const auto end = record.owners.end();
   if (std::find(record.owners.begin(), end, owner) != end) return true;
-  if (record.owners.size() == kOwnersMax) return false;
+  if (record.owners.size() >= kOwnersMax()) return false;
   record.owners.push_back(std::move(owner));
   return true;
 }
@@ -51,7 +53,7 @@ bool may_share(const Context& context, const ObjectOctets& octets) {
   const BlobSharing* const sharing = context.options.sharing;
   if (sharing != nullptr && !sharing->is_known_to_all_nodes()) return false;
   const std::size_t pieces = octets.object.pieces.size();
-  return pieces > 0 && pieces <= kPiecesMax && octets.range.count > 0;
+  return pieces > 0 && pieces <= kPiecesMax() && octets.range.count > 0;
 }
 
 bool lie_in(const ObjectOctets& octets, const std::string& bucket) {

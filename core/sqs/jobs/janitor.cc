@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/operations/sends.h"
 #include "core/sqs/receiving/receive_attempts.h"
 #include "core/sqs/store/catalogue_watch.h"
@@ -17,10 +18,12 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kRowsPerPage = 500;
-constexpr Duration kStepTime = std::chrono::seconds(10);
+constexpr Knob<std::size_t> kRowsPerPage{"sqs.janitor.rows_per_page", 500, 2};
+constexpr Knob<Duration> kStepTime{"sqs.janitor.step_time", std::chrono::seconds(10),
+                                   std::chrono::milliseconds(500)};
 // How soon a new leader starts, and a job that has failed is tried again.
-constexpr Duration kJanitorTick = std::chrono::seconds(1);
+constexpr Knob<Duration> kJanitorTick{"sqs.janitor.janitor_tick", std::chrono::seconds(1),
+                                      std::chrono::milliseconds(200)};
 // The changes of this span share one pass. Each step of a redrive is such a change.
 constexpr Duration kBetweenPasses = std::chrono::milliseconds(100);
 
@@ -50,7 +53,7 @@ void Janitor::stop() {
 
 void Janitor::run() {
   const Options& options = context_.options;
-  const Duration tick = std::min(options.upkeep_interval, kJanitorTick);
+  const Duration tick = std::min(options.upkeep_interval, kJanitorTick());
   Instant next_sweep = context_.clock.now() + options.sweep_interval;
   Instant next_look = context_.clock.now();
   std::uint64_t seen = 0;
@@ -103,7 +106,7 @@ void Janitor::work(Job& job) {
       job.is_due = true;
       // A sweep reads every queue, so it is repeated less often.
       job.not_before = context_.clock.now() +
-                       (&job == &sweep_job_ ? context_.options.upkeep_interval : kJanitorTick);
+                       (&job == &sweep_job_ ? context_.options.upkeep_interval : kJanitorTick());
       return;
     }
     context_.scheduler.sleep_for(kBetweenPasses);
@@ -111,13 +114,13 @@ void Janitor::work(Job& job) {
 }
 
 Deadline Janitor::deadline() const {
-  return Deadline::in(context_.clock, kStepTime);
+  return Deadline::in(context_.clock, kStepTime());
 }
 
 Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit) {
   while (range.from < range.to) {
     TRY(kv::ScanReply reply,
-        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage},
+        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage()},
                             deadline()));
     if (!reply.rows.empty()) TRY(visit(std::move(reply.rows)));
     range.from = std::move(reply.covered_to);
@@ -214,7 +217,7 @@ Outcome<void> Janitor::sweep_messages(const Queue& queue) {
   kv::KeyRange range = state_rows(queue);
   while (range.from < range.to) {
     TRY(const kv::ScanReply reply,
-        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage},
+        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage()},
                             deadline()));
     const OverRules rules(queue, context_.store.now_ms());
     std::vector<MovedMessage> expired;

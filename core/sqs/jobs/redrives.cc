@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/runtime/knob.h"
 #include "core/sqs/store/catalogue_watch.h"
 #include "core/sqs/store/queue_keys.h"
 
@@ -11,8 +12,9 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kTasksPerPage = 500;
-constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
+constexpr Knob<std::size_t> kTasksPerPage{"sqs.redrives.tasks_per_page", 500, 2};
+constexpr Knob<Duration> kPauseAfterFailure{"sqs.redrives.pause_after_failure",
+                                            std::chrono::seconds(1), std::chrono::milliseconds(50)};
 constexpr Duration kPauseAfterConflict = std::chrono::milliseconds(20);
 
 }  // namespace
@@ -21,7 +23,7 @@ Outcome<std::vector<MoveTask>> Redrives::find_unfinished() {
   std::vector<MoveTask> tasks;
   for (kv::KeyRange range = move_task_keys(); range.from < range.to;) {
     TRY(const kv::ScanReply reply,
-        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kTasksPerPage},
+        context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kTasksPerPage()},
                             deadline()));
     for (const kv::ScannedRow& row : reply.rows) {
       auto task = MoveTask::decode(row.key, row.value);
@@ -61,7 +63,7 @@ void Redrives::run(MoveTask task) {
     const Outcome<void> stepped = step(task);
     if (!stepped) {
       health_.note(job, stepped);
-      context_.scheduler.sleep_for(kPauseAfterFailure);
+      context_.scheduler.sleep_for(kPauseAfterFailure());
     } else if (task.moved == moved_before) {
       health_.note_failure(job, "its messages or queues change before each move");
     } else {

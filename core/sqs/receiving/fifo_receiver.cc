@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/base/check.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/receiving/receive_attempts.h"
 #include "core/sqs/store/queue_keys.h"
 
@@ -12,12 +13,14 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kGroupsAtOnceMax = 32;
+constexpr Knob<std::size_t> kGroupsAtOnceMax{"sqs.fifo_receiver.groups_at_once_max", 32, 2};
 constexpr std::string_view kFiled = "f";      // The value of a due row that was filed.
 constexpr std::size_t kMessagesOfGroup = 10;  // More than one receive takes.
 // So many times it files what it has found before it hands out the oldest group that it knows.
-constexpr int kFilingsInARowMax = 8;
-constexpr Duration kPrefersOwnGroupsFor = std::chrono::seconds(10);
+constexpr Knob<int> kFilingsInARowMax{"sqs.fifo_receiver.filings_in_a_row_max", 8, 1};
+constexpr Knob<Duration> kPrefersOwnGroupsFor{"sqs.fifo_receiver.prefers_own_groups_for",
+                                              std::chrono::seconds(10),
+                                              std::chrono::milliseconds(100)};
 
 // Returns the state rows of a group's first messages that are not lost.
 Outcome<kv::ScanReply> first_messages(QueueStore& store, const Queue& queue, const Bytes& group,
@@ -48,7 +51,7 @@ kv::Timestamp FifoReceiver::Group::waits_since() const {
 Outcome<FifoReceiver::Groups> FifoReceiver::groups_due(std::size_t wanted) {
   const kv::KeyRange all = due_rows(queue_);
   TRY(const kv::ScanReply reply,
-      context_.store.scan({.from = all.from, .to = all.to, .rows_limit = kGroupsAtOnceMax},
+      context_.store.scan({.from = all.from, .to = all.to, .rows_limit = kGroupsAtOnceMax()},
                           step_deadline()));
   Groups groups;
   bool has_seen_all = reply.covered_to == all.to;
@@ -76,7 +79,7 @@ void FifoReceiver::sort(std::vector<Group>& groups) const {
     return std::pair(a.waits_since(), a.sent()) < std::pair(b.waits_since(), b.sent());
   });
   const bool prefers_own =
-      lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kPrefersOwnGroupsFor;
+      lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kPrefersOwnGroupsFor();
   if (!prefers_own) return;
   std::stable_partition(groups.begin(), groups.end(),
                         [this](const Group& group) { return is_own(group); });
@@ -130,7 +133,7 @@ Outcome<void> FifoReceiver::look_at(std::vector<Group>& groups) {
 // --- taking ---
 
 Outcome<bool> FifoReceiver::take() {
-  TRY(Groups groups, groups_due(std::min(messages_wanted(), kGroupsAtOnceMax)));
+  TRY(Groups groups, groups_due(std::min(messages_wanted(), kGroupsAtOnceMax())));
   TRY(look_at(groups.some));
   for (Group& group : groups.some) {
     if (!group.over.empty()) return set_aside_or_keep(std::move(group.over));
@@ -139,7 +142,7 @@ Outcome<bool> FifoReceiver::take() {
   // An older one may lie behind those that nobody has looked at.
   const bool are_new = std::none_of(groups.some.begin(), groups.some.end(),
                                     [](const Group& group) { return group.is_filed(); });
-  if (!groups.are_all && are_new && filed_in_a_row_ < kFilingsInARowMax) {
+  if (!groups.are_all && are_new && filed_in_a_row_ < kFilingsInARowMax()) {
     ++filed_in_a_row_;
     TRY(const bool has_filed, file(groups.some));
     if (has_filed) return true;

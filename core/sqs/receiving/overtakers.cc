@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/runtime/knob.h"
 #include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api::sqs {
@@ -10,14 +11,15 @@ namespace keelson::api::sqs {
 namespace {
 
 constexpr std::size_t kLatestMax = 300;
-constexpr std::size_t kBusyFrom = 30;
+constexpr Knob<std::size_t> kBusyFrom{"sqs.overtakers.busy_from", 30, 2};
 constexpr std::size_t kRowsMax = 1000;
 constexpr std::size_t kRowsOfTenantMax = 50;
 // Messages in flight or delayed are hidden. Only this many of them are remembered.
 constexpr std::size_t kHiddenRowsMax = 500;
 constexpr std::size_t kHiddenRowsOfTenantMax = 10;
 // After a search that has seen everything: what is sent meanwhile is heard of.
-constexpr Duration kRestsFor = std::chrono::seconds(10);
+constexpr Knob<Duration> kRestsFor{"sqs.overtakers.rests_for", std::chrono::seconds(10),
+                                   std::chrono::milliseconds(200)};
 constexpr Duration kPagesApart = std::chrono::milliseconds(50);
 // Those that found no room come next, once there is some.
 constexpr Duration kLeavesOutFor = std::chrono::milliseconds(250);
@@ -41,7 +43,7 @@ void Overtakers::note_received(BytesView place) {
 std::size_t Overtakers::load_of(BytesView place) const {
   const Tenant tenant = tenant_of(place);
   const auto found = tenant ? received_.find(*tenant) : received_.end();
-  return found == received_.end() || found->second < kBusyFrom ? 0 : found->second;
+  return found == received_.end() || found->second < kBusyFrom() ? 0 : found->second;
 }
 
 void Overtakers::set_front(const KnownRows& oldest) {
@@ -104,7 +106,7 @@ void Overtakers::note_searched(Bytes to, bool is_end, Instant now) {
   }
   searched_to_ = std::move(left_out_from_);
   left_out_from_.clear();
-  rests_until_ = now + (searched_to_.empty() ? kRestsFor : kLeavesOutFor);
+  rests_until_ = now + (searched_to_.empty() ? kRestsFor() : kLeavesOutFor);
 }
 
 }  // namespace keelson::api::sqs

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
 
@@ -14,7 +15,7 @@ namespace keelson::api::sqs {
 namespace {
 
 // What one read may bring of messages.
-constexpr std::size_t kReadOctetsMax = 2 << 20;
+constexpr Knob<std::size_t> kReadOctetsMax{"sqs.queue_receiver.read_octets_max", 2 << 20, 1};
 // Time of versions may go at half the rate of this node's clock.
 constexpr Duration kWaitGrain = std::chrono::milliseconds(1);
 // Where no replica of this node says that something was written.
@@ -139,7 +140,7 @@ Outcome<void> QueueReceiver::read_messages(Request& request, ReadMessages& read,
     for (const ReceivedMessage& one : request.handed) {
       if (read.contains(one.place)) continue;
       octets += one.state.octets;
-      if (octets > kReadOctetsMax && !keys.empty()) break;
+      if (octets > kReadOctetsMax() && !keys.empty()) break;
       places.push_back(one.place);
       keys.push_back(message_key(queue_, one.place));
     }

@@ -1,6 +1,7 @@
 // Tested by tests/core/sqs/receive_test.cc.
 #include "core/sqs/receiving/receivers.h"
 
+#include "core/runtime/knob.h"
 #include "core/sqs/receiving/fifo_receiver.h"
 #include "core/sqs/receiving/standard_receiver.h"
 #include "core/sqs/store/catalogue_watch.h"
@@ -11,7 +12,7 @@ namespace keelson::api::sqs {
 namespace {
 
 // More that nobody waits at are forgotten: they know only what saves a look.
-constexpr std::size_t kReceiversKeptMax = 1000;
+constexpr Knob<std::size_t> kReceiversKeptMax{"sqs.receivers.receivers_kept_max", 1000, 1};
 
 }  // namespace
 
@@ -27,7 +28,7 @@ QueueReceiver& Receivers::receiver_of(const Queue& queue) {
   std::erase_if(outdated_, [](const auto& receiver) { return receiver->is_idle(); });
   std::erase_if(receivers_, [this](const auto& entry) {
     return entry.second->is_idle() &&
-           (entry.second->is_outdated() || receivers_.size() > kReceiversKeptMax);
+           (entry.second->is_outdated() || receivers_.size() > kReceiversKeptMax());
   });
   std::unique_ptr<QueueReceiver> made;
   if (queue.is_fifo()) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/receipt.h"
@@ -12,11 +13,12 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kRowsAtLeast = 64;
+constexpr Knob<std::size_t> kRowsAtLeast{"sqs.standard_receiver.rows_at_least", 64, 2};
 // How many messages are taken at once, however many wait for some.
-constexpr std::size_t kTakenAtMost = 200;
-constexpr std::size_t kRowsKnownMax = 1000;
-constexpr std::size_t kRowsSearchedAtOnce = 2000;
+constexpr Knob<std::size_t> kTakenAtMost{"sqs.standard_receiver.taken_at_most", 200, 10};
+constexpr Knob<std::size_t> kRowsKnownMax{"sqs.standard_receiver.rows_known_max", 1000, 4};
+constexpr Knob<std::size_t> kRowsSearchedAtOnce{"sqs.standard_receiver.rows_searched_at_once", 2000,
+                                                2};
 // This node's replica is not further behind, or its receivers find what it has not heard of later.
 constexpr Duration kHearsWithin = std::chrono::seconds(10);
 // What has come due since the last scan is not known; it must not wait for ever behind what comes
@@ -24,7 +26,8 @@ constexpr Duration kHearsWithin = std::chrono::seconds(10);
 constexpr Duration kLooksAfter = std::chrono::milliseconds(50);
 // How long nodes keep to their shares after a message was lost to another, and for how long one
 // leaves the others theirs.
-constexpr Duration kSharesFor = std::chrono::seconds(10);
+constexpr Knob<Duration> kSharesFor{"sqs.standard_receiver.shares_for", std::chrono::seconds(10),
+                                    std::chrono::milliseconds(200)};
 constexpr std::int64_t kLeavesToOthersMs = 10;
 
 }  // namespace
@@ -52,7 +55,7 @@ void StandardReceiver::note_write(BytesView key, const kv::VersionedValue* value
     overtakers_.note_received(parse_due_key(key).place);
   }
   // It has its turn after those that are older.
-  if (has_more_ || visible_.size() >= (is_idle() ? kRowsAtLeast : kRowsKnownMax)) {
+  if (has_more_ || visible_.size() >= (is_idle() ? kRowsAtLeast() : kRowsKnownMax())) {
     return overtakers_.offer(key, {*state, value->version}, context_.store.now_ms());
   }
   note_row(key, *state, value->version);
@@ -81,7 +84,7 @@ Outcome<void> StandardReceiver::look(std::size_t wanted) {
   first_heard_.clear();
   TRY(const kv::ScanReply reply,
       context_.store.scan(
-          {.from = from, .to = all.to, .rows_limit = std::max(kRowsAtLeast, 2 * wanted)},
+          {.from = from, .to = all.to, .rows_limit = std::max(kRowsAtLeast(), 2 * wanted)},
           step_deadline()));
   first_ = reply.rows.empty() ? reply.covered_to : reply.rows.front().key;
   if (!first_heard_.empty()) first_ = std::min(first_, first_heard_);
@@ -112,7 +115,7 @@ Outcome<void> StandardReceiver::search_behind() {
     return {};
   }
   TRY(const kv::ScanReply reply,
-      context_.store.scan({.from = *from, .to = to, .rows_limit = kRowsSearchedAtOnce},
+      context_.store.scan({.from = *from, .to = to, .rows_limit = kRowsSearchedAtOnce()},
                           step_deadline()));
   for (const kv::ScannedRow& row : reply.rows) {
     const auto state = MessageState::decode(row.value.value, row.value.version);
@@ -152,7 +155,7 @@ std::vector<KnownRows::const_iterator> StandardReceiver::by_age_and_load() const
 // While there are others who take some, those of this node's share come before the rest.
 std::vector<KnownRows::const_iterator> StandardReceiver::in_order_of_choice() {
   std::vector<KnownRows::const_iterator> own, others;
-  const bool shares = lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kSharesFor;
+  const bool shares = lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kSharesFor();
   // Whoever does not wait is told of all there is.
   const bool all_wait = std::none_of(requests().begin(), requests().end(), [](const auto& entry) {
     return entry.second->wish.wait == Duration::zero();
@@ -195,7 +198,7 @@ Outcome<bool> StandardReceiver::set_aside_what_is_over() {
 }
 
 Outcome<bool> StandardReceiver::take() {
-  const std::size_t wanted = std::min(messages_wanted(), kTakenAtMost);
+  const std::size_t wanted = std::min(messages_wanted(), kTakenAtMost());
   const bool may_be_more = has_more_ && visible_.size() < wanted;
   if (visible_.empty() || may_be_more || looked_at_ + kLooksAfter <= context_.clock.now()) {
     TRY(look(wanted));
@@ -213,8 +216,8 @@ Outcome<bool> StandardReceiver::take() {
   auto next = choice.begin();
   for (const auto& [number, request] : requests()) {
     if (request->stage != Request::Stage::waits || request->failure) continue;
-    for (std::size_t i = 0;
-         i < request->wish.messages_most && next != choice.end() && handings.size() < kTakenAtMost;
+    for (std::size_t i = 0; i < request->wish.messages_most && next != choice.end() &&
+                            handings.size() < kTakenAtMost();
          ++i, ++next) {
       const auto& [key, row] = **next;
       const Bytes place = parse_due_key(key).place;

@@ -3,11 +3,14 @@
 
 #include <utility>
 
+#include "core/runtime/knob.h"
+
 namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kCountedPagesMax = 50'000;  // They take about 12 MiB.
+// They take about 12 MiB.
+constexpr Knob<std::size_t> kCountedPagesMax{"sqs.counted_pages.counted_pages_max", 50'000, 2};
 
 }  // namespace
 
@@ -20,7 +23,7 @@ void CountedPages::Reading::keep(const CountedPage& page) {
   auto& all = pages_.pages_;
   pages_.forget_page_of(page.from);
   all.erase(all.lower_bound(page.from), all.lower_bound(page.to));
-  if (all.size() >= kCountedPagesMax) all.clear();
+  if (all.size() >= kCountedPagesMax()) all.clear();
   if (!lowest_written_ || *lowest_written_ >= page.to) all.emplace(page.from, page);
 }
 

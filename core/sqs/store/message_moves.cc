@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/store/delivery.h"
 #include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
@@ -13,8 +14,8 @@ namespace keelson::api::sqs {
 namespace {
 
 // Of what is written at once, a large message or several small ones.
-constexpr std::size_t kMovedOctetsMax = 2 << 20;
-constexpr int kMoveAttempts = 3;
+constexpr Knob<std::size_t> kMovedOctetsMax{"sqs.message_moves.moved_octets_max", 2 << 20, 64};
+constexpr Knob<int> kMoveAttempts{"sqs.message_moves.move_attempts", 3, 1};
 
 void remove_from(const Queue& queue, const MovedMessage& moved, kv::Batch& batch) {
   batch.conditions.push_back(version_is(moved.row_key, moved.version));
@@ -78,7 +79,7 @@ std::vector<MovedMessage> first_that_fit(const std::vector<MovedMessage>& messag
   std::size_t octets = 0;
   for (const MovedMessage& one : messages) {
     octets += one.state.octets;
-    if (!fitting.empty() && octets > kMovedOctetsMax) break;
+    if (!fitting.empty() && octets > kMovedOctetsMax()) break;
     fitting.push_back(one);
   }
   return fitting;
@@ -104,7 +105,7 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
   // A lost message stays where it is. The caller's next look passes over it.
   const auto is_lost = [](const auto& row) { return row && row->version == kVersionOfDamagedRow; };
   if (std::ranges::any_of(rows, is_lost)) return std::optional<std::size_t>(0);
-  for (int attempt = 0; attempt < kMoveAttempts; ++attempt) {
+  for (int attempt = 0; attempt < kMoveAttempts(); ++attempt) {
     kv::Batch batch{.conditions = {is_current(from), is_current(to)}};
     for (const MovedMessage& one : moved) remove_from(from, one, batch);
     const std::size_t conditions_of_messages = batch.conditions.size();

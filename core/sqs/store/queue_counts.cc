@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/runtime/knob.h"
 #include "core/sqs/store/message.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/queue_keys.h"
@@ -11,10 +12,11 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kCountedAtOnce = 1000;
-// A smaller page is counted again with a changed page before it, so that pages do not crumble.
-constexpr std::size_t kCountedRowsLeast = kCountedAtOnce / 4;
-constexpr std::int64_t kUnheardPageLifeMs = 10'000;
+constexpr Knob<std::size_t> kCountedAtOnce{"sqs.queue_counts.counted_at_once", 1000, 4};
+// A small page is counted again with a changed page before it, so that pages do not crumble.
+constexpr std::size_t kSmallPageDivisor = 4;
+constexpr Knob<std::int64_t> kUnheardPageLifeMs{"sqs.queue_counts.unheard_page_life_ms", 10'000,
+                                                200};
 
 void add_counts(const QueueCounts& more, QueueCounts& sum) {
   sum.visible += more.visible;
@@ -30,11 +32,11 @@ void add_counts(const QueueCounts& more, QueueCounts& sum) {
 Outcome<CountedPage> count_page(QueueStore& store, const Queue& queue, const kv::KeyRange& range,
                                 Deadline deadline) {
   TRY(const kv::ScanReply reply,
-      store.scan({.from = range.from, .to = range.to, .rows_limit = kCountedAtOnce}, deadline));
+      store.scan({.from = range.from, .to = range.to, .rows_limit = kCountedAtOnce()}, deadline));
   CountedPage page{range.from, reply.covered_to, queue.version, reply.rows.size()};
   const std::int64_t now_ms = store.now_ms();
   if (!store.hears_of_row(page.from) || !store.hears_of_row(page.to)) {
-    page.until_ms = now_ms + kUnheardPageLifeMs;
+    page.until_ms = now_ms + kUnheardPageLifeMs();
   }
   const OverRules rules(queue, now_ms);
   const std::int64_t retention_ms = 1000 * queue.number("MessageRetentionPeriod");
@@ -57,7 +59,7 @@ Outcome<CountedPage> count_page(QueueStore& store, const Queue& queue, const kv:
 Bytes end_of_reading(const CountedPages& pages, const kv::KeyRange& range) {
   const CountedPage* page = pages.first_from(range.from + '\0');
   while (page != nullptr && page->from < range.to) {
-    if (page->rows >= kCountedRowsLeast) return page->from;
+    if (page->rows >= kCountedAtOnce() / kSmallPageDivisor) return page->from;
     page = pages.first_from(page->to);
   }
   return range.to;
@@ -74,7 +76,7 @@ Outcome<QueueCounts> count_messages(const Context& context, const Queue& queue, 
   std::size_t rows_read = 0;
   for (kv::KeyRange rest = state_rows(queue); rest.from < rest.to;) {
     const CountedPage* const known = pages.first_from(rest.from);
-    if (rows_read >= kCountedAtOnce && known != nullptr && known->from == rest.from &&
+    if (rows_read >= kCountedAtOnce() && known != nullptr && known->from == rest.from &&
         known->queue_version == queue.version && store.now_ms() < known->until_ms) {
       add_counts(known->counts, counts);
       rest.from = known->to;
