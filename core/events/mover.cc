@@ -20,7 +20,7 @@ namespace {
 constexpr const char* kSweepJob = "The search for bucket events";
 // A move takes several round trips, and must keep up with writers that need one.
 constexpr Knob<std::size_t> kRowsPerMove{"events.mover.rows_per_move", 500, 2};
-constexpr Knob<std::size_t> kActiveOutboxesMax{"events.mover.active_outboxes_max", 256, 1};
+constexpr Knob<std::size_t> kActiveOutboxesMax{"events.mover.active_outboxes_max", 256, 2};
 // An event waits this long for a destination that does not exist.
 constexpr Duration kRetention = std::chrono::hours(24);
 
