@@ -15,6 +15,7 @@
 #include "core/dynamodb/store/table_keys.h"
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
@@ -23,7 +24,7 @@ namespace {
 namespace json = boost::json;
 
 // What a local index lacks is fetched so many items at a time: each may have 400 KB.
-constexpr std::size_t kItemsFetchedAtOnce = 8;
+constexpr Knob<std::size_t> kItemsFetchedAtOnce{"dynamodb.reads.items_fetched_at_once", 8, 2};
 
 // What Query and Scan have in common.
 struct ReadRequest {
@@ -157,8 +158,8 @@ Outcome<Item> fetch_items(const Context& context, const RowSpace& space, RowPage
                           Deadline deadline) {
   const std::vector<Item> entries = std::exchange(page.rows, {});
   const bool was_cut = std::exchange(page.is_cut, false);
-  for (std::size_t begin = 0; begin < entries.size(); begin += kItemsFetchedAtOnce) {
-    const std::size_t end = std::min(entries.size(), begin + kItemsFetchedAtOnce);
+  for (std::size_t begin = 0; begin < entries.size(); begin += kItemsFetchedAtOnce()) {
+    const std::size_t end = std::min(entries.size(), begin + kItemsFetchedAtOnce());
     std::vector<Bytes> keys;
     for (std::size_t i = begin; i < end; ++i)
       keys.push_back(RowSpace{space.table}.row_key(entries[i]));
