@@ -99,8 +99,10 @@ Result<GroupRemains> take_group(Survivor& survivor, GroupId group) {
                                                  to_string(group), remains.log.start.index.value)};
   }
   const std::set<raft::LogIndex>& damaged = remains.log.damaged;
-  if (survivor.identity.founders.size() > 1 && !damaged.empty() &&
-      *damaged.rbegin() > remains.state.index) {
+  const bool has_peers =
+      survivor.identity.founders.size() > 1 || label.configuration.members.size() > 1 ||
+      std::ranges::any_of(remains.log.entries, raft::is_configuration, &raft::Entry::kind);
+  if (has_peers && !damaged.empty() && *damaged.rbegin() > remains.state.index) {
     return Error{
         ErrorCode::corrupt,
         fmt::format("the log of {} is damaged, and another node may have what it lacks: start "

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/kv/lost_value.h"
 #include "core/raft/protocol_version.h"
 
 namespace keelson::kv {
@@ -23,6 +24,10 @@ constexpr std::size_t kFewChanges = 16;
 Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
                                            const ShardMove& move, const KeyRange& range,
                                            std::size_t limit) {
+  if (raft::epoch_of(state.label(move.source).term) != raft::Epoch()) {
+    TRY(const auto gaps, state.scan_sizes(move.source, kGapsRow, end_of(kGapsRow), 1));
+    if (!gaps.empty()) return Error{ErrorCode::unavailable, "the group's gaps are not accepted"};
+  }
   TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
   if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
   for (const GroupId group : {GroupId(0), move.target}) {

@@ -24,6 +24,9 @@ struct LostValue {
 // A recovery stores this for a value that it could not decide. No copy can match it.
 inline constexpr std::uint64_t kChecksumOfUndecided = 0;
 
+// A group has this row while a recovery has left gaps in it (core/recovery/losses.h).
+inline constexpr BytesView kGapsRow{"\0g", 2};
+
 auto members_of(Any<LostValue> auto& lost) {
   return members(lost.size, lost.checksum, lost.name);
 }

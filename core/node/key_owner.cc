@@ -48,4 +48,16 @@ bool holds_client_data(BytesView key) {
   return is_chunk || !known_part(key).empty();
 }
 
+bool is_read_by_name(BytesView key) {
+  const KeyOwner owner = owner_of(key);
+  return holds_client_data(key) || (owner.kind == KeyOwner::Kind::bucket &&
+                                    api::s3::all_version_records(owner.id).contains(key));
+}
+
+bool is_read_in_order(BytesView key) {
+  const KeyOwner::Kind kind = owner_of(key).kind;
+  if (kind != KeyOwner::Kind::queue) return kind != KeyOwner::Kind::none;
+  return key.size() > api::sqs::kKindAt && key[api::sqs::kKindAt] == 'o';
+}
+
 }  // namespace keelson

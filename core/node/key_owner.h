@@ -24,5 +24,9 @@ BytesView known_part(BytesView key);
 
 // True for the row of an object, a chunk of one, an item, a stream record or a message.
 bool holds_client_data(BytesView key);
+// True for those rows, and for older versions of objects. A client would notice their absence.
+bool is_read_by_name(BytesView key);
+// True for the rows of buckets, tables and FIFO groups, whose readers rely on their order.
+bool is_read_in_order(BytesView key);
 
 }  // namespace keelson

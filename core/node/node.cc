@@ -17,10 +17,10 @@
 #include "core/http/spool.h"
 #include "core/node/cluster_shape.h"
 #include "core/node/collector_contexts.h"
-#include "core/node/gap_guard.h"
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
 #include "core/node/key_heat.h"
+#include "core/node/key_owner.h"
 #include "core/node/keyless_guard.h"
 #include "core/node/log_repair.h"
 #include "core/node/node_calls.h"
@@ -36,6 +36,7 @@
 #include "core/node/value_repair.h"
 #include "core/placement/group_file.h"
 #include "core/placement/placement.h"
+#include "core/recovery/gap_guard.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/self_recovery.h"
 #include "core/runtime/address.h"
@@ -89,10 +90,11 @@ class Node::Adapters : public api::s3::BlobSharing {
            api::RequestMemory& memory, const api::Credentials* credentials,
            const KeyRequirement& keys, const Clock& machine)
       : peer_versions(raft, transport, config.node_id),
-        guarded(store, recovery.losses()),
+        guarded(store, recovery.losses(), is_read_by_name, is_read_in_order),
+        repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
         s3(env.clock, env.scheduler, env.random, guarded, credentials,
            options_of_listener(config, env.workers, memory, machine)),
-        collectors(env, store, recovery.repairs()),
+        collectors(env, guarded, recovery.repairs()),
         s3_collector(collectors.gate(s3.context()), coordinator,
                      {.interval = config.s3_collect_interval,
                       .writer_grace = config.s3_collect_grace,
@@ -112,7 +114,7 @@ class Node::Adapters : public api::s3::BlobSharing {
         dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
         dynamodb_janitor(collectors.gate(dynamodb.context()), coordinator,
                          [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),
-        sqs(env.clock, env.scheduler, env.random, store, credentials, to_show, sqs_options(config)),
+        sqs(env.clock, env.scheduler, env.random, guarded, credentials, to_show, sqs_options(config)),
         sqs_of_janitor(collectors.gate(sqs.context())),
         sqs_janitor(sqs_of_janitor, coordinator, &topics),
         event_destinations(sqs.context()),
@@ -120,7 +122,7 @@ class Node::Adapters : public api::s3::BlobSharing {
             sqs.context(), store, coordinator, to_show,
             {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         repair(env, {.interval = config.election_timeout, .step_time = config.request_timeout},
-               coordinator, recovery.repairs()),
+               coordinator, repaired, recovery.repairs()),
         s3_guard(env, config, keys, s3, &s3),
         dynamodb_guard(env, config, keys, dynamodb),
         sqs_guard(env, config, keys, sqs),
@@ -192,7 +194,8 @@ class Node::Adapters : public api::s3::BlobSharing {
   }
 
   mutable PeerVersions peer_versions;
-  GapGuard guarded;
+  recovery::GapGuard guarded;
+  recovery::GapGuard repaired;  // The repair must get past a gap, but removes nothing for one.
   api::S3Adapter s3;
   CollectorContexts collectors;
   api::s3::Janitor s3_collector;

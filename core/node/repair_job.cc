@@ -96,7 +96,7 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   };
   const kv::ShardMap map = coordinator_.shards();
   TRY(const bool has_moved, may_have_moved(order, map));
-  api::RepairPass pass({.store = coordinator_,
+  api::RepairPass pass({.store = store_,
                         .random = env_.random,
                         .shards = shards_to_repair(map, order, has_moved),
                         .next_step = [&] { return next_step(order); },

@@ -22,10 +22,12 @@ class RepairJob {
   };
 
   // The references outlive this object.
-  RepairJob(Env& env, Options options, kv::Coordinator& coordinator, recovery::Repairs& repairs)
+  RepairJob(Env& env, Options options, kv::Coordinator& coordinator, kv::Store& store,
+            recovery::Repairs& repairs)
       : env_(env),
         options_(options),
         coordinator_(coordinator),
+        store_(store),
         repairs_(repairs),
         fibers_(env.scheduler) {}
 
@@ -43,6 +45,7 @@ class RepairJob {
   Env& env_;
   const Options options_;
   kv::Coordinator& coordinator_;
+  kv::Store& store_;
   recovery::Repairs& repairs_;
   std::set<std::string> reported_;  // The findings that this attempt has stored.
   std::string last_failure_;

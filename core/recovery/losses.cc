@@ -36,7 +36,7 @@ kv::Row Gaps::to_row() const {
     stored.back().second = range.to;
     bytes += range.from.size() + range.to.size();
   }
-  return {Bytes(kRow), {packed(kGapsFormat, stored), version}};
+  return {Bytes(kv::kGapsRow), {packed(kGapsFormat, stored), version}};
 }
 
 Result<Gaps> Losses::gaps_in(const kv::KeyRange& range, Deadline deadline) {
@@ -52,14 +52,24 @@ Result<Gaps> Losses::gaps_in(const kv::KeyRange& range, Deadline deadline) {
 }
 
 Result<Gaps> Losses::gaps_of(GroupId group, Deadline deadline) {
-  if (!epochs_.known().contains(group)) return Gaps();
-  const raft::Epoch epoch = epochs_.known().at(group);
+  if (!repairs_.epochs().contains(group)) return Gaps();
+  const raft::Epoch epoch = repairs_.epochs().at(group);
   if (without_gaps_[group] == epoch) return Gaps();
+  TRY(Gaps gaps, read_gaps(group, deadline));
+  if (gaps.ranges.empty()) without_gaps_[group] = epoch;
+  return gaps;
+}
+
+Result<Gaps> Losses::read_gaps(GroupId group, Deadline deadline) {
   TRY(const kv::ReadReply reply,
-      coordinator_.client().read(group, {.keys = {Bytes(Gaps::kRow)}}, deadline));
-  if (const auto& row = reply.values.at(0)) return Gaps::of(*row);
-  without_gaps_[group] = epoch;
-  return Gaps();
+      coordinator_.client().read(group, {.keys = {Bytes(kv::kGapsRow)}}, deadline));
+  if (!reply.values.at(0)) return Gaps();
+  watch();
+  return Gaps::of(*reply.values[0]);
+}
+
+Error Losses::reached_gap(BytesView key) {
+  return {kv::kValueIsLost, kv::stopped_at_loss("The data near " + state_.damage().name_of(key))};
 }
 
 Result<std::vector<std::string>> Losses::accept(const Survey& survey, Deadline deadline) {
@@ -73,10 +83,11 @@ Result<std::vector<std::string>> Losses::accept(const Survey& survey, Deadline d
       TRY(const bool is_new, accept_value(key, deadline));
       if (is_new) names.push_back(state_.damage().name_of(key));
     }
-    TRY(const Gaps gaps, gaps_of(group, deadline));
+    TRY(const Gaps gaps, read_gaps(group, deadline));
     if (gaps.ranges.empty()) continue;
-    kv::Batch removal{env_.random.identifier(), {}, {{Bytes(Gaps::kRow), std::nullopt}}};
+    kv::Batch removal{env_.random.identifier(), {}, {{Bytes(kv::kGapsRow), std::nullopt}}};
     TRY(coordinator_.client().execute(group, std::move(removal), deadline));
+    TRY(repairs_.request(deadline));  // It has kept whatever belongs to a row in a gap.
     names.push_back(fmt::format("{} gaps in {}", gaps.ranges.size(), to_string(group)));
   }
   for (const std::string& name : names) env_.log.event("recovery", "accepted as lost: " + name);
@@ -98,7 +109,7 @@ Result<bool> Losses::accept_value(const Bytes& key, Deadline deadline) {
 }
 
 void Losses::watch() {
-  if (fiber_.size() > 0 || epochs_.known().empty()) return;
+  if (fiber_.size() > 0 || repairs_.epochs().empty()) return;
   fiber_.spawn("gaps", [this] {
     for (problem_ = find_problem(); !problem_.empty(); problem_ = find_problem()) {
       env_.scheduler.sleep_for(std::chrono::milliseconds(500));
@@ -107,9 +118,9 @@ void Losses::watch() {
 }
 
 std::string Losses::find_problem() {
-  for (const auto& [group, epoch] : epochs_.known()) {
+  for (const auto& [group, epoch] : repairs_.epochs()) {
     if (state_.applied_index(group) == raft::LogIndex()) continue;
-    const auto rows = state_.scan(group, Gaps::kRow, kv::end_of(Gaps::kRow), 1);
+    const auto rows = state_.scan(group, kv::kGapsRow, kv::end_of(kv::kGapsRow), 1);
     if (!rows || rows->empty()) continue;
     const std::vector<kv::KeyRange> gaps = Gaps::of(rows->front().value).ranges;
     return fmt::format(

@@ -10,14 +10,12 @@
 #include <string>
 #include <vector>
 
-#include "core/recovery/epochs.h"
+#include "core/recovery/repairs.h"
 #include "core/recovery/survey.h"
 
 namespace keelson::recovery {
 
 struct Gaps {
-  static constexpr BytesView kRow{"\0g", 2};
-
   // A row that cannot be decoded stands for one gap with all keys.
   static Gaps of(const kv::VersionedValue& row);
   kv::Row to_row() const;
@@ -30,17 +28,19 @@ struct Gaps {
 class Losses {
  public:
   // The references outlive this object.
-  Losses(Env& env, const Epochs& epochs, kv::StateStore& state, kv::Coordinator& coordinator)
+  Losses(Env& env, Repairs& repairs, kv::StateStore& state, kv::Coordinator& coordinator)
       : env_(env),
-        epochs_(epochs),
+        repairs_(repairs),
         state_(state),
         coordinator_(coordinator),
         fiber_(env.scheduler) {}
 
   // False if no group was recovered, or all are known to be without gaps.
-  bool may_have_gaps() const { return without_gaps_ != epochs_.known(); }
+  bool may_have_gaps() const { return without_gaps_ != repairs_.epochs(); }
   // Returns the gaps that reach into the range.
   Result<Gaps> gaps_in(const kv::KeyRange& range, Deadline deadline);
+  // Returns the error for a reader. Suspends.
+  Error reached_gap(BytesView key);
 
   // Accepts all gaps, and the lost values that the survey names. Returns what people call them.
   Result<std::vector<std::string>> accept(const Survey& survey, Deadline deadline);
@@ -52,11 +52,12 @@ class Losses {
 
  private:
   Result<Gaps> gaps_of(GroupId group, Deadline deadline);
+  Result<Gaps> read_gaps(GroupId group, Deadline deadline);
   Result<bool> accept_value(const Bytes& key, Deadline deadline);
   std::string find_problem();
 
   Env& env_;
-  const Epochs& epochs_;
+  Repairs& repairs_;
   kv::StateStore& state_;
   kv::Coordinator& coordinator_;
   std::map<GroupId, raft::Epoch> without_gaps_;  // Only a later epoch brings new ones.

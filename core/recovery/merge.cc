@@ -76,7 +76,7 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
 Result<void> Merge::store_gaps(Doubts gaps, std::uint64_t version) {
   gaps.remove({{}, kv::first_user_key({})});
   if (gaps.is_empty() || at_.index == raft::LogIndex()) return {};
-  const kv::KeyRange place = range_of_key(Bytes(Gaps::kRow));
+  const kv::KeyRange place = range_of_key(Bytes(kv::kGapsRow));
   TRY(const std::vector<kv::Row> earlier, state_.scan(group_, place.from, place.to, 1));
   for (const kv::Row& row : earlier) {
     for (const kv::KeyRange& gap : Gaps::of(row.value).ranges) gaps.add(gap);
@@ -156,6 +156,7 @@ Result<void> Merge::take_logged_rows(const kv::UnsureRows& unsure) {
 
 Result<void> Merge::read_log(LoggedRows& logged, raft::LogIndex plain_after) {
   std::map<Bytes, std::optional<kv::BatchOutcome>> decided;  // By token.
+  kv::Timestamp latest;
   for (auto index = core_.log_start().index.next(); index <= at_.index; index = index.next()) {
     if (!follows_log() || index <= core_.log_start().index) {
       return Error{ErrorCode::conflict, "the log of " + to_string(group_) + " has changed"};
@@ -166,6 +167,9 @@ Result<void> Merge::read_log(LoggedRows& logged, raft::LogIndex plain_after) {
       logged.add_damaged(stamped);
       continue;
     }
+    // Every replica has refused a command whose stamp is not the latest.
+    if (stamped->stamp.at <= latest) continue;
+    latest = std::max(latest, stamped->stamp.at);
     std::optional<kv::BatchOutcome> outcome;
     if (const auto* const batch = std::get_if<kv::Batch>(&stamped->command)) {
       if (!logged.wants(*batch)) continue;

@@ -142,7 +142,7 @@ class Recovery {
   Repairs repairs_;
   Salvage salvage_{env_, raft_, state_, caller(10 * options_.election_timeout)};
   PeerSnapshots snapshots_{env_, raft_, state_, 10 * options_.election_timeout};
-  Losses losses_{env_, epochs_, state_, coordinator_};
+  Losses losses_{env_, repairs_, state_, coordinator_};
 };
 
 }  // namespace keelson::recovery

@@ -32,6 +32,7 @@ Bytes start_of_store(std::uint64_t store) {
 }
 
 Bytes place_in_index(const SqliteRecord& record) {
+  CHECK(shape_of(record) == Shape::row || shape_of(record) == Shape::key);
   return start_of_store(record.columns[0].integer) + record.columns[1].bytes;
 }
 
@@ -75,6 +76,7 @@ Result<void> DamagedDatabase::open(const std::string& folder, const std::string&
 
 // The groups are in a table, in its index, and in the note of the last checkpoint.
 Result<void> DamagedDatabase::load_groups() {
+  CHECK(groups_.empty());
   const auto keep_newer = [this](GroupId id, const GroupRow& row) {
     if (!groups_.contains(id) || groups_[id].label.index < row.label.index) groups_[id] = row;
   };
@@ -116,7 +118,7 @@ Result<void> DamagedDatabase::take_census() {
   Census census;
   TRY(census.unlisted, find_unlisted());
   const auto count = [&](const Image& image, BytesView page) -> Result<void> {
-    TRY(const std::optional<TreePage> tree, parse_tree_page(page, pages_.consistent()));
+    TRY(const std::optional<TreePage> tree, parse_tree_page(page, pages_.overflow()));
     if (tree) count_page(image, *tree, census);
     return {};
   };
@@ -172,7 +174,7 @@ Result<std::vector<KeyRange>> DamagedDatabase::find_unlisted() {
 
 Result<void> DamagedDatabase::visit_image(const Image& image, const VisitRecord& visit) {
   TRY(const Bytes page, pages_.read(image));
-  TRY(const std::optional<TreePage> tree, parse_tree_page(page, pages_.consistent()));
+  TRY(const std::optional<TreePage> tree, parse_tree_page(page, pages_.overflow()));
   if (!tree) return Error{ErrorCode::io_error, "a page has changed while the state was read"};
   for (const SqliteRecord& record : tree->records) {
     if (!record.columns.empty()) TRY(visit(record));
@@ -193,6 +195,7 @@ Result<void> DamagedDatabase::visit_store(std::uint64_t store, const VisitRecord
 
 Result<std::vector<UnsavedRows::Token>> DamagedDatabase::tokens(std::uint64_t store,
                                                                 std::uint64_t limit) {
+  CHECK(limit > 0);
   std::map<std::uint64_t, std::pair<Bytes, Bytes>> found;
   TRY(visit_store(store, [&](const SqliteRecord& record) {
     const std::vector<SqliteColumn>& row = record.columns;
@@ -259,6 +262,7 @@ Result<void> DamagedDatabase::pass_on(std::uint64_t store, const SaveRows& save,
 // The keys that were found are left out of the gaps, so that a peer can take their rows.
 std::vector<KeyRange> DamagedDatabase::gaps_between(const std::set<Bytes>& keys,
                                                     std::uint64_t store) const {
+  CHECK(census_.has_value());
   const KeyRange all{start_of_store(store), start_of_store(store + 1)};
   std::vector<KeyRange> gaps;
   for (const KeyRange& hole : census_->unlisted) {
@@ -275,6 +279,7 @@ std::vector<KeyRange> DamagedDatabase::gaps_between(const std::set<Bytes>& keys,
     Bytes from = std::max(hole.from, all.from);
     for (const KeyRange& next : known) {
       if (from < next.from && next.from <= end) {
+        CHECK(all.contains(from));
         gaps.push_back({from.substr(sizeof store), next.from.substr(sizeof store)});
       }
       from = std::max(from, next.to);

@@ -70,6 +70,7 @@ class UnchangedFiles final : public Disk {
 }  // namespace
 
 Result<void> DamagedPages::open(const std::string& folder, const std::string& suffix) {
+  CHECK(wal_ == nullptr);
   UnchangedFiles disk(env_.disk, suffix);
   TRY(open_files(disk, folder));
   TRY(const bool is_wal_whole, read_frames());
@@ -119,6 +120,7 @@ Result<bool> DamagedPages::read_frames() {
   }
   const std::size_t durable = std::max(copied_frames_, is_marked ? mark_->wal.frames : last_commit);
   frames_.resize(std::max(whole, durable));
+  CHECK(copied_frames_ <= frames_.size());
   return whole >= durable && (mark_ || whole > 0);
 }
 
@@ -147,15 +149,14 @@ Result<void> DamagedPages::do_without_wal(Disk& disk, const std::string& folder)
   TRY(load_checksums(disk, folder, mark_ ? mark_->pages_root : std::nullopt));
   use_ = {pages_in_file()};
   TRY(const bool is_unchanged, is_file_unchanged());
-  TRY(const bool was_interrupted, has_uncopied_frame());
   is_mixed_ = !is_unchanged;
-  if (is_mixed_ && was_interrupted) {
-    use_frames_after(copied_frames_);
-  } else if (is_mixed_) {
-    // The log may have been cut since, and would not say which rows of the frames are outdated.
-    checksums_ = {};
-    frames_.assign(frames_.size(), {});
-  }
+  if (!is_mixed_) return find_pages_in_use();
+  // The log may have been cut after the frames that were copied, and would not say which of their
+  // rows are outdated.
+  TRY(const std::size_t first, first_uncopied_frame());
+  std::fill_n(frames_.begin(), first, WalFrame());
+  if (first == frames_.size()) checksums_ = {};
+  use_frames_after(first);
   return find_pages_in_use();
 }
 
@@ -171,18 +172,24 @@ Result<bool> DamagedPages::is_file_unchanged() {
   return has_checksum;
 }
 
-// Only the frames after the last damaged one are known to have the newest version of their pages.
-Result<bool> DamagedPages::has_uncopied_frame() {
+// Returns where the first transaction begins that is known not to be in the database file.
+Result<std::size_t> DamagedPages::first_uncopied_frame() {
   constexpr std::size_t kContentBytes = SqliteFiles::kPageSize - SqliteFiles::kPageReserved;
-  std::set<std::uint32_t> seen;
-  for (std::size_t frame = frames_.size(); frame > 0 && frames_[frame - 1].page != 0; --frame) {
-    const std::uint32_t number = frames_[frame - 1].page;
-    if (!seen.insert(number).second) continue;
-    TRY(const Bytes logged, read({number, frame}));
+  constexpr std::uint32_t kRootOfGroups = 3;
+  std::size_t begin = 0;
+  for (std::size_t i = 0; i < frames_.size(); ++i) {
+    const std::uint32_t number = frames_[i].page;
+    if (number == 0) continue;
+    // A transaction writes its pages in their order.
+    if (i > 0 && frames_[i - 1].page == 0 && number <= kRootOfGroups) begin = i;
+    TRY(const Bytes logged, read({number, i + 1}));
     TRY(const Bytes stored, read_file(number));
-    if (!stored.empty() && !stored.starts_with(logged.substr(0, kContentBytes))) return true;
+    const bool is_as_before =
+        !stored.empty() && checksums_.get(number - 1) != 0 && !has_changed(number, stored);
+    if (is_as_before && !stored.starts_with(logged.substr(0, kContentBytes))) return begin;
+    if (frames_[i].commits) begin = i + 1;
   }
-  return false;
+  return frames_.size();
 }
 
 // Each change to the list of free pages also changes page 1.
@@ -220,6 +227,7 @@ Result<std::uint32_t> DamagedPages::first_root() {
 }
 
 void DamagedPages::use_frames_after(std::size_t first) {
+  CHECK(newest_frames_.empty() && first <= frames_.size());
   for (std::size_t i = first; i < frames_.size(); ++i) newest_frames_[frames_[i].page] = i + 1;
 }
 
@@ -251,6 +259,7 @@ Result<Bytes> DamagedPages::read(const Image& image) {
   }
   pacer_.yield_if_due();
   const WalFrame& frame = frames_.at(image.frame - 1);
+  CHECK(frame.page == image.page);
   Bytes page(SqliteFiles::kPageSize, '\0');
   TRY(wal_->pread(page, frame.offset, Deadline::never()));
   if (hash64(page) != frame.hash) page.clear();
@@ -275,10 +284,11 @@ Result<std::size_t> DamagedPages::for_each(
     const Image image = is_mixed_ ? Image{number} : newest_image(number);
     TRY(const Bytes page, read(image));
     const bool is_new = is_mixed_ && (number > use_.count || has_changed(number, page));
-    if (!use_.has(number) && !is_new) continue;
+    const bool has_frame = is_mixed_ && newest_frames_.contains(number);
+    // Only the checkpoint's note tells whether an older version was in use since then.
+    if (checkpoint_ ? !use_.has(number) && !is_new : !use_.has(number) || has_frame) continue;
     TRY(offer(image, page));
     const bool may_be_root = !is_mixed_ && first > 2 && number <= kLastRoot;
-    const bool has_frame = is_mixed_ && newest_frames_.contains(number);
     if (page.empty() && !is_new && !may_be_root && !has_frame) ++lost;
   }
   for (std::size_t i = copied_frames_; is_mixed_ && i < frames_.size(); ++i) {

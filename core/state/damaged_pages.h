@@ -51,6 +51,12 @@ class DamagedPages {
   ReadPage consistent() {
     return [this](std::uint32_t number) { return read_consistent(number); };
   }
+  // A leaf of another moment must not get an overflow page that now belongs to another row.
+  ReadPage overflow() {
+    return [this](std::uint32_t number) {
+      return is_mixed_ && newest_frames_.contains(number) ? Bytes() : read_consistent(number);
+    };
+  }
   ReadPage newest() {
     return [this](std::uint32_t number) { return read(newest_image(number)); };
   }
@@ -66,7 +72,7 @@ class DamagedPages {
                               std::optional<std::uint64_t> root);
   Result<void> do_without_wal(Disk& disk, const std::string& folder);
   Result<bool> is_file_unchanged();
-  Result<bool> has_uncopied_frame();
+  Result<std::size_t> first_uncopied_frame();
   Result<void> find_pages_in_use();
   void use_frames_after(std::size_t first);
   Image newest_image(std::uint32_t number) const;

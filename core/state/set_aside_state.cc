@@ -242,6 +242,7 @@ Result<std::vector<KeyRange>> StateStore::SetAside::copy_rows(DamagedDatabase& o
                                                               UnsureRows* unsure,
                                                               GroupClock& clock) {
   const GroupRow& from = old.groups().at(group);
+  CHECK(store > 0 && from.store > 0);
   const bool is_mixed = old.oldest(group) != from.label.index;
   // An older page must not bring back a transaction that has ended.
   const auto is_dropped = [&](const Bytes& key) {
@@ -262,6 +263,8 @@ Result<std::vector<KeyRange>> StateStore::SetAside::copy_rows(DamagedDatabase& o
     });
   };
   TRY(std::vector<KeyRange> ranges, old.read_rows(from.store, save));
+  // A row that is newer than the clock proves a mix, even if no other file does.
+  if (!is_mixed && clock.last != Timestamp() && newest > clock.last) ranges.assign(1, {});
   clock.last = std::max(clock.last, newest);  // Its row may be among the missing ones.
   if (is_mixed && unsure == nullptr) return std::vector<KeyRange>(1);
   std::erase_if(ranges, [&](const KeyRange& one) {

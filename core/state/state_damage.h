@@ -4,7 +4,7 @@
 // with that checksum can take its place. A page of the database differs between replicas, so only a
 // new state repairs it (core/node/state_replacement.h). Finding damage does not end the node.
 //
-// The lists are in memory. After a restart, reads and the scrub find the damage again.
+// The lists are in memory. After a restart, core/node/value_repair.h finds the damage again.
 #pragma once
 
 #include <map>

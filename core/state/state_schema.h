@@ -5,6 +5,8 @@
 
 namespace keelson::kv::sql {
 
+// damaged_database.cc knows the order of the tables, and their columns.
+//
 // kv has row ids: without them a value of a kilobyte would not fit into a page of the index and
 // would take a page of its own. A group's row carries what is replicated of it, and `store`, where
 // its content is.

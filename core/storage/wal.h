@@ -62,7 +62,7 @@
 // which says nothing, could rot unseen. What remains: rot in a last batch that was not sealed yet
 // (the node died within seal_after of its sync); rot of a last batch and of its seal together; and
 // a disk that takes back what it has synced at the end of the log, whole batches of it, and shows
-// the zeros or the shorter file that were there before.
+// the zeros or the shorter file that were there before. WalOptions::batches_least detects these.
 #pragma once
 
 #include <functional>

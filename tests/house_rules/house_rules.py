@@ -66,7 +66,7 @@ MAY_INCLUDE = {
     "core/placement": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
     "core/http": RUNTIME,
     "core/access": RUNTIME + ["core/digest", "core/http", "core/aws"] + STORE,
-    "core/aws": RUNTIME + ["core/digest", "core/http", "core/kv/lost_value.h"] + STORE,
+    "core/aws": RUNTIME + ["core/digest", "core/http", "core/kv/accepted_loss.h", "core/kv/lost_value.h"] + STORE,
     "core/probe": RUNTIME + ["core/http", "core/kv/store.h"],
     "core/s3": ADAPTER,
     "core/dynamodb": ADAPTER,

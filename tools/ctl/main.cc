@@ -172,7 +172,8 @@ int recover(Options& options) {
                         options.machines.empty() && options.restore.cluster_id.empty();
   if (options.accepts_lost_values) {
     if (is_alone && !options.repairs) return with_operator(options, &Operator::accept_lost_values);
-    return bad_usage({ErrorCode::invalid_argument, "--accept-lost-values recovers no group: use it alone"});
+    return bad_usage({ErrorCode::invalid_argument,
+                      "--accept-lost-values recovers no group: use it alone"});
   }
   if (options.repairs) {
     if (is_alone) return with_operator(options, &Operator::repair);

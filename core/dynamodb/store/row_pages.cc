@@ -25,7 +25,12 @@ class PageReader {
 
   Outcome<RowPage> read() {
     for (const kv::KeyRange& range : request_.ranges) {
-      TRY(request_.is_forward ? read_forwards(range) : read_backwards(range));
+      const auto done = request_.is_forward ? read_forwards(range) : read_backwards(range);
+      // The next page meets the damage again.
+      const bool ends_page =
+          !done && done.error().type == ErrorType::internal_server_error && !page_.rows.empty();
+      if (!ends_page) TRY(done);
+      page_.is_cut = page_.is_cut || ends_page;
       if (page_.is_cut) break;
     }
     return std::move(page_);

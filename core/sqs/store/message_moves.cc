@@ -101,7 +101,7 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
   std::vector<Bytes> keys;
   for (const MovedMessage& one : moved) keys.push_back(message_key(from, one.place));
   TRY(const auto rows, read_message_rows(context.store, keys, deadline));
-  // A lost message stays where it is. The caller's next look passes over it.
+  // A lost message stays where it is. The caller's next look knows that it is lost.
   const auto is_lost = [](const auto& row) { return row && row->version == kVersionOfDamagedRow; };
   if (std::ranges::any_of(rows, is_lost)) return std::optional<std::size_t>(0);
   for (int attempt = 0; attempt < kMoveAttempts; ++attempt) {

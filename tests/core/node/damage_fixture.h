@@ -80,8 +80,7 @@ class DamageBench {
     if (!cluster.is_whole()) return false;
     for (std::size_t number = 1; number <= size(); ++number) {
       Node& node = *cluster.nodes().node(number);
-      if (!node.state_replacement().problem().empty() || has_disk_problem(node))
-        return false;
+      if (!node.state_replacement().problem().empty() || has_disk_problem(node)) return false;
     }
     return true;
   }
@@ -105,7 +104,8 @@ class DamageBench {
   // Runs the recovery that `keelsonctl recover` prints, if any. Returns true if there was one.
   bool follow_advice() {
     recovery::Advice advice;
-    cluster.on(1, [&](Env&, Node& node) { advice = advise(node.recovery().survey(Deadline::never())); });
+    cluster.on(
+        1, [&](Env&, Node& node) { advice = advise(node.recovery().survey(Deadline::never())); });
     if (!advice.groups.empty()) cluster.recover(1, advice.silent, listed);
     return !advice.groups.empty();
   }

@@ -189,6 +189,10 @@ TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   EXPECT_THAT(bench.overview(), HasSubstr("gaps in g0"));
   EXPECT_LT(bench.cluster.read_all({"small-199"}, DamageBench::kLost).size(), 12U);
   EXPECT_EQ(bench.status_of(""), 500);
+  EXPECT_NE(bench.cluster.ask({"PUT", "/data/small-150", {{"If-None-Match", "*"}}, "x"}).status,
+            200);
+  bench.cluster.put("small-1500", 400);
+  EXPECT_EQ(bench.status_of("small-1500"), 200);
   EXPECT_THAT(bench.cluster.accept_losses(), HasSubstr("gaps in g0"));
   EXPECT_EQ(bench.status_of("small-150"), 404);
   EXPECT_EQ(bench.status_of(""), 200);

@@ -100,7 +100,8 @@ std::vector<Structure> all_structures() {
 
 class DamageTrial : public DamageBench {
  public:
-  explicit DamageTrial(std::size_t nodes, Third third = Third::runs) : DamageBench(nodes), third_(third) {
+  explicit DamageTrial(std::size_t nodes, Third third = Third::runs)
+      : DamageBench(nodes), third_(third) {
     put_many("large", 11, 1504);
     for (const char* const name : {"logged-00", "logged-15", "logged-30", "deleted"})
       cluster.put(name, 400);
@@ -183,7 +184,8 @@ class DamageTrial : public DamageBench {
   void check_listing() {
     const HttpResponse listing = cluster.ask({.target = "/data"});
     for (const std::string& name : all_objects()) {
-      EXPECT_TRUE(listing.status != 200 || listing.body.find(">" + name + "<") != Bytes::npos) << name;
+      EXPECT_TRUE(listing.status != 200 || listing.body.find(">" + name + "<") != Bytes::npos)
+          << name;
     }
   }
 
@@ -286,7 +288,8 @@ TEST_P(DamageTableTest, AtEachStepOfACheckpoint) {
   for (std::size_t step = 0; step < steps; ++step) {
     for (const Injury injury : kInjuries) {
       if (sample.skips_next()) continue;
-      SCOPED_TRACE(testing::Message() << "step " << step << ", injury " << static_cast<int>(injury));
+      SCOPED_TRACE(testing::Message()
+                   << "step " << step << ", injury " << static_cast<int>(injury));
       DamageTrial trial(1);
       const sim::DiskContent left = trial.run_checkpoint().at(step);
       trial.stop();
