@@ -31,6 +31,7 @@ struct RepairedShard {
   kv::KeyRange range;
   std::uint64_t group = 0;
   bool is_in_doubt = false;  // Its group may have lost writes.
+  bool has_gaps = false;     // Its group has lost single rows, which were damaged.
 };
 
 struct RepairGround {
@@ -56,6 +57,7 @@ class RepairPass {
   bool is_in_doubt(const kv::KeyRange& range) const;
   // True if the range is in doubt and lies in several groups, so its own rows may disagree.
   bool is_torn(const kv::KeyRange& range) const;
+  bool has_gaps(const kv::KeyRange& range) const;
 
   Result<void> report(const Damage& damage, std::string_view name, std::string_view item = {}) {
     return ground_.report(damage, name, item);

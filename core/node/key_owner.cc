@@ -50,8 +50,11 @@ bool holds_client_data(BytesView key) {
 
 bool is_read_by_name(BytesView key) {
   const KeyOwner owner = owner_of(key);
-  return holds_client_data(key) || (owner.kind == KeyOwner::Kind::bucket &&
-                                    api::s3::all_version_records(owner.id).contains(key));
+  if (holds_client_data(key)) return true;
+  if (owner.kind != KeyOwner::Kind::bucket) return false;
+  // Every write of an object looks for its version "null", whose key ends after the name.
+  const kv::KeyRange versions = api::s3::all_version_records(owner.id);
+  return versions.contains(key) && key.find('\0', versions.from.size()) != key.size() - 1;
 }
 
 bool is_read_in_order(BytesView key) {

@@ -8,6 +8,7 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
+#include "core/kv/lost_value.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
 #include "core/sqs/jobs/queue_repair.h"
@@ -96,9 +97,18 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   };
   const kv::ShardMap map = coordinator_.shards();
   TRY(const bool has_moved, may_have_moved(order, map));
+  std::vector<api::RepairedShard> shards = shards_to_repair(map, order, has_moved);
+  for (api::RepairedShard& shard : shards) {
+    const GroupId group = map.group_of(shard.range.from);
+    if (!order.recovered.contains(group)) continue;
+    TRY(const Deadline deadline, next_step(order));
+    TRY(const auto gaps,
+        coordinator_.client().read(group, {.keys = {Bytes(kv::kGapsRow)}}, deadline));
+    shard.has_gaps = gaps.values.at(0).has_value();
+  }
   api::RepairPass pass({.store = store_,
                         .random = env_.random,
-                        .shards = shards_to_repair(map, order, has_moved),
+                        .shards = std::move(shards),
                         .next_step = [&] { return next_step(order); },
                         .report = note});
   // A full disk gets space only from the collectors. So what they wait for may use the reserve.

@@ -72,14 +72,18 @@ Result<void> make_visible(RepairPass& pass, const Queue& queue, const Bytes& pla
 
 Result<void> repair_messages_of(RepairPass& pass, const kv::ScannedRow& record) {
   TRY(const Queue queue, Queue::decode(record.value.value, record.value.version));
-  if (!pass.is_torn(ContentKeys::of(queue).all())) return {};
+  const kv::KeyRange all = ContentKeys::of(queue).all();
+  if (!pass.is_torn(all) && !pass.has_gaps(all)) return {};
   Unmatched unmatched;
-  TRY(pass.for_each_row(messages(queue), [&](const kv::ScannedRow& row) -> Result<void> {
-    unmatched[row.key.substr(kKindAt + 1)] = {
-        .sent_ms = kv::ms_of(kv::Timestamp(row.value.version)),
-        .octets = static_cast<std::uint32_t>(row.value.value.size())};
+  const auto note = [&](const std::vector<kv::ScannedRow>& rows) -> Result<void> {
+    for (const kv::ScannedRow& row : rows) {
+      unmatched[row.key.substr(kKindAt + 1)] = {
+          .sent_ms = kv::ms_of(kv::Timestamp(row.value.version)),
+          .octets = static_cast<std::uint32_t>(row.value.value.size())};
+    }
     return {};
-  }));
+  };
+  TRY(pass.for_each_page(messages(queue), note, /*with_lost=*/true));
   TRY(match_states(pass, queue, unmatched));
   // A client that shortens a visibility timeout moves a state to where the scan has been.
   if (!unmatched.empty()) TRY(match_states(pass, queue, unmatched));
