@@ -55,7 +55,8 @@ AccessKey make_access_key(std::string_view prefix, const Clock& clock, RandomSou
   constexpr std::size_t kIdSize = 20;
   constexpr std::string_view kBase32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
   AccessKey key{.id = std::string(prefix), .secret = {}, .created_ms = clock.wall_ms()};
-  const Bytes chance = random.identifier();
+  // An id has room for only a part of an identifier, and two may share their first bytes.
+  const Bytes chance = sha256(random.identifier());
   for (std::size_t i = 0; key.id.size() < kIdSize; ++i) {
     key.id += kBase32[static_cast<unsigned char>(chance[i]) % kBase32.size()];
   }

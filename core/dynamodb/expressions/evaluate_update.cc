@@ -231,7 +231,11 @@ Outcome<Item> apply_update(const Update& update, const Item& before) {
   for (Update::Change& change : changes.assigned) {
     TRY(assign(after, change.path, std::move(change.value)));
   }
-  for (const DocumentPath& path : changes.removed) TRY(remove(after, path));
+  for (const DocumentPath& path : changes.removed) {
+    TRY(parent_in(before, path));
+    // An index past the old end must not remove what this update has appended.
+    if (find(before, path) != nullptr) TRY(remove(after, path));
+  }
   return after;
 }
 

@@ -9,6 +9,7 @@
 #include "core/dynamodb/expressions/request_expressions.h"
 #include "core/dynamodb/operations/tables.h"
 #include "core/dynamodb/store/capacity.h"
+#include "core/dynamodb/store/index_entries.h"
 #include "core/dynamodb/store/key_condition.h"
 #include "core/dynamodb/store/row_pages.h"
 #include "core/dynamodb/store/stale_table.h"
@@ -204,7 +205,10 @@ std::string answer_to(const RowSpace& space, const ReadRequest& read, const RowP
     ++count;
     if (read.counts_only()) continue;
     if (!items.empty()) items += ',';
-    append_projected(items, row, read.expressions.projection);
+    // A filter may have fetched the whole item of a local index's entry.
+    const bool is_entry = read.expressions.condition && read.select == "ALL_PROJECTED_ATTRIBUTES";
+    const auto entry = is_entry ? entry_of(space.table, *space.index, row) : std::nullopt;
+    append_projected(items, entry ? *entry : row, read.expressions.projection);
   }
   answer += "\"Count\":" + std::to_string(count);
   answer += ",\"ScannedCount\":" + std::to_string(page.rows.size());

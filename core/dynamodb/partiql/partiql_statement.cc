@@ -142,6 +142,13 @@ Outcome<TableStatement> parse_statement(const Context& context, const Members& r
                                         Deadline deadline) {
   TRY(PartiqlStatement statement, read_statement(request));
   TRY(Table table, context.store.find(statement.table, deadline));
+  // Another node may have created the table anew, with other keys. Only a statement that names
+  // exactly one key means the same for both.
+  const auto demanded = find_key(table, statement.where);
+  if (!demanded || !demanded->is_alone) {
+    context.store.forget(statement.table);
+    TRY(table, context.store.find(statement.table, deadline));
+  }
   TableStatement parsed{std::move(statement), std::move(table)};
   if (parsed.statement.is_read()) return parsed;
   TRY(parsed.action, action_of(parsed.statement, parsed.table));

@@ -17,7 +17,12 @@ Outcome<std::vector<Bytes>> keys_of(const Context& context, const std::vector<Wa
   std::vector<Bytes> keys;
   for (const WantedItem& one : wanted) {
     TRY(Table table, context.store.find(one.table, deadline));
-    TRY(check_key(table, one.key));
+    if (!check_key(table, one.key)) {
+      // Another node may have created the table anew, with other keys.
+      context.store.forget(one.table);
+      TRY(table, context.store.find(one.table, deadline));
+      TRY(check_key(table, one.key));
+    }
     const RowSpace rows{table};
     const std::uint32_t place = rows.place_of(*find(one.key, table.key.partition));
     keys.push_back(mark_key(table, rows.partition_of(place)));

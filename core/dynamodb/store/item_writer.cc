@@ -108,9 +108,19 @@ class ItemWriter {
     }
   }
 
+  // Another node may have created a table anew, with other keys. So a cached one refuses nothing.
+  Outcome<void> locate() {
+    Outcome<void> located = locate_by_cache();
+    const bool is_invalid = located ? places_.size() > 1 && !check_distinct("")
+                                    : located.error().type == ErrorType::validation;
+    if (!is_invalid) return located;
+    for (const ItemAction& action : request_.actions) context_.store.forget(action.table);
+    return locate_by_cache();
+  }
+
   // Finds the table and the place of every item. Errors: what is wrong with the whole request; a
   // key of another type than the table's is a matter of its action alone.
-  Outcome<void> locate() {
+  Outcome<void> locate_by_cache() {
     items_.clear();
     places_.clear();
     for (const ItemAction& action : request_.actions) {

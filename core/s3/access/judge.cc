@@ -239,9 +239,7 @@ Outcome<void> BucketRules::check_source(const access::Identity& who, const Call&
   const Right right{source.version ? "s3:GetObjectVersion" : "s3:GetObject", source.bucket,
                     source.key, version_text(source)};
   TRY(check(who, call, right));
-  // A "null" version has no row of its own to look for, so the copy reports its absence.
-  const bool is_null = source.version && source.version->write.empty();
-  if (has_bucket() && !object_ && !is_null) return check_may_list(who, call, source);
+  if (has_bucket() && !object_) return check_may_list(who, call, source);
   return {};
 }
 

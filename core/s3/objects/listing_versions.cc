@@ -68,6 +68,8 @@ Outcome<Asked> parse(const Context& context, const Call& call) {
               std::string(request.get("version-id-marker"))};
   TRY(check_key(asked.key_marker));
   asked.from = asked.filter.behind_marker(asked.key_marker);
+  // The positions of a key's versions begin with the key and a NUL, and the marker passes them all.
+  if (asked.from == behind(asked.key_marker)) asked.from = kv::end_of(asked.from);
   if (asked.version_marker.empty()) return asked;
   if (asked.key_marker.empty()) {
     return Refusal{error::invalid_argument,

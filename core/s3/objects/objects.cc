@@ -206,6 +206,10 @@ struct NewVersion {
   const auto look = rereads || version.lock ? KeyVersions::read : KeyVersions::guess;
   TRY(const KeyVersions& versions, look(context, call.deadline(), bucket, key));
   record.lock = version.lock;
+  // A missing bucket has no locks either, but its own error.
+  if (record.lock && !versions.settings().has_locks) {
+    TRY(context.store.find_bucket(bucket, call.deadline()));
+  }
   TRY(lock_new_version(context, call.deadline(), versions.settings(), record.lock));
   if (version.write.empty()) version.write = context.store.new_identifier();
   record.head.write = version.write;

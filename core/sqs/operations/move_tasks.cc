@@ -101,12 +101,14 @@ Outcome<std::vector<MovedMessage>> next_messages(const Context& context, const Q
     TRY(const kv::ScanReply reply,
         context.store.scan({.from = range.from, .to = range.to, .rows_limit = 100}, deadline));
     const std::int64_t now_ms = context.store.now_ms();
+    const OverRules rules(queue, now_ms);
     for (const kv::ScannedRow& row : reply.rows) {
       const auto state = MessageState::decode(row.value.value, row.value.version);
       if (!state) return internal_failure(state.error().message);
       const bool is_later = queue.is_fifo() && state->sent_ms > task.started_ms;
       const bool is_hidden = visible_at_ms(*state, row.value.version) > now_ms;
       if (is_later || is_hidden || found.size() == most) continue;
+      if (rules.has_expired(*state)) continue;  // No sweep has removed it yet.
       if (context.store.is_lost(queue, place_of_state_row(queue, row.key))) continue;
       found.push_back({.row_key = row.key,
                        .place = place_of_state_row(queue, row.key),

@@ -119,6 +119,8 @@ Outcome<Queue> queue_as_asked(const Context& context, const Call& call, const st
               .id = context.store.new_identifier(),
               .content = digest_of_name(context.store.new_identifier()),
               .created_ms = context.store.now_ms()};
+  // A receipt names its queue by the first 8 bytes alone, which two identifiers may share.
+  queue.id.replace(0, 8, digest_of_name(queue.id));
   queue.modified_ms = queue.created_ms;
   TRY(set_attributes(queue, attributes));
   TRY(const auto tags, tags_of(call.request));

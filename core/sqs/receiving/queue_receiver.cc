@@ -247,6 +247,7 @@ std::size_t QueueReceiver::messages_wanted() const {
 }
 
 Outcome<kv::BatchOutcome> QueueReceiver::hand_out(std::vector<Handing> handings, kv::Batch batch) {
+  keeps_dead_letters_ = false;  // Their queue may exist again at the next look.
   using Stage = Request::Stage;
   std::map<std::uint64_t, std::vector<ReceivedMessage>> by_request;
   for (Handing& handing : handings) {

@@ -1,6 +1,8 @@
 // Tested by tests/core/sqs/fifo_test.cc.
 #include "core/sqs/receiving/receive_attempts.h"
 
+#include <set>
+
 #include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api::sqs {
@@ -66,8 +68,12 @@ Outcome<std::vector<ReceivedMessage>> repeat_attempt(const Context& context, con
   }
   if (messages.empty()) return messages;
   const kv::Timestamp due = context.store.now() + std::chrono::milliseconds(wish.visibility_ms);
-  batch.mutations.push_back(
-      {due_key(queue, due, messages.front().place.substr(0, kGroupOctets)), Bytes()});
+  // Each group needs its row, because the new visibility may end before the old one.
+  std::set<Bytes> groups;
+  for (const ReceivedMessage& one : messages) groups.insert(one.place.substr(0, kGroupOctets));
+  for (const Bytes& group : groups) {
+    batch.mutations.push_back({due_key(queue, due, group), Bytes()});
+  }
   TRY(const auto outcome, context.store.execute(std::move(batch), deadline));
   if (outcome.applied) return messages;
   // An earlier sending of the same attempt may have come between, and the messages are still its.

@@ -94,6 +94,21 @@ TEST_F(SqsDeadLettersTest, WithoutTheQueueForThemDeadLettersStay) {
   wear_out("jobs");
   ask("DeleteQueue", "{'QueueUrl':'dead'}");
   EXPECT_EQ(bodies("jobs"), Bodies{"bad"});
+  create("dead");
+  advance(1100ms);
+  EXPECT_EQ(receive("jobs"), "{}");
+  advance(10ms);
+  EXPECT_EQ(bodies("dead"), Bodies{"bad"});
+}
+
+TEST_F(SqsDeadLettersTest, ATaskDoesNotBringExpiredMessagesBack) {
+  create("dead", "'MessageRetentionPeriod':'60'");
+  post("dead", "old");
+  advance(61s);
+  redrive("", 1);
+  EXPECT_TRUE(on_fiber([&] { return janitor_.work_off(); }));
+  advance(10ms);
+  EXPECT_EQ(bodies("jobs"), Bodies{"a"});
 }
 
 TEST_F(SqsDeadLettersTest, ATaskNamesAMissingQueueAsItsReasonToFail) {
