@@ -208,6 +208,7 @@ keelson_tests(explore_test sim/explore keelson_explore)
 keelson_tests(explored_cluster_test scenarios/node/explore keelson_explored_cluster)
 keelson_tests(walk_test scenarios/node/walk keelson_walk)
 keelson_tests(tours_test scenarios/node/tours keelson_tours)
+keelson_tests(requests_test scenarios/node/requests keelson_requests)
 
 # The proof of the probe's claim, and the program by which proof/test_traces.py compares the storms' checker with it.
 keelson_script_test(proof proof/proof_test.py)

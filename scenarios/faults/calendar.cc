@@ -6,11 +6,13 @@
 
 namespace keelson::scenarios {
 
-Calendar::Calendar(sim::World& world, Report& report, std::size_t nodes)
+Calendar::Calendar(sim::World& world, Report& report, std::size_t nodes, bool days_pass)
     : world_(world),
       report_(report),
+      days_pass_(days_pass),
       first_day_(world.machine("n1").clock().wall_ms() / kMsPerDay),
       today_(first_day_) {
+  if (!days_pass) return;
   sim::ChoiceStream& chance = world.choices().stream("calendar");
   faulty_node_ = 1 + chance.choose(nodes);
   error_ms_ = (chance.choose(3) == 2 ? -365 : 365) * kMsPerDay;
@@ -24,8 +26,9 @@ void Calendar::pass_days(std::int64_t days) {
 }
 
 void Calendar::disturb(sim::ChoiceStream& chance) {
-  const bool days_pass = chance.chance(80'000);
-  if (days_pass) pass_days(1 + static_cast<std::int64_t>(chance.choose(2)));
+  if (!days_pass_) return;
+  const bool is_new_day = chance.chance(80'000);
+  if (is_new_day) pass_days(1 + static_cast<std::int64_t>(chance.choose(2)));
   if (!chance.chance(60'000) || is_wrong_) return;
   set_wrong(true);
   const std::chrono::milliseconds span(100 + chance.choose(2900));

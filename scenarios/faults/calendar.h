@@ -19,7 +19,10 @@ class Calendar {
 
   // Draws the node whose clock goes wrong, and the direction. REQUIRES: the world has all its
   // machines, n1 to n<nodes> among them, and does not run on after this object is gone.
-  Calendar(sim::World& world, Report& report, std::size_t nodes);
+  // Unless `days_pass`, it leaves all clocks alone.
+  Calendar(sim::World& world, Report& report, std::size_t nodes, bool days_pass = true);
+
+  bool days_pass() const { return days_pass_; }
 
   // Days count from 1970.
   std::int64_t today() const { return today_; }
@@ -28,6 +31,7 @@ class Calendar {
   std::int64_t earliest_date(std::int64_t day) const { return error_ms_ < 0 ? first_day_ : day; }
   // Returns the same for the date that a given node may believe it is now.
   std::int64_t earliest_today(std::size_t node) const {
+    if (!days_pass_) return today_ - 1;  // It may be just after midnight.
     return node == faulty_node_ ? earliest_date(today_) : today_;
   }
   bool may_be_fast(std::size_t node) const { return node == faulty_node_ && error_ms_ > 0; }
@@ -43,6 +47,7 @@ class Calendar {
 
   sim::World& world_;
   Report& report_;
+  const bool days_pass_;
   const std::int64_t first_day_;
   std::int64_t today_;
   std::size_t faulty_node_ = 0;

@@ -1,3 +1,3 @@
-foreach(folder cluster clients model oracles workloads routines tours storms explore walk)
+foreach(folder cluster clients model oracles workloads routines tours requests storms explore walk)
   add_subdirectory(${folder})
 endforeach()

@@ -128,9 +128,10 @@ MAY_INCLUDE = {
     "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
     "scenarios/node/routines": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/tours": STORMS + ["scenarios/node/workloads", "scenarios/system/s3_keys.h"],
+    "scenarios/node/requests": STORMS + ["scenarios/node/tours", "scenarios/node/workloads", "scenarios/system/s3_keys.h"],
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
                                        "scenarios/node/routines", "scenarios/node/tours", "scenarios/node/walk",
-                                       "scenarios/property/fault_plans.h"],
+                                       "scenarios/node/requests", "scenarios/property/fault_plans.h"],
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
 WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",

@@ -38,6 +38,9 @@ struct Claim {
   // A run that has this count shows how the claim is kept. The words describe its page.
   std::string examples = {};
   std::string words_for_example = {};
+  // These have no faults. The first draws its requests, and the second says all in one seed.
+  std::string calm_scenario = {};
+  std::string scripted_scenario = {};
 
   // A gate of all scenarios begins with these, and is vacuous without one of them.
   bool needs(const std::string& scenario) const {

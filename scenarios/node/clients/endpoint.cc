@@ -28,7 +28,9 @@ Address Endpoint::address() const {
 
 HttpRequest Endpoint::signed_request(HttpRequest request) const {
   const std::optional<S3Keys> keys = Cluster::client_access(world).keys;
-  if (!keys) return request;
+  // A client that names the host has chosen its own caller.
+  const auto is_host = [](const HttpField& field) { return field.has_name("Host"); };
+  if (!keys || std::ranges::any_of(request.headers, is_host)) return request;
   request.headers.push_back({"Host", address()});
   // SDKs adopt the clock of a server that complains about theirs.
   add_signature(request, *keys, service_at(port, request),

@@ -1,1 +1,1 @@
-keelson_library(keelson_scenarios keelson_all_protocols keelson_tours keelson_walk PARTS course damage parts)
+keelson_library(keelson_scenarios keelson_all_protocols keelson_requests keelson_walk PARTS course damage parts)

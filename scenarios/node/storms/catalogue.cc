@@ -1,5 +1,6 @@
 #include "scenarios/node/storms/catalogue.h"
 
+#include "scenarios/node/requests/calm_runs.h"
 #include "scenarios/node/storms/admin_storms.h"
 #include "scenarios/node/storms/bootstrap_storm.h"
 #include "scenarios/node/storms/claim_storms.h"
@@ -57,6 +58,7 @@ const std::vector<Scenario>& all_scenarios() {
     for (Scenario& scenario : sqs_storms()) all.push_back(std::move(scenario));
     all.push_back(event_storm());
     all.push_back(admin_storm());
+    for (Scenario& scenario : requests::calm_runs()) all.push_back(std::move(scenario));
     all.push_back(one_storm());
     all.push_back(canary());
     return all;

@@ -16,7 +16,7 @@ void streams(RunContext& context) {
   options.shards_per_thousand = 500;
   options.s3_interval = std::chrono::milliseconds(400);
   options.profile.bad_clocks_per_thousand = 800;
-  run_preset(context, options, {{"streams"}});
+  run_preset(context, options, {{"streams"}, {"passing_days"}});
 }
 
 }  // namespace

@@ -16,11 +16,16 @@ void s3_full(RunContext& context) {
   run_preset(context, options, {{"s3_full"}});
 }
 
+std::vector<Odds> with_days(std::string_view part) {
+  if (part == "s3_versions") return {{part}};
+  return {{part}, {"small_chunks"}, {"passing_days"}};
+}
+
 void s3_versions(RunContext& context) {
   const auto part =
       pick<std::string_view>(context.choices.stream("s3_versions/workload"),
                              {"s3_versions", "s3_locks", "s3_expiry", "s3_permissions"});
-  run_preset(context, beside_workload(), {{part}});
+  run_preset(context, beside_workload(), with_days(part));
 }
 
 // The operator cuts a bucket's objects off from its settings, while clients change both.
@@ -28,7 +33,7 @@ void split_bucket(RunContext& context) {
   const bool has_versions = context.choices.stream("split_bucket/workload").choose(2) == 0;
   StormOptions options = beside_workload(3);
   options.shards = {.interval = milliseconds(60), .splits_per_thousand = 400, .shards_most = 7};
-  run_preset(context, options, {{has_versions ? "s3_versions" : "s3_permissions"}});
+  run_preset(context, options, with_days(has_versions ? "s3_versions" : "s3_permissions"));
 }
 
 }  // namespace

@@ -74,8 +74,7 @@ bool TourClient::run(const Tour& tour, const Conduct& conduct) {
   // The last letter keeps one name from being the prefix of another.
   variables_ = {{"name", fmt::format("{}-{}-{}t", kTourPrefix, machine_.index(), ++tours_begun_)}};
   knows_state_ = true;
-  earliest_wall_ms_ = env_.clock.wall_ms();
-  watch_clocks();
+  watch_clocks_anew();
   for (const Step& step : tour.steps) {
     env_.scheduler.sleep_for(conduct_.pause);
     if (!take_step(tour, step)) return false;
@@ -99,9 +98,9 @@ bool TourClient::take_step(const Tour& tour, const Step& written) {
     return false;
   }
   if (step->waits_for_users) wait_for_users();
-  send_variant(*step);
+  vary_step(*step);
   for (int attempt = 1; attempt <= kAttemptsMax && world_.now() < end_; ++attempt) {
-    const Answer answer = send(step->request, draw_node(), kPatience);
+    const Answer answer = send(step->request);
     if (answer.kind == Answer::Kind::unknown && !step->only_reads) {
       report_.reached("tours: a write had an unknown outcome");
       knows_state_ = false;
@@ -125,27 +124,35 @@ void TourClient::check(const Tour& tour, const Step& step, const Answer& answer)
   if (demand.empty() || !knows_state_) return;
   last_failure_ =
       fmt::format("{}:{} demands '{}', but {}", tour.file, step.line, demand, last_exchange_);
-  if (latest_wall_ms_ - earliest_wall_ms_ > kWallSpanMsMax) {
+  if (have_clocks_strayed()) {
     knows_state_ = false;
   } else {
     report_.fail("tour", tour.name, last_failure_, world_.now());
   }
 }
 
-void TourClient::send_variant(const Step& step) {
+void TourClient::vary_step(const Step& step) {
   chance_.begin_item();
   if (!chance_.chance(step.only_reads ? conduct_.varied_reads_per_million
                                       : conduct_.varied_writes_per_million))
     return;
-  Request request = step.request;
-  const bool varies_encoding = chance_.chance(request.style == Style::plain ? 80'000 : 400'000);
-  chance_.begin_item();
-  if (!varies_encoding) vary(request, chance_);
-  const Answer answer = send(request, draw_node(), kVariantPatience, varies_encoding);
+  const Answer answer = send_variant(step.request);
   report_.count("tour variants");
   if (step.only_reads || answer.kind == Answer::Kind::not_done) return;
   if (answer.kind == Answer::Kind::unknown || answer.status < 400) knows_state_ = false;
   if (knows_state_) report_.reached("tours: a malformed write was refused");
+}
+
+Answer TourClient::send_variant(Request request) {
+  chance_.begin_item();
+  const bool varies_encoding = chance_.chance(request.style == Style::plain ? 80'000 : 400'000);
+  chance_.begin_item();
+  if (!varies_encoding) vary(request, chance_);
+  return send(request, draw_node(), kVariantPatience, varies_encoding);
+}
+
+Answer TourClient::send(const Request& request) {
+  return send(request, draw_node(), kPatience);
 }
 
 Answer TourClient::send(const Request& request, std::size_t node, Duration patience,
@@ -194,6 +201,15 @@ void TourClient::wait_for_users() {
   for (const auto& [node, then] : before) {
     if (machine_of(node).clock().reading() < then + milliseconds(1000)) knows_state_ = false;
   }
+}
+
+void TourClient::watch_clocks_anew() {
+  earliest_wall_ms_ = env_.clock.wall_ms();
+  watch_clocks();
+}
+
+bool TourClient::have_clocks_strayed() const {
+  return latest_wall_ms_ - earliest_wall_ms_ > kWallSpanMsMax;
 }
 
 void TourClient::watch_clocks() {

@@ -40,10 +40,18 @@ class TourClient {
   // Names the last request that did not get its answer.
   const std::string& last_failure() const { return last_failure_; }
 
+  // The clients of scenarios/node/requests use the rest. These two suspend, and ask a drawn node.
+  Answer send(const Request& request);
+  Answer send_variant(Request request);
+  const std::string& last_exchange() const { return last_exchange_; }
+  void watch_clocks_anew();
+  // Returns whether the wall clocks have spanned over four minutes since then.
+  bool have_clocks_strayed() const;
+
  private:
   bool take_step(const Tour& tour, const Step& written);
   void check(const Tour& tour, const Step& step, const Answer& answer);
-  void send_variant(const Step& step);
+  void vary_step(const Step& step);
   Answer send(const Request& request, std::size_t node, Duration patience,
               bool varies_encoding = false);
   std::size_t draw_node();

@@ -78,10 +78,11 @@ AdminKeys admin_operators() {
 }
 
 AdminWorkload::AdminWorkload(sim::World& world, Cluster& cluster, ProbeClaim& claim,
-                             const Disturbances& disturbances, Report& report)
+                             const Disturbances& disturbances, Report& report, std::string token)
     : StagedWorkload(world, {.nodes = cluster.first_nodes()}, report, "admin", "o"),
       cluster_(cluster),
-      checks_(cluster, claim, disturbances, report) {}
+      checks_(cluster, claim, disturbances, report),
+      token_(std::move(token)) {}
 
 bool AdminWorkload::has_session(Client& client, AdminSession& session, const std::string& who) {
   if (!session.token.empty()) return true;
@@ -277,8 +278,8 @@ bool AdminWorkload::ended_are_refused(Client& client) {
 
 bool AdminWorkload::look_at_audit(Client& client) {
   const std::string endpoint = fmt::format("audit?limit={}", kRecordsMost);
-  const AdminSending sending = client.protocol.send(
-      client.protocol.any_node(), {.endpoint = endpoint, .bearer = kAdminToken}, {});
+  const AdminSending sending = client.protocol.send(client.protocol.any_node(),
+                                                    {.endpoint = endpoint, .bearer = token_}, {});
   if (sending.status != 200) return false;
   const auto audit = api::parse_json(sending.body);
   CHECK(audit.has_value());

@@ -29,7 +29,7 @@ class AdminWorkload : public StagedWorkload<AdminClient> {
  public:
   // The references outlive it.
   AdminWorkload(sim::World& world, Cluster& cluster, ProbeClaim& claim,
-                const Disturbances& disturbances, Report& report);
+                const Disturbances& disturbances, Report& report, std::string token = kAdminToken);
 
   void check() override;
 
@@ -59,6 +59,7 @@ class AdminWorkload : public StagedWorkload<AdminClient> {
 
   Cluster& cluster_;
   AdminChecks checks_;
+  const std::string token_;
   History history_;
   std::map<std::uint32_t, AdminSession> adas_;  // By client, and so are the next.
   std::map<std::uint32_t, AdminSession> carls_;

@@ -11,13 +11,13 @@ namespace keelson::scenarios {
 class S3CalendarWorkload : public StagedWorkload<S3VersionsClient> {
  public:
   // Adds client machines v1, v2, ... to the world. The references outlive this object.
-  S3CalendarWorkload(sim::World& world, Report& report)
+  S3CalendarWorkload(sim::World& world, Report& report, bool days_pass = true)
       : StagedWorkload(world,
                        {.interval = std::chrono::milliseconds(40),
                         .patience = std::chrono::milliseconds(2500),
                         .draws_only_at_work = true},
                        report, "versions", "v"),
-        calendar_(world, report, options_.nodes) {}
+        calendar_(world, report, options_.nodes, days_pass) {}
 
   void check() override {}  // Every answer was judged when it came.
 

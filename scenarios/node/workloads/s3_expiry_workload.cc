@@ -62,6 +62,7 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
   // This is more than a year, because a fast clock has dated some objects.
   constexpr std::int64_t kDaysUntilDue = 400;
   if (calendar_.has_wrong_clock() || !list(client)) return false;
+  if (!calendar_.days_pass()) return true;
   if (ending_ == Ending::not_begun) {
     if (!set_rule(client, {.prefix = "logs/", .days = 1})) return false;
     calendar_.pass_days(kDaysUntilDue);

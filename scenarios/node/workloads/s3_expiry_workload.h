@@ -16,8 +16,9 @@ namespace keelson::scenarios {
 
 class S3ExpiryWorkload : public S3CalendarWorkload {
  public:
-  S3ExpiryWorkload(sim::World& world, Report& report, const BatchHolds& holds)
-      : S3CalendarWorkload(world, report), holds_(holds) {}
+  S3ExpiryWorkload(sim::World& world, Report& report, const BatchHolds& holds,
+                   bool days_pass = true)
+      : S3CalendarWorkload(world, report, days_pass), holds_(holds) {}
 
  private:
   struct Rule {

@@ -33,8 +33,10 @@ std::string policy_document(const std::string& statements) {
 
 }  // namespace
 
-S3RightsWorkload::S3RightsWorkload(sim::World& world, Report& report, const S3Keys& root)
-    : S3CalendarWorkload(world, report),
+S3RightsWorkload::S3RightsWorkload(sim::World& world, Report& report, const S3Keys& root,
+                                   bool days_pass, std::string admin_token)
+    : S3CalendarWorkload(world, report, days_pass),
+      admin_token_(std::move(admin_token)),
       callers_{{Caller::Kind::root, root}, {Caller::Kind::user}, {Caller::Kind::stranger}} {}
 
 bool S3RightsWorkload::prepare(Client& client) {
@@ -189,16 +191,17 @@ bool S3RightsWorkload::may_be_decided(const Caller& caller, Actions action, sim:
 }
 
 S3Told S3RightsWorkload::ask_as(Client& client, const Caller& caller, HttpRequest request) {
-  if (caller.kind == Caller::Kind::stranger) return ask(client, request);
   const std::string node = fmt::format("n{}", client.protocol.node);
   request.headers.push_back({"Host", node});
+  if (caller.kind == Caller::Kind::stranger) return ask(client, request);
   if (!caller.token.empty()) request.headers.push_back({"X-Amz-Security-Token", caller.token});
   add_signature(request, caller.keys, request.method == "POST" ? "sts" : "s3",
                 client.env.clock.wall_ms(), Cluster::signing_keys(world_));
   return ask(client, request);
 }
 
-AdminSending S3RightsWorkload::ask_admin(Client& client, const AdminRequest& request) {
+AdminSending S3RightsWorkload::ask_admin(Client& client, AdminRequest request) {
+  request.bearer = admin_token_;
   AdminClient admin(client.env, client.protocol.machine, client.chance, options_.nodes);
   return admin.send(client.protocol.node, request, {});
 }

@@ -18,7 +18,8 @@ namespace keelson::scenarios {
 
 class S3RightsWorkload : public S3CalendarWorkload {
  public:
-  S3RightsWorkload(sim::World& world, Report& report, const S3Keys& root);
+  S3RightsWorkload(sim::World& world, Report& report, const S3Keys& root, bool days_pass = true,
+                   std::string admin_token = {});
 
  private:
   // A set of actions, as bits.
@@ -53,8 +54,9 @@ class S3RightsWorkload : public S3CalendarWorkload {
                       bool is_allowed) const;
 
   S3Told ask_as(Client& client, const Caller& caller, HttpRequest request);
-  AdminSending ask_admin(Client& client, const AdminRequest& request);
+  AdminSending ask_admin(Client& client, AdminRequest request);
 
+  const std::string admin_token_;
   std::vector<Caller> callers_;  // Root, the user, a stranger, and then the sessions.
   std::size_t users_begun_ = 0;
   SettingHistory<Actions> user_policy_{0};

@@ -166,6 +166,9 @@ bool StreamsWorkload::discover_shards(Client& client) {
   if (!listed || !listed->error.empty()) return false;
   const boost::json::value list = boost::json::parse(listed->body);
   for (const auto& stream : list.at("Streams").as_array()) {
+    // Other clients have streams, too.
+    const std::string_view table = stream.at("TableName").as_string();
+    if (table != kStreamedTables[0] && table != kStreamedTables[1]) continue;
     const std::string arn(stream.at("StreamArn").as_string());
     const auto is_known = [&] {
       return std::any_of(shards_.begin(), shards_.end(),

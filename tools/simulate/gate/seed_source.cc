@@ -19,6 +19,9 @@ constexpr std::uint64_t kUsualSeedUs = 250'000;
 constexpr std::uint64_t kUnitsOfBroadest = 400;
 constexpr std::uint64_t kUnitsOfEachAttack = 52;
 constexpr std::uint64_t kUnitsOfWalk = 12;
+constexpr std::uint64_t kUnitsOfCalm = 140;
+// With this wait, a scenario has its first seed right after those of the claim.
+constexpr std::uint64_t kShortWaitUs = 500;
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -74,6 +77,11 @@ void SeedSource::favour(const Claim& claim) {
     } else if (claim.needs(specs_[i].source)) {
       share.weight =
           all * (specs_[i].source == claim.walk ? kUnitsOfWalk : kUnitsOfEachAttack) / 100;
+    } else if (specs_[i].source == claim.calm_scenario) {
+      share.weight = all * kUnitsOfCalm / 100;
+      share.wait_us = kShortWaitUs;
+    } else if (specs_[i].source == claim.scripted_scenario) {
+      share.wait_us = kShortWaitUs;
     } else {
       share.wait_us = ((first + i) % count + 1) * kUsualSeedUs * 2 / 3 / count;
     }

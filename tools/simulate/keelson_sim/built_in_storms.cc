@@ -31,7 +31,9 @@ ProgramParts built_in_storms() {
                  .walk = "raft_walk",
                  .words_for_walk = "Raft alone, without the rest of a node",
                  .examples = scenarios::kStaleProbesWith503,
-                 .words_for_example = "to see such a node refuse its probes, open"};
+                 .words_for_example = "to see such a node refuse its probes, open",
+                 .calm_scenario = "calm_requests",
+                 .scripted_scenario = "calm_tours"};
   return parts;
 }
 

@@ -90,6 +90,7 @@ void add_sqs_standard(StormDraft& draft);
 void add_sqs_fifo(StormDraft& draft);
 void add_topics(StormDraft& draft);
 void add_tours(StormDraft& draft);
+void add_requests(StormDraft& draft);
 void add_admin(StormDraft& draft);
 void add_object_jobs(StormDraft& draft);
 void add_expiry_jobs(StormDraft& draft);

@@ -77,6 +77,13 @@ std::vector<Scenario> small_presets() {
                       "tours: a repeated step was checked", "tours: a write had an unknown outcome",
                       "tours: a malformed write was refused"},
        .run = small_preset({{"tours"}, {"keys", 500}, {"small_chunks", 500}})},
+      {.name = "requests",
+       .promise = "Through any node, every drawn request gets the answer that a model predicts, "
+                  "and a write of unknown outcome takes effect wholly or not at all.",
+       .must_reach = {"requests: a write had an unknown outcome",
+                      "requests: a read was checked against both outcomes of a write"},
+       .run = small_preset(
+           {{"requests"}, {"keys", 700}, {"small_chunks", 500}, {"failed_batches", 300}})},
       {.name = "crowds",
        .promise =
            "Large requests and bursts are all served, slow clients delay only themselves, and no "

@@ -92,19 +92,26 @@ std::vector<StormPart> shape_rows() {
 std::vector<StormPart> workload_rows() {
   const std::vector<Odds> chunks = {{"small_chunks"}};
   const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
+  const std::vector<Odds> days = {{"passing_days", 800}, {"small_chunks", 900}};
+  // These clients sign by their own clocks, and open a connection to each listener.
+  constexpr std::uint32_t kAllServices = kCloseClocks | kOpenServices | kTrueDate | kFreeListeners;
+  constexpr std::uint32_t kAnyDay = (kCalendar & ~kTrueDate) | kCloseClocks;
   return {
-    {"tours", add_tours, 200,
-     kCloseClocks | kWholeLogs | kOpenServices | kOpenAdmin | kTrueDate | kFreeListeners,
-     kOpenAdmin, {{"keys", 500}, {"small_chunks", 500}}},
+    {"tours", add_tours, 80, kAllServices | kWholeLogs, kOpenAdmin,
+     {{"keys", 500}, {"small_chunks", 500}}},
+    {"requests", add_requests, 150, kAllServices | kWholeLogs | kNewVersions, 0,
+     {{"keys", 600}, {"small_chunks", 500}}},
     {"keys", add_keys, 200, kOpenServices | kTrueDate | kCloseClocks},
-    {"s3_permissions", add_s3_permissions, 30, kCalendar | kOpenAdmin | kRunningClocks,
-     kTrueDate | kOpenServices, chunks},
-    {"s3_locks", add_s3_locks, 30, kCalendar, kTrueDate, chunks},
-    {"s3_expiry", add_s3_expiry, 30, kCalendar, kTrueDate, chunks},
+    {"s3_permissions", add_s3_permissions, 30, (kAnyDay & ~kOpenServices) | kRunningClocks, 0,
+     days},
+    {"s3_locks", add_s3_locks, 30, kAnyDay, 0, days},
+    {"s3_expiry", add_s3_expiry, 30, kAnyDay, 0, days},
+    {"streams", add_streams, 30, kWholeLogs | (kJobs & ~kTrueDate), 0, {{"passing_days", 800}}},
+    // Other clients' signatures, tokens and messages would expire.
+    {"passing_days", nullptr, 0, 0, kTrueDate},
     {"s3_versions", add_s3_versions, 50, kPlainClients | kJobs, 0, chunks},
     {"s3_full", add_s3_full, 60, kPlainClients | kTrueDate, 0, chunks},
     {"s3_events", add_s3_events, 50, kWholeLogs | kJobs},
-    {"streams", add_streams, 30, kWholeLogs | kJobs, kTrueDate},
     {"cycle", add_cycle, 50, kKeptWrites},
     {"appends", add_appends, 50, kKeptWrites},
     {"bulk", add_bulk, 0},
@@ -117,7 +124,7 @@ std::vector<StormPart> workload_rows() {
     {"sqs_fifo", add_sqs_fifo, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
     {"topics", add_topics, 40, kWholeLogs | kJobs},
     {"admin", add_admin, 40,
-     kCloseClocks | kWholeLogs | kOpenAdmin | kTrueDate | kFixedMembers | kFreeListeners,
+     kCloseClocks | kWholeLogs | kTrueDate | kFixedMembers | kFreeListeners,
      kOpenAdmin},
     {"object_jobs", add_object_jobs, 40, kJobs, 0, jobs},
     {"expiry_jobs", add_expiry_jobs, 30, kJobs, 0, jobs},

@@ -4,6 +4,7 @@
 #include "core/s3/store/records.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/oracles/log_clock.h"
+#include "scenarios/node/requests/request_workload.h"
 #include "scenarios/node/routines/routines.h"
 #include "scenarios/node/storms/parts/adders.h"
 #include "scenarios/node/tours/tour_workload.h"
@@ -71,6 +72,38 @@ void prefer_shard_key(StormDraft& draft, const Bytes& key, std::size_t weight) {
 void prefer_to_split_bucket(StormDraft& draft, const char* bucket) {
   prefer_shard_key(draft, api::s3::object_record_prefix(bucket), 16);
   prefer_shard_key(draft, api::s3::versioning_record_key(bucket), 8);
+}
+
+// A workload that lets days pass must be the only one that counts them.
+bool lets_days_pass(const StormDraft& draft) {
+  constexpr std::string_view kCounting[] = {"s3_permissions", "s3_locks", "s3_expiry", "streams"};
+  return draft.has("passing_days") &&
+         std::ranges::count_if(kCounting, std::bind_front(&StormDraft::has, &draft)) == 1;
+}
+
+void report_clocks_often(StormDraft& draft) {
+  draft.configure([](NodeConfig& config) {
+    config.s3_collect_interval = std::min<Duration>(config.s3_collect_interval, milliseconds(300));
+  });
+}
+
+void require_admin_token(StormDraft& draft) {
+  draft.configure([](NodeConfig& config) {
+    if (config.admin_token.empty()) config.admin_token = kAdminToken;
+  });
+}
+
+template <typename Clients>
+void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
+  draft.configure([](NodeConfig& config) { config.s3_part_bytes_min = 32; });
+  draft.add_workload(std::move(demands), [&draft](Storm& storm) {
+    TourOptions options{.nodes = storm.cluster().size(),
+                        .root = draft.access.keys,
+                        .admin_token = storm.config().admin_token,
+                        .has_small_parts = true};
+    if (draft.access.uses_shared_port) options.shared_port = kSharedPort;
+    return std::make_unique<Clients>(draft.context.world, draft.context.report, options);
+  });
 }
 
 void add_queue_clients(StormDraft& draft, SqsKind kind) {
@@ -145,24 +178,34 @@ void add_s3_versions(StormDraft& draft) {
 }
 
 void add_s3_locks(StormDraft& draft) {
-  add_clients<S3LocksWorkload>(draft, of_bucket("not all locks were read"));
+  report_clocks_often(draft);
+  draft.add_workload(of_bucket("not all locks were read"), [&draft](Storm&) {
+    return std::make_unique<S3LocksWorkload>(draft.context.world, draft.context.report,
+                                             lets_days_pass(draft));
+  });
 }
 
 void add_s3_expiry(StormDraft& draft) {
-  draft.add_workload(of_bucket("what was due did not go"), [](Storm& storm) {
-    return std::make_unique<S3ExpiryWorkload>(storm.context().world, storm.context().report,
-                                              storm.holds());
+  report_clocks_often(draft);
+  draft.add_workload(of_bucket("what was due did not go"), [&draft](Storm& storm) {
+    return std::make_unique<S3ExpiryWorkload>(draft.context.world, draft.context.report,
+                                              storm.holds(), lets_days_pass(draft));
   });
 }
 
 // A node remembers a user for half a second of its monotonic clock, so that clock has to run.
 void add_s3_permissions(StormDraft& draft) {
-  const S3Keys root{kRootKey, "the secret of root"};
+  report_clocks_often(draft);
   prefer_to_split_bucket(draft, "shared");
-  draft.configure(
-      [root](NodeConfig& config) { config.credentials.add(root.access_key, root.secret_key); });
-  draft.add_workload(of_bucket("no new session worked"), [root](Storm& storm) {
-    return std::make_unique<S3RightsWorkload>(storm.context().world, storm.context().report, root);
+  if (!draft.has("keys")) add_keys(draft);
+  // Other clients do not sign again when a day has passed during their request.
+  const bool days_pass = lets_days_pass(draft) && !draft.needs(kOpenServices);
+  if (days_pass) draft.access.keys.reset();
+  draft.add_workload(of_bucket("no new session worked"), [days_pass](Storm& storm) {
+    return std::make_unique<S3RightsWorkload>(
+        storm.context().world, storm.context().report,
+        root_keys(storm.config().credentials).value_or(S3Keys()), days_pass,
+        storm.config().admin_token);
   });
 }
 
@@ -209,10 +252,11 @@ void add_streams(StormDraft& draft) {
   });
   draft.add_workload({"dynamodb", "a healthy cluster made no table with a stream",
                       "the streams were not read to their ends"},
-                     [log](Storm& storm) {
-                       return std::make_unique<StreamsWorkload>(storm.context().world,
-                                                                storm.context().report, *log,
-                                                                storm.cluster().machines());
+                     [&draft, log](Storm& storm) {
+                       std::vector<sim::Machine*> leaping;
+                       if (lets_days_pass(draft)) leaping = storm.cluster().machines();
+                       return std::make_unique<StreamsWorkload>(
+                           storm.context().world, storm.context().report, *log, leaping);
                      });
 }
 
@@ -232,32 +276,26 @@ void add_topics(StormDraft& draft) {
 }
 
 void add_admin(StormDraft& draft) {
-  draft.configure([](NodeConfig& config) {
-    config.admin_keys = admin_operators();
-    config.admin_token = kAdminToken;
-  });
+  require_admin_token(draft);
+  draft.configure([](NodeConfig& config) { config.admin_keys = admin_operators(); });
   draft.add_workload({"admin", "a healthy cluster let no client make a bucket",
                       "the audit and the ended sessions were not looked at"},
                      [](Storm& storm) {
                        return std::make_unique<AdminWorkload>(
                            storm.context().world, storm.cluster(), storm.claim(),
-                           storm.nemesis().disturbances(), storm.context().report);
+                           storm.nemesis().disturbances(), storm.context().report,
+                           storm.config().admin_token);
                      });
 }
 
 void add_tours(StormDraft& draft) {
-  draft.configure([](NodeConfig& config) {
-    config.admin_token = "the-admin-token-of-the-tours";
-    config.s3_part_bytes_min = 32;
-  });
-  draft.add_workload({"tours", "no tour began", "no tour passed"}, [&draft](Storm& storm) {
-    TourOptions options{.nodes = storm.cluster().size(),
-                        .root = draft.access.keys,
-                        .admin_token = storm.config().admin_token,
-                        .has_small_parts = true};
-    if (draft.access.uses_shared_port) options.shared_port = kSharedPort;
-    return std::make_unique<TourWorkload>(draft.context.world, draft.context.report, options);
-  });
+  require_admin_token(draft);
+  add_clients_of_all_services<TourWorkload>(draft, {"tours", "no tour began", "no tour passed"});
+}
+
+void add_requests(StormDraft& draft) {
+  add_clients_of_all_services<requests::RequestWorkload>(
+      draft, {"requests", "no request was drawn", "a drawn request did not end"});
 }
 
 // --- routines ---

@@ -1,0 +1,231 @@
+// Tested by tests/scenarios/node/requests/requests_test.cc.
+#include "scenarios/node/requests/client.h"
+
+#include "scenarios/node/requests/operations.h"
+#include "scenarios/node/tours/variants.h"
+
+namespace keelson::scenarios::requests {
+
+namespace {
+
+using std::chrono::milliseconds;
+using tours::Answer;
+using tours::Style;
+
+constexpr int kSendingsMax = 14;
+constexpr int kReadsInDoubtMax = 8;
+// Operations of at least this weight are in every mix.
+constexpr std::uint32_t kBasicWeight = 10;
+
+struct Subject {
+  Text services;
+  Operations (*operations)();
+};
+
+constexpr Subject kSubjects[] = {
+    {"*", caller_operations},        {"s3", bucket_operations},      {"s3", object_operations},
+    {"s3", upload_operations},       {"s3", listing_operations},     {"s3", rule_operations},
+    {"dynamodb", table_operations},  {"dynamodb", write_operations}, {"dynamodb", read_operations},
+    {"dynamodb", stream_operations}, {"sqs*", queue_operations},     {"sqs*", message_operations},
+    {"*sns", topic_operations}};
+
+void name_bucket_in_host(Request& request) {
+  if (request.path == "/" || request.style == Style::presigned) return;
+  const std::size_t end = std::min(request.path.find('/', 1), request.path.size());
+  add(request.headers, {{"Host", concat({request.path.substr(1, end - 1), ".", kBucketDomain})}});
+  request.path = either(request.path.substr(end), "/");
+}
+
+}  // namespace
+
+Client::Client(sim::World& world, Report& report, const TourOptions& options, Env& env,
+               sim::Machine& machine, const bool& is_stopping, bool is_calm)
+    : world_(world),
+      report_(report),
+      options_(options),
+      env_(env),
+      machine_(machine),
+      is_stopping_(is_stopping),
+      is_calm_(is_calm),
+      chance_(world.choices().stream(concat({"requests/", machine.name(), "/op"}))),
+      sender_(world, report, options, env, machine, kNever) {
+  draw_mix();
+}
+
+// Each run leaves some operations out and stresses others, so that rare states last.
+void Client::draw_mix() {
+  services_ = pick<Text>(chance_, {"s3", "s3", "s3", "dynamodb", "dynamodb", "sqs", "sqs|sns"});
+  has_other_callers_ = chance_.chance(600'000) && has_keys();
+  Dice dice(chance_.choose(UINT32_MAX));
+  const int given = (is_calm_ ? Operation::kCalm : 0) | (has_other_callers_ ? Operation::kKeys : 0);
+  for (const auto& subject : kSubjects) {
+    if (!is_like(services_, subject.services)) continue;
+    for (const Operation& each : subject.operations()) {
+      const std::int64_t factor = dice.number(each.weight < kBasicWeight ? "0|1|1|3" : "1|1|2");
+      if ((each.needs & ~given) == 0)
+        operations_.insert(operations_.end(), each.weight * factor, each.run);
+    }
+  }
+}
+
+void Client::step() {
+  chance_.begin_item();
+  const std::uint64_t seed = chance_.choose(UINT32_MAX);
+  if (seed == 0) return;
+  if (is_lost_ || reads_in_doubt_ >= kReadsInDoubtMax) open_account();
+  dice_ = std::make_unique<Dice>(seed);
+  const auto operation = operations_[dice_->below(operations_.size())];
+  draw_caller();
+  operation(*this);
+}
+
+// A write that is still on its way can only reach the old names.
+void Client::open_account() {
+  account_ = {};
+  account_.prefix = concat({tours::kTourPrefix, "-", machine_.name(), "-", decimal(++texts_), "-"});
+  account_.now = env_.clock.wall_ms() / 1000;
+  if_written_.reset();
+  reads_in_doubt_ = 0;
+  is_lost_ = false;
+  sender_.watch_clocks_anew();
+}
+
+void Client::draw_caller() {
+  Dice& dice = *dice_;
+  caller_ = {};
+  headers_of_caller_.clear();
+  if (!has_other_callers_) return;
+  add(headers_of_caller_,
+      {{"referer", dice.maybe(2, "page|Page|other")}, {"user-agent", dice.maybe(2, "2|-2|2.5")}});
+  const std::vector<Caller>& known = account_.callers;
+  if (dice.one_in(services_ == "s3" ? 7 : 20)) {
+    caller_.kind = Caller::Kind::anonymous;
+  } else if (!known.empty() && dice.one_in(2)) {
+    const std::size_t latest =
+        dice.one_in(5) ? known.size() : std::min<std::size_t>(known.size(), 3);
+    caller_ = known[known.size() - 1 - dice.below(latest)];
+    if (dice.one_in(30))
+      caller_.mistake = dice.one_in(2) ? Caller::Mistake::secret : Caller::Mistake::token;
+  }
+}
+
+Request Client::signed_by_caller(Request request) const {
+  request.keys = caller_.keys;
+  if (request.keys && caller_.mistake == Caller::Mistake::secret) request.keys->secret_key += "x";
+  const std::string token = caller_.token + when(caller_.mistake == Caller::Mistake::token, "x");
+  add(request.style == Style::presigned ? request.parameters : request.headers,
+      {{"X-Amz-Security-Token", token}});
+  if (request.style != Style::presigned) return request;
+  for (HttpField& field : std::exchange(request.headers, {}))
+    (field.name.starts_with("x-amz-") ? request.parameters : request.headers)
+        .push_back(std::move(field));
+  return request;
+}
+
+bool Client::send(Request request, const Model& model, bool writes) {
+  const bool is_in_doubt = if_written_.has_value();
+  if (is_lost_ || report_.failed() || (writes && is_in_doubt)) return false;
+  // SDKs presign the checksum of an empty body whatever will be sent, so the node ignores that one.
+  if (request.style == Style::presigned && request.method == "PUT" && request.body.empty())
+    request.style = Style::plain;
+  if (caller_.kind == Caller::Kind::anonymous) request.style = Style::anonymous;
+  request.headers.insert(request.headers.end(), headers_of_caller_.begin(),
+                         headers_of_caller_.end());
+  Request sent = signed_by_caller(request);
+  if (is_calm_ && sent.service == Service::s3 && dice_->one_in(6)) name_bucket_in_host(sent);
+  if (dice_->one_in(30) && !(writes && is_calm_)) {
+    // A malformed write that is refused must change nothing. The model cannot follow any other.
+    const Answer answer = sender_.send_variant(sent);
+    is_lost_ = writes && (answer.kind == Answer::Kind::unknown || answer.status < 400);
+    if (is_lost_) return false;
+  }
+  // The write in doubt may take effect in the middle of one read, but not of two.
+  bool may_be_torn = is_in_doubt;
+  for (int sending = 1; sending <= kSendingsMax; ++sending) {
+    if (is_stopping_) return false;
+    const Answer answer = sender_.send(sent);
+    if (answer.kind == Answer::Kind::unknown && is_calm_) break;
+    if (answer.kind == Answer::Kind::unknown && writes) {
+      doubt(request, model);
+      return false;
+    }
+    if (answer.kind == Answer::Kind::final) {
+      const std::string objection = check(request, model, answer);
+      if (objection.empty()) return answer.status < 400 && !is_in_doubt && !is_lost_;
+      if (std::exchange(may_be_torn, false)) continue;
+      fail(request, objection);
+      return false;
+    }
+    env_.scheduler.sleep_for(milliseconds(20) * sending);
+  }
+  if (is_calm_) fail(request, "a cluster without faults should serve it");
+  return false;
+}
+
+void Client::write_once(Request request, const Model& model) {
+  const bool is_repeated = dice_->one_in(8);
+  if (is_repeated) add(request.headers, {{"amz-sdk-invocation-id", unique_text()}});
+  if (!write(request, model) || !is_repeated) return;
+  write(request, [first = seen_body_](Prediction& must) { must.body = first; });
+}
+
+void Client::doubt(const Request& request, const Model& model) {
+  report_.reached("requests: a write had an unknown outcome");
+  Prediction must(if_written_.emplace(account_), caller_, request, nullptr);
+  if (!must.is_refused()) model(must);
+  is_lost_ = must.is_lost;
+}
+
+std::string Client::check(const Request& request, const Model& model, const Answer& answer) {
+  seen_ = leaves_of(request, answer);
+  seen_body_ = answer.body;
+  const auto objection_of = [&](Account& account) {
+    Prediction must(account, caller_, request, &seen_);
+    if (!must.is_refused()) model(must);
+    is_lost_ |= must.is_lost && !is_calm_;
+    return is_lost_ ? "" : must.objection_to(answer);
+  };
+  report_.count(answer.status < 400 ? "drawn requests served" : "drawn requests refused");
+  std::string objection = objection_of(account_);
+  if (!if_written_) return objection;
+  Account& written = *if_written_;
+  report_.reached("requests: a read was checked against both outcomes of a write");
+  ++reads_in_doubt_;
+  if (!objection_of(written).empty() || objection.empty()) return objection;
+  report_.count("unknown outcomes that a read has settled");
+  account_ = std::move(written);
+  if_written_.reset();
+  reads_in_doubt_ = 0;
+  return "";
+}
+
+void Client::fail(const Request& request, const std::string& objection) {
+  is_lost_ = true;
+  if (!is_calm_ && sender_.have_clocks_strayed()) return;
+  const std::string who = caller_.kind == Caller::Kind::anonymous
+                              ? "an unsigned caller"
+                              : when(!caller_.token.empty(), "a session of ") +
+                                    (caller_.user.empty() ? "root" : "the user " + caller_.user);
+  report_.fail("requests", either(request.action, request.method),
+               concat({"for ", who, ", ", objection.substr(0, 400), ": ", sender_.last_exchange()}),
+               world_.now());
+}
+
+void Client::wait_for_jobs(int rounds) {
+  env_.scheduler.sleep_for(kJobInterval * rounds + kJobInterval / 2);
+}
+
+void Client::leap(std::int64_t seconds) {
+  wait_for_jobs(0);
+  world_.trace().remark(concat({"all clocks leap by ", decimal(seconds), " s"}));
+  for (const auto& machine : world_.machines()) machine->clock().step_wall(seconds * 1000);
+  const std::int64_t day = account_.now / kDay;
+  account_.now += seconds;
+  expire_objects(account_, account_.now / kDay != day);
+  expire_items(account_);
+  expire_messages(account_);
+  wait_for_jobs(6);  // Streams are trimmed in every fifth round.
+  report_.reached("requests: all clocks leapt");
+}
+
+}  // namespace keelson::scenarios::requests

@@ -1,0 +1,112 @@
+// Client: draws operations on resources of its own, and fails the run if an answer is not the one
+// that the model predicts. README.md has the rules. START HERE.
+#pragma once
+
+#include <functional>
+#include <span>
+
+#include "scenarios/node/requests/prediction.h"
+#include "scenarios/node/tours/tour_client.h"
+
+namespace keelson::scenarios::requests {
+
+class Client;
+
+struct Operation {
+  enum Needs : std::uint8_t { kNothing = 0, kCalm = 1, kKeys = 2 };
+
+  void (*run)(Client& client);
+  std::uint32_t weight;
+  int needs = kNothing;
+};
+using Operations = std::span<const Operation>;
+
+// A model may be called twice for a read, each time with another account.
+using Model = std::function<void(Prediction& must)>;
+
+// Clocks leap by multiples of this. Every span that a request sets ends at least a minute before
+// the next multiple, so the seconds that requests take never decide anything.
+inline constexpr std::int64_t kLeap = 400;
+// In a calm run, the nodes run their background jobs this often.
+inline constexpr Duration kJobInterval = std::chrono::milliseconds(400);
+
+// They also serve each bucket as a host in this domain.
+inline constexpr const char* kBucketDomain = "s3.test";
+
+inline constexpr sim::TrueTime kNever = sim::TrueTime::end();
+
+class Client {
+ public:
+  // The references outlive it. If `is_calm`, there are no faults and no other clients, and the
+  // admin API has a token. It sends nothing once `is_stopping` is true, which may change meanwhile.
+  Client(sim::World& world, Report& report, const TourOptions& options, Env& env,
+         sim::Machine& machine, const bool& is_stopping, bool is_calm);
+
+  // Suspends. Draws one operation and its caller, and carries it out.
+  void step();
+
+  // --- for operations ---
+
+  // These suspend. They return true if the request has succeeded, and the account is certain.
+  // References into the account do not outlast them.
+  bool read(Request request, const Model& model) { return send(std::move(request), model, false); }
+  bool write(Request request, const Model& model) { return send(std::move(request), model, true); }
+  // Sometimes sends the request twice, as an SDK does whose first answer was lost.
+  void write_once(Request request, const Model& model);
+  // Returns a leaf of the last answer.
+  std::string seen(Text path) const { return get(seen_, path); }
+
+  // These suspend, and are for calm runs.
+  void wait_for_jobs(int rounds = 2);
+  void leap(std::int64_t seconds);
+
+  Dice& dice() { return *dice_; }
+  Account& account() { return account_; }
+  std::string name(Text suffix) const { return concat({account_.prefix, suffix}); }
+  // Returns a text that no other call returns.
+  std::string unique_text() { return name(decimal(++texts_)); }
+  Text services() const { return services_; }
+  bool is_calm() const { return is_calm_; }
+  bool has_keys() const { return options_.root.has_value(); }
+  void act_as_root() { caller_ = {}; }
+
+ private:
+  void draw_mix();
+  void open_account();
+  void draw_caller();
+  Request signed_by_caller(Request request) const;
+  bool send(Request request, const Model& model, bool writes);
+  void doubt(const Request& request, const Model& model);
+  std::string check(const Request& request, const Model& model, const tours::Answer& answer);
+  void fail(const Request& request, const std::string& objection);
+
+  sim::World& world_;
+  Report& report_;
+  const TourOptions& options_;
+  Env& env_;
+  sim::Machine& machine_;
+  const bool& is_stopping_;
+  const bool is_calm_;
+  sim::ChoiceStream& chance_;
+  tours::TourClient sender_;
+  std::int64_t texts_ = 0;
+
+  // The mix of this run. An operation is in the list as often as its weight says.
+  Text services_;
+  std::vector<void (*)(Client&)> operations_;
+  bool has_other_callers_ = false;
+
+  Account account_;
+  std::optional<Account> if_written_;  // Set while a write may or may not have taken effect.
+  int reads_in_doubt_ = 0;
+  bool is_lost_ = true;  // The next step opens a new account.
+
+  // The current operation.
+  std::unique_ptr<Dice> dice_;
+  Caller caller_;
+  std::vector<HttpField> headers_of_caller_;
+  Fields seen_;
+  std::string seen_body_;
+};
+
+}  // namespace keelson::scenarios::requests
