@@ -100,13 +100,13 @@ bool Resolver::finish(const Bytes& transaction, Timestamp committed_at,
 void Resolver::finish_later(const Bytes& transaction, Timestamp committed_at,
                             std::vector<GroupId> groups, std::optional<GroupId> primary) {
   if (finishing_.size() >= kFinishingMax()) return;
-  finishing_.spawn("finish transaction",
-                   [this, transaction, committed_at, primary, groups = std::move(groups)] {
-                     const Deadline deadline = Deadline::in(env_.clock, kFinishTime());
-                     if (!finish(transaction, committed_at, groups, deadline) || !primary) return;
-                     // If it fails, the primary's leader looks after it.
-                     (void)client_.command(*primary, Forget{transaction}, {}, deadline);
-                   });
+  finishing_.spawn("finish transaction", [this, transaction, committed_at, primary,
+                                          groups = std::move(groups)] {
+    const Deadline deadline = Deadline::in(env_.clock, kFinishTime());
+    if (!finish(transaction, committed_at, groups, deadline) || !primary) return;
+    // If it fails, the primary's leader looks after it.
+    (void)client_.command(*primary, Forget{transaction}, {}, deadline);
+  });
 }
 
 // --- what nobody meets ---

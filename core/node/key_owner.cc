@@ -48,4 +48,19 @@ bool holds_client_data(BytesView key) {
   return is_chunk || !known_part(key).empty();
 }
 
+bool is_read_by_name(BytesView key) {
+  const KeyOwner owner = owner_of(key);
+  if (holds_client_data(key)) return true;
+  if (owner.kind != KeyOwner::Kind::bucket) return false;
+  // Every write of an object looks for its version "null", whose key ends after the name.
+  const kv::KeyRange versions = api::s3::all_version_records(owner.id);
+  return versions.contains(key) && key.find('\0', versions.from.size()) != key.size() - 1;
+}
+
+bool is_read_in_order(BytesView key) {
+  const KeyOwner::Kind kind = owner_of(key).kind;
+  if (kind != KeyOwner::Kind::queue) return kind != KeyOwner::Kind::none;
+  return key.size() > api::sqs::kKindAt && key[api::sqs::kKindAt] == 'o';
+}
+
 }  // namespace keelson

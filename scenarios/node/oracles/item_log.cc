@@ -64,6 +64,8 @@ void ItemLog::on_applied(GroupId group, const raft::Entry& entry) {
     decided_.emplace(decide->transaction, moment_);
   } else if (const auto* const finish = std::get_if<kv::Finish>(&stamped->command)) {
     if (finish->committed_at == kv::Timestamp()) return;
+    // The decision may be in a log that a recovery has begun.
+    decided_.emplace(finish->transaction, moment_);
     commit = {finish->committed_at.value, decided_.at(finish->transaction)};
   } else if (!std::holds_alternative<kv::Batch>(stamped->command)) {
     return;  // A move writes and removes rows, but changes no item.

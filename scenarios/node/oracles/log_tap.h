@@ -51,6 +51,8 @@ class LogTap : public sim::DiskTap {
   Place last_batch() const;
   // Of any file of the log, seals included.
   std::uint64_t syncs() const { return syncs_; }
+  // True once the node has given up its votes while its log was damaged.
+  bool has_lost_end() const { return has_lost_end_; }
 
  private:
   struct Segment {
@@ -74,6 +76,7 @@ class LogTap : public sim::DiskTap {
   Report& report_;
   std::map<std::uint32_t, Segment> segments_;
   bool power_was_lost_ = false;
+  bool has_lost_end_ = false;
   std::uint64_t batches_ = 0;
   std::uint64_t records_ = 0;
   std::uint64_t syncs_ = 0;

@@ -103,6 +103,9 @@ class RaftChecks {
   void on_restart(NodeId node);
   // The node's disk is gone: what comes back under its name has promised nothing.
   void on_wiped(NodeId node);
+  // Damage has taken the end of the node's log. It goes on as a new member, with an unknown part of
+  // what it had stored.
+  void on_log_shortened(NodeId node);
   // Returns a function that takes what is known of the node's disk back to this moment.
   std::function<void()> take_image(NodeId node);
 
@@ -201,6 +204,7 @@ class RaftChecks {
     std::vector<raft::Term> durable_terms;  // and the terms of its entries.
     raft::LogIndex last_applied;
     bool has_restarted = false;             // And has not applied anything since.
+    bool may_have_lost_term = false;        // Its disk may have less than `durable`.
 
     raft::LogIndex durable_last() const {
       return raft::LogIndex(durable_start.index.value + durable_terms.size());
