@@ -62,9 +62,10 @@
 // which says nothing, could rot unseen. What remains: rot in a last batch that was not sealed yet
 // (the node died within seal_after of its sync); rot of a last batch and of its seal together; and
 // a disk that takes back what it has synced at the end of the log, whole batches of it, and shows
-// the zeros or the shorter file that were there before.
+// the zeros or the shorter file that were there before. WalOptions::batches_least detects these.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -111,8 +112,12 @@ struct WalOptions {
   // Appends what the outline is to keep of a command. It may be null.
   void (*summarize)(Bytes& out, BytesView command) = nullptr;
   // Ends the log where its outline does, if its own end is gone. The node may have promised more,
-  // so it must not return to its cluster.
+  // so it must not return to its cluster as the same member.
   bool accepts_lost_end = false;
+  // The log is known to have had this many batches. With fewer, its end is gone.
+  std::uint64_t batches_least = 0;
+  // An accepted loss is reported here first, while the next start would still find it.
+  std::function<Result<void>(const Error& loss)> on_lost_end = {};
 };
 
 class Wal {

@@ -39,6 +39,9 @@ struct Claim {
   std::string examples = {};
   std::string words_for_example = {};
   std::string words_for_examples = {};  // These follow that count.
+  // These have no faults. The first draws its requests, and the second says all in one seed.
+  std::string calm_scenario = {};
+  std::string scripted_scenario = {};
 
   // A gate of all scenarios begins with these, and is vacuous without one of them.
   bool needs(const std::string& scenario) const {

@@ -6,16 +6,18 @@
 
 #include "core/dynamodb/store/backward_scan.h"
 #include "core/dynamodb/store/index_entries.h"
+#include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
 namespace {
 
-constexpr std::size_t kRowsAtOnce = 256;
-constexpr std::size_t kFetchedBytes = 1 << 20;
+constexpr Knob<std::size_t> kRowsAtOnce{"dynamodb.row_pages.rows_at_once", 256, 2};
+constexpr Knob<std::size_t> kFetchedBytes{"dynamodb.row_pages.fetched_bytes", 1 << 20, 256};
 // Looking for fewer would take more steps.
-constexpr std::size_t kLastRowsMin = 16;
+constexpr Knob<std::size_t> kLastRowsMin{"dynamodb.row_pages.last_rows_min", 16, 1};
 
 class PageReader {
  public:
@@ -24,7 +26,12 @@ class PageReader {
 
   Outcome<RowPage> read() {
     for (const kv::KeyRange& range : request_.ranges) {
-      TRY(request_.is_forward ? read_forwards(range) : read_backwards(range));
+      const auto done = request_.is_forward ? read_forwards(range) : read_backwards(range);
+      // The next page meets the damage again.
+      const bool ends_page =
+          !done && done.error().type == ErrorType::internal_server_error && !page_.rows.empty();
+      if (!ends_page) TRY(done);
+      page_.is_cut = page_.is_cut || ends_page;
       if (page_.is_cut) break;
     }
     return std::move(page_);
@@ -32,7 +39,7 @@ class PageReader {
 
  private:
   std::size_t rows_wanted() const {
-    return std::min(kRowsAtOnce, request_.rows_max - page_.rows.size());
+    return std::min(kRowsAtOnce(), request_.rows_max - page_.rows.size());
   }
 
   Outcome<void> read_forwards(const kv::KeyRange& range) {
@@ -52,7 +59,7 @@ class PageReader {
   Outcome<void> read_backwards(const kv::KeyRange& range) {
     kv::KeyRange left = range;
     while (left.from < left.to && !page_.is_cut) {
-      TRY(LastRows last, scan_last(context_, left, std::max(kLastRowsMin, rows_wanted()),
+      TRY(LastRows last, scan_last(context_, left, std::max(kLastRowsMin(), rows_wanted()),
                                    kScannedOctets, deadline_));
       std::reverse(last.rows.begin(), last.rows.end());
       TRY(add(std::move(last.rows)));
@@ -75,7 +82,7 @@ class PageReader {
     return {};
   }
 
-  // Makes an index entry anew from its item. A lost item is only noted.
+  // Makes an index entry anew from its item.
   Outcome<void> replace_lost(kv::ScannedRow& row) {
     if (request_.space == nullptr) return internal_error("The stored data is damaged.");
     const auto& [table, index] = *request_.space;
@@ -85,8 +92,7 @@ class PageReader {
     TRY(const auto found, context_.store.get_around_lost({item_key}, deadline_));
     if (!found[0]) return {};
     if (is_lost_row(*found[0])) {
-      page_.lost.push_back(*key);
-      return {};
+      return meet_lost_item(context_, table, *key, found[0]->version, page_, deadline_);
     }
     const auto item = decode_item(found[0]->value);
     if (!item) return internal_error(item.error().message);
@@ -101,7 +107,7 @@ class PageReader {
     std::vector<std::size_t> fetched;
     std::vector<Bytes> keys;
     std::size_t bytes = 0;
-    for (; i < rows.size() && bytes < kFetchedBytes; ++i) {
+    for (; i < rows.size() && bytes < kFetchedBytes(); ++i) {
       if (is_lost_row(rows[i].value)) continue;
       const auto size = size_of_record(rows[i].value.value);
       if (!size) return internal_error(size.error().message);
@@ -110,7 +116,7 @@ class PageReader {
       fetched.push_back(i);
       keys.push_back(rows[i].key);
     }
-    TRY(auto values, context_.store.get(std::move(keys), deadline_));
+    TRY(auto values, context_.store.get_around_lost(keys, deadline_));
     for (std::size_t n = 0; n < fetched.size(); ++n) {
       rows[fetched[n]].value = values[n] ? *std::move(values[n]) : kv::VersionedValue();
     }
@@ -124,6 +130,21 @@ class PageReader {
 };
 
 }  // namespace
+
+Outcome<void> meet_lost_item(const Context& context, const Table& table, Item key,
+                             std::uint64_t version, RowPage& page, Deadline deadline) {
+  TRY(const bool is_accepted,
+      context.store.is_loss_accepted(RowSpace{table}.row_key(key), version, deadline));
+  if (is_accepted) {
+    page.lost.push_back(std::move(key));
+    return {};
+  }
+  page.is_cut = true;
+  if (!page.rows.empty()) return {};
+  std::string name = "The item ";
+  append_json(name, key);
+  return internal_error(kv::stopped_at_loss(name));
+}
 
 Outcome<RowPage> read_rows(const Context& context, const RowRequest& request, Deadline deadline) {
   return PageReader(context, request, deadline).read();

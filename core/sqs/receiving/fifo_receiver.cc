@@ -5,30 +5,47 @@
 #include <set>
 
 #include "core/base/check.h"
+#include "core/runtime/knob.h"
 #include "core/sqs/receiving/receive_attempts.h"
+#include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
 
 namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kGroupsAtOnceMax = 32;
+constexpr Knob<std::size_t> kGroupsAtOnceMax{"sqs.fifo_receiver.groups_at_once_max", 32, 2};
 constexpr std::string_view kFiled = "f";      // The value of a due row that was filed.
 constexpr std::size_t kMessagesOfGroup = 10;  // More than one receive takes.
 // So many times it files what it has found before it hands out the oldest group that it knows.
-constexpr int kFilingsInARowMax = 8;
-constexpr Duration kPrefersOwnGroupsFor = std::chrono::seconds(10);
+constexpr Knob<int> kFilingsInARowMax{"sqs.fifo_receiver.filings_in_a_row_max", 8, 1};
+constexpr Knob<Duration> kPrefersOwnGroupsFor{"sqs.fifo_receiver.prefers_own_groups_for",
+                                              std::chrono::seconds(10),
+                                              std::chrono::milliseconds(100)};
 
-// Returns the state rows of a group's first messages that are not lost.
-Outcome<kv::ScanReply> first_messages(QueueStore& store, const Queue& queue, const Bytes& group,
-                                      bool& has_lost, Deadline deadline) {
-  const auto is_lost = [&](const kv::ScannedRow& row) {
-    return store.is_lost(queue, BytesView(row.key).substr(kKindAt + 1));
-  };
+// Returns the state rows of a group's first messages, up to a loss that is not accepted. If it
+// meets a lost message, it sets when to look at the group again.
+Outcome<std::vector<kv::ScannedRow>> first_messages(QueueStore& store, const Queue& queue,
+                                                    const Bytes& group,
+                                                    std::optional<std::int64_t>& again_ms,
+                                                    Deadline deadline) {
+  constexpr std::int64_t kBlockedForMs = 1000;
+  std::vector<kv::ScannedRow> rows;
   for (kv::KeyRange range = ordered_rows(queue, group);;) {
     TRY(kv::ScanReply reply, store.scan({range.from, range.to, kMessagesOfGroup}, deadline));
-    if (std::erase_if(reply.rows, is_lost) > 0) has_lost = true;
-    if (!has_lost || !reply.rows.empty() || reply.covered_to == range.to) return reply;
+    for (kv::ScannedRow& row : reply.rows) {
+      const BytesView place = BytesView(row.key).substr(kKindAt + 1);
+      if (!store.is_lost(queue, place)) {
+        rows.push_back(std::move(row));
+        continue;
+      }
+      TRY(const bool may_pass, may_pass_lost(store, queue, place, deadline));
+      again_ms = store.now_ms() + (may_pass ? QueueStore::kLostForMs : kBlockedForMs);
+      if (may_pass) continue;
+      if (rows.empty()) store.blocking_losses().set(queue.content, Bytes(place));
+      return rows;
+    }
+    if (!again_ms || !rows.empty() || reply.covered_to == range.to) return rows;
     range.from = reply.covered_to;
   }
 }
@@ -48,7 +65,7 @@ kv::Timestamp FifoReceiver::Group::waits_since() const {
 Outcome<FifoReceiver::Groups> FifoReceiver::groups_due(std::size_t wanted) {
   const kv::KeyRange all = due_rows(queue_);
   TRY(const kv::ScanReply reply,
-      context_.store.scan({.from = all.from, .to = all.to, .rows_limit = kGroupsAtOnceMax},
+      context_.store.scan({.from = all.from, .to = all.to, .rows_limit = kGroupsAtOnceMax()},
                           step_deadline()));
   Groups groups;
   bool has_seen_all = reply.covered_to == all.to;
@@ -76,7 +93,7 @@ void FifoReceiver::sort(std::vector<Group>& groups) const {
     return std::pair(a.waits_since(), a.sent()) < std::pair(b.waits_since(), b.sent());
   });
   const bool prefers_own =
-      lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kPrefersOwnGroupsFor;
+      lost_one_.ns != INT64_MIN && context_.clock.now() < lost_one_ + kPrefersOwnGroupsFor();
   if (!prefers_own) return;
   std::stable_partition(groups.begin(), groups.end(),
                         [this](const Group& group) { return is_own(group); });
@@ -89,13 +106,11 @@ bool FifoReceiver::is_own(const Group& group) const {
 // --- what is in them ---
 
 Outcome<void> FifoReceiver::look_at(Group& group) {
-  bool has_lost = false;
-  TRY(const kv::ScanReply reply,
-      first_messages(context_.store, queue_, group.id, has_lost, step_deadline()));
-  if (has_lost) group.hidden_until_ms = context_.store.now_ms() + QueueStore::kLostForMs;
+  TRY(const std::vector<kv::ScannedRow> rows,
+      first_messages(context_.store, queue_, group.id, group.hidden_until_ms, step_deadline()));
   const OverRules rules = over_rules();
   const std::int64_t now_ms = context_.store.now_ms();
-  for (const kv::ScannedRow& row : reply.rows) {
+  for (const kv::ScannedRow& row : rows) {
     const auto state = MessageState::decode(row.value.value, row.value.version);
     if (!state) return internal_failure(state.error().message);
     const std::int64_t visible_ms = visible_at_ms(*state, row.value.version);
@@ -130,7 +145,7 @@ Outcome<void> FifoReceiver::look_at(std::vector<Group>& groups) {
 // --- taking ---
 
 Outcome<bool> FifoReceiver::take() {
-  TRY(Groups groups, groups_due(std::min(messages_wanted(), kGroupsAtOnceMax)));
+  TRY(Groups groups, groups_due(std::min(messages_wanted(), kGroupsAtOnceMax())));
   TRY(look_at(groups.some));
   for (Group& group : groups.some) {
     if (!group.over.empty()) return set_aside_or_keep(std::move(group.over));
@@ -139,7 +154,7 @@ Outcome<bool> FifoReceiver::take() {
   // An older one may lie behind those that nobody has looked at.
   const bool are_new = std::none_of(groups.some.begin(), groups.some.end(),
                                     [](const Group& group) { return group.is_filed(); });
-  if (!groups.are_all && are_new && filed_in_a_row_ < kFilingsInARowMax) {
+  if (!groups.are_all && are_new && filed_in_a_row_ < kFilingsInARowMax()) {
     ++filed_in_a_row_;
     TRY(const bool has_filed, file(groups.some));
     if (has_filed) return true;

@@ -12,6 +12,7 @@
 namespace keelson::scenarios {
 
 void ProbeClaim::leads(NodeId node, raft::Term term, sim::TrueTime now) {
+  node = machine_of(node);  // A recovery may make a sibling the leader, which its machine then is.
   // Nearly every call is a heartbeat of the present leader, which is the last of the list.
   for (auto reign = reigns_.rbegin(); reign != reigns_.rend(); ++reign) {
     if (reign->node == node && reign->term == term) return;

@@ -154,6 +154,7 @@ void RaftChecks::on_durable_state(NodeId node, GroupId id, const raft::HardState
                                   sim::TrueTime now) {
   ++seen_.durable_records;
   Member& member = members_[{node, id}];
+  if (std::exchange(member.may_have_lost_term, false)) member.durable = {};
   if (state.current_term < member.durable.current_term) {
     report_.fail("monotonic term", "durable term went back",
                  fmt::format("{} made term {} of {} durable after term {}", to_string(node),
@@ -394,6 +395,18 @@ void RaftChecks::on_wiped(NodeId node) {
   wiped_.insert(node);
   for (auto& [key, member] : members_) {
     if (key.first == node) member = {};
+  }
+}
+
+void RaftChecks::on_log_shortened(NodeId node) {
+  wiped_.insert(node);
+  for (auto& [key, member] : members_) {
+    if (key.first != node) continue;
+    member.votes.clear();
+    member.promised.clear();
+    member.promised_before_start.clear();
+    member.acknowledged = {};
+    member.may_have_lost_term = true;
   }
 }
 

@@ -33,7 +33,9 @@ ProgramParts built_in_storms() {
                  .words_for_walk = "Raft alone, without the rest of a node",
                  .examples = scenarios::kStaleProbesWith503,
                  .words_for_example = "to see such a node refuse its probes, open",
-                 .words_for_examples = "got 503"};
+                 .words_for_examples = "got 503",
+                 .calm_scenario = "calm_requests",
+                 .scripted_scenario = "calm_tours"};
   parts.storm.make = chosen_storm;
   parts.groups = {
       {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},

@@ -169,8 +169,11 @@ void ClusterOracles::on_applied(const sim::Machine& machine, GroupId group,
   if (logs_->have_ended) return;
   const sim::TrueTime now = context_.world.now();
   logs_->raft.on_applied(id_of(machine), group, entry, now);
-  if (options_.on_applied) options_.on_applied(group, entry);
   if (logs_->raft.has_left_epoch(id_of(machine), group, entry.index)) return;
+  // A scenario's own oracle expects each log from its first entry, and without a gap.
+  const bool is_first_log =
+      logs_->cluster_id == config_.cluster_id && raft::epoch_of(entry.term) == raft::Epoch();
+  if (options_.on_applied && is_first_log) options_.on_applied(group, entry);
   logs_->stamps.on_applied(group, entry, now);
   logs_->shards.on_applied(group, entry, now);
   if (!raft::is_configuration(entry.kind)) return;
@@ -268,7 +271,7 @@ bool ClusterOracles::has_state(std::size_t node) const {
 
 // Whether the node is a voter of every group, by what was committed, with the disk that it has now.
 bool ClusterOracles::is_admitted(std::size_t node) const {
-  if (!logs_->wiped.contains(node)) return true;
+  if (!logs_->wiped.contains(node) && !log_of(node).has_lost_end()) return true;
   const auto identity = cluster_.machine(node + 1).disk().read_visible("IDENTITY");
   if (!identity) return false;
   for (std::size_t number = 0; number < group_count_; ++number) {
@@ -285,7 +288,7 @@ bool ClusterOracles::is_admitted(std::size_t node) const {
 void ClusterOracles::check_no_false_rollback() {
   for (std::size_t node = 0; node < cluster_.size(); ++node) {
     const bool is_accused = cluster_.machine(node + 1).disk().visible_file(Rollback::kPath);
-    if (!is_accused || rolled_back_.contains(node)) continue;
+    if (!is_accused || rolled_back_.contains(node) || log_of(node).has_lost_end()) continue;
     context_.fail("rollback", "false alarm",
                   fmt::format("n{} gave up its votes, but its disk had not gone back", node + 1));
   }

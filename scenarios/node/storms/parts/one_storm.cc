@@ -77,6 +77,13 @@ std::vector<Scenario> small_presets() {
                       "tours: a repeated step was checked", "tours: a write had an unknown outcome",
                       "tours: a malformed write was refused"},
        .run = small_preset({{"tours"}, {"keys", 500}, {"small_chunks", 500}})},
+      {.name = "requests",
+       .promise = "Through any node, every drawn request gets the answer that a model predicts, "
+                  "and a write of unknown outcome takes effect wholly or not at all.",
+       .must_reach = {"requests: a write had an unknown outcome",
+                      "requests: a read was checked against both outcomes of a write"},
+       .run = small_preset(
+           {{"requests"}, {"keys", 700}, {"small_chunks", 500}, {"failed_batches", 300}})},
       {.name = "crowds",
        .promise =
            "Large requests and bursts are all served, slow clients delay only themselves, and no "
@@ -99,13 +106,17 @@ std::vector<Scenario> small_presets() {
       {.name = "damaged_disks",
        .promise = "No acknowledged write is lost while one good copy exists, whichever files are "
                   "damaged or cannot be read for a while.",
-       .must_reach = {},
+       .must_reach = {"damage: it struck a node that was down"},
        .run = small_preset({{"damage"},
                             {"damaged_values", 350},
                             {"damaged_pages", 300},
                             {"damaged_logs", 500},
                             {"damaged_files", 300},
                             {"passing_errors", 300},
+                            {"member_changes", 150},
+                            {"placement", 150},
+                            {"two_voters", 150},
+                            {"ruin", 200},
                             {"one_voter", 250}})}};
 }
 

@@ -17,7 +17,7 @@ namespace keelson::scenarios {
 namespace {
 
 constexpr std::uint32_t kNeedsOfTest =
-    kOpenServices | kNewVersions | kTrueDate | kOneEpoch | kKeptWrites;
+    kOpenServices | kNewestVersion | kReadableValues | kTrueDate | kOneEpoch | kKeptWrites;
 
 StormRecipe recipe_or_misuse(const ClusterOptions& options) {
   Result<StormRecipe> recipe = StormRecipe::from(options);
