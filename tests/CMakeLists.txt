@@ -139,7 +139,7 @@ target_sources(simulate_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/simulate/keelso
 add_executable(gtest-specimens tools/gtest/specimens.cc tools/gtest/situations.cc)
 target_link_libraries(gtest-specimens PRIVATE keelson_gtest keelson_main GTest::gtest)
 keelson_test_options(gtest-specimens)
-add_executable(cluster-specimens tools/gtest/cluster_specimens.cc)
+add_executable(cluster-specimens tools/gtest/cluster_specimens.cc ${PROJECT_SOURCE_DIR}/tools/gtest/tutorial/outbox_test.cc)
 target_link_libraries(cluster-specimens PRIVATE keelson_gtest keelson_cluster GTest::gtest_main)
 keelson_test_options(cluster-specimens)
 if(NOT CMAKE_CROSSCOMPILING)
@@ -208,6 +208,7 @@ keelson_tests(explore_test sim/explore keelson_explore)
 keelson_tests(explored_cluster_test scenarios/node/explore keelson_explored_cluster)
 keelson_tests(walk_test scenarios/node/walk keelson_walk)
 keelson_tests(tours_test scenarios/node/tours keelson_tours)
+keelson_tests(requests_test scenarios/node/requests keelson_requests)
 
 # The proof of the probe's claim, and the program by which proof/test_traces.py compares the storms' checker with it.
 keelson_script_test(proof proof/proof_test.py)

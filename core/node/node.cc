@@ -20,6 +20,7 @@
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
 #include "core/node/key_heat.h"
+#include "core/node/key_owner.h"
 #include "core/node/keyless_guard.h"
 #include "core/node/log_repair.h"
 #include "core/node/node_calls.h"
@@ -35,9 +36,11 @@
 #include "core/node/value_repair.h"
 #include "core/placement/group_file.h"
 #include "core/placement/placement.h"
+#include "core/recovery/gap_guard.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/self_recovery.h"
 #include "core/runtime/address.h"
+#include "core/runtime/knob.h"
 #include "core/s3/jobs/expirer.h"
 #include "core/s3/jobs/janitor.h"
 #include "core/s3/s3_adapter.h"
@@ -52,6 +55,17 @@ namespace {
 
 // How long a client of SQS may wait for a message.
 constexpr Duration kReceiveWaitMax = std::chrono::seconds(20);
+
+constexpr Knob<Duration> kGiveBackAfter{"raft.give_back_after",
+                                        raft::RaftNodeOptions().give_back_after,
+                                        std::chrono::milliseconds(200)};
+constexpr Knob<std::uint32_t> kSnapshotTriesMax{"raft.snapshot_tries_max",
+                                                raft::RaftNodeOptions().snapshot_tries_max, 2};
+constexpr Knob<Duration> kVersionsKept{"coordinator.versions_kept", kv::TimestampsOptions().kept,
+                                       std::chrono::milliseconds(300)};
+constexpr Knob<Duration> kKeptAfterReader{"coordinator.kept_after_reader",
+                                          kv::TimestampsOptions().kept_after_reader,
+                                          std::chrono::milliseconds(500)};
 
 // Whether the store may have the key, by what this node has applied. It asks no other node, so a
 // new key is seen a little later. A node that does not belong to the key's group cannot say.
@@ -84,13 +98,15 @@ class Node::Adapters : public api::s3::BlobSharing {
   // What is read and written goes by `store`; the coordinator says who leads.
   Adapters(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
            const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
-           kv::Coordinator& coordinator, recovery::Repairs& repairs, api::Metrics& to_show,
+           kv::Coordinator& coordinator, recovery::Recovery& recovery, api::Metrics& to_show,
            api::RequestMemory& memory, const api::Credentials* credentials,
            const KeyRequirement& keys, const Clock& machine)
       : peer_versions(raft, transport, config.node_id),
-        s3(env.clock, env.scheduler, env.random, store, credentials,
+        guarded(store, recovery.losses(), is_read_by_name, is_read_in_order),
+        repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
+        s3(env.clock, env.scheduler, env.random, guarded, credentials,
            options_of_listener(config, env.workers, memory, machine)),
-        collectors(env, store, repairs),
+        collectors(env, guarded, recovery.repairs()),
         s3_collector(collectors.gate(s3.context()), coordinator,
                      {.interval = config.s3_collect_interval,
                       .writer_grace = config.s3_collect_grace,
@@ -100,7 +116,7 @@ class Node::Adapters : public api::s3::BlobSharing {
                   [&](const Bytes& key) { return may_have(coordinator, state, key); }),
         s3_expirer(collectors.gate(s3.context()), coordinator,
                    {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
-        dynamodb(env.clock, env.scheduler, env.random, store, credentials,
+        dynamodb(env.clock, env.scheduler, env.random, guarded, credentials,
                  {.region = api::home_region(config.region),
                   .upkeep_interval = config.dynamodb_upkeep_interval,
                   .sweep_interval = config.dynamodb_sweep_interval,
@@ -110,7 +126,7 @@ class Node::Adapters : public api::s3::BlobSharing {
         dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
         dynamodb_janitor(collectors.gate(dynamodb.context()), coordinator,
                          [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),
-        sqs(env.clock, env.scheduler, env.random, store, credentials, to_show, sqs_options(config)),
+        sqs(env.clock, env.scheduler, env.random, guarded, credentials, to_show, sqs_options(config)),
         sqs_of_janitor(collectors.gate(sqs.context())),
         sqs_janitor(sqs_of_janitor, coordinator, &topics),
         event_destinations(sqs.context()),
@@ -118,7 +134,7 @@ class Node::Adapters : public api::s3::BlobSharing {
             sqs.context(), store, coordinator, to_show,
             {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
         repair(env, {.interval = config.election_timeout, .step_time = config.request_timeout},
-               coordinator, repairs),
+               coordinator, repaired, recovery.repairs()),
         s3_guard(env, config, keys, s3, &s3),
         dynamodb_guard(env, config, keys, dynamodb),
         sqs_guard(env, config, keys, sqs),
@@ -165,11 +181,14 @@ class Node::Adapters : public api::s3::BlobSharing {
 
   api::sqs::Options sqs_options(const NodeConfig& config) {
     const auto self = config.peers.find(config.node_id);
+    const Knob<Duration> sweep_interval{"sqs.sweep_interval", api::sqs::Options().sweep_interval,
+                                        std::chrono::milliseconds(500)};
     return {.region = api::home_region(config.region),
             .follows_client_region = config.region == api::kAnyRegion,
             .public_url = config.sqs_public_url,
             .action_time = config.request_timeout,
             .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
+            .sweep_interval = sweep_interval(),
             .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
             .nodes = static_cast<std::uint32_t>(config.peers.size()),
             .is_upgraded = [this] { return peer_versions.all_speak(raft::kVersionOfStreams); },
@@ -190,6 +209,8 @@ class Node::Adapters : public api::s3::BlobSharing {
   }
 
   mutable PeerVersions peer_versions;
+  recovery::GapGuard guarded;
+  recovery::GapGuard repaired;  // The repair must get past a gap, but removes nothing for one.
   api::S3Adapter s3;
   CollectorContexts collectors;
   api::s3::Janitor s3_collector;
@@ -328,8 +349,10 @@ void Node::build_groups() {
                                            .log_bytes_max = config_.log_bytes_max,
                                            .wal_bytes_max = config_.wal_bytes_max,
                                            .compaction_interval = config_.heartbeat_interval,
+                                           .give_back_after = kGiveBackAfter(),
                                            .disk_reserve_bytes = config_.disk_reserve_bytes,
                                            .snapshot_patience = config_.election_timeout,
+                                           .snapshot_tries_max = kSnapshotTriesMax(),
                                            .balance_interval = config_.balance_interval};
   raft_ =
       std::make_unique<raft::RaftNode>(env_, node_options, *log_, *state_, *transport_, observer_);
@@ -341,6 +364,8 @@ void Node::build_groups() {
                                              .mirror_list_of = api::s3::mirror_list_of,
                                              .cluster = cluster(),
                                              .batch_hook = config_.batch_hook};
+  coordinator_options.timestamps.kept = kVersionsKept();
+  coordinator_options.timestamps.kept_after_reader = kKeptAfterReader();
   coordinator_options.read_meter = {
       .try_add = std::bind_front(&api::RequestMemory::try_add_read, request_memory_.get()),
       .wait = std::bind_front(&api::RequestMemory::admit_read, request_memory_.get())};
@@ -385,7 +410,7 @@ void Node::start_placement() {
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   adapters_ = std::make_unique<Adapters>(
-      env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_, recovery_->repairs(),
+      env_, config_, *raft_, *transport_, *state_, *heat_, *coordinator_, *recovery_,
       metrics_, *request_memory_, credentials_.empty() ? nullptr : &credentials_, *key_requirement_,
       clock_.machine());
   listeners_ = std::make_unique<Listeners>(
@@ -507,6 +532,7 @@ void Node::drain(Deadline deadline, const std::function<void()>& on_drained) {
   value_repair_->stop();
   state_replacement_->stop();
   log_repair_->stop();
+  recovery_->losses().stop();
   self_recovery_->stop();
   placement_->stop();
   recovery_->epochs().stop();

@@ -8,6 +8,8 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
+#include "core/kv/lost_value.h"
+#include "core/runtime/knob.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
 #include "core/sqs/jobs/queue_repair.h"
@@ -18,7 +20,8 @@ namespace {
 
 // The default group's log goes to every machine. Beyond this number a finding is stored without
 // its item, which only the node's log has then.
-constexpr std::size_t kFindingsWithItemsMax = 1000;
+constexpr Knob<std::size_t> kFindingsWithItemsMax{"node.repair_job.findings_with_items_max", 1000,
+                                                  2};
 
 // If shards may have moved since the loss, any of them may come from a recovered group, and any two
 // may have been in different groups.
@@ -96,9 +99,18 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   };
   const kv::ShardMap map = coordinator_.shards();
   TRY(const bool has_moved, may_have_moved(order, map));
-  api::RepairPass pass({.store = coordinator_,
+  std::vector<api::RepairedShard> shards = shards_to_repair(map, order, has_moved);
+  for (api::RepairedShard& shard : shards) {
+    const GroupId group = map.group_of(shard.range.from);
+    if (!order.recovered.contains(group)) continue;
+    TRY(const Deadline deadline, next_step(order));
+    TRY(const auto gaps,
+        coordinator_.client().read(group, {.keys = {Bytes(kv::kGapsRow)}}, deadline));
+    shard.has_gaps = gaps.values.at(0).has_value();
+  }
+  api::RepairPass pass({.store = store_,
                         .random = env_.random,
-                        .shards = shards_to_repair(map, order, has_moved),
+                        .shards = std::move(shards),
                         .next_step = [&] { return next_step(order); },
                         .report = note});
   // A full disk gets space only from the collectors. So what they wait for may use the reserve.
@@ -153,7 +165,7 @@ Result<void> RepairJob::report(recovery::Finding finding, Deadline deadline) {
   };
   if (reported_.contains(line())) return {};
   env_.log.event("repair", line());
-  if (reported_.size() >= kFindingsWithItemsMax && !finding.item.empty()) {
+  if (reported_.size() >= kFindingsWithItemsMax() && !finding.item.empty()) {
     finding.item.clear();
     finding.text = "there are more findings of this kind in the log of the leader of g0";
     if (reported_.contains(line())) return {};

@@ -519,7 +519,7 @@ Outcome<void> S3Adapter::authenticate(const HttpRequest& http, const Request& re
 
 HttpResponse S3Adapter::answer(const HttpRequest& http, const std::string& id,
                                const Refusal& refusal) const {
-  const auto& [error, message, headers, region] = refusal;
+  const auto& [error, message, headers, region, is_outdated] = refusal;
   HttpResponse response{.status = error.status, .headers = headers};
   response.headers.add("Content-Type", "application/xml");
   if (error.status == 405 && response.headers.find("Allow") == nullptr)
@@ -537,7 +537,7 @@ HttpResponse S3Adapter::answer(const HttpRequest& http, const std::string& id,
 
 HttpResponse S3Adapter::refusal(const HttpRequest& head, int status,
                                 std::string_view message) const {
-  const ErrorType& busy = message == kShortOfMemory ? error::slow_down : error::service_unavailable;
+  const ErrorType& busy = head.lacks_memory ? error::slow_down : error::service_unavailable;
   const ErrorType& kind = status == 413   ? error::entity_too_large
                           : status == 403 ? error::access_denied
                           : status == 408 ? error::request_timeout

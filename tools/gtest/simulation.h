@@ -13,6 +13,7 @@ struct SimulatedTest {
   std::function<void(scenarios::RunContext&)> body;
   // Returns whether the program has a test of that name. It may be null.
   bool (*has_test)(const std::string& name) = nullptr;
+  bool has_fixture_failed = false;
 };
 
 // A run is discarded if its arguments miss a precondition. A whole test never is.
@@ -30,5 +31,10 @@ TestVerdict run_seeds(const SimulatedTest& test);
 // dead process, which would not run in reality. REQUIRES: called from within a test's body.
 void fail_run(const char* file, int line, const char* message);
 [[noreturn]] void skip_run(const char* message);
+
+// Adds to the counts of the present run. Unlike those of a Report, their names need not last.
+void add_counts(const scenarios::Evidence::Counts& counts);
+// True if the present run is from a file of 0.8, whose ClusterStorm generated other values.
+bool replays_file_of_0_8();
 
 }  // namespace keelson::gtest

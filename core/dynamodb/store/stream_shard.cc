@@ -8,6 +8,7 @@
 #include "core/aws/bulk_removal.h"
 #include "core/aws/keys.h"
 #include "core/dynamodb/store/table_keys.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::dynamodb {
 
@@ -16,7 +17,7 @@ namespace {
 constexpr std::size_t kNonceOctets = 7;
 constexpr std::size_t kSequenceOctets = 12;
 constexpr std::uint32_t kPositions = 100;  // A transaction has at most this many actions.
-constexpr std::size_t kChangesPerBatch = 1000;
+constexpr Knob<std::size_t> kChangesPerBatch{"dynamodb.stream_shard.changes_per_batch", 1000, 2};
 constexpr std::size_t kRecordPageBytes = 1 << 20;
 
 void append_sequence(Bytes& out, SequenceNumber number) {
@@ -100,7 +101,7 @@ Outcome<StreamShard::Unnumbered> StreamShard::scan_unnumbered(std::uint64_t unti
   Bytes to = from;
   append_number(to, until + 1);
   // A scan that is cut short may find only rows that were committed after the time where it ends.
-  for (std::size_t limit = kChangesPerBatch;; limit *= 2) {
+  for (std::size_t limit = kChangesPerBatch();; limit *= 2) {
     TRY(kv::ScanReply reply, store_.scan({.from = from, .to = to, .rows_limit = limit}, deadline));
     Unnumbered found{.ready = {}, .complete_to = until};
     const bool is_cut = reply.covered_to != to;
@@ -128,7 +129,7 @@ Outcome<bool> StreamShard::give_numbers(const std::vector<kv::ScannedRow>& rows,
   std::vector<kv::Mutation> mutations;
   for (const kv::ScannedRow& row : rows) {
     const std::uint64_t version = row.value.version;
-    if (mutations.size() >= 2 * kChangesPerBatch && version != bounds.last.version) break;
+    if (mutations.size() >= 2 * kChangesPerBatch() && version != bounds.last.version) break;
     const Bytes id = row.key.substr(prefix_.size() + 1);
     bounds.last = number_after(bounds.last, version, static_cast<unsigned char>(id.back()));
     mutations.push_back({numbered_key(bounds.last), row.value.value + id});
@@ -153,30 +154,49 @@ Outcome<StreamShard::Page> StreamShard::read(std::optional<SequenceNumber> after
     TRY(std::vector<StreamRecord> records,
         scan_numbered({start.version, start.position + 1}, {UINT64_MAX}, limit, kRecordPageBytes,
                       deadline));
-    std::vector<Bytes> keys{prefix_ + kBoundsRow};
+    std::vector<Bytes> keys;
     for (const StreamRecord& record : records) keys.push_back(prefix_ + kChangeRow + record.id);
+    keys.push_back(prefix_ + kBoundsRow);
     // The bounds are read after the scan, so they show any trimming that has shortened it.
-    TRY(auto found, store_.get(std::move(keys), deadline));
-    TRY(const Bounds bounds, decode_bounds(found[0]));
+    TRY(auto found, store_.get_around_lost(keys, deadline));
+    TRY(const Bounds bounds, decode_bounds(found.back()));
     if (bounds.trimmed > start) {
       if (after) return trimmed_data();
       start = bounds.trimmed;
       if (records.empty() || records.front().number <= start) continue;
     }
-    for (std::size_t i = 0; i < records.size(); ++i) {
-      if (!found[i + 1]) return internal_error("A stream record is missing");
-      records[i].record = std::move(found[i + 1]->value);
-    }
-    const SequenceNumber end = records.empty() ? start : records.back().number;
-    return Page{std::move(records), end};
+    return fill({{}, start}, std::move(records), std::move(found), deadline);
   }
+}
+
+// Adds the records with their changes, up to a loss that is not accepted.
+Outcome<StreamShard::Page> StreamShard::fill(Page page, std::vector<StreamRecord> records,
+                                             TableStore::Values changes, Deadline deadline) {
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (!changes[i]) return internal_error("A stream record is missing");
+    const SequenceNumber number = records[i].number;
+    if (is_lost_row(*changes[i])) {
+      TRY(const bool is_accepted, store_.is_loss_accepted(prefix_ + kChangeRow + records[i].id,
+                                                          changes[i]->version, deadline));
+      if (!is_accepted && i > 0) break;
+      if (!is_accepted) {
+        return internal_error(kv::stopped_at_loss("The stream record " + number.to_string()));
+      }
+      page.lost.push_back(number);
+    } else {
+      records[i].record = std::move(changes[i]->value);
+      page.records.push_back(std::move(records[i]));
+    }
+    page.end = number;
+  }
+  return page;
 }
 
 Outcome<void> StreamShard::trim(kv::Timestamp before, Deadline deadline) {
   while (first_.version < before.value) {
     TRY(Bounds bounds, read_bounds(deadline));
     TRY(const std::vector<StreamRecord> records,
-        scan_numbered(first_, {before.value}, kChangesPerBatch, kRemovedBytesMax, deadline));
+        scan_numbered(first_, {before.value}, kChangesPerBatch(), kRemovedBytesMax, deadline));
     if (records.empty()) break;
     std::vector<kv::Mutation> mutations;
     for (const StreamRecord& record : records) {

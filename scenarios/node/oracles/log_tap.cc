@@ -46,6 +46,12 @@ LogTap::LogTap(sim::Machine& machine, NodeId node, RaftChecks& raft, Report& rep
 
 void LogTap::on_write(const sim::Machine&, const std::string& path, std::uint64_t offset,
                       BytesView bytes) {
+  const auto is_in_log = [](const sim::DiskHarm& harm) { return harm.path.ends_with(".log"); };
+  if (path.starts_with("ROLLBACK") && std::ranges::any_of(machine_.disk().harms(), is_in_log)) {
+    has_lost_end_ = true;
+    raft_.on_log_shortened(node_);
+    for (auto& [number, segment] : segments_) segment.said_to = 0;
+  }
   const auto number = segment_number(path);
   if (!number) return;
   // A value is repaired in a segment that was told for good.

@@ -6,11 +6,13 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/raft/epoch.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
 
 void ProbeClaim::leads(NodeId node, raft::Term term, sim::TrueTime now) {
+  node = machine_of(node);  // A recovery may make a sibling the leader, which its machine then is.
   // Nearly every call is a heartbeat of the present leader, which is the last of the list.
   for (auto reign = reigns_.rbegin(); reign != reigns_.rend(); ++reign) {
     if (reign->node == node && reign->term == term) return;
@@ -37,6 +39,8 @@ std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
   }
   for (auto reign = reigns_.rbegin(); reign != reigns_.rend(); ++reign) {
     if (reign->node == probe.node || reign->term <= *own || reign->since > probe.end) continue;
+    const bool is_of_later_epoch = raft::epoch_of(reign->term) > raft::epoch_of(*own);
+    if (is_of_later_epoch && given_up_.contains(probe.node)) continue;
     if (reign->since >= probe.start) {
       ++contested_200_;
       continue;

@@ -18,6 +18,7 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/test_worker.h"
 #include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
@@ -49,18 +50,39 @@ Result<void> check_before(GateOptions& options) {
   if (fs::equivalent(options.before, ".", error) ||
       fs::equivalent(options.before, kThisProgram, error))
     return refuse("is the present build, and would excuse every failure");
+  for (const ScenarioSpec& each : options.scenarios) {
+    if (each.is_test() &&
+        fs::equivalent(program_in_build(options.before, each.program), each.program, error))
+      return refuse("leads to the present test program, and would excuse every failure");
+  }
+  const auto tests = std::ranges::count_if(options.scenarios, &ScenarioSpec::is_test);
   const auto described = std::ranges::count_if(options.scenarios, &ScenarioSpec::is_described);
   if (!fs::is_directory(options.before, error)) {
     if (described == 0) return files::check_executable(options.before);
     return refuse("is no folder; name a checkout of the code before the change");
   }
-  if (described > 0 && described == std::ssize(options.scenarios)) return {};
+  if (described + tests > 0 && described + tests == std::ssize(options.scenarios)) return {};
   return refuse("is a folder; built-in scenarios need the earlier build of this program");
 }
 
-int gate(GateFlags flags, const Policy& policy) {
+Result<std::vector<ScenarioSpec>> named_scenarios(std::vector<std::string> arguments,
+                                                  const ScenarioFlags& flags) {
+  if (!flags.command.words.empty()) arguments.emplace(arguments.begin());
+  if (arguments.empty() && (flags.has_faults() || flags.storm != StormChoice()))
+    return Error{ErrorCode::invalid_argument,
+                 "a flag such as --faults needs --scenario, as in --scenario storm"};
+  std::vector<ScenarioSpec> all;
+  for (const std::string& argument : arguments) {
+    TRY(const std::vector<ScenarioSpec> chosen, flags.scenarios_of(argument));
+    if (const auto scenario = look_up_scenario(chosen.front()); !scenario) return scenario.error();
+    all.insert(all.end(), chosen.begin(), chosen.end());
+  }
+  return all;
+}
+
+int gate(GateFlags flags, const ScenarioFlags& shared) {
   GateOptions& options = flags.options;
-  options.policy = policy;
+  options.policy = shared.policy;
   options.policy.has_earlier_build = !options.before.empty();
   const std::int64_t usual_ms = options.seeds == 0 ? 60'000 : kNoTimeLimit;
   const TimeLimit limit(flags.time.count() > 0 ? flags.time.count() : usual_ms);
@@ -75,16 +97,9 @@ int gate(GateFlags flags, const Policy& policy) {
       return usage("--shard: '" + flags.shard + "' is not I/N with I < N");
     }
   }
-  if (!command_of_flags().words.empty()) flags.scenarios.emplace(flags.scenarios.begin());
-  if (has_faults_flag() && flags.scenarios.empty()) return usage("--faults needs --scenario");
-  for (const std::string& argument : flags.scenarios) {
-    const auto chosen = chosen_scenario(argument);
-    if (!chosen) return usage(chosen.error().message);
-    options.scenarios.push_back(*chosen);
-    if (const auto scenario = look_up_scenario(*chosen); !scenario) {
-      return usage(scenario.error().message);
-    }
-  }
+  const auto scenarios = named_scenarios(flags.scenarios, shared);
+  if (!scenarios) return usage(scenarios.error().message);
+  options.scenarios = *scenarios;
   if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
   const auto usable =
       check_flags({{"--before", check_before(options)},
@@ -126,7 +141,7 @@ int merge(const MergeFlags& flags, const Policy& policy) {
 
 }  // namespace
 
-void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
+void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
   const auto flags = std::make_shared<GateFlags>();
   GateOptions& options = flags->options;
   options.base = "keelson";
@@ -135,7 +150,9 @@ void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
       .by_default("60s without --seeds");
   command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
       .by_default("as many as fit in --time");
-  command.add("--scenario NAME", flags->scenarios, "Run only this scenario; may be repeated")
+  command
+      .add("--scenario NAME", flags->scenarios,
+           "Run only this scenario or test program; may be repeated")
       .by_default("all");
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command
@@ -162,7 +179,7 @@ void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
            "Share of the passing seeds that run twice, to check determinism")
       .range(0, 100);
   add_limit(command, flags->limit);
-  add_scenario_flags(command);
+  add_scenario_flags(command, shared);
   if (this_program().read_scenario != nullptr) {
     add_coverage_flag(command, options.coverage_file);
     command.add_switch("--no-controls", options.skips_controls, "Do not look for blind spots");
@@ -171,11 +188,11 @@ void add_gate(cli::Command& app, Command& chosen, const Policy& policy) {
   command.add("--out DIR", options.out_directory, "Directory for failures and the report so far");
   command.add_switch("--verbose", options.verbose, kVerboseHelp);
   command.add_switch("--json", options.json, "Print the result as one JSON object");
-  command.on_chosen([&chosen, &policy, command, flags] {
+  command.on_chosen([&chosen, &shared, command, flags] {
     for (const cli::Flag& flag : command.flags()) {
       if (flag.name == "--regressions" && flag.value) flags->options.are_regressions_named = true;
     }
-    chosen = [&policy, flags] { return gate(*flags, policy); };
+    chosen = [&shared, flags] { return gate(*flags, shared); };
   });
 }
 

@@ -201,7 +201,8 @@ std::string say_scenario(const Summary& each, const GateReport& report, ExitCode
   std::string text =
       fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario.name(),
                   each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
-  if (each.evidence.is_counted) text += "  evidence: " + say_evidence(each) + "\n";
+  if (each.evidence.is_counted || each.scenario.is_test())
+    text += "  evidence: " + say_evidence(each) + "\n";
   for (const std::string& line :
        {say_controls(each.controls), say_coverage(each), say_left_out(each)}) {
     if (!line.empty()) text += " " + line + "\n";
@@ -374,13 +375,14 @@ std::string say_other_builds(const GateReport& report, const Summary& all) {
 }  // namespace
 
 std::string to_text(const GateReport& report, bool is_verbose) {
-  const auto is_file = [](const Summary& each) {
-    return each.evidence.is_counted || (each.seeds == 0 && each.has_failed());
+  const auto is_of_user = [](const Summary& each) {
+    return each.evidence.is_counted || each.scenario.is_test() ||
+           (each.seeds == 0 && each.has_failed());
   };
   const bool is_full =
       is_verbose ||
       std::ranges::any_of(report.shards, [](const Shard& each) { return each.baseline_ms > 0; }) ||
-      std::ranges::any_of(report.scenarios, is_file);
+      std::ranges::any_of(report.scenarios, is_of_user);
   const Summary all = judge(report);
   const ExitCode code = exit_code(report);
   std::string text =

@@ -1,6 +1,7 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/built_in_storms.h"
+#include "tools/simulate/keelson_sim/cluster_file.h"
 #include "tools/simulate/keelson_sim/doctor_command.h"
 #include "tools/simulate/keelson_sim/init_command.h"
 #include "tools/simulate/keelson_sim/keys_command.h"
@@ -21,12 +22,13 @@ int main(int argc, char** argv) {
   keelson-sim run --seeds 100 -- COMMAND    Find a seed that makes a flaky test fail
   keelson-sim run --seeds 10 FILE           Run storms over a scenario file or a Compose file
 )";
-  parts.more_commands.push_back(simulate::add_init);
+  parts.add_init = simulate::add_init;
   parts.more_commands.push_back(simulate::add_doctor);
   parts.more_commands.push_back(simulate::add_refused);
   parts.more_commands.push_back(simulate::add_config);
   parts.more_commands.push_back(simulate::add_keys);
   parts.read_scenario = simulate::read_scenario_file;
+  parts.storm.read_file = simulate::read_cluster_file;
   parts.digest_inputs = simulate::digest_inputs_of_file;
   parts.debug_processes = simulate::debug_packaged_programs;
   parts.host_limits = simulate::missing_abilities;

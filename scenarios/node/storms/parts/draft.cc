@@ -6,10 +6,26 @@
 #include <algorithm>
 
 #include "scenarios/faults/fault_table.h"
+#include "scenarios/stage/test_events.h"
 
 namespace keelson::scenarios {
 
 namespace {
+
+PartsEvent count_parts(const std::vector<const StormPart*>& parts, Report& report) {
+  // A report keeps only a view of a count's name.
+  static const auto counts = [] {
+    std::map<std::string_view, std::string> all;
+    for (const StormPart& part : storm_parts()) all[part.name] = concat({kCountOfPart, part.name});
+    return all;
+  }();
+  std::vector<std::string_view> names;
+  for (const StormPart* const part : parts) {
+    names.push_back(part->name);
+    report.count(counts.at(part->name));
+  }
+  return {fmt::to_string(fmt::join(names, ", "))};
+}
 
 template <typename... Arguments>
 void append_call(std::function<void(Arguments...)>& calls, std::function<void(Arguments...)> next) {
@@ -17,13 +33,6 @@ void append_call(std::function<void(Arguments...)>& calls, std::function<void(Ar
     if (earlier) earlier(arguments...);
     next(arguments...);
   };
-}
-
-void spare_durable_data(FaultProfile& profile) {
-  for (std::size_t number = 0; number < kFaultKinds; ++number) {
-    const auto kind = static_cast<FaultKind>(number);
-    if (row_of(kind).has(FaultRow::damages)) profile.set(kind, 0);
-  }
 }
 
 }  // namespace
@@ -37,9 +46,12 @@ StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWis
     if (part->add != nullptr) part->add(*this);
   }
   // Random faults and shapes must keep the guarantees, too.
-  if (needs(kNewVersions)) options.has_old_nodes = false;
+  if (needs(kNewVersions) || needs(kNewestVersion)) {
+    options.has_old_nodes = has("mixed_versions");
+    options.oldest_version = raft::kVersionOfCachedRules;
+  }
   if (needs(kRunningClocks)) options.profile.set(FaultKind::freeze_clock, 0);
-  if (needs(kFaultBudget)) spare_durable_data(options.profile);
+  if (needs(kFaultBudget)) spare_durable_data();
   if (options.shards) std::ranges::copy(shard_keys, std::back_inserter(options.shards->keys));
 }
 
@@ -53,14 +65,11 @@ void StormDraft::run() {
     for (const auto& change : flags) change(config);
   });
   for (const auto& add : additions) add(storm);
-  std::vector<std::string_view> names;
-  names.reserve(parts.size());
-  for (const StormPart* const part : parts) names.push_back(part->name);
-  const std::string list = fmt::format("parts: {}", fmt::join(names, ", "));
-  if (access.nodes) context.world.trace().remark(list);  // A crash has no message to add it to.
+  const PartsEvent list = count_parts(parts, context.report);
+  if (access.nodes) context.world.trace().note(0, list);  // A crash has no message to add it to.
   storm.run();
   stop_machines(context.world);
-  if (!names.empty()) context.report.add_to_failure(" (" + list + ")");
+  if (!parts.empty()) context.report.add_to_failure(" (" + sentence_of(list) + ")");
 }
 
 bool StormDraft::has(std::string_view part) const {
@@ -89,6 +98,13 @@ void StormDraft::add_workload(WorkloadDemands demands,
   additions.emplace_back([demands = std::move(demands), make = std::move(make)](Storm& storm) {
     storm.add(make(storm), demands);
   });
+}
+
+void StormDraft::spare_durable_data() {
+  for (std::size_t number = 0; number < kFaultKinds; ++number) {
+    const auto kind = static_cast<FaultKind>(number);
+    if (row_of(kind).has(FaultRow::damages)) options.profile.set(kind, 0);
+  }
 }
 
 StormOptions small_storm() {
