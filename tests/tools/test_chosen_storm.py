@@ -55,7 +55,8 @@ def test_only_the_named_faults_strike_and_roles_find_their_nodes(gate):
 
 @pytest.mark.parametrize("script", ["at 0s: wiped_disk n1; at 0s: wiped_disk n2", "at 0s: kill former_leader"])
 def test_a_line_that_never_strikes_is_vacuous(gate, script):
-    assert "never struck" in gate("run", "storm", "--parts", "none", "--script", script, "--length", "1", expect=4).stdout
+    flags = ("--parts", "none", "--script", script, "--length", "1", "--seeds", "5")
+    assert "never struck" in gate("run", "storm", *flags, expect=4).stdout
 
 
 @pytest.mark.parametrize("flags, words", [

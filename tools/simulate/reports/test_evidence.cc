@@ -110,7 +110,7 @@ UnmetWishes wishes_in(const TestCounts& counts, std::uint64_t seeds) {
                   fmt::format(fmt::runtime(sentence), name));
     }
   };
-  add_zeros(scenarios::kCountOfScriptedFault, 0,
+  add_zeros(scenarios::kCountOfScriptedFault, kSeedsOfWish,
             "a line of the script with '{}' never struck, or had no effect");
   add_zeros(
       scenarios::kCountOfWantedFault, kSeedsOfWish,

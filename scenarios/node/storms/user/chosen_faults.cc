@@ -60,7 +60,7 @@ ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultP
 ChosenFaults::~ChosenFaults() = default;
 
 void ChosenFaults::start() {
-  end_ = last_strike_ = world_.now() + recipe_.options.faults.span;
+  last_strike_ = world_.now() + recipe_.options.faults.span;
   watch_roles();
   script_ = std::make_unique<Runner>(*this, recipe_.script);
   script_->start();
@@ -77,7 +77,8 @@ bool ChosenFaults::strike(const std::string& fault) {
 
 bool ChosenFaults::are_over() const {
   // A line cannot strike in a calm that an episode has left behind.
-  return (script_->is_done() || !storm_.is_raging()) && world_.now() >= end_;
+  return (script_->is_done() || !storm_.is_raging()) &&
+         world_.now() >= std::max(end_, last_strike_);
 }
 
 void ChosenFaults::count_evidence() const {
@@ -101,6 +102,8 @@ void ChosenFaults::count_evidence() const {
 
 void ChosenFaults::watch_roles() {
   if (storm_.nemesis().is_over()) return;
+  if (storm_.nemesis().is_held() && world_.now() < end_)
+    storm_.context().report.warn("a part has calmed the storm, and ended a chosen fault early");
   if (const auto present = storm_.latest_leader(); present && present != leader_) {
     former_leader_ = std::exchange(leader_, present);
     // The usual probes are too rare to meet a leader that a line has just deposed.
