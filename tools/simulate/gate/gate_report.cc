@@ -265,7 +265,9 @@ void add_missing_work(const GateReport& report, std::vector<std::string>& vacuit
     if (each.seeds > 0 || each.has_failed()) without_seeds.erase(each.scenario.name());
   }
   for (const std::string& name : without_seeds) {
-    vacuities.push_back(name + ": " + say_time_of_baseline(report).value_or("no seed was run; raise --seeds or --time"));
+    vacuities.push_back(
+        name + ": " +
+        say_time_of_baseline(report).value_or("no seed was run; raise --seeds or --time"));
   }
 }
 

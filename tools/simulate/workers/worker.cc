@@ -278,9 +278,10 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
     const CrashReports reports([&](const Crash& crash) { in_progress.report(crash); });
     Watchdog watchdog(times);
     const scenarios::Search* const search = search_of(in_progress.scenario);
-    watchdog.show_progress_of(!in_progress.is_before_seed ? fmt::format("seed {}", in_progress.job.seed)
-                              : search != nullptr         ? "the baseline"
-                                                          : "calibration");
+    watchdog.show_progress_of(!in_progress.is_before_seed
+                                  ? fmt::format("seed {}", in_progress.job.seed)
+                              : search != nullptr ? "the baseline"
+                                                  : "calibration");
     options.on_world = [&, also = options.on_world](sim::World* world) {
       if (also) also(world);
       if (world == nullptr) in_progress.count_evidence();
@@ -302,8 +303,11 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
 scenarios::Search::Run runs_for_search(const scenarios::Scenario& scenario, const Job& job,
                                        const OnEnd& on_end, bool is_before_seed = false) {
   return [&, is_before_seed](sim::Choices& choices) {
-    RunInProgress in_progress{
-        .scenario = scenario, .job = job, .choices = choices, .on_end = on_end, .is_before_seed = is_before_seed};
+    RunInProgress in_progress{.scenario = scenario,
+                              .job = job,
+                              .choices = choices,
+                              .on_end = on_end,
+                              .is_before_seed = is_before_seed};
     return run_guarded(in_progress, choices, {}, job.times);
   };
 }
@@ -333,7 +337,8 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
   return outcome;
 }
 
-std::vector<scenarios::SuitePart> plan_parts(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+std::vector<scenarios::SuitePart> plan_parts(const scenarios::Scenario& scenario, const Job& job,
+                                             const OnEnd& on_end) {
   scenarios::Search* const search = search_of(scenario);
   if (search == nullptr || !job.plans) return {};
   recorder_of(scenario)->policy_of_job = job.policy;
@@ -348,7 +353,8 @@ Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, cons
   run_baseline(scenario, job, on_end);
   outcome.build = tested_build(job.scenario);
   add_findings_of_preparation(scenario, outcome);
-  if (const auto* const search = search_of(scenario)) outcome.files_of_baseline = search->files_of_baseline();
+  if (const auto* const search = search_of(scenario))
+    outcome.files_of_baseline = search->files_of_baseline();
   return outcome;
 }
 
