@@ -109,6 +109,7 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"changing_settings", "storm: a node started with other settings"},
       {"small_knobs", "storm: a knob was small"},
       {"ruin", "ruin: power was lost in a checkpoint"},
+      {"ruin", "ruin: an object was read"},
       {"recovery", "oracles: a log was followed into a new epoch"},
       {"partial_restore", "all protocols: a partial backup was restored"}};
   for (const auto& [part, path] : paths) {

@@ -26,7 +26,8 @@ void LeaseChecks::look(GroupId group) {
     ++seen_;
     // A majority that a recovery has given up may still run.
     const raft::Epoch epoch = raft::epoch_of(node->raft().core(group).current_term());
-    if (!holder || epoch != holders_epoch) {
+    if (epoch < holders_epoch) continue;
+    if (!holder || epoch > holders_epoch) {
       holder = number;
       holders_epoch = epoch;
       continue;

@@ -32,8 +32,7 @@ CopyCensus::Options census_options(const Storm& storm, const StormDraft& draft) 
   if (options.operations && options.changes_members()) {
     voters = std::min(voters, options.operations->voters_least);
   }
-  return {voters, options.places_groups || options.changes_members() || options.shards.has_value(),
-          harms_states(draft)};
+  return {voters, options.places_groups || options.changes_members(), harms_states(draft)};
 }
 
 class Damage : public DrawnEpisode {
@@ -279,10 +278,12 @@ class Damage : public DrawnEpisode {
                            fmt::format("a backup got {} {:.200}", response.status, response.body));
     }
     for (const auto& [name, body] : vault_.objects) {
-      if (response.body.find(body.substr(0, storm_.config().s3_chunk_bytes)) != Bytes::npos)
-        continue;
-      context_.fail("damage", "backup",
-                    fmt::format("a backup lacks {}, of which a disk had a good copy", name));
+      const std::size_t chunk = storm_.config().s3_chunk_bytes;
+      for (std::size_t at = 0; at < body.size(); at += chunk) {
+        if (response.body.find(body.substr(at, chunk)) != Bytes::npos) continue;
+        context_.fail("damage", "backup",
+                      fmt::format("a backup lacks {}, of which a disk had a good copy", name));
+      }
     }
   }
 

@@ -28,7 +28,7 @@ enum Guarantee : std::uint32_t {
   kFreeListeners = 1 << 11,   // No listener reaches its limit of connections.
   kFaultBudget = 1 << 12,     // No part has used up the damage that a group survives.
   kReadableValues = 1 << 13,  // Every row has a good copy.
-  kOneEpoch = 1 << 14,        // No recovery begins a new log.
+  kOneEpoch = 1 << 14,        // No recovery begins a new log while workloads run.
   kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
   kCloseClocks = 1 << 16,     // A node knows the date even before it has heard a peer.
   kNewestVersion = 1 << 17,   // All nodes are of this release.

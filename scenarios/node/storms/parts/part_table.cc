@@ -91,7 +91,9 @@ std::vector<StormPart> shape_rows() {
     {"three_groups", add_three_groups, 0},
     {"many_groups", add_many_groups, 30},
     {"shared_port", add_shared_port, 200},
-    {"mixed_versions", add_mixed_versions, 70, 0, kNewestVersion},
+    {"mixed_versions", add_mixed_versions, 40, 0, kNewestVersion},
+    // It keeps out the parts whose features are newer than the oldest protocol.
+    {"old_versions", nullptr, 90, 0, kNewVersions, {{"mixed_versions"}}},
     {"failed_batches", add_failed_batches, 100},
     {"changing_settings", add_changing_settings, 300},
     {"small_knobs", add_small_knobs, 500},

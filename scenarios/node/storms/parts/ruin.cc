@@ -7,6 +7,7 @@
 
 #include "core/s3/store/records.h"
 #include "scenarios/node/clients/cluster_client.h"
+#include "scenarios/node/routines/routine.h"
 #include "scenarios/node/storms/harm/disk_spots.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/parts/drawn_episode.h"
@@ -17,7 +18,9 @@ namespace {
 
 class Ruin : public DrawnEpisode {
  public:
-  Ruin(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "wrecker") {
+  Ruin(Storm& storm, StormDraft& draft)
+      : DrawnEpisode(storm, draft, "wrecker"),
+        may_have_chunks_(draft.has("small_chunks") || draft.has("changing_settings")) {
     storm.keep_all_nodes();
   }
 
@@ -105,8 +108,9 @@ class Ruin : public DrawnEpisode {
       if (!reply.is_done() || unknown_.contains(name)) continue;
       context_.report.reached("ruin: an object was read");
       const Bytes key = api::s3::object_record_key(kBucket, name);
-      // The repair removes an object whose chunks or bucket are lost.
-      const kv::KeyRange needed = reply.value ? kv::KeyRange{key, key + '\0'} : kv::KeyRange();
+      // The repair removes an object whose bucket or chunks are lost, and chunks lie anywhere.
+      kv::KeyRange needed{key, key + '\0'};
+      if (!reply.value) needed = may_have_chunks_ ? kv::KeyRange() : keys_of(kBucket);
       if (reply.value == value || operator_.has_listed(needed)) continue;
       context_.fail(
           "damage", reply.value ? "an old value" : "a silent loss",
@@ -114,6 +118,7 @@ class Ruin : public DrawnEpisode {
     }
   }
 
+  const bool may_have_chunks_;
   RepairOperator operator_{storm_, chance_};
   std::map<std::string, Bytes> values_;
   std::set<std::string> unknown_;  // A write of these objects may take effect at any time.
