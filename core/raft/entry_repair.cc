@@ -31,7 +31,9 @@ EntryAnswer EntryRepair::answer(const Raft& core, LogIndex applied, NodeId asker
   EntryAnswer said{.term = core.current_term(), .incarnation = core.incarnation()};
   const Log& log = core.log();
   const bool is_in_log = log.contains(entry.index, entry.term);
-  const bool may_judge = is_on_its_own(core, now) && epoch_of(said.term) == epoch_of(entry.term);
+  // A replica that waits for the first snapshot of an epoch has none of its entries.
+  const bool may_judge = !core.leader_is_alive(now) && core.promises_are_durable() &&
+                         epoch_of(said.term) == epoch_of(entry.term);
   if (is_in_log && log.has_intact(entry.index)) {
     said.kind = Kind::has_entry;
     said.data = log.at(entry.index).data;

@@ -59,7 +59,10 @@ Result<void> Salvage::begin_merge(GroupId group) {
   if (is_needed(group)) {
     SOMETIMES(env_.marks, "recovery: rows were salvaged");
     TRY(unsure, unsure_rows(group));
-    TRY(state_.set_aside_state().salvage(group, unsure ? &*unsure : nullptr));
+    const auto saved = state_.set_aside_state().salvage(group, unsure ? &*unsure : nullptr);
+    // The new database is damaged, too. The next start makes another, and keeps the old one.
+    if (!saved && saved.error().code == ErrorCode::corrupt) restart_soon();
+    TRY(saved);
     missing = state_.set_aside_state().missing(group);
   }
   if (!missing) return Error{ErrorCode::io_error, "the saved rows cannot be read"};

@@ -214,6 +214,7 @@ void Facts::on_commit(const Observed& node, raft::LogIndex before, const VoterSe
   };
   if (node.commit_index <= before || std::ranges::none_of(leaders_, is_this_disk)) return;
   const std::size_t length = length_at(node.commit_index);
+  if (!node.leads && length <= applied_[node.epoch()].size()) return;  // A snapshot has told it.
   if (node.terms.at(length - 1) != node.term) {
     if (length <= applied_[node.epoch()].size()) return;  // A follower may have told it.
     return fail("safe commit",

@@ -180,9 +180,10 @@ class DamageTrial : public DamageBench {
     return true;
   }
 
-  // A listing has every object, or fails.
+  // A listing has every object, or says that it has not.
   void check_listing() {
     const HttpResponse listing = cluster.ask({.target = "/data"});
+    if (listing.body.find("<IsTruncated>true") != Bytes::npos) return;
     for (const std::string& name : all_objects()) {
       EXPECT_TRUE(listing.status != 200 || listing.body.find(">" + name + "<") != Bytes::npos)
           << name;
