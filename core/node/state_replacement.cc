@@ -72,10 +72,15 @@ void StateReplacement::replace_damaged_state() {
     if (damage.is_corrupt(group)) damaged.push_back(group);
   }
   damage.forget_io_errors();
-  if (damage.groups().empty() || raft_.group_that_needs_this_node()) return;
+  // A group of two always needs both, so it has to pause for the replacement.
+  const auto must_wait = [this] {
+    const auto group = raft_.group_that_needs_this_node();
+    return group && raft_.core(*group).configuration().voters_count() > 2;
+  };
+  if (damage.groups().empty() || must_wait()) return;
   if (!are_checked(damaged)) return;
   for (const GroupId group : held) hand_over(group);
-  if (!are_checked(held) || raft_.group_that_needs_this_node()) return;
+  if (!are_checked(held) || must_wait()) return;
   SOMETIMES(env_.marks, "node: a damaged state was given up for a checked one");
   raft_.end_with_damaged_state({ErrorCode::corrupt, problem()});
 }

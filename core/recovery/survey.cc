@@ -68,10 +68,13 @@ bool Survey::is_lost(GroupId group) const {
   if (is_being_created(*this, group)) return false;
   const std::vector<const Replica*> replicas = replicas_of(group);
   const raft::Epoch epoch = epoch_of(group);
-  const auto is_whole = [this](const Replica* one) {
-    return one->has_data && !one->is_damaged && !is_outdated(*one);
+  const Replica* const best = best_replica(group);
+  // Only a leader replaces a damaged state, and a learner cannot become one.
+  const auto is_whole = [&](const Replica* one) {
+    const bool may_lead = one->may_stand || best->configuration.is_voter(one->node);
+    return may_lead && one->has_data && !one->is_damaged && !is_outdated(*one);
   };
-  if (best_replica(group) != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
+  if (best != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
   return std::none_of(replicas.begin(), replicas.end(), [&](const Replica* replica) {
     return raft::epoch_of(replica->last_term) == epoch && could_win(*replica, replicas);
   });
