@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/packed.h"
-#include "core/runtime/knob.h"
 #include "core/s3/store/outbox.h"
 #include "core/sqs/store/queue_keys.h"
 
@@ -19,9 +18,8 @@ constexpr Duration kBetweenWakeups = std::chrono::milliseconds(50);
 constexpr Duration kBetweenWakeupAttempts = std::chrono::milliseconds(250);
 constexpr Duration kWakeupCallTime = std::chrono::seconds(1);
 // After this long, the periodic look of a job is about as near.
-constexpr Knob<Duration> kWakeupLife{"node.job_wakeups.wakeup_life", std::chrono::seconds(10),
-                                     std::chrono::milliseconds(300)};
-constexpr Knob<std::size_t> kPendingWakeupsMax{"node.job_wakeups.pending_wakeups_max", 1000, 1};
+constexpr Duration kWakeupLife = std::chrono::seconds(10);
+constexpr std::size_t kPendingWakeupsMax = 1000;
 
 // Returns one key for all the rows that wake the same job, or nothing if no job waits for the row.
 std::optional<Bytes> wakeup_key(BytesView key) {
@@ -36,8 +34,8 @@ void JobWakeups::on_write(BytesView key, const kv::VersionedValue* value) {
   jobs_.on_write(key, value);
   if (value == nullptr || is_stopped_) return;
   const auto wakeup = wakeup_key(key);
-  if (!wakeup || does_leader_apply(key) || pending_.size() >= kPendingWakeupsMax()) return;
-  pending_[*wakeup] = env_.clock.now() + kWakeupLife();
+  if (!wakeup || does_leader_apply(key) || pending_.size() >= kPendingWakeupsMax) return;
+  pending_[*wakeup] = env_.clock.now() + kWakeupLife;
   if (fibers_.size() == 0) fibers_.spawn("job wake-ups", [this] { send_pending(); });
 }
 

@@ -109,12 +109,13 @@ DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchH
   return {std::move(config), reshaping >= Reshaping::placement};
 }
 
+// No flag sets body_bytes_least, and it must not grow: the log would delete the values between the
+// old size and the new one.
 void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, NodeConfig& config) {
   using C = NodeConfig;
   NodeConfig drawn = config;
   draw_sizes(chance, drawn);
   draw_limits(chance, drawn);
-  drawn.body_bytes_least = pick<std::uint64_t>(chance, {64 << 10, 100, 8});
   drawn.state_cache_bytes = pick<std::uint64_t>(chance, {256 << 10, 64 << 10});
   drawn.state_wal_bytes_limit = pick<std::uint64_t>(chance, {256 << 10, 16 << 10});
   drawn.state_checkpoint_write_bytes = pick<std::size_t>(chance, {4 << 10, 32 << 10});
@@ -130,10 +131,9 @@ void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, Nod
   take(&C::wal_segment_bytes, &C::wal_bytes_max, &C::wal_preallocate_bytes, &C::log_bytes_max,
        &C::append_bytes_max, &C::committed_bytes_max, &C::inflight_appends_max,
        &C::inflight_bytes_max, &C::peer_queue_bytes_max, &C::snapshot_chunk_bytes,
-       &C::body_bytes_least, &C::state_unsaved_bytes_limit, &C::state_cache_bytes,
-       &C::state_wal_bytes_limit, &C::state_checkpoint_write_bytes, &C::s3_chunk_bytes,
-       &C::s3_inline_bytes_max, &C::transaction_ttl, &C::timestamps_ahead, &C::balance_interval,
-       &C::lease);
+       &C::state_unsaved_bytes_limit, &C::state_cache_bytes, &C::state_wal_bytes_limit,
+       &C::state_checkpoint_write_bytes, &C::s3_chunk_bytes, &C::s3_inline_bytes_max,
+       &C::transaction_ttl, &C::timestamps_ahead, &C::balance_interval, &C::lease);
 }
 
 std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node) {

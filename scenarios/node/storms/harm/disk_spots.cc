@@ -124,7 +124,8 @@ void add_batches(std::vector<Spot>& spots, const std::string& path, const sim::S
   const storage::Outline outline(copy);
   std::uint64_t at = 0;
   const auto add = [&](std::uint64_t size, DamageCost cost) {
-    cost.parts = outline.record_at(at).empty() ? DamageCost::kPromises : DamageCost::kOriginal;
+    const bool has_copy = !outline.header().empty() && !outline.record_at(at).empty();
+    cost.parts = has_copy ? DamageCost::kOriginal : DamageCost::kPromises;
     spots.push_back({path, {at, at + size}, std::move(cost)});
     at += size;
   };

@@ -301,7 +301,8 @@ class Damage : public DrawnEpisode {
 
 void add_damage(StormDraft& draft) {
   // Clients read every value, but only the scrub finds a page that a follower does not use.
-  const bool scrubs = draft.stream("scrub of damage").chance(500'000) || harms_states(draft);
+  const bool scrubs = draft.stream("scrub of damage").chance(500'000) || harms_states(draft) ||
+                      draft.has("wrong_row");
   draft.configure([scrubs](NodeConfig& config) {
     config.body_bytes_least = Vault::kLargeBytes;
     config.s3_inline_bytes_max = Vault::kLargeBytes / 2;
