@@ -143,9 +143,9 @@ Outcome<TableStatement> parse_statement(const Context& context, const Members& r
   TRY(PartiqlStatement statement, read_statement(request));
   TRY(Table table, context.store.find(statement.table, deadline));
   // Another node may have created the table anew, with other keys. Only a statement that names
-  // exactly one key means the same for both.
+  // exactly one key means the same for both, and an INSERT, whose key the writer looks up.
   const auto demanded = find_key(table, statement.where);
-  if (!demanded || !demanded->is_alone) {
+  if (statement.kind != StatementKind::insert && (!demanded || !demanded->is_alone)) {
     context.store.forget(statement.table);
     TRY(table, context.store.find(statement.table, deadline));
   }
