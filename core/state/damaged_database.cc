@@ -213,11 +213,15 @@ Result<std::vector<UnsavedRows::Token>> DamagedDatabase::tokens(std::uint64_t st
 
 Result<std::vector<KeyRange>> DamagedDatabase::read_rows(std::uint64_t store,
                                                          const SaveRows& save) {
+  // Without the checkpoint's note, a page that was free then may show rows that are long deleted.
+  const bool needs_index = pages_.is_mixed() && !pages_.checkpoint();
   NewestVersions newest;
+  NewestVersions indexed;
   std::set<Bytes> unlisted;
   TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
     if (shape_of(record) == Shape::token) return {};
     if (record.row_id) newest.add(record.columns[1].bytes, record.columns[2].integer);
+    if (!record.row_id && needs_index) indexed.add(record.columns[1].bytes, 0);
     for (const KeyRange& range : census_->unlisted) {
       if (unlisted.size() < kSingleKeysMax && range.contains(place_in_index(record))) {
         unlisted.insert(place_in_index(record));
@@ -226,16 +230,20 @@ Result<std::vector<KeyRange>> DamagedDatabase::read_rows(std::uint64_t store,
     return {};
   }));
   newest.sort();
+  indexed.sort();
+  const auto version_of = [&](const Bytes& key) {
+    return needs_index && !indexed.of(key) ? std::nullopt : newest.of(key);
+  };
   std::vector<KeyRange> missing = gaps_between(unlisted, store);
   TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
     const Bytes& key = record.columns[1].bytes;
-    if (shape_of(record) != Shape::key || newest.of(key)) return {};
+    if (shape_of(record) == Shape::token || version_of(key)) return {};
     if (missing.size() < 2 * kSingleKeysMax) missing.push_back({key, key + '\0'});
     KeyRange& last = missing.back();
     last = {std::min(last.from, key), std::max(last.to, key + '\0')};
     return {};
   }));
-  const auto is_newest = [&](const StoredRow& row) { return newest.of(row.key) == row.version; };
+  const auto is_newest = [&](const StoredRow& row) { return version_of(row.key) == row.version; };
   if (save) TRY(pass_on(store, save, is_newest));
   std::ranges::sort(missing, {}, &KeyRange::from);
   return missing;

@@ -188,7 +188,8 @@ TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   ASSERT_TRUE(bench.heals());
   EXPECT_THAT(bench.overview(), HasSubstr("gaps in g0"));
   EXPECT_LT(bench.cluster.read_all({"small-199"}, DamageBench::kLost).size(), 12U);
-  EXPECT_THAT(bench.cluster.ask({.target = "/data"}).body, HasSubstr("<IsTruncated>true"));
+  EXPECT_THAT(bench.cluster.ask({.target = "/data?prefix=small-10"}).body,
+              HasSubstr("<IsTruncated>true"));
   EXPECT_EQ(bench.status_of("?prefix=small-150"), 500);
   EXPECT_NE(bench.cluster.ask({"PUT", "/data/small-150", {{"If-None-Match", "*"}}, "x"}).status,
             200);

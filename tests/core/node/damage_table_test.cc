@@ -285,7 +285,7 @@ TEST_P(DamageTableTest, AtEachStepOfACheckpoint) {
   const std::size_t steps = DamageTrial(1).run_checkpoint().size();
   ASSERT_GT(steps, 10U);
   const bool is_needed = std::string_view(GetParam().name).starts_with("sqlite_wal");
-  CaseSample sample(is_needed ? 5 : 61, hash64(GetParam().name));
+  CaseSample sample(is_needed ? 7 : 89, hash64(GetParam().name));
   for (std::size_t step = 0; step < steps; ++step) {
     for (const Injury injury : kInjuries) {
       if (sample.skips_next()) continue;

@@ -57,7 +57,9 @@ class CheckpointTrial {
       for (const auto& row : history_[group.label.index.value]) {
         if (oldest[row.first] != row.second || found[row.first] == row.second) continue;
         const auto has_it = [&](const KeyRange& range) { return range.contains(row.first); };
-        EXPECT_TRUE(found[row.first].empty() && std::ranges::any_of(missing, has_it)) << row.first;
+        EXPECT_TRUE(found[row.first].empty() && std::ranges::any_of(missing, has_it))
+            << row.first.substr(0, 4) << " has " << found[row.first].size() << " bytes instead of "
+            << row.second.size() << "; knows its age: " << database.oldest(kGroup).has_value();
         ++lost;
       }
     });
