@@ -69,6 +69,19 @@ TEST_F(ConfigurationTest, NoneIsBegunBeforeTheOneBeforeIsCommitted) {
   EXPECT_TRUE(propose_configuration(promoted));
 }
 
+// Otherwise n2 could not tell from its log that its copy has committed the entry (entry_repair.h).
+TEST_F(ConfigurationTest, FewerVotersCommitNothingBeforeTheyHaveTheirConfiguration) {
+  start(4);
+  make_established_leader();
+  const LogIndex before = raft().commit_index();
+  propose("x");
+  acknowledge(kN2);
+  ASSERT_TRUE(propose_configuration(configuration_of({kN1, kN2, kN3})));
+  EXPECT_EQ(raft().commit_index(), before);
+  acknowledge(kN2);
+  EXPECT_EQ(raft().commit_index(), raft().last_log_index());
+}
+
 TEST_F(ConfigurationTest, GoesWithItsEntryWhenThatIsReplaced) {
   start(3, {1});
   step(kN2, append_configuration(2, 1, 1, three_with_learner()));
