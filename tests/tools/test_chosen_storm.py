@@ -48,7 +48,7 @@ def test_only_the_named_faults_strike_and_roles_find_their_nodes(gate):
         trace = gate("run", "storm", "--parts", "none", *flags, "--trace", "-").stdout
         return re.findall(r"nemesis: [\d.]+s: (\w+) (n\d)", trace)
     assert {kind for kind, _ in faults("--faults", "kill,pause", "--without", "pause")} == {"kill"}
-    script = "at 0s: kill leader for 1.5s; 2s later: pause former_leader; 0s later: stop last_started; at 0s: stop leader"
+    script = "at 0s: kill leader for 1.5s; at 2s: pause former_leader; at 0s: stop last_started; at 0s: stop leader"
     first, former, started, second = (node for _, node in faults("--faults", "none", "--script", script))
     assert first == former == started != second
 

@@ -8,6 +8,7 @@
 #include <filesystem>
 
 #include "scenarios/stage/promise_table.h"
+#include "scenarios/stage/test_events.h"
 #include "tools/common/files.h"
 #include "tools/common/shell_word.h"
 #include "tools/gtest/settings.h"
@@ -24,6 +25,7 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/workers/test_worker.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::gtest {
 
@@ -44,6 +46,13 @@ std::string say_failure(std::uint64_t seed, const scenarios::Failure& failure) {
 simulate::RunTimes times_to_repeat(const scenarios::Failure& failure) {
   return failure.oracle == scenarios::promise::kStuck ? simulate::kTimesIfStuck
                                                       : simulate::RunTimes();
+}
+
+bool has_faults_or_calls(const simulate::Summary& summary) {
+  return std::ranges::any_of(summary.counts, [](const auto& count) {
+    return count.first == simulate::kBegunFaults ||
+           count.first.starts_with(scenarios::kCountOfCalls);
+  });
 }
 
 class TestFront {
@@ -130,7 +139,7 @@ class TestFront {
     if (!summary.divergences.empty())
       text += fmt::format("{}\n  {}\n", kNotDeterministic, summary.divergences[0]);
     for (const std::string& each : missing_evidence(summary)) text += "vacuous: " + each + "\n";
-    if (text.empty()) {
+    if (text.empty() && has_faults_or_calls(summary)) {
       fmt::print("{}held in {}, with {}\n", caveats_as_text(summary),
                  simulate::counted(settings_.seeds, "seed"), say_evidence(summary));
     }
