@@ -5,11 +5,37 @@
 #include <utility>
 
 #include "core/kv/lost_value.h"
+#include "core/raft/quorum.h"
 #include "core/recovery/losses.h"
 #include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
 
 namespace keelson::recovery {
+
+namespace {
+
+// True if so many sealed logs end before the entry that no quorum of `members` can have stored it.
+// A peer with a new incarnation may have forgotten it.
+Result<bool> was_never_committed(const CallPeer& call, const std::vector<NodeId>& peers,
+                                 GroupId group, const raft::Configuration& members,
+                                 const raft::Entry& entry) {
+  std::set<NodeId> may_have_it;
+  for (const NodeId id : members.nodes()) may_have_it.insert(id);
+  for (const NodeId peer : peers) {
+    TRY(const Reply reply, call(peer, {ReportRequest{}}));
+    const raft::Member* const member = members.find(peer);
+    if (member == nullptr || member->incarnation != reply.report.incarnation) continue;
+    for (const Replica& log : reply.report.replicas) {
+      if (log.group == group && raft::epoch_of(log.term) > raft::epoch_of(entry.term) &&
+          std::pair(log.last_term, log.last_index) < std::pair(entry.term, entry.index)) {
+        may_have_it.erase(peer);
+      }
+    }
+  }
+  return !members.members.empty() && !raft::is_quorum(members, may_have_it);
+}
+
+}  // namespace
 
 Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
                                 GroupId group, const raft::LogStart& entry) {
@@ -57,7 +83,17 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
   TRY(advance(at_.index, donors));
   TRY(advance(core_.last_log_index(), donors));
   while (follows_log() && at_.index < core_.last_log_index()) {
-    TRY(pass_over_damaged_entry());
+    const raft::LogIndex index = at_.index.next();
+    const raft::Entry blank{core_.log().term_at(index), index, raft::EntryKind::no_op, {}};
+    raft::Configuration members = state_.label(group_).configuration;
+    if (members.members.empty()) members = core_.configuration();
+    TRY(const bool lacked_quorum, was_never_committed(call_, donors, group_, members, blank));
+    if (!is_current() || !follows_log()) {
+      return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group_)};
+    }
+    // The members of a later entry may have committed it.
+    const bool is_void = lacked_quorum && core_.configuration().index < index;
+    TRY(is_void ? apply(blank) : pass_over_damaged_entry());
     TRY(advance(core_.last_log_index(), donors));
   }
   const kv::VersionedValue undecided{
