@@ -7,6 +7,7 @@
 #include <cstring>
 
 #include "core/base/packed.h"
+#include "core/kv/rows.h"
 #include "core/storage/wal_format.h"
 #include "core/storage/wal_outline.h"
 #include "scenarios/node/routines/vault.h"
@@ -64,6 +65,8 @@ DamageCost cost_of_page(BytesView page) {
     if (is_of_table) take_sqlite_varint(cell);  // and its row id.
     const std::optional<Bytes> key = key_of_record(cell);
     if (!key) return {DamageCost::kState};
+    // Only this row says which keys an open transaction will write.
+    if (is_of_table && key->starts_with(kv::kPreparedRows)) cost.parts = DamageCost::kState;
     if (is_of_table) cost.rows.insert(*key);
   }
   return cost;
