@@ -259,7 +259,7 @@ Answer start_message_move_task(const Context& context, const Call& call) {
   if (targets.empty()) {
     return invalid_parameter("Source queue must be configured as a Dead Letter Queue.");
   }
-  MoveTask task{.source = source.name, .rate = rate, .started_ms = context.store.now_ms()};
+  MoveTask task{.source = source.name, .rate = rate};
   if (destination_arn && !destination_arn->empty()) {
     Call sending = call;
     sending.right = "sqs:SendMessage";
@@ -281,6 +281,8 @@ Answer start_message_move_task(const Context& context, const Call& call) {
   }
   TRY(const QueueCounts counts, count_messages(context, source, call.deadline));
   task.to_move = counts.visible;
+  // Only now is this node's time beyond that of every message which it has counted.
+  task.started_ms = context.store.now_ms();
   append_number(task.id, static_cast<std::uint64_t>(task.started_ms));
   task.id += digest_of_name(context.store.new_identifier());
   // Two that begin at once: the condition is on the queue's record, which the first one rewrites.
