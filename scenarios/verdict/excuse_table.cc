@@ -43,12 +43,13 @@ class Hearing {
            is_orderly(Sign::blames_disk);
   }
 
+  // A test's assertion may be about a wrong result, so it must name the error.
   bool stops_at_disk_error() const {
     constexpr std::string_view kPromises[] = {promise::kProgram, promise::kAssertion,
-                                              promise::kNeverPrinted, promise::kCommand};
+                                              promise::kNeverPrinted};
     return policy_.stops_at_disk_error && has(Sign::disk_error) && !has(Sign::memory_error) &&
            (std::ranges::count(kPromises, finding_.oracle) > 0 ||
-            (has(Sign::gave_up) && has(Sign::blames_disk)));
+            ((has(Sign::gave_up) || has(Sign::tested_command)) && has(Sign::blames_disk)));
   }
 
   bool refuses_damage() const {

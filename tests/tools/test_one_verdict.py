@@ -25,7 +25,7 @@ COIN = "[ $(od -An -N1 -tu1 /dev/urandom) -ge 128 ]"
 def server(first_life, fault="write_error n1", later=":", more=""):
     script = f"if mkdir /srv/ran 2>&-; then {first_life}; else {later}; fi; exec sleep 1000"
     return (f'[[machine]]\nname = "n1"\nrestart_delay = "0.1s"\n{shell(script)}'
-            f'ready = "test ! -e /run/hangs"\n{more}[storm]\nlength = "8s"\nscript = ["at 1s: {fault}"]\n'
+            f'ready = "test ! -e /run/hangs"\n{more}[storm]\nfaults = []\nlength = "8s"\nscript = ["at 1s: {fault}"]\n'
             '[promises]\nnever_printed = ["WRONG"]\nanswer_within = "1s"\n')
 
 
