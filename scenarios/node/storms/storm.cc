@@ -19,9 +19,9 @@ Storm::Storm(RunContext& context, StormOptions options)
   add_observer(oracles_);
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     // A rolling upgrade that has come so far.
-    const bool is_old = context_.choices.stream("storm/knobs").chance(200'000) &&
-                        options_.has_old_nodes &&
-                        (!options_.places_groups || options_.oldest_version >= raft::kVersionOfGrowth);
+    const bool is_old =
+        context_.choices.stream("storm/knobs").chance(200'000) && options_.has_old_nodes &&
+        (!options_.places_groups || options_.oldest_version >= raft::kVersionOfGrowth);
     if (is_old) cluster_.set_protocol_version(number, options_.oldest_version);
   }
   add_object_clients();
@@ -125,9 +125,12 @@ void Storm::on_applied(const sim::Machine& machine, GroupId group, const raft::E
 bool Storm::may_end(std::size_t node) {
   const sim::SimDisk& disk = cluster_.machine(node + 1).disk();
   const auto is_io_error = [](const auto& fault) { return fault.first.starts_with("disk.eio_"); };
-  const auto is_value = [](const sim::DiskHarm& harm) { return harm.path.starts_with("wal/kept-"); };
+  const auto is_value = [](const sim::DiskHarm& harm) {
+    return harm.path.starts_with("wal/kept-");
+  };
   return nemesis_->may_fail(node) || !std::ranges::all_of(disk.harms(), is_value) ||
-         (disk.last_error_at() && std::ranges::any_of(context_.world.ledger().counts(), is_io_error));
+         (disk.last_error_at() &&
+          std::ranges::any_of(context_.world.ledger().counts(), is_io_error));
 }
 
 // True asks for a new disk: what is durable cannot be used any more, and the node says so.

@@ -25,8 +25,9 @@ HealedCore::HealedCore(RunContext& context, Cluster& cluster, ClusterOracles& or
 void HealedCore::heal(Nemesis& nemesis) {
   // A node that was harmed cannot stand in for one that is dead, and who is a majority is another
   // question when members change.
-  const bool may_leave_dead = !options_.changes_members() && !options_.places_groups && !keeps_all_nodes_ &&
-                              nemesis.budget().harmed_count() == 0 && !oracles_.lacks_a_disk();
+  const bool may_leave_dead = !options_.changes_members() && !options_.places_groups &&
+                              !keeps_all_nodes_ && nemesis.budget().harmed_count() == 0 &&
+                              !oracles_.lacks_a_disk();
   if (options_.dies_after_storm) {
     std::erase(core_, *options_.dies_after_storm);
     nemesis.heal_core(core_);
@@ -51,13 +52,10 @@ bool HealedCore::core_serves(Env& env) {
   for (const std::size_t position : core_) {
     std::size_t answered_200 = 0;
     for (const Listener& listener : http_listeners()) {
-      HttpClient client(env.network, env.scheduler,
-                        Cluster::address(position + 1, listener.port));
-      const auto result = client.call({.method = "GET",
-                                       .target = leader_target(listener.name),
-                                       .headers = {},
-                                       .body = {}},
-                                      Deadline::in(env.clock, seconds(1)));
+      HttpClient client(env.network, env.scheduler, Cluster::address(position + 1, listener.port));
+      const auto result = client.call(
+          {.method = "GET", .target = leader_target(listener.name), .headers = {}, .body = {}},
+          Deadline::in(env.clock, seconds(1)));
       if (result.end != CallResult::End::answered) return false;
       if (result.response.status == 200) ++answered_200;
     }
@@ -108,9 +106,9 @@ bool HealedCore::demand_settled_shards(ShardOperator& mover) {
   std::vector<std::size_t> numbers;
   numbers.reserve(core_.size());
   for (const std::size_t position : core_) numbers.push_back(position + 1);
-  return context_.demand("a shard is on its way", "after faults ended, a shard did not end its move",
-                        options_.liveness_bound,
-                        [&] { return mover.is_settled(numbers); });
+  return context_.demand("a shard is on its way",
+                         "after faults ended, a shard did not end its move",
+                         options_.liveness_bound, [&] { return mover.is_settled(numbers); });
 }
 
 // A node that hears everybody but the leader must not keep the others from being led. All have
@@ -192,9 +190,8 @@ void HealedCore::compare_contents() {
     for (auto one = found.begin(), next = std::next(one); next != found.end(); ++one, ++next) {
       if (one->first.first != next->first.first) continue;
       context_.fail("equal digests", "contents have parted",
-                    fmt::format("n{} and n{} have applied {} up to {} and differ",
-                                one->second + 1, next->second + 1, to_string(group),
-                                one->first.first.value));
+                    fmt::format("n{} and n{} have applied {} up to {} and differ", one->second + 1,
+                                next->second + 1, to_string(group), one->first.first.value));
     }
   }
 }
@@ -210,24 +207,25 @@ void HealedCore::stop_orderly() {
       // Rot may be found as late as this.
       const bool is_harmed = cluster_.machine(position + 1).disk().is_harmed();
       if (is_harmed && reason == sim::EndReason::fail_stopped) return;
-      context_.fail("orderly stop", "left over",
-                    fmt::format("n{} {} when told to stop: {}", position + 1,
-                                name_of(reason), why));
+      context_.fail(
+          "orderly stop", "left over",
+          fmt::format("n{} {} when told to stop: {}", position + 1, name_of(reason), why));
     });
     ++running;
     oracles_.claim().told_to_stop(NodeId(position + 1), context_.world.now());
     machine.request_stop();
   }
   // A clock that is slow shows the timeout later.
-  const Duration bound = config_.drain_timeout / (1'000'000 - options_.profile.drift_ppm_most) *
-                             1'000'000 + milliseconds(500);
+  const Duration bound =
+      config_.drain_timeout / (1'000'000 - options_.profile.drift_ppm_most) * 1'000'000 +
+      milliseconds(500);
   const auto limit = context_.world.now() + bound;
   const bool stopped = context_.run_until([&] { return running == 0; }, limit);
   for (const std::size_t position : core_) cluster_.machine(position + 1).set_on_ended({});
   if (!stopped) {
-    context_.fail("orderly stop", "bound",
-                  fmt::format("{} nodes still run {} after they were told to stop", running,
-                              say(bound)));
+    context_.fail(
+        "orderly stop", "bound",
+        fmt::format("{} nodes still run {} after they were told to stop", running, say(bound)));
   }
 }
 
