@@ -187,12 +187,6 @@ std::vector<Spot> find_spots(const sim::SimDisk& disk, Structure structure,
       spots.push_back({path, {0, file.size()}, cost_of_file(path, content)});
     }
   }
-  // A recovery reads only the first state that was set aside (docs/internals/fault-model.md).
-  for (Spot& spot : spots) {
-    if (spot.path.starts_with("state/") && content.files.contains("state/state.db.damaged")) {
-      spot.cost.parts = DamageCost::kState;
-    }
-  }
   if (structure == Structure::log && !spots.empty()) spots.pop_back();
   return spots;
 }
