@@ -16,6 +16,7 @@
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
 #include "core/storage/outline_files.h"
+#include "core/transport/peer_marks.h"
 
 namespace keelson::admin {
 
@@ -80,8 +81,15 @@ Result<Survivor> open(Env& env) {
     return Error{ErrorCode::invalid_argument, "the data directory has never belonged to a cluster"};
   }
   survivor.identity = *identity;
-  const storage::WalOptions options{
+  storage::WalOptions options{
       .keeps_outlines = true, .summarize = kv::append_summary, .accepts_lost_end = true};
+  auto marks = raft::PeerMarks::read(env.disk, Deadline::never());
+  if (marks) options.batches_least = (*marks)[identity->incarnation].synced;
+  options.on_lost_end = [&env](const Error& loss) {
+    env.log.event("node", loss.message + ". Acknowledged writes may be missing here, and on no " +
+                              "other node: prefer `keelsonctl recover` without --node");
+    return Result<void>();
+  };
   TRY(survivor.wal,
       storage::open_data_directory(env, survivor.identity, options, Deadline::never()));
   TRY(survivor.state, kv::StateStore::open(env, {}, Deadline::never()));

@@ -207,6 +207,10 @@ Result<void> Merge::read_log(LoggedRows& logged, raft::LogIndex plain_after) {
     // Every replica has refused a command whose stamp is not the latest.
     if (stamped->stamp.at <= latest) continue;
     latest = std::max(latest, stamped->stamp.at);
+    // The row of an open transaction may be lost, and nothing else says which keys it will write.
+    if (const auto* const prepare = std::get_if<kv::Prepare>(&stamped->command)) {
+      doubts_.note_prepared(*prepare, kv::Timestamp());
+    }
     std::optional<kv::BatchOutcome> outcome;
     if (const auto* const batch = std::get_if<kv::Batch>(&stamped->command)) {
       if (!logged.wants(*batch)) continue;

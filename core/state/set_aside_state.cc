@@ -1,14 +1,12 @@
 // Tested by tests/core/node/damage_test.cc and the scenario damaged_pages.
 #include "core/state/set_aside_state.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "core/base/packed.h"
 #include "core/raft/epoch.h"
 #include "core/raft/messages.h"
-#include "core/state/damaged_database.h"
+#include "core/state/set_aside_files.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_schema.h"
 
@@ -19,26 +17,6 @@ auto members_of(Any<KeyRange> auto& range) {
 }
 
 namespace {
-
-constexpr const char* kUnreplaced = "UNREPLACED";
-// The database goes first: without its -wal file it would be an older state than was promised.
-constexpr const char* kStateFiles[] = {"state.db", "state.db-wal", "DURABLE",
-                                       "PAGES.0",  "PAGES.1",      LastCheckpoint::kName};
-
-Result<std::set<std::string>> names_in(Disk& disk, const std::string& folder, Deadline deadline) {
-  const auto names = disk.list(folder, deadline);
-  if (names) return std::set<std::string>(names->begin(), names->end());
-  if (names.error().code == ErrorCode::not_found) return std::set<std::string>();
-  return names.error();
-}
-
-Result<void> add_suffix(Env& env, const std::string& folder, const std::string& name,
-                        const char* suffix, Deadline deadline) {
-  const std::string path = folder + "/" + name;
-  TRY(env.disk.rename(path, path + suffix, deadline));
-  env.log.event("kv", fmt::format("{} is set aside as {}{}", path, path, suffix));
-  return env.disk.sync_directory(folder, deadline);
-}
 
 Result<void> run_for_store(StateWriter& writer, const char* sql, std::uint64_t store) {
   TRY(SqliteStatement statement, writer.database().prepare(sql));
@@ -53,34 +31,12 @@ StateStore::SetAside::~SetAside() = default;
 
 Result<void> StateStore::SetAside::rename_files(Env& env, const std::string& folder,
                                                 Deadline deadline) {
-  TRY(const auto names, names_in(env.disk, folder, deadline));
-  const bool is_again = names.contains(kUnreplaced) && names.contains("state.db.damaged");
-  if (!is_again && names.contains("state.db")) {
-    for (const std::string& name : names) {
-      if (name.find(".damaged") == std::string::npos) continue;
-      TRY(env.disk.remove(fmt::format("{}/{}", folder, name), deadline));
-    }
-    TRY(env.disk.sync_directory(folder, deadline));
-    TRY(env.disk.open(folder + "/" + kUnreplaced, OpenMode::create, deadline));
-    TRY(env.disk.sync_directory(folder, deadline));
-  }
-  for (const char* const name : kStateFiles) {
-    if (!names.contains(name)) continue;
-    TRY(add_suffix(env, folder, name, is_again ? ".damaged-again" : ".damaged", deadline));
-  }
-  return {};
+  return SetAsideFiles::add(env, folder, deadline);
 }
 
 Result<bool> StateStore::SetAside::finish_renaming(Env& env, const std::string& folder,
                                                    Deadline deadline) {
-  TRY(const auto names, names_in(env.disk, folder, deadline));
-  if (!names.contains(kUnreplaced) || !names.contains("state.db.damaged")) return false;
-  if (names.contains("state.db")) return true;
-  for (const std::string name : kStateFiles) {
-    if (!names.contains(name) || names.contains(name + ".damaged")) continue;
-    TRY(add_suffix(env, folder, name, ".damaged", deadline));
-  }
-  return true;
+  return SetAsideFiles::finish_adding(env, folder, deadline);
 }
 
 void StateStore::SetAside::keep() {
@@ -90,14 +46,7 @@ void StateStore::SetAside::keep() {
 
 Result<void> StateStore::SetAside::release() {
   CHECK(is_kept_);
-  Disk& disk = parts_.env.disk;
-  const std::string& folder = parts_.options.folder;
-  TRY(const auto names, names_in(disk, folder, Deadline::never()));
-  for (const std::string& name : names) {
-    if (name != kUnreplaced && !name.ends_with(".damaged-again")) continue;
-    TRY(disk.remove(fmt::format("{}/{}", folder, name), Deadline::never()));
-  }
-  TRY(disk.sync_directory(folder, Deadline::never()));
+  TRY(SetAsideFiles::release(parts_.env.disk, parts_.options.folder));
   is_kept_ = false;
   parts_.bodies.keep_all(false);
   parts_.applied.has_removed = true;
@@ -106,13 +55,13 @@ Result<void> StateStore::SetAside::release() {
   return {};
 }
 
-Result<DamagedDatabase*> StateStore::SetAside::read_old() {
+Result<SetAsideFiles*> StateStore::SetAside::read_old() {
   CHECK(reading_.is_held());
   if (!is_kept_) return Error{ErrorCode::corrupt, "the state that was set aside is gone"};
   if (old_ == nullptr) {
-    auto opened = std::make_unique<DamagedDatabase>(parts_.env, parts_.pacer,
-                                                    parts_.options.body_bytes_least);
-    TRY(opened->open(parts_.options.folder, ".damaged"));
+    auto opened = std::make_unique<SetAsideFiles>();
+    const StateStoreOptions& options = parts_.options;
+    TRY(opened->open(parts_.env, parts_.pacer, options.folder, options.body_bytes_least));
     old_ = std::move(opened);
   }
   return old_.get();
@@ -121,9 +70,9 @@ Result<DamagedDatabase*> StateStore::SetAside::read_old() {
 Result<std::uint64_t> StateStore::SetAside::disk_bytes() {
   if (!disk_bytes_) {
     const FiberLock::Hold hold(reading_);
-    TRY(DamagedDatabase* const old, read_old());
-    if (old->groups().empty()) return Error{ErrorCode::corrupt, "it has no group"};
-    TRY(disk_bytes_, old->disk_bytes());
+    TRY(SetAsideFiles* const old, read_old());
+    if (old->sources().empty()) return Error{ErrorCode::corrupt, "it has no group"};
+    TRY(disk_bytes_, old->states().front().database.disk_bytes());
   }
   return *disk_bytes_;
 }
@@ -131,10 +80,16 @@ Result<std::uint64_t> StateStore::SetAside::disk_bytes() {
 Result<Bytes> StateStore::SetAside::find_copy(GroupId, BytesView, std::uint64_t checksum) {
   if (!is_kept_) return value_is_lost();
   const FiberLock::Hold hold(reading_);
-  TRY(DamagedDatabase* const old, read_old());
-  auto rows = old->find_values(checksum);
-  if (!rows) old_.reset();
-  TRY(const auto found, std::move(rows));
+  TRY(SetAsideFiles* const old, read_old());
+  std::vector<DamagedDatabase::StoredRow> found;
+  for (SetAsideFiles::State& state : old->states()) {
+    auto rows = state.database.find_values(checksum);
+    if (!rows) {
+      old_.reset();
+      return rows.error();
+    }
+    std::ranges::move(*rows, std::back_inserter(found));
+  }
   for (const DamagedDatabase::StoredRow& row : found) {
     if (!row.is_reference) return row.value;
     TRY(const BodyReference body, decode_body_reference(row.value));
@@ -157,8 +112,9 @@ Result<std::map<GroupId, raft::StateLabel>> StateStore::SetAside::labels() {
   if (!is_kept_) return found;
   if (labels_) return *labels_;
   const FiberLock::Hold hold(reading_);
-  TRY(const DamagedDatabase* const old, read_old());
-  for (const auto& [id, row] : old->groups()) {
+  TRY(const SetAsideFiles* const old, read_old());
+  for (const auto& [id, source] : old->sources()) {
+    const GroupRow& row = source->database.groups().at(id);
     TRY(raft::Configuration configuration, raft::decode_configuration(row.configuration));
     found[id] = {row.label.index, row.label.term, std::move(configuration)};
   }
@@ -166,8 +122,15 @@ Result<std::map<GroupId, raft::StateLabel>> StateStore::SetAside::labels() {
   return found;
 }
 
+Result<std::string> StateStore::SetAside::suffix_of(GroupId group) {
+  const FiberLock::Hold hold(reading_);
+  TRY(const SetAsideFiles* const old, read_old());
+  return old->sources().contains(group) ? old->sources().at(group)->suffix : ".damaged";
+}
+
 Result<std::vector<KeyRange>> StateStore::SetAside::examine(GroupId group) {
-  return examine_files(group, ".damaged");
+  TRY(const std::string suffix, suffix_of(group));
+  return examine_files(group, suffix);
 }
 
 Result<std::vector<KeyRange>> StateStore::SetAside::examine_in_use(GroupId group) {
@@ -193,9 +156,9 @@ Result<std::vector<KeyRange>> StateStore::SetAside::examine_files(GroupId group,
 
 Result<std::optional<raft::LogIndex>> StateStore::SetAside::oldest(GroupId group) {
   const FiberLock::Hold hold(reading_);
-  TRY(const DamagedDatabase* const old, read_old());
-  if (!old->groups().contains(group)) return Error{ErrorCode::corrupt, "its row cannot be read"};
-  return old->oldest(group);
+  TRY(const SetAsideFiles* const old, read_old());
+  if (!old->sources().contains(group)) return Error{ErrorCode::corrupt, "its row cannot be read"};
+  return old->sources().at(group)->database.oldest(group);
 }
 
 Result<void> StateStore::SetAside::write(const std::function<Result<void>()>& work) {
@@ -209,7 +172,8 @@ Result<void> StateStore::SetAside::write(const std::function<Result<void>()>& wo
 Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
   TRY(const auto expected, oldest(group));
   DamagedDatabase old(parts_.env, parts_.pacer, UINT64_MAX);
-  TRY(old.open(parts_.options.folder, ".damaged"));
+  TRY(const std::string suffix, suffix_of(group));
+  TRY(old.open(parts_.options.folder, suffix));
   TRY(auto known, labels());
   if (!old.groups().contains(group) || old.oldest(group) != expected ||
       old.groups().at(group).label.index != known[group].index) {

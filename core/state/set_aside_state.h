@@ -1,8 +1,7 @@
 // StateStore::SetAside: a damaged state that the node no longer works with.
 //
 // It may be the last copy, so it stays, with all large values, until release() says that it is
-// replaced. The empty file UNREPLACED marks that time. Its files are named *.damaged. A second
-// state that is set aside meanwhile is named *.damaged-again, and is never read.
+// replaced. set_aside_files.h says how its files are named.
 #pragma once
 
 #include <map>
@@ -18,6 +17,7 @@ namespace keelson::kv {
 
 class DamagedDatabase;
 struct GroupRow;
+class SetAsideFiles;
 
 // The log names these rows between the oldest and the newest page of a state.
 struct UnsureRows {
@@ -85,7 +85,8 @@ class StateStore::SetAside {
 
  private:
   // REQUIRES: `reading_` is held while the result is used.
-  Result<DamagedDatabase*> read_old();
+  Result<SetAsideFiles*> read_old();
+  Result<std::string> suffix_of(GroupId group);
   Result<std::vector<KeyRange>> copy_rows(DamagedDatabase& old, GroupId group, std::uint64_t store,
                                           UnsureRows* unsure, GroupClock& clock);
   Result<std::vector<KeyRange>> examine_files(GroupId group, const std::string& suffix);
@@ -96,7 +97,7 @@ class StateStore::SetAside {
   Parts& parts_;
   bool is_kept_ = false;
   FiberLock reading_;
-  std::unique_ptr<DamagedDatabase> old_;
+  std::unique_ptr<SetAsideFiles> old_;
   std::map<std::string, std::map<GroupId, std::vector<KeyRange>>> examined_;  // By suffix.
   std::optional<std::map<GroupId, raft::StateLabel>> labels_;
   std::optional<std::uint64_t> disk_bytes_;

@@ -32,7 +32,8 @@ void add_content(snapshot::Record record, std::uint64_t& digest, Bytes& scratch,
     nameless = packed(lost);
     key->value = nameless;
   }
-  if (const auto* key = std::get_if<snapshot::Key>(&record); key != nullptr && key->key == kGapsRow) {
+  if (const auto* key = std::get_if<snapshot::Key>(&record);
+      key != nullptr && key->key == kGapsRow) {
     names_of_lost[Bytes(kGapsRow)] = "the content of the gaps that a recovery has left";
   }
   scratch.clear();

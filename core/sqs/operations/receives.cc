@@ -168,11 +168,17 @@ Answer receive_message(const Context& context, const Call& call) {
   TRY(const AskedAttributes asked, asked_attributes(call.request));
   TRY(const Reception reception, receive_from(context, call, name));
   context.metrics.note_received(name, reception.messages.size());
-  json::array messages;
+  json::array messages, lost;
   for (const ReceivedMessage& received : reception.messages) {
     messages.emplace_back(json_of_message(context, reception.queue, received, asked));
+    if (!reception.queue.is_fifo()) continue;
+    for (const Bytes& place : context.store.take_passed(reception.queue, received.place)) {
+      lost.emplace_back(to_hex(place));
+    }
   }
-  return json::object{{"Messages", std::move(messages)}};
+  json::object answer{{"Messages", std::move(messages)}};
+  if (!lost.empty()) answer.emplace("LostKeys", std::move(lost));
+  return answer;
 }
 
 }  // namespace keelson::api::sqs

@@ -30,7 +30,9 @@ inline Outcome<QueueStore::Values> read_message_rows(QueueStore& store,
 // No key of a message is used twice, so any acceptance counts.
 inline Outcome<bool> may_pass_lost(QueueStore& store, const Queue& queue, BytesView place,
                                    Deadline deadline) {
-  return store.is_loss_accepted(message_key(queue, place), 0, deadline);
+  Outcome<bool> may_pass = store.is_loss_accepted(message_key(queue, place), 0, deadline);
+  if (may_pass && *may_pass && queue.is_fifo()) store.note_passed(queue, place);
+  return may_pass;
 }
 
 inline std::string stopped_at_message(BytesView place) {

@@ -55,4 +55,19 @@ bool QueueStore::is_lost(const Queue& queue, BytesView place) {
   return until_ms != nullptr && now_ms() < *until_ms;
 }
 
+void QueueStore::note_passed(const Queue& queue, BytesView place) {
+  std::set<Bytes> places = take_passed(queue, place);
+  places.emplace(place);
+  passed_losses_.set(queue.content + Bytes(place.substr(0, kGroupOctets)), std::move(places));
+}
+
+std::set<Bytes> QueueStore::take_passed(const Queue& queue, BytesView place) {
+  const Bytes group = queue.content + Bytes(place.substr(0, kGroupOctets));
+  const std::set<Bytes>* const known = passed_losses_.find(group);
+  if (known == nullptr || place < *known->begin()) return {};
+  std::set<Bytes> places = *known;
+  passed_losses_.erase(group);
+  return places;
+}
+
 }  // namespace keelson::api::sqs

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "core/access/decision.h"
@@ -49,6 +50,10 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   bool is_lost(const Queue& queue, BytesView place);
   // Has the place of a lost message that holds up its group, by the content of its FIFO queue.
   BoundedMap<Bytes, Bytes>& blocking_losses() { return blocking_losses_; }
+  // An accepted loss is named in the answer that has the next message of its FIFO group.
+  void note_passed(const Queue& queue, BytesView place);
+  // Returns the places that were passed on the way to this one, and forgets them.
+  std::set<Bytes> take_passed(const Queue& queue, BytesView place);
 
   CountedPages& counted_pages() { return counted_pages_; }
 
@@ -56,6 +61,7 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   CountedPages counted_pages_;
   BoundedMap<Bytes, std::int64_t> lost_until_ms_;
   BoundedMap<Bytes, Bytes> blocking_losses_;
+  BoundedMap<Bytes, std::set<Bytes>> passed_losses_;  // By content and group.
   BoundedMap<std::string, FeedOwner> feed_owners_{1000};
   BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
   kv::Timestamp last_number_;

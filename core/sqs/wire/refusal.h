@@ -63,6 +63,7 @@ struct Refusal {
 
   ErrorType type;
   std::string message;
+  std::string reason = {};  // SNS repeats this part of the message inside other refusals.
 };
 
 template <typename T>

@@ -27,6 +27,7 @@ inline constexpr Repeated kRepeated[] = {
     {"Entries", "DeleteMessageBatchRequestEntry", Repeated::Kind::objects},
     {"Entries", "SendMessageBatchRequestEntry", Repeated::Kind::objects},
     {"Failed", "BatchResultErrorEntry", Repeated::Kind::objects},
+    {"LostKeys", "LostKey", Repeated::Kind::texts, "", "", true},
     {"MessageAttributeNames", "MessageAttributeName", Repeated::Kind::texts},
     {"MessageAttributes", "MessageAttribute", Repeated::Kind::map},
     {"MessageSystemAttributeNames", "MessageSystemAttributeName", Repeated::Kind::texts},

@@ -266,6 +266,26 @@ TEST(DamageMergeTest, AStateThatWasSetAsideIsACopy) {
   }
 }
 
+TEST(DamageMergeTest, TheNewestOfTheStatesThatWereSetAsideIsRead) {
+  DamageBench bench(1);
+  fill_state(bench);
+  const sim::DiskContent first = bench.cluster.disk(1).visible_content();
+  bench.put_many("later", 20, 400);
+  bench.cluster.remove("small-41");
+  bench.settle();
+  bench.stop();
+  sim::DiskContent both = bench.cluster.disk(1).visible_content();
+  for (const auto& [path, bytes] : first.files) {
+    if (path.starts_with("state/")) both.files[path + ".damaged"] = bytes;
+  }
+  both.files["state/UNREPLACED"] = "";
+  bench.cluster.disk(1).fill(both);
+  bench.erase(1, "state/state.db-wal", 0, 32);
+  ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all(bench.all_objects(), "");
+  EXPECT_EQ(bench.status_of("small-41"), 404);
+}
+
 TEST(DamageMergeTest, ALogWhoseEndIsLostGoesOnAsANewCluster) {
   DamageBench bench(1);
   fill_state(bench);

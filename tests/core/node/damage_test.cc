@@ -215,7 +215,8 @@ TEST_F(DamageTest, ALostMessageHoldsUpOnlyItsGroupUntilItIsAccepted) {
     EXPECT_THAT(sqs("ReceiveMessage", name), HasSubstr(kLost));
     EXPECT_THAT(cluster_.accept_losses(), HasSubstr("a message of queue jobs.fifo"));
     world_.run_for(2s);
-    EXPECT_THAT(queue("ReceiveMessage", R"("MaxNumberOfMessages":10)"), HasSubstr("after"));
+    EXPECT_THAT(queue("ReceiveMessage", R"("MaxNumberOfMessages":10)"),
+                testing::AllOf(HasSubstr("after"), HasSubstr("LostKeys")));
   }
 }
 
