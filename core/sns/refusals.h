@@ -12,14 +12,13 @@ using sqs::Outcome;
 using sqs::Refusal;
 
 inline Refusal invalid(const std::string& reason) {
-  return sqs::invalid_parameter("Invalid parameter: " + reason);
+  return {ErrorType::invalid_parameter_value, "Invalid parameter: " + reason, reason};
 }
 
 // CreateTopic and Subscribe name the parameter that holds the attribute at fault.
 inline Outcome<void> within_attributes(const Outcome<void>& outcome) {
-  const std::string prefix = invalid("").message;
-  if (outcome || !outcome.error().message.starts_with(prefix)) return outcome;
-  return invalid("Attributes Reason: " + outcome.error().message.substr(prefix.size()));
+  if (outcome || outcome.error().reason.empty()) return outcome;
+  return invalid("Attributes Reason: " + outcome.error().reason);
 }
 
 inline Refusal not_supported(const std::string& what) {

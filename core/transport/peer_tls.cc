@@ -29,7 +29,7 @@ struct FreeBio {
 };
 using BioPtr = std::unique_ptr<BIO, FreeBio>;
 
-Error wrong(const char* flag, const std::string& what) {
+Error wrong(const std::string& flag, const std::string& what) {
   return {ErrorCode::invalid_argument, fmt::format("{}: {}", flag, what)};
 }
 
@@ -51,28 +51,28 @@ CertificatePtr next_certificate(BIO* bio) {
   return certificate;
 }
 
-Result<void> use_certificate(SSL_CTX* context, const std::string& text) {
+Result<void> use_certificate(SSL_CTX* context, const std::string& text, const std::string& flag) {
   const BioPtr bio = reader_of(text);
   const CertificatePtr own = next_certificate(bio.get());
-  if (own == nullptr) return wrong("peer-cert", "is not a PEM certificate");
-  if (SSL_CTX_use_certificate(context, own.get()) != 1) return wrong("peer-cert", tls_reason());
+  if (own == nullptr) return wrong(flag, "is not a PEM certificate");
+  if (SSL_CTX_use_certificate(context, own.get()) != 1) return wrong(flag, tls_reason());
   while (CertificatePtr between = next_certificate(bio.get())) {
     if (SSL_CTX_add1_chain_cert(context, between.get()) != 1) {
-      return wrong("peer-cert", tls_reason());
+      return wrong(flag, tls_reason());
     }
   }
   return {};
 }
 
-Result<void> use_key(SSL_CTX* context, const std::string& text) {
+Result<void> use_key(SSL_CTX* context, const std::string& text, const std::string& flag) {
   const BioPtr bio = reader_of(text);
   // A key under a pass phrase is refused: nobody is there to be asked.
   const auto no_phrase = [](char*, int, int, void*) { return 0; };
   const KeyPtr key(PEM_read_bio_PrivateKey(bio.get(), nullptr, no_phrase, nullptr));
   ERR_clear_error();
-  if (key == nullptr) return wrong("peer-key", "is not a PEM private key without a passphrase");
+  if (key == nullptr) return wrong(flag, "is not a PEM private key without a passphrase");
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
-    return wrong("peer-key", "does not belong to the certificate: " + tls_reason());
+    return wrong(flag, "does not belong to the certificate: " + tls_reason());
   }
   return {};
 }
@@ -154,7 +154,8 @@ void TlsContext::renew(TlsContext& other) {
   std::swap(handle_, other.handle_);
 }
 
-Result<std::unique_ptr<TlsContext::Handle>> TlsContext::make_handle(const TlsMaterial& material) {
+Result<std::unique_ptr<TlsContext::Handle>> TlsContext::make_handle(
+    const TlsMaterial& material, const std::string& flag_prefix) {
   init_openssl();
   auto handle = std::make_unique<Handle>();
   SSL_CTX* const context = handle->context;
@@ -163,15 +164,15 @@ Result<std::unique_ptr<TlsContext::Handle>> TlsContext::make_handle(const TlsMat
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   CHECK(SSL_CTX_set_num_tickets(context, 0) == 1);
-  TRY(use_certificate(context, material.certificate));
-  TRY(use_key(context, material.key));
+  TRY(use_certificate(context, material.certificate, flag_prefix + "cert"));
+  TRY(use_key(context, material.key, flag_prefix + "key"));
   handle->certificates.certificate = material.certificate;
   return handle;
 }
 
 Result<std::unique_ptr<TlsContext>> TlsContext::make(const TlsMaterial& material,
                                                      const Clock& clock) {
-  TRY(auto handle, make_handle(material));
+  TRY(auto handle, make_handle(material, "peer-"));
   SSL_CTX_set_verify(handle->context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
   TRY(use_authorities(handle->context, material.authorities));
   handle->certificates.authorities = material.authorities;
@@ -181,12 +182,8 @@ Result<std::unique_ptr<TlsContext>> TlsContext::make(const TlsMaterial& material
 Result<std::unique_ptr<TlsContext>> TlsContext::make_for_server(const TlsMaterial& material,
                                                                 const Clock& clock,
                                                                 std::string_view flag_prefix) {
-  auto handle = make_handle(material);
-  if (handle) return std::unique_ptr<TlsContext>(new TlsContext(*std::move(handle), clock));
-  constexpr std::string_view kPeer = "peer-";
-  Error error = handle.error();
-  if (error.message.starts_with(kPeer)) error.message.replace(0, kPeer.size(), flag_prefix);
-  return error;
+  TRY(auto handle, make_handle(material, std::string(flag_prefix)));
+  return std::unique_ptr<TlsContext>(new TlsContext(std::move(handle), clock));
 }
 
 Result<std::unique_ptr<TlsConnection>> TlsContext::begin(std::unique_ptr<Connection> stream,

@@ -62,7 +62,8 @@ class TlsContext {
   class Secured;
 
   TlsContext(std::unique_ptr<Handle> handle, const Clock& clock);
-  static Result<std::unique_ptr<Handle>> make_handle(const TlsMaterial& material);
+  static Result<std::unique_ptr<Handle>> make_handle(const TlsMaterial& material,
+                                                     const std::string& flag_prefix);
   Result<std::unique_ptr<TlsConnection>> begin(std::unique_ptr<Connection> stream, bool dials,
                                                Deadline deadline);
 
