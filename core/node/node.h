@@ -41,20 +41,22 @@ namespace api::sqs {
 struct Context;
 }
 namespace placement {
-class GroupFile;
 class Placement;
 struct NewGroup;
 }  // namespace placement
 namespace recovery {
 class Recovery;
-class SelfRecovery;
 }  // namespace recovery
 class ClusterShape;
 class JobWakeups;
 class Joining;
 class KeyHeat;
 class KeyRequirement;
-class LogRepair;
+class NodeCalls;
+class NodeDirectory;
+struct NodeRepairs;
+class NodeSecrets;
+class NodeServices;
 class Readiness;
 class Scrub;
 class SecretWatch;
@@ -89,13 +91,13 @@ class Node : private raft::TransportHandler {
   // goes on with the old pair, and all else is taken.
   Result<void> renew_admin(AdminKeys keys);
   // The ones in force.
-  const AdminKeys& admin_keys() const { return admin_keys_; }
-  const std::vector<Bytes>& admin_tokens() const { return admin_tokens_; }
+  const AdminKeys& admin_keys() const;
+  const std::vector<Bytes>& admin_tokens() const;
   // Gives the S3, DynamoDB, SQS and shared listeners another certificate for new connections.
   // Errors: invalid_argument: it cannot be used with its key; the old pair stays in use.
   Result<void> renew_tls(const raft::TlsMaterial& tls);
   // Returns the certificate of those listeners in PEM, or an empty text if they speak plain HTTP.
-  const std::string& certificate() const { return listener_tls_.certificate; }
+  const std::string& certificate() const;
 
   // Probes are red from now on; everything else is served as before. drain() begins with it.
   void begin_drain();
@@ -132,12 +134,12 @@ class Node : private raft::TransportHandler {
   SecretWatch& secret_watch() { return *secret_watch_; }
   Siblings& siblings() { return *siblings_; }
   placement::Placement& placement() { return *placement_; }
-  recovery::Recovery& recovery() { return *recovery_; }
+  recovery::Recovery& recovery();
   raft::RaftNode& raft() { return *raft_; }
   api::Metrics& metrics() { return metrics_; }
-  kv::StateStore& state() { return *state_; }
-  ValueRepair& value_repair() { return *value_repair_; }
-  const StateReplacement& state_replacement() const { return *state_replacement_; }
+  kv::StateStore& state();
+  ValueRepair& value_repair();
+  const StateReplacement& state_replacement() const;
   // What the SQS listener works with. Whoever else changes queues does it by this, so that those
   // who wait for messages hear of it. REQUIRES: start() has returned true.
   const api::sqs::Context& queues() const;
@@ -147,29 +149,28 @@ class Node : private raft::TransportHandler {
   const KeyHeat& heat() const { return *heat_; }
   // The identity that tells this cluster from others of the same name. REQUIRES: start() has
   // returned true.
-  ClusterIdentity cluster() const { return storage::identity_of_cluster(identity_.founders); }
+  ClusterIdentity cluster() const;
   // The peers that were refused because their data directories are of another cluster.
   std::map<NodeId, ClusterIdentity> foreign_peers() const { return transport_->foreign_peers(); }
   // Why the node has asked itself to stop: it has bootstrapped a second cluster, or has the id of a
   // running node (exclusion.h). Nothing while it has no reason.
   const std::optional<Error>& reason_to_stop() const { return exclusion_.reason(); }
   // What this node shows its peers, in PEM; empty: they speak without TLS.
-  const std::string& peer_certificate() const { return peer_certificate_; }
+  const std::string& peer_certificate() const;
   // Returns a sentence for each background job of this node that keeps failing.
   std::vector<std::string> job_stalls() const;
   // Returns advice on a damaged log, and on files that cannot be read now.
   std::vector<std::string> disk_problems() const;
-  const Rollback& rollback() const { return rollback_; }
+  const Rollback& rollback() const;
   // Returns the groups whose members, as far as this node knows, have it as it was before that.
   std::vector<GroupId> groups_before_rollback() const;
-  const raft::PeerMarks& marks() const { return *marks_; }
+  const raft::PeerMarks& marks() const;
   // What is still held, for leak checks after a drain.
   std::size_t connections() const;
 
  private:
-  class Log;
-  class Calls;
-  class Adapters;
+  class Starter;
+  class Stopper;
 
   void on_message(NodeId from, Incarnation incarnation, GroupId group,
                   const raft::Message& message) override;
@@ -180,63 +181,22 @@ class Node : private raft::TransportHandler {
   void on_rolled_back(NodeId witness) override;
   void on_connected(NodeId peer) override;
   void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
-  Result<void> open_data_directory(Deadline deadline);
-  Result<void> open_state(Deadline deadline);
-  Result<void> open_secrets();
-  Result<void> open_key_requirement(Deadline deadline);
-  void enforce_key_requirement();
-  void watch_secrets();
-  Result<void> renew_credentials(const api::Credentials& credentials);
-  Result<void> renew_admin_tokens(std::vector<Bytes> tokens);
-  Result<void> renew_peer_secrets(std::vector<Bytes> secrets);
-  Result<void> renew_peer_tls(const raft::TlsMaterial& peer_tls);
-  void connect_peers(Shape stored);
-  Result<void> count_groups(const Shape& stored);
-  Result<bool> found();
-  void adopt_shape();
   raft::MajorityClock::Cluster cluster_for_clock() const;
-  void build_groups();
   void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
-  void start_placement();
-  void start_recovery();
-  void start_repairs();
-  Result<void> open_listeners();
-  void hand_leadership_over(Deadline deadline);
 
   raft::MajorityClock clock_;
   Env env_;            // It has that clock in the place of the machine's.
   NodeConfig config_;  // start() corrects its groups and peers; it does not change afterwards.
-  api::Credentials credentials_;
-  std::vector<Bytes> admin_tokens_;
-  AdminKeys admin_keys_;
-  raft::TlsMaterial listener_tls_;
-  std::string peer_certificate_;
-  std::string peer_authorities_;
+  const std::unique_ptr<NodeSecrets> secrets_;
   raft::RaftObserver* const observer_;
   api::Metrics metrics_;
   const std::unique_ptr<api::RequestMemory> request_memory_;
 
-  storage::Identity identity_;
+  // Each part is destroyed before those above it, which it may use.
   Exclusion exclusion_{env_};
-  Rollback rollback_{env_};
-  std::unique_ptr<placement::GroupFile> group_file_;
-  std::unique_ptr<storage::Wal> wal_;
-  std::unique_ptr<raft::PeerMarks> marks_;
-  std::unique_ptr<Log> log_;
-  std::unique_ptr<kv::StateStore> state_;
-  std::unique_ptr<Calls> founding_calls_;
-  std::unique_ptr<Calls> forwarding_calls_;
-  std::unique_ptr<Calls> scrub_calls_;
-  std::unique_ptr<Calls> value_calls_;
-  std::unique_ptr<Calls> replacement_calls_;
-  std::unique_ptr<Calls> shape_calls_;
-  std::unique_ptr<Calls> readiness_calls_;
-  std::unique_ptr<Calls> admission_calls_;
-  std::unique_ptr<Calls> admin_calls_;
-  std::unique_ptr<Calls> placement_calls_;
-  std::unique_ptr<Calls> recovery_calls_;
-  std::unique_ptr<Calls> sibling_calls_;
+  const std::unique_ptr<NodeDirectory> directory_;
+  std::unique_ptr<NodeCalls> calls_;
   std::function<Bytes(NodeId from, Bytes request)> serve_admin_call_;
   std::unique_ptr<Founding> founding_;
   std::unique_ptr<raft::RaftNode> raft_;
@@ -244,22 +204,15 @@ class Node : private raft::TransportHandler {
   std::unique_ptr<Siblings> siblings_;
   std::unique_ptr<placement::Placement> placement_;
   std::unique_ptr<Scrub> scrub_;
-  std::unique_ptr<raft::TlsContext> tls_;
   std::unique_ptr<raft::Transport> transport_;
-  std::unique_ptr<ValueRepair> value_repair_;
-  std::unique_ptr<StateReplacement> state_replacement_;
-  std::unique_ptr<recovery::Recovery> recovery_;
-  std::unique_ptr<recovery::SelfRecovery> self_recovery_;
-  std::unique_ptr<LogRepair> log_repair_;
+  std::unique_ptr<NodeRepairs> repairs_;
   std::unique_ptr<ClusterShape> shape_;
   std::unique_ptr<Joining> joining_;
   std::unique_ptr<Readiness> readiness_;
   std::unique_ptr<KeyRequirement> key_requirement_;
-  std::unique_ptr<Calls> secret_calls_;
   std::unique_ptr<SecretWatch> secret_watch_;
   std::unique_ptr<KeyHeat> heat_;  // Between the adapters and the coordinator.
-  std::unique_ptr<Adapters> adapters_;
-  std::unique_ptr<Calls> wakeup_calls_;
+  std::unique_ptr<NodeServices> services_;
   std::unique_ptr<JobWakeups> wakeups_;
   std::unique_ptr<Listeners> listeners_;
 };

@@ -4,17 +4,16 @@
 
 #include <algorithm>
 
+#include "core/node/assembly/node_starter.h"
 #include "core/node/cluster_shape.h"
-#include "core/node/node.h"
 #include "core/node/small_files.h"
-#include "core/placement/group_file.h"
 
 namespace keelson {
 
 // Whatever the data directory says about the number of groups counts before --groups.
-Result<void> Node::count_groups(const Shape& stored) {
-  const std::vector<placement::NewGroup>& added = group_file_->groups();
-  const auto& logs = wal_->recovered();
+Result<void> Node::Starter::count_groups(const Shape& stored) {
+  const std::vector<placement::NewGroup>& added = directory_.group_file().groups();
+  const auto& logs = directory_.wal().recovered();
   const std::uint64_t in_log = logs.empty() ? 0 : logs.rbegin()->first.value + 1;
   if (!added.empty()) {
     config_.group_count = added.front().id.value;
@@ -29,9 +28,10 @@ Result<void> Node::count_groups(const Shape& stored) {
       fmt::format("the data directory has a log of g{}, which its file GROUPS lacks", in_log - 1)};
 }
 
-void Node::adopt_shape() {
-  const Shape& shape = shape_->shape();
-  if (shape.groups != 0 && group_file_->groups().empty()) config_.group_count = shape.groups;
+void Node::Starter::adopt_shape() {
+  const Shape& shape = node_.shape_->shape();
+  if (shape.groups != 0 && directory_.group_file().groups().empty())
+    config_.group_count = shape.groups;
   config_.peers.insert(shape.addresses.begin(), shape.addresses.end());
   env_.log.event("node", fmt::format("groups at the bootstrap: {}; known nodes: {}",
                                      config_.group_count, config_.peers.size()));
@@ -41,19 +41,20 @@ raft::MajorityClock::Cluster Node::cluster_for_clock() const {
   const GroupId first(0);
   if (raft_ == nullptr || !raft_->has_group(first)) return {};
   return {.voters = raft_->core(first).configuration().voters_count(),
-          .stored_ms = kv::ms_of(state_->memory(first).clock.ceiling - config_.timestamps_ahead)};
+          .stored_ms = kv::ms_of(directory_->state().memory(first).clock.ceiling -
+                                 config_.timestamps_ahead)};
 }
 
 // False when the node was asked to stop while it waited.
-Result<bool> Node::found() {
-  if (!identity_.founders.empty()) return true;
+Result<bool> Node::Starter::found() {
+  if (!directory_.identity().founders.empty()) return true;
   std::vector<NodeId> others;
   for (const auto& [id, address] : config_.peers) {
     if (id != config_.node_id) others.push_back(id);
   }
   const auto heard = [this] {
     std::vector<NodeId> members;
-    for (const auto& [id, its_cluster] : transport_->clusters_heard()) members.push_back(id);
+    for (const auto& [id, its_cluster] : node_.transport_->clusters_heard()) members.push_back(id);
     return members;
   };
   const auto soon = [this] { return Deadline::in(env_.clock, config_.start_timeout); };
@@ -65,22 +66,22 @@ Result<bool> Node::found() {
   };
   // The shape is stored first, so that no restart finds the cluster without it.
   for (bool has_shape = false; !has_shape;) {
-    auto founders =
-        founding_->agree(others, config_.bootstrap, {config_.bootstrap_wait, heard}, is_requested);
+    auto founders = node_.founding_->agree(others, config_.bootstrap,
+                                           {config_.bootstrap_wait, heard}, is_requested);
     if (!founders) return false;
     const ClusterIdentity its_identity = storage::identity_of_cluster(*founders);
-    if (founding_->informants().empty()) {
-      TRY(shape_->create(its_identity, soon()));
+    if (node_.founding_->informants().empty()) {
+      TRY(node_.shape_->create(its_identity, soon()));
       has_shape = true;
     } else {
-      TRY(has_shape, shape_->learn(its_identity, founding_->informants(), soon()));
+      TRY(has_shape, node_.shape_->learn(its_identity, node_.founding_->informants(), soon()));
     }
-    if (has_shape) identity_.founders = *std::move(founders);
+    if (has_shape) directory_.identity().founders = *std::move(founders);
   }
-  TRY(storage::write_identity(env_.disk, identity_, soon()));
+  TRY(storage::write_identity(env_.disk, directory_.identity(), soon()));
   TRY(copy_small_files(env_.disk, soon()));
-  founding_->set_founders(identity_.founders);
-  transport_->enter_cluster(cluster(), shape_->shape().bootstrapped_ms);
+  node_.founding_->set_founders(directory_.identity().founders);
+  node_.transport_->enter_cluster(node_.cluster(), node_.shape_->shape().bootstrapped_ms);
   return true;
 }
 
@@ -89,8 +90,8 @@ Incarnation Node::directory_of_member(NodeId id) const {
     const raft::Member* const member = raft_->core(GroupId(0)).configuration().find(id);
     if (member != nullptr) return member->incarnation;
   }
-  const auto founder = identity_.founders.find(id);
-  return founder == identity_.founders.end() ? Incarnation() : founder->second;
+  const auto founder = directory_->identity().founders.find(id);
+  return founder == directory_->identity().founders.end() ? Incarnation() : founder->second;
 }
 
 // The caller knows this node as its member, and this cluster has never had the caller's machine.
@@ -114,8 +115,9 @@ void Node::on_claimed(const raft::Session& caller) {
 // A node with data may be the real one, so it goes on trying.
 void Node::on_namesake(NodeId witness) {
   const auto has_log = [this](GroupId group) { return raft_->core(group).last_log_index().value; };
-  const bool is_starting = raft_ == nullptr && !identity_.founders.empty();
-  if (is_starting || directory_of_member(config_.node_id) == identity_.incarnation) return;
+  const bool is_starting = raft_ == nullptr && !directory_->identity().founders.empty();
+  if (is_starting || directory_of_member(config_.node_id) == directory_->identity().incarnation)
+    return;
   if (raft_ != nullptr && std::ranges::any_of(raft_->groups(), has_log)) return;
   exclusion_.exclude(
       Exclusion::Cause::namesake,

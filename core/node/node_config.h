@@ -136,6 +136,7 @@ struct NodeConfig {
   std::uint64_t state_wal_bytes_limit = kv::StateStoreOptions().wal_bytes_limit;
   std::size_t state_checkpoint_write_bytes = kv::StateStoreOptions().checkpoint_write_bytes;
   std::uint64_t state_unsaved_bytes_limit = kv::StateStoreOptions().unsaved_bytes_limit;
+  // It must never grow for one data directory, because the log keeps only the values that reach it.
   std::uint64_t body_bytes_least = kv::StateStoreOptions().body_bytes_least;
   std::size_t snapshot_chunk_bytes = kv::StateStoreOptions().chunk_bytes;
   std::uint64_t disk_reserve_bytes = raft::RaftNodeOptions().disk_reserve_bytes;

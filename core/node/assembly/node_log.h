@@ -3,13 +3,15 @@
 
 #include <algorithm>
 
-#include "core/node/node.h"
+#include "core/raft/raft_node.h"
+#include "core/storage/wal.h"
+#include "core/transport/peer_marks.h"
 
 namespace keelson {
 
-class Node::Log : public raft::Persistence {
+class NodeLog : public raft::Persistence {
  public:
-  Log(storage::Wal& wal, raft::PeerMarks& marks) : wal_(wal), marks_(marks) {}
+  NodeLog(storage::Wal& wal, raft::PeerMarks& marks) : wal_(wal), marks_(marks) {}
 
   void append(GroupId group, const std::optional<raft::HardState>& hard_state,
               const std::vector<raft::Entry>& entries) override {

@@ -1,15 +1,13 @@
-// How a node opens its data directory: the identity, the log and the state.
 // Tested by tests/core/node/ and every scenario.
+#include "core/node/assembly/node_directory.h"
+
 #include "core/base/check.h"
 #include "core/kv/command_summary.h"
-#include "core/node/node.h"
-#include "core/node/node_log.h"
 #include "core/node/small_files.h"
-#include "core/placement/group_file.h"
 
 namespace keelson {
 
-Result<void> Node::open_data_directory(Deadline deadline) {
+Result<void> NodeDirectory::open_log(Deadline deadline) {
   storage::WalOptions options{.segment_bytes = config_.wal_segment_bytes,
                               .preallocate_bytes = config_.wal_preallocate_bytes,
                               .large_entry_bytes = config_.body_bytes_least,
@@ -37,13 +35,13 @@ Result<void> Node::open_data_directory(Deadline deadline) {
   marks_ = std::make_unique<raft::PeerMarks>(env_, wal_->batches_synced());
   marks_->store_own_as(identity_.incarnation);
   marks_->start(config_.heartbeat_interval / 2, deadline);
-  log_ = std::make_unique<Log>(*wal_, *marks_);
+  log_ = std::make_unique<NodeLog>(*wal_, *marks_);
   if (!identity_.founders.empty()) TRY(copy_small_files(env_.disk, deadline));
   return {};
 }
 
 // The state is what the log made of it: when it is damaged, the log or a peer makes it anew.
-Result<void> Node::open_state(Deadline deadline) {
+Result<void> NodeDirectory::open_state(Deadline deadline) {
   kv::StateStoreOptions options{.chunk_bytes = config_.snapshot_chunk_bytes,
                                 .unsaved_bytes_limit = config_.state_unsaved_bytes_limit,
                                 .cache_bytes = config_.state_cache_bytes,
@@ -69,6 +67,11 @@ Result<void> Node::open_state(Deadline deadline) {
   }
   TRY(state_, std::move(opened));
   return {};
+}
+
+void NodeDirectory::close(Deadline deadline) {
+  rollback_.stop();
+  marks_->stop(deadline);
 }
 
 }  // namespace keelson

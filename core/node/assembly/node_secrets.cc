@@ -1,14 +1,10 @@
-// A node checks its secrets and certificates at the start, and replaces them at a reload.
 // Tested by tests/real/access/https_test.py and tests/real/access/test_secrets.py.
+#include "core/node/assembly/node_secrets.h"
+
 #include <set>
 #include <utility>
 
 #include "core/digest/digest.h"
-#include "core/node/key_requirement.h"
-#include "core/node/node.h"
-#include "core/node/node_calls.h"
-#include "core/node/secret_watch.h"
-#include "core/node/siblings.h"
 
 namespace keelson {
 
@@ -76,36 +72,30 @@ void note_authorities(SecretWatch& watch, std::string pem) {
 
 }  // namespace
 
-Result<void> Node::open_secrets() {
-  credentials_ = config_.credentials;
-  admin_tokens_ = all_secrets(config_.admin_token, config_.other_admin_tokens);
-  peer_authorities_ = config_.peer_tls.authorities;
+NodeSecrets::NodeSecrets(const Clock& clock, const NodeConfig& config)
+    : clock_(clock),
+      config_(config),
+      credentials_(config.credentials),
+      admin_tokens_(all_secrets(config.admin_token, config.other_admin_tokens)),
+      admin_keys_(config.admin_keys),
+      listener_tls_(config.tls),
+      peer_certificate_(config.peer_tls.certificate),
+      peer_authorities_(config.peer_tls.authorities) {}
+
+Result<void> NodeSecrets::open() {
   // A bad certificate is reported now, because the listeners may open only after a long wait.
-  if (!config_.tls.empty()) TRY(raft::TlsContext::make_for_server(config_.tls, env_.clock, "tls-"));
+  if (!config_.tls.empty()) TRY(raft::TlsContext::make_for_server(config_.tls, clock_, "tls-"));
   if (!admin_keys_.tls.empty()) {
-    TRY(raft::TlsContext::make_for_server(admin_keys_.tls, env_.clock, "admin-tls-"));
+    TRY(raft::TlsContext::make_for_server(admin_keys_.tls, clock_, "admin-tls-"));
   }
   if (config_.peer_tls.empty()) return {};
-  TRY(tls_, raft::TlsContext::make(config_.peer_tls, env_.clock));
+  TRY(tls_, raft::TlsContext::make(config_.peer_tls, clock_));
   return {};
 }
 
-Result<void> Node::open_key_requirement(Deadline deadline) {
-  key_requirement_ = std::make_unique<KeyRequirement>(env_, config_, *transport_);
-  return key_requirement_->open(deadline);
-}
-
-void Node::enforce_key_requirement() {
-  key_requirement_->start(*raft_, [this] {
-    siblings_->withdraw();
-    // A request that came before the first peer did is waiting for a leader, and would be served.
-    if (listeners_ != nullptr) listeners_->cut_requests();
-  });
-}
-
-void Node::watch_secrets() {
-  secret_calls_ = std::make_unique<Calls>(transport_, Calls::Kind::secrets);
-  secret_watch_ = std::make_unique<SecretWatch>(env_, config_, *transport_, *secret_calls_);
+void NodeSecrets::connect(raft::Transport& transport, SecretWatch& watch) {
+  transport_ = &transport;
+  secret_watch_ = &watch;
   note_credentials(*secret_watch_, credentials_);
   note_tokens(*secret_watch_, admin_tokens_);
   note_peer_secrets(*secret_watch_, all_secrets(config_.peer_secret, config_.other_peer_secrets));
@@ -113,7 +103,7 @@ void Node::watch_secrets() {
   note_authorities(*secret_watch_, peer_authorities_);
 }
 
-std::vector<Error> Node::reload(const NodeConfig& renewed) {
+std::vector<Error> NodeSecrets::reload(const NodeConfig& renewed) {
   std::vector<Error> errors;
   const auto note = [&errors](const std::string& what, const Result<void>& taken) {
     if (taken) return;
@@ -130,41 +120,42 @@ std::vector<Error> Node::reload(const NodeConfig& renewed) {
   return errors;
 }
 
-Result<void> Node::renew(const api::Credentials& credentials, const raft::TlsMaterial& peer_tls) {
+Result<void> NodeSecrets::renew(const api::Credentials& credentials,
+                                const raft::TlsMaterial& peer_tls) {
   Result<void> taken = renew_credentials(credentials);
   TRY(renew_peer_tls(peer_tls));
   return taken;
 }
 
-Result<void> Node::renew_credentials(const api::Credentials& credentials) {
+Result<void> NodeSecrets::renew_credentials(const api::Credentials& credentials) {
   if (credentials.empty() != credentials_.empty()) return cannot_switch("credentials");
   credentials_ = credentials;
-  if (secret_watch_) note_credentials(*secret_watch_, credentials_);
+  if (secret_watch_ != nullptr) note_credentials(*secret_watch_, credentials_);
   return {};
 }
 
-Result<void> Node::renew_admin_tokens(std::vector<Bytes> tokens) {
+Result<void> NodeSecrets::renew_admin_tokens(std::vector<Bytes> tokens) {
   if (tokens.empty() != admin_tokens_.empty()) return cannot_switch("admin-token-file");
   admin_tokens_ = std::move(tokens);
   note_tokens(*secret_watch_, admin_tokens_);
   return {};
 }
 
-Result<void> Node::renew_peer_secrets(std::vector<Bytes> secrets) {
+Result<void> NodeSecrets::renew_peer_secrets(std::vector<Bytes> secrets) {
   if (secrets.empty() != config_.peer_secret.empty()) return cannot_switch("peer-secret-file");
   note_peer_secrets(*secret_watch_, secrets);
   transport_->renew_secrets(std::move(secrets));
   return {};
 }
 
-Result<void> Node::renew_peer_tls(const raft::TlsMaterial& peer_tls) {
+Result<void> NodeSecrets::renew_peer_tls(const raft::TlsMaterial& peer_tls) {
   if (peer_tls.empty() != (tls_ == nullptr)) {
     return wrong(
         "peer-cert",
         "a reload can replace certificates, but cannot turn TLS on or off: restart the node");
   }
   if (tls_ == nullptr) return {};
-  TRY(const auto renewed, raft::TlsContext::make(peer_tls, env_.clock));
+  TRY(const auto renewed, raft::TlsContext::make(peer_tls, clock_));
   tls_->renew(*renewed);
   peer_certificate_ = peer_tls.certificate;
   if (peer_authorities_ != peer_tls.authorities) transport_->renew_sessions();
@@ -173,17 +164,17 @@ Result<void> Node::renew_peer_tls(const raft::TlsMaterial& peer_tls) {
   return {};
 }
 
-Result<void> Node::renew_tls(const raft::TlsMaterial& tls) {
-  TRY(check_renewal(listener_tls_, tls, "tls-", env_.clock));
+Result<void> NodeSecrets::renew_tls(const raft::TlsMaterial& tls) {
+  TRY(check_renewal(listener_tls_, tls, "tls-", clock_));
   listener_tls_ = tls;
   return {};
 }
 
-Result<void> Node::renew_admin(AdminKeys keys) {
-  Result<void> taken = check_renewal(admin_keys_.tls, keys.tls, "admin-tls-", env_.clock);
+Result<void> NodeSecrets::renew_admin(AdminKeys keys) {
+  Result<void> taken = check_renewal(admin_keys_.tls, keys.tls, "admin-tls-", clock_);
   if (!taken) keys.tls = admin_keys_.tls;
   admin_keys_ = std::move(keys);
-  if (secret_watch_) note_admin_keys(*secret_watch_, admin_keys_);
+  if (secret_watch_ != nullptr) note_admin_keys(*secret_watch_, admin_keys_);
   return taken;
 }
 

@@ -1,0 +1,57 @@
+// Tested by tests/core/node/damage_test.cc and damage_table_test.cc.
+#include "core/node/assembly/node_repairs.h"
+
+#include "core/node/key_owner.h"
+
+namespace keelson {
+
+namespace {
+
+recovery::Options options_of_recovery(const NodeConfig& config, Incarnation incarnation) {
+  recovery::Options options{config.node_id, incarnation, {}, config.election_timeout};
+  for (const auto& [id, address] : config.peers) options.peers.insert(id);
+  options.holds_data = holds_client_data;
+  return options;
+}
+
+}  // namespace
+
+NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& directory,
+                         raft::RaftNode& raft, raft::Transport& transport,
+                         kv::Coordinator& coordinator, NodeCalls& calls)
+    : values(env, config, raft, directory.state(), directory.wal(), calls.caller(CallKind::value)),
+      state(env, config, raft, directory.state(), coordinator.client(),
+            calls.caller(CallKind::replacement)),
+      groups(env, options_of_recovery(config, directory.identity().incarnation), raft, transport,
+             directory.state(), coordinator, calls.caller(CallKind::recovery)),
+      self_recovery(env, config.node_id, config.election_timeout, groups, directory.state()),
+      log(env, config, raft, directory.state(), directory.wal(), groups) {
+  values.learn_versions_from(transport);
+  calls.route_to(CallKind::value, values);
+  calls.route_to(CallKind::replacement, state);
+  calls.route_to(CallKind::recovery, groups);
+}
+
+void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transport) {
+  values.start();
+  state.start();
+  recovery::Epochs& epochs = groups.epochs();
+  epochs.start(config.election_timeout);
+  for (const NodeId id : epochs.peers()) {
+    if (transport.is_connected(id)) epochs.on_connected(id);
+  }
+  self_recovery.start();
+  log.start();
+  groups.losses().watch();
+}
+
+// The epochs stop later, because placement may still add a group.
+void NodeRepairs::stop() {
+  values.stop();
+  state.stop();
+  log.stop();
+  groups.losses().stop();
+  self_recovery.stop();
+}
+
+}  // namespace keelson

@@ -1,0 +1,29 @@
+// NodeRepairs: the parts of a node that deal with damage and loss.
+#pragma once
+
+#include "core/node/assembly/node_calls.h"
+#include "core/node/assembly/node_directory.h"
+#include "core/node/log_repair.h"
+#include "core/node/state_replacement.h"
+#include "core/node/value_repair.h"
+#include "core/recovery/recovery.h"
+#include "core/recovery/self_recovery.h"
+
+namespace keelson {
+
+struct NodeRepairs {
+  // The references outlive this object.
+  NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& directory, raft::RaftNode& raft,
+              raft::Transport& transport, kv::Coordinator& coordinator, NodeCalls& calls);
+
+  void start(const NodeConfig& config, const raft::Transport& transport);
+  void stop();
+
+  ValueRepair values;
+  StateReplacement state;
+  recovery::Recovery groups;
+  recovery::SelfRecovery self_recovery;
+  LogRepair log;
+};
+
+}  // namespace keelson

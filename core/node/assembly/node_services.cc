@@ -1,0 +1,177 @@
+// Tested by tests/core/node/ and every scenario.
+#include "core/node/assembly/node_services.h"
+
+#include <algorithm>
+
+#include "core/aws/region.h"
+#include "core/dynamodb/store/table_keys.h"
+#include "core/node/key_owner.h"
+#include "core/runtime/knob.h"
+
+namespace keelson {
+
+namespace {
+
+// Whether the store may have the key, by what this node has applied. It asks no other node, so a
+// new key is seen a little later. A node that does not belong to the key's group cannot say.
+bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& key) {
+  const GroupId group = coordinator.group_of(key);
+  if (coordinator.client().is_outside(group)) return true;
+  const auto found = state.read(group, {.keys = {key}});
+  return !found || !found->reply || found->reply->values.at(0).has_value();
+}
+
+// Returns false only if this node leads the range's group, and has neither a row of the range nor a
+// transaction that may write one.
+bool may_have_any(kv::Coordinator& coordinator, kv::StateStore& state, kv::RareRows& rows) {
+  const GroupId group = coordinator.group_of(rows.range().from);
+  if (!coordinator.client().leads(group)) return true;
+  for (const auto& [owner, part] : coordinator.shards().parts_of(rows.range())) {
+    if (owner != group) return true;
+  }
+  const auto found = rows.scan(group, 1);
+  const kv::GroupMemory& memory = state.memory(group);
+  return !found || !found->empty() || !memory.ownership.serves(rows.range()) ||
+         !memory.locks.is_empty();
+}
+
+}  // namespace
+
+NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
+                           const raft::Transport& transport, kv::StateStore& state,
+                           kv::Store& store, kv::Coordinator& coordinator,
+                           recovery::Recovery& recovery, api::Metrics& to_show,
+                           api::RequestMemory& memory, const api::Credentials* credentials,
+                           const KeyRequirement& keys, const Clock& machine)
+    : peer_versions(raft, transport, config.node_id),
+      guarded(store, recovery.losses(), is_read_by_name, is_read_in_order),
+      repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
+      s3(env.clock, env.scheduler, env.random, guarded, credentials,
+         options_of_listener(config, env.workers, memory, machine)),
+      collectors(env, guarded, recovery.repairs()),
+      s3_collector(collectors.gate(s3.context()), coordinator,
+                   {.interval = config.s3_collect_interval,
+                    .writer_grace = config.s3_collect_grace,
+                    .reader_grace = std::min(api::s3::kReaderGrace, config.s3_collect_grace),
+                    .step_time = config.request_timeout}),
+      s3_clocks(s3.context(), config.s3_collect_interval,
+                [&](const Bytes& key) { return may_have(coordinator, state, key); }),
+      s3_expirer(collectors.gate(s3.context()), coordinator,
+                 {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
+      dynamodb(
+          env.clock, env.scheduler, env.random, guarded, credentials,
+          {.region = api::home_region(config.region),
+           .upkeep_interval = config.dynamodb_upkeep_interval,
+           .sweep_interval = config.dynamodb_sweep_interval,
+           .follows_client_region = config.region == api::kAnyRegion},
+          {config.cluster_id, [this] { return peer_versions.all_speak(raft::kVersionOfStreams); }}),
+      dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
+      dynamodb_janitor(collectors.gate(dynamodb.context()), coordinator,
+                       [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),
+      sqs(env.clock, env.scheduler, env.random, guarded, credentials, to_show, sqs_options(config)),
+      sqs_of_janitor(collectors.gate(sqs.context())),
+      sqs_janitor(sqs_of_janitor, coordinator, &topics),
+      event_destinations(sqs.context()),
+      event_mover(
+          sqs.context(), store, coordinator, to_show,
+          {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
+      repair(env, {.interval = config.election_timeout, .step_time = config.request_timeout},
+             coordinator, repaired, recovery.repairs()),
+      s3_guard(env, config, keys, s3, &s3),
+      dynamodb_guard(env, config, keys, dynamodb),
+      sqs_guard(env, config, keys, sqs),
+      shared(s3_guard.front(), dynamodb_guard.front(), sqs_guard.front(), config.s3_domains),
+      raft_(raft),
+      transport_(transport),
+      self_(config.node_id) {
+  s3.send_events_to(event_destinations);
+  sqs.serve_topics(topics);
+}
+
+bool NodeServices::is_known_to_all_nodes() const {
+  return raft_.all_members_speak(GroupId(0), raft::kVersionOfSharedBlobs);
+}
+
+bool NodeServices::are_settings_heeded_by_all_nodes() const {
+  return raft_.all_members_speak(GroupId(0), raft::kVersionOfBucketSettings);
+}
+
+bool NodeServices::may_cache_rules() const {
+  return peer_versions.all_speak(raft::kVersionOfCachedRules);
+}
+
+bool NodeServices::is_a_node_older() const {
+  for (const std::uint64_t id : members()) {
+    const auto version = transport_.version_of(NodeId(id));
+    if (version && *version < raft::kVersionOfBucketSettings) return true;
+  }
+  return false;
+}
+
+std::vector<std::uint64_t> NodeServices::members() const {
+  std::vector<std::uint64_t> ids;
+  for (const NodeId id : raft_.core(GroupId(0)).configuration().nodes()) ids.push_back(id.value);
+  return ids;
+}
+
+api::s3::Options NodeServices::options_of_listener(const NodeConfig& config, Workers& workers,
+                                                   api::RequestMemory& memory,
+                                                   const Clock& machine) const {
+  api::s3::Options options = s3_options(config, workers);
+  options.domains = config.s3_domains;
+  options.sharing = this;
+  options.memory = &memory;
+  options.machine_clock = &machine;
+  return options;
+}
+
+api::sqs::Options NodeServices::sqs_options(const NodeConfig& config) {
+  const auto self = config.peers.find(config.node_id);
+  const Knob<Duration> sweep_interval{"sqs.sweep_interval", api::sqs::Options().sweep_interval,
+                                      std::chrono::milliseconds(500)};
+  return {.region = api::home_region(config.region),
+          .follows_client_region = config.region == api::kAnyRegion,
+          .public_url = config.sqs_public_url,
+          .action_time = config.request_timeout,
+          .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
+          .sweep_interval = sweep_interval(),
+          .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
+          .nodes = static_cast<std::uint32_t>(config.peers.size()),
+          .is_upgraded = [this] { return peer_versions.all_speak(raft::kVersionOfStreams); },
+          .do_all_nodes_check_deliveries =
+              [this] { return peer_versions.all_speak(kVersionOfCheckedDeliveries); }};
+}
+
+// Only the clocks are watched by every node. The other jobs run on the leader.
+std::vector<std::string> NodeServices::job_stalls(bool is_leader) const {
+  std::vector<std::string> stalls = s3_clocks.health().stalls();
+  if (!is_leader) return stalls;
+  for (const api::JobHealth* const health :
+       {&s3_collector.health(), &s3_expirer.health(), &dynamodb_janitor.health(),
+        &sqs_janitor.health(), &event_mover.health()}) {
+    std::ranges::move(health->stalls(), std::back_inserter(stalls));
+  }
+  return stalls;
+}
+
+void NodeServices::start_jobs() {
+  repair.start();
+  s3_collector.start();
+  s3_clocks.start();
+  s3_expirer.start();
+  dynamodb_janitor.start();
+  sqs_janitor.start();
+  event_mover.start();
+}
+
+void NodeServices::stop_jobs() {
+  event_mover.stop();
+  repair.stop();
+  s3_expirer.stop();
+  s3_clocks.stop();
+  s3_collector.stop();
+  dynamodb_janitor.stop();
+  sqs_janitor.stop();
+}
+
+}  // namespace keelson
