@@ -8,8 +8,7 @@ ALLOWED = [
     Allowed("include_form", "tests/package/example/released_system.cc", "played_system.h", "the path of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
     Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
-    *[Allowed(rule, "sim/interruption.h", "atomic", "what a signal's handler can reach")
-      for rule in ("mutable_static", "banned_name")],
+    Allowed("banned_name", "sim/interruption.h", "atomic", "what a signal's handler can reach"),
     Allowed("mutable_static", "scenarios/stage/line_coverage.h", "present", "runs add to it, and do not depend on it"),
     *[Allowed("banned_name", path, text, "it is only searched, and never walked")
       for path, text in [("scenarios/stage/line_coverage.h", "SourceCoverage*"),
@@ -20,6 +19,9 @@ ALLOWED = [
     Allowed("heavy_header", "scenarios/verdict/finding_json.h", "boost/json/", "only files that convert JSON include it"),
     Allowed("banned_name", "scenarios/verdict/excuse_table.cc", "double", "it compares rates after the runs"),
     Allowed("dropped_failure", "scenarios/run/harness/checks.cc", "cancelled", "the line above has recorded it"),
+    Allowed("dropped_failure", "tools/simulate/workers/test_worker.cc", "failure.reset",
+            "a skipped test has not failed, and its verdict is vacuous"),
+    Allowed("machine_path", "scenarios/run/command/suite/built_files.cc", "tmp", "a folder of the simulated machine"),
     Allowed("dropped_failure", "tools/simulate/reports/ledger_json.cc", "= rule", "an earlier release has decided that"),
     *[Allowed("mutable_static", "tools/simulate/" + path, text, reason) for path, text, reason in [
         ("crashes/crashes.cc", "", "what a signal's handler can reach"),
@@ -28,7 +30,6 @@ ALLOWED = [
         ("workers/time_limit.cc", "stop_signal", "the same"),
         ("workers/time_limit.cc", "end_of_time", "the real time that is left belongs to the process"),
         ("this_program.cc", "program", "it describes the process, and is set before any run"),
-        ("runs/scenario_flags.cc", "command", "the same"),
         ("specs/catalogue.cc", "read", "a process reads each scenario once"),
         ("keelson_sim/scenario_files.cc", "inputs", "the same"),
         ("keelson_sim/scenario_files.cc", "has_checked", "a process warns of its limits once"),

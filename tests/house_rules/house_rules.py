@@ -16,6 +16,7 @@ from collections import Counter, namedtuple
 
 from allowed import ALLOWED
 from cpp_source import comments, statements, types_of, without_preprocessor
+from dead_code import uncalled_function
 from source_tree import CODE_FOLDERS, Tree, is_in
 from tester_rules import dropped_failure, engine_layers, read_sentence, scenario_name, stream_name
 from wording import replaced_words
@@ -112,7 +113,7 @@ MAY_INCLUDE = {
     "scenarios/protocols": TESTER + ["scenarios/protocols/base", *PROTOCOLS],
     "scenarios/run/deployment": TESTER + ["sim/tripwire", "sim/kernel/code/dwarf_lines.h"],
     "scenarios/run/harness": TESTER + ["scenarios/run/deployment", "scenarios/protocols/base"],
-    "scenarios/run/command": TESTER + ["scenarios/run/deployment", "scenarios/run/harness"],
+    "scenarios/run/command": TESTER + ["scenarios/run/deployment", "scenarios/run/harness", "sim/tripwire"],
     "scenarios/run/clients": TESTER + ["scenarios/protocols", "scenarios/protocols/base", "scenarios/protocols/http",
                                        "scenarios/run/deployment"],
     "scenarios/run": TESTER + ["scenarios/system/toml", "scenarios/run/clients", "scenarios/run/deployment",
@@ -135,8 +136,8 @@ MAY_INCLUDE = {
                                        "scenarios/node/requests", "scenarios/property/fault_plans.h"],
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
-WITH_PARTS = ["admin", "core/dynamodb", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment", "sim",
-              "scenarios/run/command", "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
+WITH_PARTS = ["admin", "core/dynamodb", "core/node", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment",
+              "sim", "scenarios/run/command", "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
 # These may include anything but what is above them.
 ABOVE = {"tools": ["bench", "tests"], "bench": ["tests"], "tests": []}
 
@@ -521,7 +522,7 @@ RULES = [
     include_direction, include_cycle, include_form, heavy_header, wrapped_library, outside_header,
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
     sizes, function_size, check_density, top_level, folder_size, readme, machine_path, wording,
-    dropped_failure, engine_layers, read_sentence, scenario_name, stream_name,
+    dropped_failure, engine_layers, read_sentence, scenario_name, stream_name, uncalled_function,
 ]
 
 

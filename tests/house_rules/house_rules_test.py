@@ -16,6 +16,7 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 
 # (rule, path, text, line): the text put at that path breaks that rule in that line.
 OFFENDERS = [
+    ("uncalled_function", "core/raft/a.h", HEADER + "int used();\ninline int unused() { return used(); }\n", 4),
     ("include_direction", "core/raft/a.cc", '#include "core/kv/store.h"\n', 1),
     ("include_direction", "core/raft/a.cc", '#include "core/storage/wal.h"\n', 1),
     ("include_direction", "core/storage/a.cc", '#include "core/raft/raft.h"\n', 1),
