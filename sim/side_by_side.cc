@@ -3,6 +3,7 @@
 
 #include <list>
 
+#include "core/base/check.h"
 #include "core/runtime/fiber.h"
 #include "sim/world.h"
 
@@ -32,6 +33,7 @@ void run_side_by_side(World& world, const std::vector<std::function<void()>>& sc
     fibers.remove_if([](const Fiber& fiber) { return fiber.ended(); });
     return fibers.empty();
   };
+  CHECK(Fiber::current() == nullptr);  // A script cannot start others.
   (void)world.run_until(have_returned, TrueTime::end());
 }
 

@@ -78,6 +78,14 @@ void write_junit(const std::vector<Summary>& summaries, const RunCommand& comman
   if (!written) fmt::print(stderr, "--junit: {}\n", written.error().message);
 }
 
+// The text has named what is missing. That fails a test in its own program too, after any run.
+void demand_evidence(Summary& summary) {
+  if (summary.has_failed()) return;
+  std::ranges::move(summary.scenario.is_test() ? missing_evidence(summary)
+                                               : unmet_wishes(summary.counts, summary.seeds),
+                    std::back_inserter(summary.vacuities));
+}
+
 // One seed in this process, with its trace.
 int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
                const RunTimes& times) {
@@ -110,6 +118,7 @@ int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
     }
     if (!command.json) FailurePrinter(command.verbose).take(outcome, 0);
     print_summary(summary, command);
+    demand_evidence(summary);
     write_junit({summary}, command);
     return exit_status(summary.exit_code());
   };
@@ -198,12 +207,7 @@ Summary run_many(const RunCommand& command, const RunTimes& times) {
   constexpr std::uint64_t kSeedsToJudge = 1000;
   if (summary.seeds >= kSeedsToJudge) summary.judge_vacuity(true);
   print_summary(summary, command);
-  // The text has named these. They fail a test in its own program too, however short the run.
-  if (!summary.has_failed()) {
-    std::ranges::move(command.scenario.is_test() ? missing_evidence(summary)
-                                                 : unmet_wishes(summary.counts, summary.seeds),
-                      std::back_inserter(summary.vacuities));
-  }
+  demand_evidence(summary);
   return summary;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/search.h"
@@ -138,7 +139,10 @@ Job SeedSource::job(std::size_t scenario, std::uint64_t nth) {
   const ScenarioSpec& spec = specs_[scenario];
   const bool is_command = search_of(*find_scenario(spec)) != nullptr;
   std::optional<scenarios::Dealer>& dealer = shares_[scenario].dealer;
-  const std::uint64_t number = nth * options_.shards + options_.shard;
+  // Five shards would each get the same of five kinds of storm for ever, so they swap places.
+  const std::uint64_t round = dealer ? deck_of(spec)->turns.size() : 0;
+  const std::uint64_t shift = round > 0 && std::gcd(round, options_.shards) > 1 ? nth : 0;
+  const std::uint64_t number = nth * options_.shards + (options_.shard + shift) % options_.shards;
   return {.scenario = spec,
           .seed = is_command ? plans_[scenario].seed_at(nth)
                   : dealer   ? dealer->seed_at(number)

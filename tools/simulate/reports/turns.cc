@@ -113,7 +113,7 @@ std::string turns_as_text(const Summary& summary) {
   if (!summary.findings || !is_divided(summary)) return "";
   const std::uint64_t changed = summary.findings->changed_tests;
   return fmt::format(
-      "  parts: {} of {} ran a part of the suite{}\n",
+      "  subsets: {} of {} ran a subset of the suite{}\n",
       summary.seeds - turns_of_command(summary).seeds, counted(summary.seeds, "seed"),
       changed == 0
           ? ""

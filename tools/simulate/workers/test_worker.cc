@@ -57,9 +57,9 @@ void explain_end_of_test_worker(int status, Outcome& outcome) {
     outcome.failure.reset();
     outcome.counts[kFinishedRuns] = 0;
   } else if (outcome.failure) {
-    outcome.failure->message +=
-        "; if its fixture has failed, the program shows why with --gtest_filter=" +
-        outcome.scenario.source;
+    add_to_message(*outcome.failure,
+                   "; if its fixture has failed, the program shows why with --gtest_filter=" +
+                       outcome.scenario.source);
   }
 }
 

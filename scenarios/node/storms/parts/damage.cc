@@ -177,7 +177,8 @@ class Damage : public DrawnEpisode {
         preferred.push_back(i);
       }
     }
-    if (preferred.empty() || chance_.chance(500'000)) return spots[chance_.choose(spots.size())];
+    const bool takes_any = preferred.empty() || chance_.chance(500'000);
+    if (takes_any) return spots[chance_.choose(spots.size())];
     return spots[preferred[chance_.choose(preferred.size())]];
   }
 

@@ -66,7 +66,7 @@ std::vector<StormPart> episode_rows() {
     // It counts as a lost disk. Only peers of this release notice it, if they have been members.
     {"restored_image", add_restored_image, 120,
      kFaultBudget | kThreeVoters | kFixedMembers | kNewestVersion, kFaultBudget},
-    // The wrong clocks must stay a minority, also after a loss. Earlier releases do not tell theirs.
+    // The wrong clocks must stay a minority, also after a loss. Earlier releases hide theirs.
     {"wrong_clocks", add_wrong_clocks, 120,
      kTrueDate | kThreeVoters | kFixedMembers | kNewestVersion | kKeptWrites, kCloseClocks,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
