@@ -1,5 +1,9 @@
 include(functions.cmake)
 
+# Users look into bin, so the programs of tests have a folder of their own.
+set(product_programs ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test-bin)
+
 # Helpers that several test programs share. Each is compiled once.
 keelson_test_library(test_directory net/temporary_directory.cc)
 keelson_test_library(test_map_store core/kv/map_store.cc)
@@ -105,13 +109,13 @@ keelson_script_test(unwinding hermetic/unwinding.py $<TARGET_FILE:keelson> $<TAR
 keelson_script_test(hermetic_self_test hermetic/hermetic_test.py ${CMAKE_CXX_COMPILER})
 keelson_script_test(settings tools/settings_test.py $<TARGET_FILE:keelson> ${PROJECT_BINARY_DIR}/man/keelson.1)
 keelson_script_test(links pages/links_test.py)
-keelson_script_test(pages pages/pages_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+keelson_script_test(pages pages/pages_test.py ${product_programs})
 if(KEELSON_LINUX_PROGRAMS)
   foreach(subject programs stores faults)
-    keelson_script_test(described_${subject} scenarios/programs/${subject}_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+    keelson_script_test(described_${subject} scenarios/programs/${subject}_test.py ${product_programs})
   endforeach()
-  keelson_script_test(planted_bugs sim/kernel/planted_bugs_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-  keelson_script_test(debugger sim/kernel/debugger_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  keelson_script_test(planted_bugs sim/kernel/planted_bugs_test.py ${product_programs})
+  keelson_script_test(debugger sim/kernel/debugger_test.py ${product_programs})
 endif()
 keelson_script_test(mutants_self_test mutants/mutants_test.py)
 keelson_script_test(mutants_apply ../tools/mutants --check)
@@ -223,5 +227,12 @@ if(NOT KEELSON_SANITIZE)
   target_link_libraries(state_test PRIVATE ${TCMALLOC})
   target_link_libraries(properties_test PRIVATE ${TCMALLOC})
 endif()
+
+# A released manual names these.
+foreach(name conditions_test disk-steps model-steps properties_test raft_test run-simulated storm-conditions)
+  if(TARGET ${name})
+    set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${product_programs})
+  endif()
+endforeach()
 
 add_subdirectory(fuzz)

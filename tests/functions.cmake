@@ -66,6 +66,6 @@ function(keelson_pytest_files)
     string(REGEX REPLACE "test_([^/]*)\\.py$" "\\1" name ${file})
     string(REPLACE "/" "_" name ${name})
     keelson_script_test(${name} ../tools/pytest ${CMAKE_CURRENT_SOURCE_DIR}/${file}
-                        --programs=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+                        --programs=${product_programs})
   endforeach()
 endfunction()

@@ -68,11 +68,12 @@ def compile_library(library, macros, build, folder):
 
 def link(program, build, folder, flags=""):
     subprocess.run(["ninja", program], cwd=build, check=True)
-    command = subprocess.check_output(["ninja", "-t", "commands", "-s", f"bin/{program}"], cwd=build, text=True)
+    path = subprocess.check_output(["ninja", "-t", "query", program], cwd=build, text=True).split("phony")[1].split()[0]
+    command = subprocess.check_output(["ninja", "-t", "commands", "-s", path], cwd=build, text=True)
     for library in switched_libraries(folder):
         command = command.replace(f"core/{library}/libkeelson_{library}.a", f"{folder.name}/lib{library}.a")
-    assert f"-o bin/{program} " in command
-    command = command.replace(f"-o bin/{program} ", f"{flags} -Wl,--strip-debug -o {folder.name}/{program} ")
+    assert f"-o {path} " in command
+    command = command.replace(f"-o {path} ", f"{flags} -Wl,--strip-debug -o {folder.name}/{program} ")
     subprocess.run(command, shell=True, cwd=build, check=True)
 
 

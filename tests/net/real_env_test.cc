@@ -93,7 +93,7 @@ TEST_F(RealEnvTest, ASignalAsksTheNodeToStop) {
 using RealEnvDeathTest = RealEnvTest;
 
 TEST_F(RealEnvDeathTest, FailStopEndsTheProcessWithItsReason) {
-  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  testing::GTEST_FLAG(death_test_style) = "threadsafe";
   EXPECT_EXIT(
       {
         auto node = open("n1");

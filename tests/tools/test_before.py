@@ -65,12 +65,12 @@ def test_the_failure_of_a_server_is_searched_for_too(sim):
 
 
 @pytest.mark.parametrize("earlier, exit_codes, answer", [
-    ("broken-promises", [0, 4], "also before this change: assert/"),  # Few seeds pass, so it may be vacuous.
+    ("../test-bin/broken-promises", [0, 4], "also before this change: assert/"),  # Few seeds pass, so it may be vacuous.
     ("keelson-sim", [1], "cannot run the scenario 'assert'"),
     ("/bin/true", [1], "cannot run the scenario 'assert'")])
 def test_a_scenario_in_cpp_runs_in_the_earlier_program(sim, earlier, exit_codes, answer):
     shutil.copy(sim.program.parent / earlier, sim.folder / "old")
-    sim.program = sim.program.with_name("broken-promises")
+    sim.program = sim.program.parent / "../test-bin/broken-promises"
     done = sim(*gate_flags(20), *BEFORE, "--scenario", "assert", expect=None)
     assert done.returncode in exit_codes and answer in done.stdout, done.output
     assert "not found before" not in done.stdout and "CHECK failed" not in done.stderr

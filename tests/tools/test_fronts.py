@@ -36,7 +36,7 @@ VERDICTS_OF_CODES = {0: "held", 1: "broken", 3: "not deterministic", 4: "vacuous
 class Front:
     def __init__(self, kind, programs, folder):
         self.kind, self.folder = kind, folder
-        self.program = programs / ("gtest-specimens" if kind in ("test", "program") else "keelson-sim")
+        self.program = programs / ("../test-bin/gtest-specimens" if kind in ("test", "program") else "keelson-sim")
         self.scenario = {"command": ["--check", CHECK, "--", "sh", "job"], "file": ["my.toml"]}.get(kind, ["situation"])
         (folder / "my.toml").write_text(f'[test]\ncommand = ["sh", "job"]\ncheck = "{CHECK}"\n')
         for name in ("data", "data2"):

@@ -119,7 +119,7 @@ def broken(sim, promise, *run):
     text = sim("run", *run, expect=1).stdout
     assert f"broke '{promise}'" in text and text.count("\n") <= LINES_OF_SCREEN, text
     quick = ["run", "--json", "--explain", "0", *run]
-    garbled = commands.run(sim.program.with_name("reworded-sim"), *quick, cwd=sim.folder, expect=1).stdout
+    garbled = commands.run(sim.program.parent / "../test-bin/reworded-sim", *quick, cwd=sim.folder, expect=1).stdout
     report = without_words(sim(*quick, expect=1).stdout)
     assert "GARBLED" in garbled and without_words(garbled) == report
     return text, report["failures"][0]["facts"]
@@ -148,7 +148,7 @@ def test_a_report_names_the_needed_fault_and_no_other(sim, promise):
 
 @pytest.mark.parametrize("promise", NEED_THE_KILL_IN_CPP)
 def test_shrink_names_the_fault_that_a_scenario_in_cpp_needs(sim, promise):
-    sim.program = sim.program.with_name("broken-promises")
+    sim.program = sim.program.parent / "../test-bin/broken-promises"
     run = [promise, "--seed", SEED_WITH_PAUSES, "--jobs", "1", *(["--limit", "1s"] if promise == "stuck" else [])]
     text = sim("run", *run, expect=1).stdout
     assert f"broke '{promise}'" in text and text.count("\n") <= LINES_OF_SCREEN, text

@@ -42,8 +42,9 @@ class Project:
         listed = subprocess.run(["ctest", "--test-dir", self.build, "--show-only=json-v1"], check=True,
                                 stdout=subprocess.PIPE).stdout
         tests = {test["name"]: test for test in json.loads(listed)["tests"]}
+        folders = [os.path.join(self.build, name) for name in ("bin", "test-bin")]
         self._programs = {name for name, target in self.targets.items()
-                          if name not in tests and os.path.dirname(target.artifact) == os.path.join(self.build, "bin")}
+                          if name not in tests and os.path.dirname(target.artifact) in folders}
         self.tests = {name: self._to_test(test) for name, test in tests.items()}
 
     def _read_targets(self) -> dict[str, Target]:

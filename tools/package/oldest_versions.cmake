@@ -22,10 +22,11 @@ if(PROJECT_IS_TOP_LEVEL OR KEELSON_TESTS)
   keelson_need("gperftools 2.7" gperftools/tcmalloc.h "TC_VERSION_MAJOR * 100 + TC_VERSION_MINOR >= 207")
   if(KEELSON_LINUX_PROGRAMS)
     keelson_need("elfutils 0.171" elfutils/version.h "_ELFUTILS_VERSION >= 171")  # dwarf_get_units
+    keelson_need("libarchive 3.3.3" archive.h "ARCHIVE_VERSION_NUMBER >= 3003003")  # zstd
     keelson_need("Zydis 4.0" Zydis/Zydis.h "ZYDIS_VERSION_MAJOR(ZYDIS_VERSION) >= 4")  # ZydisDecoderDecodeFull
   endif()
 endif()
-# prometheus-cpp (1.0) and rapidcheck (which has no releases) do not tell their versions.
+# libyaml (0.1), prometheus-cpp (1.0) and rapidcheck (which has no releases) do not tell their versions.
 
 string(MD5 needs_digest "${needs}")
 if(NOT needs_digest STREQUAL "${KEELSON_MET_NEEDS}")

@@ -191,7 +191,8 @@ naive::Verdict verdict_of_product(const naive::Request& request) {
 
 TEST(TwoEvaluators, AgreeOnGeneratedPoliciesAndRequests) {
   constexpr int kCases = 4000;
-  const int seed = GTEST_FLAG_GET(shuffle) ? testing::UnitTest::GetInstance()->random_seed() : 0;
+  const int seed =
+      testing::GTEST_FLAG(shuffle) ? testing::UnitTest::GetInstance()->random_seed() : 0;
   CaseGenerator generator(static_cast<std::uint64_t>(seed));
   std::map<naive::Verdict, int> counts;
   for (int i = 0; i < kCases; ++i) {

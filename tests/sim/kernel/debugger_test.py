@@ -14,7 +14,7 @@ PROGRAMS = os.path.abspath(sys.argv.pop(1))
 SYSTEM = """
 [[machine]]
 name = "n1"
-program = "PROGRAMS/counter"
+program = "PROGRAMS/../test-bin/counter"
 arguments = [7000, "count"]
 working_directory = "/srv"
 files = { "/srv/readme" = "" }

@@ -16,7 +16,7 @@ SEEDS = 20
 MACHINE = """
 [[machine]]
 name = "n1"
-program = "{programs}/counter"
+program = "{programs}/../test-bin/counter"
 arguments = [7000, "count", "{bug}"]
 working_directory = "/srv"
 files = {{ "/srv/readme" = "" }}
@@ -95,7 +95,7 @@ class PlantedBugs(unittest.TestCase):
                 self.skipTest("this processor has no rdrand")
         with open(os.path.join(self.folder, "system.toml"), "w", encoding="utf-8") as file:
             file.write(MACHINE.format(programs=PROGRAMS, bug="none"))
-            file.write(f'[[client]]\nname = "c"\nprogram = "{PROGRAMS}/ordinary"\narguments = ["chance"]\n')
+            file.write(f'[[client]]\nname = "c"\nprogram = "{PROGRAMS}/../test-bin/ordinary"\narguments = ["chance"]\n')
             file.write('[storm]\nlength = "100ms"\n')
         done = run(self.folder, "run", "system.toml", "--twice")
         if done.returncode == 2 and "packaged program" in done.stderr:

@@ -13,7 +13,7 @@ from tests.tools.test_chosen_storm import EXAMPLE_FLAGS
 @pytest.fixture
 def specimen(programs, tmp_path):
     def output_of(name, expect=1, **variables):
-        return run(programs / "cluster-specimens", f"--gtest_filter={name}", cwd=tmp_path, expect=expect,
+        return run(programs / "../test-bin/cluster-specimens", f"--gtest_filter={name}", cwd=tmp_path, expect=expect,
                    env={**os.environ, **variables}).output
     return output_of
 
@@ -84,4 +84,4 @@ def test_a_pass_has_one_line_of_evidence(specimen, name, pattern):
 def test_flags_give_the_runs_of_the_same_options(programs, name, flags):
     def digest(*scenario):
         return json.loads(run(programs / "keelson-gate", "run", *scenario, "--seeds", "2", "--json").stdout)["digest"]
-    assert digest(f"{programs}/cluster-specimens:Passes.{name}") == digest("storm", *flags)
+    assert digest(f"{programs}/../test-bin/cluster-specimens:Passes.{name}") == digest("storm", *flags)

@@ -10,7 +10,7 @@ from tests.support.commands import run
 
 
 def fail(programs, folder, jobs="2"):
-    run(programs / "gtest-specimens", "--gtest_filter=Fails.AfterAFault", cwd=folder, expect=1,
+    run(programs / "../test-bin/gtest-specimens", "--gtest_filter=Fails.AfterAFault", cwd=folder, expect=1,
         env={**os.environ, "KEELSON_JOBS": jobs, "KEELSON_OUT": f"with {jobs}"})
     return next((folder / f"with {jobs}").glob("*.repro"))
 

@@ -14,7 +14,7 @@ from tests.support.commands import run
 @pytest.fixture
 def tester(programs, tmp_path):
     (tmp_path / "my build").mkdir()
-    shutil.copy(programs / "gtest-specimens", tmp_path / "my build/app")
+    shutil.copy(programs / "../test-bin/gtest-specimens", tmp_path / "my build/app")
 
     def call(line, expect=0, **variables):
         return run(programs / "keelson-gate", *shlex.split(line), cwd=tmp_path, expect=expect,

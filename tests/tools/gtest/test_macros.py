@@ -11,7 +11,7 @@ from tests.support.commands import run
 @pytest.fixture
 def specimen(programs, tmp_path):
     def output_of(name, expect=1, **variables):
-        return run(programs / "gtest-specimens", f"--gtest_filter={name}", cwd=tmp_path, expect=expect,
+        return run(programs / "../test-bin/gtest-specimens", f"--gtest_filter={name}", cwd=tmp_path, expect=expect,
                    env={**os.environ, **variables}).output
     return output_of
 
@@ -148,6 +148,6 @@ def test_a_file_of_0_6_0_replays_unless_its_test_is_gone(specimen, tmp_path):
 
 def test_address_sanitizer_works_with_libraries_that_were_built_without_it(programs, tmp_path):
     variables = {**os.environ, "KEELSON_SEEDS": "5", "KEELSON_SHRINK_SECONDS": "0"}
-    assert run(programs / "sanitized-specimen", cwd=tmp_path, env=variables).output.strip() == ""
-    output = run(programs / "sanitized-specimen", "bug", cwd=tmp_path, env=variables, expect=1).output
+    assert run(programs / "../test-bin/sanitized-specimen", cwd=tmp_path, env=variables).output.strip() == ""
+    output = run(programs / "../test-bin/sanitized-specimen", "bug", cwd=tmp_path, env=variables, expect=1).output
     assert "freed by" in output and "has reported heap-use-after-free" in failure_in(output)

@@ -36,7 +36,7 @@ class Simulator:
 def points(programs):
     """For each point of each sequence: its steps, the real trees, and the simulated ones."""
     found = []
-    with subprocess.Popen([programs / "power-losses", programs / "disk-steps"], text=True,
+    with subprocess.Popen([programs / "../test-bin/power-losses", programs / "disk-steps"], text=True,
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
         simulator = Simulator(process)
         for sequence in sequences.read_table():
