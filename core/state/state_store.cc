@@ -146,7 +146,18 @@ Result<std::vector<std::pair<GroupId, raft::LogStart>>> StateStore::make_durable
     const FiberLock::Hold one_at_a_time(parts_->durability.lock);
     TRY(parts_->shorten_files());
   }
-  if (const auto saved = parts_->saver.save(); !saved) {
+  auto saved = parts_->saver.save();
+  if (!saved && saved.error().code == ErrorCode::no_space && parts_->open_snapshots == 0) {
+    // Only a commit shortens the -wal file, and the rows may need that space. This one adds none.
+    const auto shorten = [&writer = parts_->writer] {
+      const FiberLock::Hold writing(writer.lock);
+      return writer.in_transaction(
+          [&] { return writer.database().execute("PRAGMA user_version=0"); });
+    };
+    saved = shorten();
+    if (saved) saved = parts_->saver.save();
+  }
+  if (!saved) {
     parts_->applied.has_removed = true;  // Another time.
     return saved.error();
   }
