@@ -111,9 +111,11 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
 
 // The gaps of an earlier recovery may not be accepted yet.
 Result<void> Merge::store_gaps(Doubts gaps, std::uint64_t version) {
+  const kv::KeyRange place = range_of_key(Bytes(kv::kGapsRow));
+  // If their list is lost, they may be anywhere.
+  if (gaps.intersects(place) && raft::epoch_of(at_.term) != raft::Epoch()) gaps.add({});
   gaps.remove({{}, kv::first_user_key({})});
   if (gaps.is_empty() || at_.index == raft::LogIndex()) return {};
-  const kv::KeyRange place = range_of_key(Bytes(kv::kGapsRow));
   TRY(const std::vector<kv::Row> earlier, state_.scan(group_, place.from, place.to, 1));
   for (const kv::Row& row : earlier) {
     for (const kv::KeyRange& gap : Gaps::of(row.value).ranges) gaps.add(gap);

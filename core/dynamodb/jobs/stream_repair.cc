@@ -130,7 +130,7 @@ Result<void> repair_streams(RepairPass& pass, Scheduler& scheduler) {
     return pass.attempt("table", row.key.substr(stream_keys().from.size()),
                         [&] { return repair_stream(pass, store, row.key, strays); });
   }));
-  if (!are_all_read) return {};
+  if (!are_all_read || pass.has_gaps(stream_keys())) return {};
   for (const Bytes& shard : strays) TRY(pass.remove_all(beginning_with(shard)));
   return {};
 }

@@ -144,6 +144,17 @@ Result<void> restore_table(RepairPass& pass, Marks marks) {
   return pass.commit(std::move(batch));
 }
 
+// Damage may have taken both the record and the marks. A new mark keeps the items for good.
+Result<void> keep_items(RepairPass& pass, const StrayTable& stray) {
+  for (const PartitionKeys& partition : stray.partitions) {
+    TRY(const auto row, pass.first_key(partition.all_but_streams()));
+    if (!row) continue;
+    TRY(pass.report(kTableLost, to_hex(stray.id)));
+    return pass.commit({.mutations = {{partition.mark(), Bytes()}}});
+  }
+  return {};
+}
+
 Result<void> repair_stray(RepairPass& pass, const StrayTable& stray) {
   TRY(Marks marks, read_marks(pass, stray.partitions));
   const Stray facts{.has_mark = !marks.versions.empty(),
@@ -152,6 +163,9 @@ Result<void> repair_stray(RepairPass& pass, const StrayTable& stray) {
                     .is_catalogue_in_doubt = pass.is_in_doubt(table_records()),
                     .are_marks_in_doubt = marks.are_in_doubt};
   const std::string name = marks.newest ? marks.newest->name : to_hex(stray.id);
+  if (!facts.has_mark && !facts.is_deleted && pass.has_gaps(table_records())) {
+    return keep_items(pass, stray);
+  }
   if (facts.fate() == Stray::Fate::keep) return pass.report(kTableLost, name);
   if (facts.fate() == Stray::Fate::restore) return restore_table(pass, std::move(marks));
   if (facts.has_mark) {

@@ -7,6 +7,8 @@
 #include "core/dynamodb/store/table_keys.h"
 #include "core/node/key_owner.h"
 #include "core/runtime/knob.h"
+#include "core/s3/store/bucket_keys.h"
+#include "core/sqs/store/queue_keys.h"
 
 namespace keelson {
 
@@ -35,6 +37,20 @@ bool may_have_any(kv::Coordinator& coordinator, kv::StateStore& state, kv::RareR
          !memory.locks.is_empty();
 }
 
+bool is_in_catalogue(BytesView key) {
+  return api::dynamodb::table_records().contains(key) || api::sqs::queue_records().contains(key) ||
+         api::s3::bucket_entries().contains(key);
+}
+
+// Clients must not take a lost bucket, table or queue for a deleted one. The repair restores those.
+bool guards_row_of_clients(BytesView key) {
+  return is_read_by_name(key) || is_in_catalogue(key) || !api::s3::bucket_of_record(key).empty();
+}
+
+bool guards_scan_of_clients(BytesView key) {
+  return is_read_in_order(key) || is_in_catalogue(key);
+}
+
 }  // namespace
 
 NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
@@ -44,7 +60,7 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
                            api::RequestMemory& memory, const api::Credentials* credentials,
                            const KeyRequirement& keys, const Clock& machine)
     : peer_versions(raft, transport, config.node_id),
-      guarded(store, recovery.losses(), is_read_by_name, is_read_in_order),
+      guarded(store, recovery.losses(), guards_row_of_clients, guards_scan_of_clients),
       repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
       s3(env.clock, env.scheduler, env.random, guarded, credentials,
          options_of_listener(config, env.workers, memory, machine)),

@@ -125,6 +125,11 @@ Result<void> repair_stray(RepairPass& pass, const StrayContent& stray) {
                     .is_catalogue_in_doubt = pass.is_in_doubt(queue_records()),
                     .are_marks_in_doubt = pass.is_in_doubt(only(mark))};
   const std::string name = copy ? copy->name : id_of(stray.keys);
+  // Damage may have taken both the record and the mark. A new mark keeps the messages for good.
+  if (!facts.has_mark && !facts.is_deleted && pass.has_gaps(queue_records())) {
+    TRY(pass.report(kQueueLost, name));
+    return pass.commit({.mutations = {{mark, Bytes()}}});
+  }
   if (facts.fate() == Stray::Fate::keep) return pass.report(kQueueLost, name);
   if (facts.fate() == Stray::Fate::restore) {
     TRY(const bool is_restored, restore_queue(pass, *copy));

@@ -202,6 +202,47 @@ TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   EXPECT_THAT(bench.overview(), testing::Not(HasSubstr("gaps")));
 }
 
+// Erases every leaf of the table that has these bytes, and follows the advice.
+void recover_without(DamageBench& bench, BytesView bytes) {
+  bench.settle();
+  bench.stop();
+  const Bytes file = bench.cluster.disk(1).read_visible(kStateFile).value_or("");
+  for (auto at = file.find(bytes); at != Bytes::npos; at = file.find(bytes, at + 1)) {
+    const std::size_t page = at - at % DamageBench::kPage;
+    if (file[page] == 13)
+      (void)bench.cluster.disk(1).harm_at(sim::HarmKind::flipped_bits, kStateFile, at, 1);
+  }
+  bench.erase(1, "state/state.db-wal", 0, 32);
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.world.run_for(3s);
+}
+
+TEST(DamageMergeTest, AQueueThatHasLostItsRecordsIsNotTakenForADeletedOne) {
+  DamageBench bench(1);
+  const auto sqs = [&](const std::string& query) {
+    return bench.cluster.ask({.target = "/?Action=" + query}, kSqsPort).status;
+  };
+  fill_state(bench);
+  ASSERT_EQ(sqs("CreateQueue&QueueName=orders"), 200);
+  bench.settle();
+  bench.put_many("later", 20, 400);
+  bench.settle();
+  ASSERT_EQ(sqs("SendMessage&QueueUrl=http://n1/000000000000/orders&MessageBody=precious"), 200);
+  bench.settle();
+  bench.put_many("last", 20, 400);
+  recover_without(bench, "orders");
+  EXPECT_EQ(sqs("ListQueues"), 500);
+  EXPECT_EQ(sqs("GetQueueUrl&QueueName=orders"), 500);
+  recover_without(bench, "sqs/queue/orders");  // Only the list of the gaps has that now.
+  EXPECT_EQ(sqs("ListQueues"), 500);
+  bench.cluster.accept_losses();
+  bench.world.run_for(3s);
+  EXPECT_EQ(sqs("ListQueues"), 200);
+  const Bytes backup =
+      bench.cluster.ask({.target = "/admin/api/v1/cluster/backup"}, kAdminPort).body;
+  EXPECT_NE(backup.find("precious"), Bytes::npos);
+}
+
 TEST(DamageMergeTest, AShortenedLogWithoutItsOutlineIsNoticed) {
   DamageBench bench(1);
   for (int version = 0; version < 2; ++version) bench.cluster.put("cat", 400);

@@ -114,8 +114,13 @@ def test_one_wrong_bit_on_each_node_needs_no_operator(children, programs, seed):
 def test_a_backup_that_lacks_a_value_fails_but_is_kept(children, programs, tmp_path):
     trial = Trial(children, programs, "backup", nodes=1)
     trial.write([0])
-    trial.compact()
     part = trial.values["0"][:32].encode()
+
+    def has_left_log():
+        trial.compact()  # An entry that arrives meanwhile keeps the segment in the log.
+        return not any(part in path.read_bytes() for path in trial.files(trial.cluster.nodes[0]) if path.name[0] == "0")
+
+    wait_until("the value has left the log", has_left_log, 30)
     for path in trial.files(trial.cluster.nodes[0]):
         if path.name.startswith("kept-"):
             path.write_bytes(path.read_bytes().replace(part, bytes(len(part))))
