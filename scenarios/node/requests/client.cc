@@ -182,7 +182,9 @@ std::string Client::check(const Request& request, const Model& model, const Answ
   const auto objection_of = [&](Account& account) {
     Prediction must(account, caller_, request, &seen_);
     if (!must.is_refused()) model(must);
-    is_lost_ |= must.is_lost && !is_calm_;
+    // The model always knows whether a request is refused. A slow copy says that in its body.
+    const bool is_refusal = answer.status >= 400 || answer.body.find("<Error>") != Bytes::npos;
+    is_lost_ |= must.is_lost && !is_calm_ && (must.is_refused() ? is_refusal : answer.status < 400);
     return is_lost_ ? "" : must.objection_to(answer);
   };
   report_.count(answer.status < 400 ? "drawn requests served" : "drawn requests refused");
@@ -201,7 +203,8 @@ std::string Client::check(const Request& request, const Model& model, const Answ
 
 void Client::fail(const Request& request, const std::string& objection) {
   is_lost_ = true;
-  if (!is_calm_ && sender_.have_clocks_strayed()) return;
+  if (!is_calm_ && sender_.have_clocks_strayed())
+    return report_.count("drawn requests that a wrong clock has excused");
   const std::string who = caller_.kind == Caller::Kind::anonymous
                               ? "an unsigned caller"
                               : when(!caller_.token.empty(), "a session of ") +

@@ -272,9 +272,9 @@ void predict_receive(Prediction& must, const Receive& receive, bool is_calm) {
   while (messages.size() < std::stoul(either(receive.limit, "1"))) {
     const std::string path = "/Messages/" + decimal(std::ssize(messages));
     const std::string handle = must.chosen(path + "/ReceiptHandle");
-    Message* const message =
-        handle.empty() ? nullptr : take_received(must, path, is_fifo(receive.queue), left);
-    if (message == nullptr) break;
+    if (handle.empty()) break;
+    Message* const message = take_received(must, path, is_fifo(receive.queue), left);
+    if (message == nullptr) return;
     message->visible =
         account.now +
         std::stoll(either(receive.visibility, get(queue->attributes, "VisibilityTimeout")));
