@@ -1,6 +1,6 @@
 // Calibrator: looks at a system in a few runs before its first seed. They depend only on the
-// scenario, so each worker learns the same, and a seed still means one run. Their failures are not
-// reported, because they may do what the file does not allow.
+// scenario, so each worker learns the same, and a seed still means one run. They may do what the
+// file does not allow, so most of their failures are excused as trials.
 #pragma once
 
 #include <functional>

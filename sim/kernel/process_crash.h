@@ -22,6 +22,7 @@ struct ProcessCrash {
   // the crash is being reported. It may be empty.
   std::function<std::vector<SourceLine>()> unwind = {};
   std::optional<sim::TrueTime> disk_error_at = {};  // It has last got an error of the disk then.
+  int process = 0;
 };
 
 }  // namespace keelson::packaged

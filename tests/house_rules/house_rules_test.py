@@ -153,7 +153,7 @@ INNOCENT = [
     ("sim/a.cc", "bool f() { return s.chance(2) && s.chance(3); }\n"),
     ("sim/a.cc", "int f() {\n  static constexpr int kA = 1;\n  static const std::string kB = g();\n  return kA;\n}\n"),
     ("sim/a.cc", "static int f(int a);\nint g(int);\nextern const int kA;\nconstexpr auto kB = std::int64_t{1} << 3;\n"),
-    ("sim/a.h", HEADER + "class A {\n static int f();\n static constexpr int kA = 1;\n int a_ = 0;\n};\n"),
+    ("sim/a.h", HEADER + "class A {\n static int f();\n static constexpr int kA = 1;\n int a_ = f();\n};\n"),
     ("sim/a.cc", "A::A(int a) : a_{a}, b_(a) {\n  for (int i = 0; i < a; ++i) {\n    b_ += i;\n  }\n}\nint A::f() { return 1; }\n"),
     ("sim/a.cc", "// TODO: keep an index, once a run has more than a thousand nodes.\n"),
     ("sim/a.cc", "__extension__ using Wide = unsigned __int128;\n"),

@@ -73,7 +73,7 @@ def test_the_page_opens_on_the_fault_in_the_words_of_run(shrunk, browser):
     verdict = re.search(r"broke .*", shrunk("replay", "least.repro", expect=1).stdout).group()
     browser.open(shrunk.folder / "page.html")
     browser.wait_for("the page", "return window.keelson?.isSettled")
-    assert browser.text("#verdict") == verdict
+    assert browser.text("#verdict").splitlines()[0] == verdict
     assert "/srv/token lost writes" in browser.text("#faults") and "<b>empty</b>" in browser.text("#faults")
     assert "<b>empty</b>" in browser.text("#comparison").partition("only the failure prints")[2]
     assert browser.run("const {window: {from, to}, model} = keelson.diagram;"

@@ -38,6 +38,8 @@ WRITER = '[[machine.service]]\nname = "writer"\n' + shell(UNTIL_ERROR + "exec sl
 ENDS = {
     "an exit at the error": (server(UNTIL_ERROR + "exit 1"), "disk_error"),
     "its exception": (server(UNTIL_ERROR + TRACEBACK % "OSError: Input/output error"), "disk_error"),
+    "its wrapped exception": (server(UNTIL_ERROR + "echo OSError: full; echo The above exception was the direct cause; "
+                                     + TRACEBACK % "RuntimeError: cannot save"), "disk_error"),
     "another exception": (server(UNTIL_ERROR + TRACEBACK % "NameError: disk"), None),
     "a panic": (server(UNTIL_ERROR + "echo panic: no log; exit 2"), None),
     "a panic that may stop": (server(UNTIL_ERROR + "echo panic: no log; exit 2") + STOP, "stop"),
@@ -87,9 +89,11 @@ def test_the_steps_behind_an_accepted_test_did_not_hold(sim):
     assert "later steps of it had no turn" in sim("run", "--accept", "a", "--", "make").stdout
 
 
-def test_an_accepted_test_hides_no_crash_of_another_step(sim):
-    (sim.folder / "Makefile").write_text("check: a b\na:\n\t@echo 'not ok 1 - a'; exit 1\nb:\n\t@kill -SEGV $$$$\n")
-    assert "SIGSEGV" in sim("run", *QUICK, "--accept", "a", "--", "make", "-k", expect=1).stdout
+@pytest.mark.parametrize("step, words", [
+    ("kill -SEGV $$$$", "SIGSEGV"), ("perl -e 'fork or exit; wait; kill SEGV, $$$$'", "SIGSEGV"), ("exit 7", "Error 7")])
+def test_an_accepted_test_hides_no_failure_of_another_step(sim, step, words):
+    (sim.folder / "Makefile").write_text(f"check: a b\na:\n\t@echo 'not ok 1 - a'; exit 1\nb:\n\t@{step}\n")
+    assert words in sim("run", *QUICK, "--accept", "a", "--", "make", "-k", expect=1).stdout
 
 
 def test_an_excused_crash_shows_no_secret(sim):

@@ -53,14 +53,15 @@ class CommandWatch final : public LastCrash {
   void after_call(packaged::Caller& caller) override {
     const CommandProcesses::Known& process = processes.meet(caller.process);
     ++calls;
-    if (process.has_working_ancestor) started_by_tests.insert(process.name);
     if (on_call) on_call();
     if (survey != nullptr) survey->on_call(caller, requests->draws.size());
     if (races != nullptr) races->after_call(caller, process);
   }
   void on_process_crash(const packaged::ProcessCrash& crash) override {
     LastCrash::on_process_crash(crash);
-    if (started_by_tests.contains(plain_file_name(crash.executable))) return;
+    // A test may crash its child on purpose. Only a fork can crash before its first call.
+    const CommandProcesses::Known* const process = processes.find(crash.process);
+    if (process == nullptr || process->has_working_ancestor) return;
     crashed_steps.emplace_back(scenarios::promise::kCommand, kind_of(crash, ""),
                                "in the command, " + last_crash, facts_of_crash);
   }
@@ -91,7 +92,6 @@ class CommandWatch final : public LastCrash {
   std::uint64_t writes = 0;
   std::uint64_t calls = 0;
   std::set<std::string> xml_files;
-  std::set<std::string> started_by_tests;  // A test may crash these programs on purpose.
   std::vector<scenarios::Finding> crashed_steps;
 };
 

@@ -162,7 +162,7 @@ const std::vector<TestFormat> kTestFormats = {
     {"%:@: fatal error: *", does_not_compile}, {"collect2: error: *", does_not_compile},
     {"%: error: linker command failed*", does_not_compile}, {"%: error TS@: *", does_not_compile},
     {"%.go:@:@: *", does_not_compile}, {"*SyntaxError: *", does_not_compile},
-    {"*IndentationError: *", does_not_compile},
+    {"*IndentationError: *", does_not_compile}, {"make: % [*] Error @", step_failed},
     {"{//%}~FLAKY, failed in *", was_retried}}},
 };
 // clang-format on

@@ -38,6 +38,7 @@ enum class LineMeaning : std::uint8_t {
   plans,        // So many tests are to run.
   gives_up,     // The remaining tests will not run.
   does_not_compile,
+  step_failed,  // A launcher says so of one of its steps.
   opens_section,
   panics,  // It opens a section, and is also output.
   closes_section,

@@ -265,6 +265,7 @@ class TestOutput::Reader {
       apply_to_test(was_retried, "(unnamed; run pytest with -v)", line);
     }
     results_.has_error_of_compiler |= meaning == does_not_compile;
+    if (meaning == step_failed) ++results_.failed_steps;
     has_counts_ |= meaning == counts;
     has_passes_ |= meaning == passes;
     has_uncounted_tests_ |= meaning == some_passed;
@@ -416,6 +417,7 @@ TestResults TestOutput::finish() {
     all.formats.insert(more.formats.begin(), more.formats.end());
     all.has_stopped_early |= more.has_stopped_early;
     all.has_error_of_compiler |= more.has_error_of_compiler;
+    all.failed_steps += more.failed_steps;
     if (all.cached_line.empty()) all.cached_line = more.cached_line;
   };
   for (const Reader& reader : readers_) add_results(reader.results());

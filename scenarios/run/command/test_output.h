@@ -30,6 +30,7 @@ struct TestResults {
   std::set<std::string_view> formats = {};  // Tests have run in these.
   bool has_stopped_early = false;           // The runner has left out the tests after a failure.
   bool has_error_of_compiler = false;
+  std::uint64_t failed_steps = 0;
 };
 
 class TestOutput {

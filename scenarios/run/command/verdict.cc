@@ -198,8 +198,10 @@ std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
       finding.note(Sign::timed_out, whole.has(Sign::timed_out));
     }
   }
+  // With `make -k`, a failed test explains only one of the steps that have failed.
   const bool is_unexplained =
-      tests.failed.empty() || !tests.unfinished.empty() || whole.is_unfinished;
+      tests.failed.size() < std::max<std::uint64_t>(tests.failed_steps, 1) ||
+      !tests.unfinished.empty() || whole.is_unfinished;
   if (failures.empty() && is_unexplained) failures.push_back(whole);
   for (Finding& each : failures) each.facts.causes = causes_of_end(each, ending, reader);
   return failures;

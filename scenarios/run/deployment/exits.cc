@@ -30,28 +30,17 @@ constexpr std::string_view kBugMarks[] = {"assert", "panic", "check failed", "fa
                                           "trap: "};
 
 // C libraries and runtimes say this when a program has misused memory, which is never on purpose.
-constexpr std::string_view kMemoryMarks[] = {"double free",
-                                             "free(): ",
-                                             "malloc(): ",
-                                             "realloc(): ",
-                                             "munmap_chunk(): ",
-                                             "malloc_consolidate(): ",
-                                             "malloc assertion",
-                                             "sysmalloc",
-                                             "corrupted size",
-                                             "corrupted double-linked",
-                                             "stack smashing",
-                                             "overflow detected",
-                                             "segmentation fault",
-                                             "sigsegv",
-                                             "sanitizer",
-                                             "pure virtual method",
-                                             "runtime error: ",
-                                             "concurrent map",
-                                             "nullpointerexception",
-                                             "nullreferenceexception",
-                                             "index out of bounds",
-                                             "outofboundsexception",
+constexpr std::string_view kMemoryMarks[] = {"double free",          "free(): ",
+                                             "malloc(): ",           "realloc(): ",
+                                             "munmap_chunk(): ",     "malloc_consolidate(): ",
+                                             "malloc assertion",     "sysmalloc",
+                                             "corrupted size",       "corrupted double-linked",
+                                             "stack smashing",       "overflow detected",
+                                             "segmentation fault",   "sigsegv",
+                                             "sanitizer:",           "pure virtual method",
+                                             "runtime error: ",      "concurrent map",
+                                             "nullpointerexception", "nullreferenceexception",
+                                             "index out of bounds",  "outofboundsexception",
                                              "stack overflow"};
 
 constexpr std::string_view kDiskMarks[] = {
@@ -119,6 +108,17 @@ std::vector<std::string> last_lines_in(std::string_view text, std::size_t count)
   return lines;
 }
 
+// Returns the errors that a program has wrapped on purpose, in the forms of Python and Java.
+std::string wrapped_errors_in(std::string_view last_words) {
+  std::string errors;
+  bool is_cause = false;
+  for (const std::string& line : last_lines_in(last_words, 100)) {
+    if (is_cause || line.starts_with("Caused by: ")) errors += "\n" + line;
+    is_cause = line.starts_with("The above exception was the direct cause");
+  }
+  return errors;
+}
+
 bool admits_bug(const scenarios::StatedReason& reason) {
   return has_any(scenarios::in_lower_case(reason.words), kBugMarks);
 }
@@ -180,7 +180,8 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
   read.note(Sign::admits_bug, admits_bug(reason) || is_by({SIGABRT, SIGILL, SIGTRAP}));
   read.note(Sign::memory_error,
             has_any(in_lower_case(last_lines), kMemoryMarks) || is_by({SIGSEGV, SIGBUS, SIGFPE}));
-  read.note(Sign::blames_disk, has_any(in_lower_case(error), kDiskMarks));
+  read.note(Sign::blames_disk,
+            has_any(in_lower_case(error + wrapped_errors_in(last_words)), kDiskMarks));
   read.note(Sign::blames_network,
             is_uncaught ? is_network_exception(error) : has_any(in_lower_case(error), kPeerMarks));
   read.note(Sign::killed, is_by({SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM}));

@@ -114,7 +114,7 @@ void kill_for_memory(Process& victim, std::uint64_t used) {
                                              victim.id, victim.executable,
                                              victim.memory->last().charged >> 20, used >> 20));
   ++kernel.counts.kills_for_memory;
-  victim.job.observer.on_process_crash({victim.executable, "SIGKILL", how});
+  victim.job.observer.on_process_crash({victim.executable, "SIGKILL", how, {}, {}, {}, victim.id});
   victim.end(SIGKILL, how);
 }
 

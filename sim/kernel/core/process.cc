@@ -227,7 +227,8 @@ void Process::end_here(int wait_status, std::string why) {
 
 void Process::crash_here(int signal, const std::string& why) {
   if (!is_ending_)
-    job.observer.on_process_crash({executable, name_of_signal(signal), why, {}, {}, disk_error_at});
+    job.observer.on_process_crash(
+        {executable, name_of_signal(signal), why, {}, {}, disk_error_at, id});
   end_here(signal, why);
 }
 
@@ -237,7 +238,7 @@ void Process::crash_here(int signal, const std::string& why, Thread& thread,
   const auto unwind = [&] { return kernel.upper.stack_of(thread); };
   if (!is_ending_)
     job.observer.on_process_crash(
-        {executable, name_of_signal(signal), why, instruction, unwind, disk_error_at});
+        {executable, name_of_signal(signal), why, instruction, unwind, disk_error_at, id});
   end_here(signal, why);
 }
 

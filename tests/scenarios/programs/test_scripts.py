@@ -80,7 +80,7 @@ def test_shrinking_leaves_the_needed_faults_as_a_script_that_fails_again(sim, sy
                         cwd=sim.folder)
     shrunk = json.loads(done.stdout)
     assert [line.partition(": ")[2].split()[0] for line in shrunk["script"]] == needed
-    assert shrunk["faults"] == len(needed) <= shrunk["faults_before"]
+    assert len(needed) <= shrunk["faults"] <= shrunk["faults_before"]  # A round of failovers keeps its cuts.
     seed = sim.failure(system + storm(*shrunk["script"]), "--seeds", "4", "--until-failure")["seed"]
     done = commands.run(sim.program, "shrink", "my.toml", "--seed", str(seed), "--json", "--budget", "1",
                         cwd=sim.folder)

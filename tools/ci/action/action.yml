@@ -40,7 +40,7 @@ runs:
         for file in keelson-sim-linux-x86_64.tar.gz SHA256SUMS; do
           curl --fail --silent --show-error --location --retry 3 -O "${DOWNLOAD:-$RELEASES/download/$VERSION}/$file"
         done
-        sha256sum --ceck --ignore-missing SHA256SUMS
+        sha256sum --check --ignore-missing SHA256SUMS
         tar xzf keelson-sim-linux-x86_64.tar.gz
         echo "$PWD/keelson-sim/bin" >> "$GITHUB_PATH"
         keelson-sim/bin/keelson-sim doctor

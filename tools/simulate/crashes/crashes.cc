@@ -126,7 +126,8 @@ void on_signal(int number, siginfo_t* about, void* context) {
       number == SIGABRT ? place + in_callers() : functions_interrupted(context);
   report_and_end({.oracle = "crash",
                   .kind = fmt::format("{} in {}", name_of_signal(number), place),
-                  .message = fmt::format("{} in {}", name_of_signal(number), function)});
+                  .message = fmt::format("{} in {}", name_of_signal(number), function),
+                  .causes = std::vector(number == SIGABRT ? 1 : 0, function)});
 }
 
 void after_sanitizer_report() {

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace keelson::simulate {
 
@@ -13,6 +14,7 @@ struct Crash {
   std::string oracle;   // "assert", "crash", or "tripwire" for a call that no run may make.
   std::string kind;     // The same for crashes of one sort, whatever memory looks like.
   std::string message;  // One sentence, with the place.
+  std::vector<std::string> causes = {};  // They tell the crashes of one kind apart.
 };
 
 // Describes a failed CHECK, from within its handler. If the library was misused, the message names

@@ -30,6 +30,11 @@ constexpr std::uint64_t kFailuresToCompareRates = 4;
 constexpr std::uint64_t kMostRunsOfRate = 100;
 constexpr std::uint64_t kMostRunsToPass = 20;
 
+// The paths and offsets in a fingerprint differ between two builds.
+bool is_same_kind(const scenarios::Failure& earlier, const scenarios::Failure& now) {
+  return scenarios::is_listed_as(earlier.fingerprint, now.fingerprint);
+}
+
 // A fault without a family only shapes the others, or needs no storm.
 std::set<const scenarios::FaultFamily*> families_among(const scenarios::NeededFaults& needs) {
   std::set<const scenarios::FaultFamily*> families;
@@ -112,7 +117,10 @@ void EarlierBuild::repeat_seeds(const std::vector<Finding>& findings) {
   }
   for (const Outcome& each : run_all(pool_, jobs, "")) {
     note_failures(each);
-    if (each.failure) failing_jobs_.try_emplace(each.failure->fingerprint, job_of(each.seed));
+    for (const Finding& present : findings) {
+      if (each.failure && is_same_kind(*each.failure, present))
+        failing_jobs_.try_emplace(present.fingerprint, job_of(each.seed));
+    }
   }
 }
 
@@ -120,14 +128,14 @@ void EarlierBuild::repeat_seeds(const std::vector<Finding>& findings) {
 // the baseline there has passed in it.
 bool EarlierBuild::can_pass(const Finding& finding) {
   const auto may_always_fail = [&](const Finding& old) {
-    return old.fingerprint == finding.fingerprint &&
+    return is_same_kind(old, finding) &&
            (old.fails_anyway || !old.has(scenarios::Sign::tested_command));
   };
   if (std::ranges::none_of(found_, may_always_fail)) return true;
   if (can_pass_.contains(finding.fingerprint)) return can_pass_.at(finding.fingerprint);
   const auto stops_it = [&](const Finding& old) {
     return old.origin == scenarios::Origin::seed &&
-           (old.fingerprint == finding.fingerprint ||
+           (is_same_kind(old, finding) ||
             (!old.is_excused() && (old.is_unfinished || old.facts.test.empty() ||
                                    old.has(scenarios::Sign::may_end_steps))));
   };
@@ -181,7 +189,7 @@ std::uint64_t EarlierBuild::search(const Finding& finding) {
 // spared if the same seed fails there at the same moment.
 bool EarlierBuild::needs_same_faults(const Finding& finding) {
   const auto old = std::ranges::find_if(found_, [&](const Finding& each) {
-    return each.fingerprint == finding.fingerprint && each.origin == scenarios::Origin::seed;
+    return is_same_kind(each, finding) && each.origin == scenarios::Origin::seed;
   });
   if (old == found_.end() || finding.origin != scenarios::Origin::seed || !finding.need.empty() ||
       !failing_jobs_.contains(finding.fingerprint) ||
@@ -244,7 +252,7 @@ void EarlierBuild::compare_rates(const Summary& summary, const Finding& finding,
                                  scenarios::EarlierResult& result) {
   const auto is_alike = [&](const Finding& each) {
     return each.origin == scenarios::Origin::seed && each.facts.causes == finding.facts.causes &&
-           scenarios::is_listed_as(each.fingerprint, finding.fingerprint);
+           is_same_kind(each, finding);
   };
   std::uint64_t seeds = 0;
   for (const Finding& each : all) seeds += is_alike(each) && is_old(each) ? each.seeds : 0;

@@ -124,6 +124,7 @@ struct RunInProgress {
                                            .message = crash->message,
                                            .fingerprint = crash->oracle + "/" + crash->kind,
                                            .at = choices.now()};
+      outcome.failure->facts.causes = crash->causes;
       // The programs of a scenario file are processes of their own, so this crash is not theirs.
       if (job.scenario.is_described() && !is_stuck) {
         outcome.failure->oracle = scenarios::kSimulatorFault;
