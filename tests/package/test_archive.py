@@ -189,7 +189,8 @@ def test_the_flags_of_the_action_replace_its_defaults(tmp_path):
 
 
 @pytest.mark.parametrize("build, has_before", [
-    ('cp source built; cp source "${TMPDIR:-$RUNNER_TEMP}/installed"', True), ("grep -q new source", False), ("", False)])
+    ('cp source built; cp source "${TMPDIR:-$RUNNER_TEMP}/installed"', True),
+    ("grep -q new source", False), ("", False)])
 def test_both_recipes_build_the_base_of_a_pull_request(tmp_path, build, has_before):
     run("git", "init", cwd=tmp_path)
     for text in "old", "new":

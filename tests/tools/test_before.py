@@ -65,7 +65,7 @@ def test_the_failure_of_a_server_is_searched_for_too(sim):
 
 
 @pytest.mark.parametrize("earlier, exit_codes, answer", [
-    ("../test-bin/broken-promises", [0, 4], "also before this change: assert/"),  # Few seeds pass, so it may be vacuous.
+    ("../test-bin/broken-promises", [0, 4], "also before this change: assert/"),  # It may be vacuous.
     ("keelson-sim", [1], "cannot run the scenario 'assert'"),
     ("/bin/true", [1], "cannot run the scenario 'assert'")])
 def test_a_scenario_in_cpp_runs_in_the_earlier_program(sim, earlier, exit_codes, answer):

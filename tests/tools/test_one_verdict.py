@@ -90,7 +90,8 @@ def test_the_steps_behind_an_accepted_test_did_not_hold(sim):
 
 
 @pytest.mark.parametrize("step, words", [
-    ("kill -SEGV $$$$", "SIGSEGV"), ("perl -e 'fork or exit; wait; kill SEGV, $$$$'", "SIGSEGV"), ("exit 7", "Error 7")])
+    ("kill -SEGV $$$$", "SIGSEGV"), ("perl -e 'fork or exit; wait; kill SEGV, $$$$'", "SIGSEGV"),
+    ("exit 7", "Error 7")])
 def test_an_accepted_test_hides_no_failure_of_another_step(sim, step, words):
     (sim.folder / "Makefile").write_text(f"check: a b\na:\n\t@echo 'not ok 1 - a'; exit 1\nb:\n\t@{step}\n")
     assert words in sim("run", *QUICK, "--accept", "a", "--", "make", "-k", expect=1).stdout

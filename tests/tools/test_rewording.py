@@ -72,6 +72,7 @@ def test_a_failure_is_stored_drawn_and_gated_alike_in_other_words(programs, tmp_
     usual = same_results(programs, "my.toml", tmp_path)
     assert "fault: aimed_kill n1 after fsync /srv\n" in usual["stored"][0] and len(usual["steps"]) == 4
     (tmp_path / "my.toml").write_text(SYSTEM.replace("start 3", "start 9"))
-    gate = run(programs / "../test-bin/reworded-sim", "gate", "--scenario", "my.toml", "--seeds", "1", "--regressions", "found",
+    gate = run(programs / "../test-bin/reworded-sim", "gate", "--scenario", "my.toml", "--seeds", "1",
+               "--regressions", "found",
                "--search", "1s", "--no-controls", "--json", cwd=tmp_path, expect=None)
     assert [each["verdict"] for each in json.loads(gate.stdout)["regressions"]] == ["held"]

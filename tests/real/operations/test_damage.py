@@ -147,7 +147,8 @@ def test_every_reader_stops_at_a_loss_until_it_is_accepted(children, programs):
         TableName="revisions", BillingMode="PAY_PER_REQUEST", KeySchema=keys,
         AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("id", "n")],
         LocalSecondaryIndexes=[{"IndexName": "keys", "KeySchema": keys, "Projection": {"ProjectionType": "KEYS_ONLY"}}],
-        StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"})["TableDescription"]["LatestStreamArn"]
+        StreamSpecification={"StreamEnabled": True, "StreamViewType": "NEW_IMAGE"},
+    )["TableDescription"]["LatestStreamArn"]
     for n in "123":
         tables.put_item(TableName="revisions", Item={"id": {"S": "a"}, "n": {"S": n}, "text": {"S": n * 100_000}})
     trial.compact()
@@ -171,7 +172,8 @@ def test_every_reader_stops_at_a_loss_until_it_is_accepted(children, programs):
 
     def stream():
         for shard in streams.describe_stream(StreamArn=arn)["StreamDescription"]["Shards"]:
-            at = streams.get_shard_iterator(StreamArn=arn, ShardId=shard["ShardId"], ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
+            at = streams.get_shard_iterator(StreamArn=arn, ShardId=shard["ShardId"],
+                                            ShardIteratorType="TRIM_HORIZON")["ShardIterator"]
             while (page := streams.get_records(ShardIterator=at))["Records"]:
                 yield from (record["dynamodb"]["Keys"] for record in page["Records"])
                 at = page["NextShardIterator"]

@@ -22,7 +22,8 @@ LEADERS = ('[[machine]]\ncount = 3\nname = "n{{number}}"\nready = "true"\n' + sh
 @pytest.mark.parametrize("limit", ["10m", "300ms"])
 def test_a_loop_over_system_calls_has_its_own_stack(sim, limit):
     commands.run("cc", "-g", "-x", "c", "-", "-o", "server", cwd=sim.folder, stdin=LOOP)
-    failure = sim.failure(IDLE + MACHINE + 'program = "server"\n[storm]\nlength = "2s"\nfaults = []\n', "--limit", limit)
+    failure = sim.failure(IDLE + MACHINE + 'program = "server"\n[storm]\nlength = "2s"\nfaults = []\n',
+                          "--limit", limit)
     assert failure["oracle"] == "stuck" and "retry at" in failure["message"] and "of n1" not in failure["message"]
 
 
