@@ -5,7 +5,6 @@
 #include <fnmatch.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <cmath>
 
 #include "core/base/check.h"
@@ -164,8 +163,10 @@ class Hearing {
   // The text may be from a release that named tests without their files.
   bool quotes_message(std::string text) const {
     if (finding_.message.find(text) != text.npos) return true;
-    boost::replace_first(text, "'" + finding_.short_name, "'" + finding_.facts.test);
-    return !finding_.short_name.empty() && finding_.message.find(text) != text.npos;
+    const std::size_t quote = text.find("'" + finding_.short_name);
+    if (finding_.short_name.empty() || quote == text.npos) return false;
+    text.replace(quote + 1, finding_.short_name.size(), finding_.facts.test);
+    return finding_.message.find(text) != text.npos;
   }
 
   const Finding& finding_;

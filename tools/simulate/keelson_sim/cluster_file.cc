@@ -49,7 +49,7 @@ StormChoice choice_in(const programs::Keys& file) {
 }  // namespace
 
 Result<std::optional<StormChoice>> read_cluster_file(const std::string& path) {
-  const std::optional<StormChoice> other;
+  std::optional<StormChoice> other;
   std::error_code ignored;
   if (!std::filesystem::is_regular_file(path, ignored)) return other;  // A pipe is read only once.
   const Result<std::string> bytes = files::read(path);

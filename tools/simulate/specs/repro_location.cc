@@ -207,8 +207,8 @@ ScenarioSpec locate_scenario(const sim::Repro& repro, const std::string& repro_p
                              std::span<const ScenarioSpec> given) {
   if (this_program().forks) return built_in(scenario_of(repro).source);
   if (!repro.program.empty()) {
-    const ScenarioSpec test{.source = scenario_of(repro).source,
-                            .program = locate_program(repro, repro_path)};
+    ScenarioSpec test{.source = scenario_of(repro).source,
+                      .program = locate_program(repro, repro_path)};
     std::set<std::string> programs;
     for (const ScenarioSpec& each : given) programs.insert(each.program);
     if (programs.contains(test.program)) return test;

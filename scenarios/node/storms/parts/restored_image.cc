@@ -70,8 +70,9 @@ class RestoredImage : public DrawnEpisode {
     constexpr std::uint64_t kUntold = 8;
     const auto text = cluster_.machine(node + 1).disk().read_visible("IDENTITY");
     const Incarnation directory = storage::decode_identity(text.value_or(""))->incarnation;
-    images_.push_back({directory, cluster_.node(node + 1)->marks().own().synced + kUntold,
-                       storm_.take_image(node, directory)});
+    const std::uint64_t synced = cluster_.node(node + 1)->marks().own().synced;
+    auto restore = storm_.take_image(node, directory);
+    images_.push_back({directory, synced + kUntold, std::move(restore)});
   }
 
   // This is the assumption of docs/claim.md. Any peer may lose power, and be the first to connect.
