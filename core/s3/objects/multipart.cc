@@ -347,10 +347,17 @@ Answer Multipart::complete(const Call& call) {
     if (is_done.error().error.code != error::no_such_upload.code) return is_done.error();
     // It may have been completed by this very request, whose answer got lost.
     TRY(const auto before,
-        context_.store.get({completed_record_key(bucket, *id)}, call.deadline()));
-    if (!before[0]) return Refusal{error::no_such_upload};
+        context_.store.get({completed_record_key(bucket, *id), bucket_record_key(bucket)},
+                           call.deadline()));
+    if (!before[0] || !before[1]) return Refusal{error::no_such_upload};
     TRY(done, decode_record<CompletedRecord>(before[0]->value));
-    if (done.key != key || !is_made_of(done, asked)) return Refusal{error::no_such_upload};
+    TRY(const BucketRecord home, decode_record<BucketRecord>(before[1]->value));
+    // Clocks differ and settings renew the bucket's record, so neither alone shows a new bucket.
+    const bool is_of_deleted_bucket =
+        before[0]->version < before[1]->version && done.completed_ms < home.created_ms;
+    if (is_of_deleted_bucket || done.key != key || !is_made_of(done, asked)) {
+      return Refusal{error::no_such_upload};
+    }
     TRY(check_claims(call.http.headers, checksum_of(done.checksums), done.checksums));
     return completed(call, done);
   }

@@ -175,8 +175,8 @@ class Sending {
 
   // An outcome is remembered with its token, be it that a condition did not hold: each attempt has
   // its own, and the same one when the request is sent again.
-  Outcome<kv::BatchOutcome> execute(kv::Batch batch) {
-    batch.token = part_of_token(token_, "attempt", attempts_++);
+  Outcome<kv::BatchOutcome> execute(kv::Batch batch, const Bytes& subject = {}) {
+    batch.token = part_of_token(token_, "attempt" + subject, attempts_++);
     return context_.store.execute(std::move(batch), call_.deadline);
   }
 
@@ -223,7 +223,10 @@ class Sending {
         return Refusal{ErrorType::service_unavailable, "The message group is too busy; try again."};
       }
       const kv::Batch batch = batch_in_order(queue, ids);
-      TRY(const auto outcome, execute(batch));
+      // A request that is sent again finds other duplicates, so its later attempts are new ones.
+      Bytes subject;
+      for (const auto& [key, id] : ids) subject += attempts_ > 0 ? key : Bytes();
+      TRY(const auto outcome, execute(batch, subject));
       if (outcome.applied) {
         for (const auto& [key, id] : ids) note_sent(id, outcome.version);
         messages_sent_ = ids.size();

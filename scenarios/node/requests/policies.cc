@@ -89,8 +89,10 @@ bool applies(const Statement& statement, const Question& question) {
 }
 
 bool narrows_callers(const Condition& condition) {
+  const Text wildcards = is_like(condition.test, "*StringEquals*") ? "$" : "*?$";
   for (const std::string& value : condition.values) {
-    if (value.find_first_of("*?$") != Text::npos || value == "anonymous" || is_like(value, "*/1"))
+    if (value.find_first_of(wildcards) != Text::npos || value == "anonymous" ||
+        is_like(value, "*/1"))
       return false;
   }
   return condition.test != "Null" && !is_negated(condition) && !holds_without_key(condition) &&

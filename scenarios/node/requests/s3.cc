@@ -227,6 +227,10 @@ void check_lock(Prediction& must, const Bucket& bucket, const Lock& lock) {
   must.refuse_if(
       !bucket.settings.contains("object-lock") && (!lock.mode.empty() || lock.hold == "ON"),
       "400 InvalidRequest");
+  check_date_of_lock(must, lock);
+}
+
+void check_date_of_lock(Prediction& must, const Lock& lock) {
   must.refuse_if(!lock.mode.empty() && lock.until <= must.account.now, "400 InvalidArgument");
 }
 

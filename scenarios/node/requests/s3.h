@@ -73,6 +73,8 @@ int status_by_conditions(const Prediction& must, const Version& version, Text pr
 // Returns the error of an If-Match on a write, or "".
 std::string mismatch_of(const Prediction& must, const Target& target, Text wanted);
 void check_lock(Prediction& must, const Bucket& bucket, const Lock& lock);
+// The node may check this before or after the rights of the caller.
+void check_date_of_lock(Prediction& must, const Lock& lock);
 // Checks the conditions, and makes the object current. Returns false if it must be refused.
 bool store_object(Prediction& must, const Target& target, Version& object, Text event);
 // Deletes as DeleteObject does. Returns the version that it has removed, or the new marker.

@@ -28,6 +28,7 @@ void put_object(Client& client) {
                    "400 InvalidRequest");
     must.refuse_if(is_damaged, "400 BadDigest");
     add_facts(must, object);
+    check_date_of_lock(must, object.lock);
     if (open_bucket(must, target, permissions_to_write(must)) == nullptr ||
         !store_object(must, target, object, "Put"))
       return;
@@ -43,6 +44,7 @@ void predict_copy(Prediction& must, const Target& source, const Target& target, 
   if (keeps_tags) object.tags.clear();
   add_facts(must, object);
   const Version* const original = open_source(must, source);
+  check_date_of_lock(must, object.lock);
   must.refuse_if(source.bucket == target.bucket && source.key == target.key && keeps_metadata &&
                      is_among(source.version, "|null") &&
                      must.header("x-amz-storage-class").empty(),
@@ -402,7 +404,7 @@ void put_lock(Client& client, const Target& target, bool is_hold) {
   request.body = xml_of_lock(wanted, is_hold);
   client.write(request, [&](Prediction& must) {
     add_facts(must, properties);
-    must.refuse_if(!wanted.mode.empty() && wanted.until <= must.account.now, "400 InvalidArgument");
+    check_date_of_lock(must, wanted);
     Lock* const lock =
         open_lock(must, target,
                   is_hold ? "PutObjectLegalHold"

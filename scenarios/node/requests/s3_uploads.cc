@@ -28,6 +28,7 @@ void create_upload(Client& client, const Target& target) {
         !type.empty() && is_among(algorithm, type == "COMPOSITE" ? "|CRC64NVME" : "|SHA256"),
         "400 InvalidRequest");
     add_facts(must, object);
+    check_date_of_lock(must, object.lock);
     must.facts["s3:ObjectCreationOperation"] = "false";
     Bucket* const bucket = open_bucket(must, target, permissions_to_write(must));
     if (bucket == nullptr) return;

@@ -47,6 +47,8 @@ bool S3RightsWorkload::prepare(Client& client) {
   // Each attempt makes another user, because a lost answer uses up one of a user's two keys.
   (void)ask_admin(client,
                   {"POST", "users", fmt::format(R"({{"user_name":"u{}"}})", ++users_begun_)});
+  user_policy_.begin_change(0);  // The new user lacks the rights of the one before.
+  user_policy_.end_change(Outcome::ok, world_.now());
   set_user_policy(client, kBoth);
   const auto keys = add_key(client);
   if (!keys) return false;
