@@ -35,6 +35,18 @@ Result<bool> was_never_committed(const CallPeer& call, const std::vector<NodeId>
   return !members.members.empty() && !raft::is_quorum(members, may_have_it);
 }
 
+// True if the state of a peer includes the entry that this log has at `index`.
+Result<bool> is_in_state_of_peer(const CallPeer& call, const std::vector<NodeId>& peers,
+                                 GroupId group, const raft::Log& log, raft::LogIndex index) {
+  for (const NodeId peer : peers) {
+    TRY(const Reply reply, call(peer, {DoubtsRequest{group}}));
+    const raft::LogStart& state = reply.at;
+    if (state.index >= std::max(index, log.start().index) && log.contains(state.index, state.term))
+      return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
@@ -74,6 +86,14 @@ std::vector<kv::KeyRange> Merge::lost() const {
 
 Result<void> Merge::advance(raft::LogIndex last, const std::vector<NodeId>& donors) {
   TRY(replay(last, donors));
+  // A peer that has cut a damaged entry can take this replica's rows only once it is as far.
+  while (follows_log() && at_.index < std::min(last, core_.last_log_index())) {
+    const raft::LogIndex next = at_.index.next();
+    TRY(const bool is_saved, is_in_state_of_peer(call_, donors, group_, core_.log(), next));
+    if (!is_saved || !follows_log() || next > core_.last_log_index()) break;
+    if (!core_.log().has_intact(next)) TRY(pass_over_damaged_entry());
+    TRY(replay(last, donors));
+  }
   for (const NodeId donor : donors) TRY(take_rows(donor));
   return {};
 }

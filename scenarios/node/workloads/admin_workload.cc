@@ -261,7 +261,7 @@ bool AdminWorkload::look_at_all(Client& client) {
 // The client hangs up on some of its own requests, so a next call goes on where this one stopped.
 bool AdminWorkload::ended_are_refused(Client& client) {
   for (std::size_t node = 1; node <= cluster_.size(); ++node) {
-    if (!cluster_.machine(node).is_running()) continue;
+    if (cluster_.node(node) == nullptr) continue;  // It is down, or has not joined yet.
     for (std::size_t& next = refused_[node]; next < ended_.size(); ++next) {
       const Ended ended = ended_[next];
       client.chance.begin_item();

@@ -7,6 +7,7 @@
 #include "core/node/state_replacement.h"
 #include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
+#include "core/state/state_damage.h"
 
 namespace keelson::scenarios {
 
@@ -61,6 +62,30 @@ void RepairOperator::compact_all() {
   }
 }
 
+namespace {
+
+// A node keeps a damaged state for as long as a healthy group has no other voter. The new one comes
+// from the members of its other groups. A promotion is refused until that node has caught up.
+void add_second_voters(Node& node, Deadline deadline) {
+  raft::RaftNode& raft = node.raft();
+  std::map<NodeId, raft::Member> others;
+  for (const auto& [group, error] : node.state().damage().groups()) {
+    others.merge(std::map(raft.core(group).configuration().members));
+  }
+  others.erase(node.config().node_id);
+  if (others.empty()) return;
+  const auto& [id, member] = *others.begin();
+  for (const GroupId group : raft.groups()) {
+    const raft::Configuration present = raft.core(group).configuration();
+    if (present.voters_count() > 1 || node.state().damage().is_corrupt(group)) continue;
+    raft::ConfigurationChange change = raft::Promote{id};
+    if (present.find(id) == nullptr) change = raft::AddLearner{id, member.address, {}};
+    (void)raft.change_configuration(group, change, present.index, deadline);
+  }
+}
+
+}  // namespace
+
 // The node may end meanwhile. Then the operator tries again later.
 void RepairOperator::follow_advice() {
   const bool compacts = chance_.chance(500'000);  // That frees the values to which no row refers.
@@ -69,6 +94,8 @@ void RepairOperator::follow_advice() {
   cluster_.spawn_client(number, [this, compacts, is_done](Env& env, Node& node) {
     if (compacts) (void)node.raft().compact_now();
     recover_at(node, Deadline::in(env.clock, std::chrono::seconds(5)));
+    if (storm_.options().changes_members())
+      add_second_voters(node, Deadline::in(env.clock, std::chrono::seconds(1)));
     *is_done = true;
   });
   (void)storm_.context().run_until([&] { return *is_done || cluster_.node(number) == nullptr; },
