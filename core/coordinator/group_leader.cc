@@ -19,7 +19,8 @@ namespace {
 constexpr Duration kLockPatience = std::chrono::milliseconds(2);
 constexpr Duration kLockPatienceMax = std::chrono::milliseconds(50);
 // What a Prepare waits for; then its transaction gives up, so that two cannot wait for each other.
-constexpr Knob<int> kLocksMetByPrepare{"coordinator.group_leader.locks_met_by_prepare", 4, 1};
+// The last lock is not resolved, so with 1 a transaction would never get past its own earlier try.
+constexpr Knob<int> kLocksMetByPrepare{"coordinator.group_leader.locks_met_by_prepare", 4, 2};
 
 using Room = raft::RaftNode::Room;
 
