@@ -14,8 +14,8 @@ namespace keelson {
 
 namespace {
 
-// Whether the store may have the key, by what this node has applied. It asks no other node, so a
-// new key is seen a little later. A node that does not belong to the key's group cannot say.
+// Returns false only if this node's replica lacks the key. It asks no other node, so it sees a new
+// key a little later.
 bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& key) {
   const GroupId group = coordinator.group_of(key);
   if (coordinator.client().is_outside(group)) return true;

@@ -49,7 +49,7 @@ void Node::Stopper::send_clients_away() {
   node_.begin_drain();
   hand_leadership_over();
   env_.scheduler.sleep_until(std::min(env_.clock.now() + node_.config_.drain_grace, deadline_.at));
-  hand_leadership_over();  // What it was elected for meanwhile.
+  hand_leadership_over();  // The node may have won an election meanwhile.
   node_.services_->sqs.end_waits();
   node_.listeners_->drain(deadline_);
 }
