@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/base/number.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/encoding.h"
 #include "scenarios/node/tours/variants.h"
@@ -50,6 +51,12 @@ std::string describe(const Request& request, const HttpRequest& http) {
   for (const auto& [name, value] : request.headers) words += fmt::format(", {}: {}", name, value);
   if (!http.body.empty()) words += " " + http.body;
   return in_one_line(words.substr(0, 600));
+}
+
+std::optional<int> port_in_host(const Request& request) {
+  const auto host = std::ranges::find(request.headers, "Host", &HttpField::name);
+  if (host == request.headers.end()) return std::nullopt;
+  return parse_number<int>(host->value.substr(host->value.rfind(':') + 1));
 }
 
 Outcome outcome_of(const Answer& answer) {
@@ -159,8 +166,10 @@ Answer TourClient::send(const Request& request, std::size_t node, Duration patie
                         bool varies_encoding) {
   chance_.begin_item();
   const int own_port = port_of(request.service);
+  const int drawn_port =
+      chance_.chance(500'000) ? options_.shared_port.value_or(own_port) : own_port;
   const Address address = Cluster::address(
-      node, chance_.chance(500'000) ? options_.shared_port.value_or(own_port) : own_port);
+      node, options_.is_calm ? port_in_host(request).value_or(drawn_port) : drawn_port);
   const S3Keys keys = request.keys.value_or(options_.root.value_or(S3Keys{"any", "any"}));
   HttpRequest http = encode(request, {address, keys, options_.admin_token, env_.clock.wall_ms()});
   if (varies_encoding) vary(http, chance_);

@@ -15,6 +15,7 @@ struct TourOptions {
   std::string admin_token = {};         // Empty: no tour uses the admin API.
   std::optional<int> shared_port = {};  // Half of the requests go there.
   bool has_small_parts = false;         // The nodes accept parts of 32 bytes in an upload.
+  bool is_calm = false;                 // The client is alone with one node, and no fault strikes.
 };
 
 }  // namespace keelson::scenarios

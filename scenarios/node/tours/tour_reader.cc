@@ -19,7 +19,8 @@ constexpr std::string_view kServices[] = {"s3",  "sts",       "dynamodb", "strea
                                           "sqs", "sqs-query", "sns",      "admin"};
 constexpr std::string_view kStyles[] = {"plain", "anonymous", "presigned",
                                         "form",  "chunks",    "unsigned-chunks"};
-constexpr std::string_view kNeeds[] = {"keys", "no-keys", "admin", "small-parts", "upgraded"};
+constexpr std::string_view kNeeds[] = {"keys",        "no-keys",  "admin",
+                                       "small-parts", "upgraded", "calm"};
 
 constexpr std::string_view kPrefixesOfReads[] = {"GET",      "HEAD",       "OPTIONS", "Get",
                                                  "List",     "Describe",   "Query",   "Scan",
@@ -149,7 +150,7 @@ class Reader {
   Result<void> read_row(const std::vector<std::string>& columns, const Line& row,
                         std::span<const Line> body) {
     number_ = row.number;
-    const std::vector<std::string> cells = split(substitute(row.text, constants_), "|");
+    const std::vector<std::string> cells = split(row.text, "|");
     if (cells.size() != columns.size()) return mistake("the row needs one cell for each column");
     Variables values;
     for (std::size_t i = 0; i < cells.size(); ++i) values[columns[i]] = cells[i];
@@ -158,7 +159,8 @@ class Reader {
   }
 
   Result<void> read_line(const Line& line, const Variables& row) {
-    const auto [word, rest] = cut(substitute(substitute(line.text, constants_), row));
+    const std::string with_cells = substitute(substitute(line.text, constants_), row);
+    const auto [word, rest] = cut(substitute(with_cells, constants_));
     if (word.empty()) return {};
     if (word == "let") {
       const auto [name, value] = cut(rest, "=");

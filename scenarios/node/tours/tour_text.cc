@@ -35,16 +35,36 @@ Result<std::string_view> take_argument(std::string_view& text) {
   return Error{ErrorCode::invalid_argument, "a function lacks its closing parenthesis"};
 }
 
+std::string repeated(std::size_t times, const std::string& piece) {
+  const std::size_t bytes = times * piece.size();
+  std::string text = piece;
+  while (text.size() < bytes) text += text;
+  text.resize(bytes);
+  return text;
+}
+
+// Each copy of the piece has its number in place of '@'.
+std::string numbered(std::size_t times, std::string_view piece, std::string_view separator) {
+  std::string text;
+  for (std::size_t number = 1; number <= times; ++number) {
+    if (number > 1) text += separator;
+    for (std::string_view rest = piece; !rest.empty();) {
+      text += take(rest, rest.find('@'));
+      if (skip(rest, "@")) text += std::to_string(number);
+    }
+  }
+  return text;
+}
+
 Result<std::string> call_function(const std::string& name, const std::string& argument) {
   if (name == "quote") return api::json_quote(argument);
   if (name == "line") return argument + "\r\n";
   if (const auto bytes = api::base64_decode(argument); bytes && name == "bytes") return *bytes;
   const auto [count, piece] = cut(argument, ",");
-  if (const auto times = parse_number<std::size_t>(count); times && name == "repeat") {
-    std::string repeated;
-    for (std::size_t i = 0; i < *times; ++i) repeated += piece;
-    return repeated;
-  }
+  const auto times = parse_number<std::size_t>(count);
+  if (times && name == "repeat") return repeated(*times, piece);
+  if (times && name == "series") return numbered(*times, piece, "");
+  if (times && name == "list") return numbered(*times, piece, ",");
   return Error{ErrorCode::invalid_argument, "cannot evaluate $" + name + "(" + argument + ")"};
 }
 

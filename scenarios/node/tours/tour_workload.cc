@@ -26,6 +26,7 @@ std::vector<const Tour*> tours_for(const TourOptions& options) {
   std::set<Need> given = {Need::upgraded, options.root ? Need::keys : Need::no_keys};
   if (!options.admin_token.empty()) given.insert(Need::admin);
   if (options.has_small_parts) given.insert(Need::small_parts);
+  if (options.is_calm) given.insert(Need::calm);
   std::vector<const Tour*> fitting;
   for (const Tour& tour : tours::built_in_tours()) {
     if (std::ranges::includes(given, tour.needs)) fitting.push_back(&tour);

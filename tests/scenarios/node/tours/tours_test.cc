@@ -5,6 +5,7 @@
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/tour_client.h"
 #include "scenarios/node/tours/tour_reader.h"
+#include "scenarios/node/tours/tour_text.h"
 #include "scenarios/node/tours/tour_workload.h"
 #include "scenarios/stage/scenario.h"
 
@@ -122,6 +123,15 @@ TEST(Tours, MalformedAnswersHaveAFlaw) {
   EXPECT_EQ(answer_of(400, "no").flaw, "the error has no code");
   EXPECT_EQ(answer_of(200, "{", {"Content-Type", "application/json"}).flaw, "the body is not JSON");
   EXPECT_EQ(answer_of(200, "<a>", {"Content-Type", "text/xml"}).flaw, "the body is not XML");
+}
+
+TEST(Tours, ALoopFillsItsCellsWithNumberedCopies) {
+  const auto tours =
+      read_tours({"file",
+                  "tour a\nfor count | body\n  2 | $list($n,a@)\n  3 | $series($n,@)\n"
+                  "let n = $count\ns3 PUT /a $body\nend"});
+  EXPECT_EQ(*expand(tours->front().steps.at(0).request.body, {}), "a1,a2");
+  EXPECT_EQ(*expand(tours->front().steps.at(1).request.body, {}), "123");
 }
 
 TEST(Tours, AMistakeInAScriptIsNamedWithItsLine) {
