@@ -125,11 +125,13 @@ Outcome<void> refuse_without_right(const Context& context, const Call& call, Del
   const bool depends_on_tags = rules.ask_for_tags(*call.who);
   for (Item& asked : deletion.objects) {
     if (asked.refusal) continue;
-    BucketRules with_tags;
-    if (depends_on_tags) {
-      TRY(with_tags, BucketRules::read(context, call.deadline(), {bucket, asked.key, asked.id}));
+    // An ETag needs the permission to read, which the object's ACL may give or withhold.
+    const bool depends_on_object = depends_on_tags || (asked.etag && !call.who->is_unlimited());
+    BucketRules with_object;
+    if (depends_on_object) {
+      TRY(with_object, BucketRules::read(context, call.deadline(), {bucket, asked.key, asked.id}));
     }
-    const auto allowed = check_rights(depends_on_tags ? with_tags : rules, call, asked);
+    const auto allowed = check_rights(depends_on_object ? with_object : rules, call, asked);
     if (!allowed) asked.refusal = allowed.error();
   }
   return {};
