@@ -23,7 +23,7 @@ TOKEN = re.compile(r'R"(\w*)\((?s:.*?)\)\1"|\w+<[\w:<> ]+,[\w:<>, *]+>|'  # A ra
 FUNCTION = re.compile(r"^(?:  )?(?!return|std::erase|const auto|const bool|else)(?:[\w:<][\w:<>,*& ]* )?(?:\w+::)?(\w+)"
                       r"\([^;{]*\)[ \w&]*\{", re.M)
 SYNC = re.compile(r"^(?!\s*//).*?([\w.]+->sync|[\w.]*file\.sync|[\w.]+sync_directory)\((?:[^()]|\([^()]*\))+\)", re.M)
-SEPARATORS = {";", ",", "=", "+=", "?", ":", "return", "else"}
+SEPARATORS = {";", ",", "=", "+=", "-=", "|=", "?", ":", "return", "else"}
 LEFT_ALONE = {"CHECK", "constexpr", "static_assert"}
 JUMPS = {"return", "continue", "break"}
 
@@ -67,6 +67,8 @@ def has(items, texts):
 
 
 def operands(expression):
+    if "..." in "".join(item.text for item in expression):
+        return  # A fold expression has no operands of its own.
     alternatives = split(expression, {"||"})
     for alternative in alternatives:
         if len(alternatives) > 1:
@@ -97,7 +99,8 @@ def tests_in(items):
     for before, item, after in zip((None, *items), items, (*items[1:], None)):
         keyword = before.text if before and item.text == "(" else None
         if keyword not in LEFT_ALONE and not (keyword == "if" and only_marks(after)):
-            yield from tests_in(item.inner)
+            # The first of two arguments of TRY declares a variable, and its && is a reference.
+            yield from tests_in(split(item.inner, {","})[-1] if keyword == "TRY" else item.inner)
             if keyword in ("if", "while"):
                 yield from whole_test(keyword, item, after)
         ends_block = item.text == "{" and has(item.inner, {";"})

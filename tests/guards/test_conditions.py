@@ -16,6 +16,8 @@ from tests.guards.conditions import find_conditions, find_syncs, with_switches
     ("if (const auto x = g(); !x) return;", {"!x": False}),
     ("return is<A, B>(x) && b;", {"is<A, B>(x)": True, "b": True}),
     ('g(R"({"a && b": ")"); if (c) { SOMETIMES(m, "c"); } static_assert(a || b);', {}),
+    ("TRY(T && t, g(a || b));", {"a": False, "b": False}),
+    ("n -= a ? 1 : 2; return (g(b) && ...);", {"a": False}),
     ("while (a) g();", {"a": False}),
     ("if (auto* x = g()) h(); CHECK(a && b); if (c) SOMETIMES(m, \"a && b\"); T&& t = u; // a || b\n", {}),
 ])
