@@ -1,1 +1,1 @@
-keelson_library(keelson_requests keelson_tours)
+keelson_library(keelson_requests keelson_tours keelson_workloads)

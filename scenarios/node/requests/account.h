@@ -105,6 +105,7 @@ struct Index {
 };
 
 struct Table {
+  std::int64_t serial = 0;
   Fields key_types;  // The partition key is "k", and the sort key is "r".
   std::map<std::string, Index> indexes;
   std::map<std::string, Value> items;  // By the JSON of their keys.

@@ -47,8 +47,8 @@ Client::Client(sim::World& world, Report& report, const TourOptions& options, En
       machine_(machine),
       is_stopping_(is_stopping),
       is_calm_(is_calm),
-      chance_(world.choices().stream(concat({"requests/", machine.name(), "/op"}))),
-      sender_(world, report, options, env, machine, kNever) {
+      chance_(world.choices().stream(concat({"requests/", machine.name(), "/op"}))) {
+  reconnect();
   draw_mix();
 }
 
@@ -87,7 +87,7 @@ void Client::open_account() {
   if_written_.reset();
   reads_in_doubt_ = 0;
   is_lost_ = false;
-  sender_.watch_clocks_anew();
+  sender_->watch_clocks_anew();
 }
 
 void Client::draw_caller() {
@@ -135,7 +135,7 @@ bool Client::send(Request request, const Model& model, bool writes) {
   if (is_calm_ && sent.service == Service::s3 && dice_->one_in(6)) name_bucket_in_host(sent);
   if (dice_->one_in(30) && !(writes && is_calm_)) {
     // A malformed write that is refused must change nothing. The model cannot follow any other.
-    const Answer answer = sender_.send_variant(sent);
+    const Answer answer = sender_->send_variant(sent);
     is_lost_ = writes && (answer.kind == Answer::Kind::unknown || answer.status < 400);
     if (is_lost_) return false;
   }
@@ -143,7 +143,7 @@ bool Client::send(Request request, const Model& model, bool writes) {
   bool may_be_torn = is_in_doubt;
   for (int sending = 1; sending <= kSendingsMax; ++sending) {
     if (is_stopping_) return false;
-    const Answer answer = sender_.send(sent);
+    const Answer answer = sender_->send(sent);
     if (answer.kind == Answer::Kind::unknown && is_calm_) break;
     if (answer.kind == Answer::Kind::unknown && writes) {
       doubt(request, model);
@@ -162,8 +162,8 @@ bool Client::send(Request request, const Model& model, bool writes) {
   return false;
 }
 
-void Client::write_once(Request request, const Model& model) {
-  const bool is_repeated = dice_->one_in(8);
+void Client::write_once(bool may_repeat, Request request, const Model& model) {
+  const bool is_repeated = dice_->one_in(8) && may_repeat;
   if (is_repeated) add(request.headers, {{"amz-sdk-invocation-id", unique_text()}});
   if (!write(request, model) || !is_repeated) return;
   write(request, [first = seen_body_](Prediction& must) { must.body = first; });
@@ -203,15 +203,16 @@ std::string Client::check(const Request& request, const Model& model, const Answ
 
 void Client::fail(const Request& request, const std::string& objection) {
   is_lost_ = true;
-  if (!is_calm_ && sender_.have_clocks_strayed())
+  if (!is_calm_ && sender_->have_clocks_strayed())
     return report_.count("drawn requests that a wrong clock has excused");
   const std::string who = caller_.kind == Caller::Kind::anonymous
                               ? "an unsigned caller"
                               : when(!caller_.token.empty(), "a session of ") +
                                     (caller_.user.empty() ? "root" : "the user " + caller_.user);
-  report_.fail("requests", either(request.action, request.method),
-               concat({"for ", who, ", ", objection.substr(0, 400), ": ", sender_.last_exchange()}),
-               world_.now());
+  report_.fail(
+      "requests", either(request.action, request.method),
+      concat({"for ", who, ", ", objection.substr(0, 400), ": ", sender_->last_exchange()}),
+      world_.now());
 }
 
 void Client::wait_for_jobs(int rounds) {
@@ -219,6 +220,7 @@ void Client::wait_for_jobs(int rounds) {
 }
 
 void Client::leap(std::int64_t seconds) {
+  if (!may_leap_) return;
   wait_for_jobs(0);
   world_.trace().remark(concat({"all clocks leap by ", decimal(seconds), " s"}));
   for (const auto& machine : world_.machines()) machine->clock().step_wall(seconds * 1000);

@@ -44,6 +44,13 @@ class Client {
 
   // Suspends. Draws one operation and its caller, and carries it out.
   void step();
+  // Drops its connections, which a restart has ended.
+  void reconnect() {
+    sender_ =
+        std::make_unique<tours::TourClient>(world_, report_, options_, env_, machine_, kNever);
+  }
+  // A node that is down would hold the cluster's date back.
+  void end_leaps() { may_leap_ = false; }
 
   // --- for operations ---
 
@@ -52,7 +59,7 @@ class Client {
   bool read(Request request, const Model& model) { return send(std::move(request), model, false); }
   bool write(Request request, const Model& model) { return send(std::move(request), model, true); }
   // Sometimes sends the request twice, as an SDK does whose first answer was lost.
-  void write_once(Request request, const Model& model);
+  void write_once(bool may_repeat, Request request, const Model& model);
   // Returns a leaf of the last answer.
   std::string seen(Text path) const { return get(seen_, path); }
 
@@ -67,6 +74,7 @@ class Client {
   std::string unique_text() { return name(decimal(++texts_)); }
   Text services() const { return services_; }
   bool is_calm() const { return is_calm_; }
+  bool do_shards_move() const { return options_.do_shards_move; }
   bool has_keys() const { return options_.root.has_value(); }
   void act_as_root() { caller_ = {}; }
 
@@ -88,7 +96,8 @@ class Client {
   const bool& is_stopping_;
   const bool is_calm_;
   sim::ChoiceStream& chance_;
-  tours::TourClient sender_;
+  std::unique_ptr<tours::TourClient> sender_;
+  bool may_leap_ = true;
   std::int64_t texts_ = 0;
 
   // The mix of this run. An operation is in the list as often as its weight says.

@@ -139,6 +139,7 @@ void create_table(Client& client, const std::string& name) {
     if (must.refuse_if(!must.account.tables.emplace(name, table).second,
                        "400 ResourceInUseException"))
       return;
+    must.account.tables[name].serial = ++must.account.last_serial;
     if (!view.empty()) begin_stream(must, must.account.tables[name], view);
     predict_description(must, name, "CREATING");
   });

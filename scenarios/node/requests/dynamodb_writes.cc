@@ -207,6 +207,7 @@ void write_item(Client& client) {
   if (permission_of(write) == "PartiQLInsert") returned.clear();
   const Totals totals = draw_totals(dice, dialect);
   client.write_once(
+      /*may_repeat=*/true,
       dynamodb_request(dialect == Dialect::partiql ? "ExecuteStatement" : write.verb + "Item",
                        json_of_write(dice, write, returned, totals)),
       [&](Prediction& must) { predict_write(must, write, returned, totals); });

@@ -1,4 +1,6 @@
 // Sends and receives messages, and uses their receipts, also those that are no longer valid.
+#include <algorithm>
+
 #include "core/digest/checksums.h"
 #include "scenarios/node/requests/sqs.h"
 
@@ -154,7 +156,9 @@ void send_messages(Client& client) {
                               {"MessageAttributes", json_of_attributes(message.attributes)}}));
     for (const auto& [member, value] : message.system) entries.back()[member] = quote(value);
   }
-  client.write_once(entries_request("SendMessage", name, entries),
+  // Only the group that has taken a send to a standard queue knows that it is repeated.
+  const bool may_repeat = is_fifo(name) || !client.do_shards_move();
+  client.write_once(may_repeat, entries_request("SendMessage", name, entries),
                     [&](Prediction& must) { predict_sends(must, name, sendings); });
 }
 
@@ -294,8 +298,18 @@ void predict_receive(Prediction& must, const Receive& receive, bool is_calm) {
   must.body = object({{"Messages", array_if_any(messages)}});
 }
 
+// A message that has expired while it was hidden holds its group back until a sweep removes it.
+bool depends_on_sweep(const Account& account, const std::string& name) {
+  const Queue* const queue = find(account.queues, name);
+  return queue != nullptr && is_fifo(name) &&
+         std::ranges::any_of(queue->messages, [&](const Message& each) {
+           return has_expired(*queue, each, account.now) && each.visible > account.now;
+         });
+}
+
 // Returns whether it has received anything.
 bool send_receive(Client& client, const Receive& receive) {
+  if (depends_on_sweep(client.account(), receive.queue)) return false;
   const auto list = [](Text name) { return when(!name.empty(), array({quote(name)})); };
   const Fields members =
       fields({{"MaxNumberOfMessages", receive.limit},

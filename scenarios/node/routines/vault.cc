@@ -29,6 +29,7 @@ class VaultRoutine : public Routine {
   static constexpr const char* kName = "vault";  // The bucket, the table and a queue have it.
   static constexpr const char* kFifo = "vault.fifo";
   static constexpr const char* kDeadLetters = "vault_dead";
+  static constexpr const char* kListings[] = {"list-type=2", "versions"};
   static constexpr std::size_t kRewritten = 4;  // Every fourth record is overwritten.
 
   bool set_up() override {
@@ -169,9 +170,12 @@ class VaultRoutine : public Routine {
       if (!await("a damaged record got no final answer", [&] { return read(name); })) return false;
     }
     check_for_silent_gaps();
+    if (!await("a listing lacked an object with a good copy", [this] { return lists_all(); }))
+      return false;
     if (!await("a scan lacked an item with a good copy", [this] { return scans_all(""); }) ||
         !await("an index lacked an item with a good copy",
                [this] { return scans_all(R"(,"IndexName":"shelves")"); }) ||
+        !await("a query lacked an item with a good copy", [this] { return queries_all(); }) ||
         !await("a message with a good copy did not arrive", [this] { return receives_all(); })) {
       return false;
     }
@@ -195,6 +199,10 @@ class VaultRoutine : public Routine {
         continue;
       blame("a silent gap", "a scan succeeded without " + name);
     }
+    for (const char* const kind : kListings) {
+      if (const auto name = find_unlisted(kind, absent_); name && !name->empty())
+        blame("a silent gap", "a listing succeeded without " + *name);
+    }
     std::size_t next = 0;
     for (const ClusterClient::Message& message : client().receive_messages(kFifo).value) {
       const std::string name = fmt::format("{}f{:02}", kVaultMark, next++);
@@ -208,14 +216,66 @@ class VaultRoutine : public Routine {
   bool scans_all(const std::string& members) {
     vault_.accept_losses();  // That covers only the losses which a reader has met.
     const JsonReply reply = dynamodb("Scan", R"({"TableName":"vault")" + members + "}");
-    std::set<std::string> found = vault_.lost;
+    std::set<std::string> found;
     for (const std::string& item : reply.elements("/Items"))
       found.insert(reply.text(item + "/id/S"));
+    return reply.is_done() && has_good_items(found);
+  }
+
+  bool has_good_items(const std::set<std::string>& found) {
     const auto lacking = std::ranges::find_if(registers_, [&](const std::string& name) {
-      return kind_of_record(name) == RecordKind::item && !found.contains(name);
+      return kind_of_record(name) == RecordKind::item && !found.contains(name) &&
+             !vault_.lost.contains(name);
     });
-    if (lacking != registers_.end() && reply.is_done()) note_detail("it lacks " + *lacking);
+    if (lacking != registers_.end()) note_detail("it lacks " + *lacking);
     return lacking == registers_.end();
+  }
+
+  // Returns an object that the listing lacks without an excuse, "" if there is none, and nothing
+  // without an answer.
+  std::optional<std::string> find_unlisted(std::string_view kind,
+                                           const std::set<std::string>& excused) {
+    const S3Told told = s3({.target = fmt::format("/{}?{}", kName, kind)});
+    const Bytes& page = told.response.body;
+    if (page.find("<IsTruncated>false<") == Bytes::npos) return std::nullopt;
+    for (const std::string& name : registers_) {
+      if (kind_of_record(name) == RecordKind::object && !excused.contains(name) &&
+          page.find("<Key>" + name) == Bytes::npos)
+        return name;
+    }
+    return "";
+  }
+
+  bool lists_all() {
+    if (!vault_.lost.empty()) vault_.accept_losses();
+    return std::ranges::all_of(
+        kListings, [this](const char* kind) { return find_unlisted(kind, vault_.lost) == ""; });
+  }
+
+  // Short pages begin and end at the lost entries, in either direction.
+  bool queries_all() {
+    if (!vault_.lost.empty()) vault_.accept_losses();
+    const std::size_t limit = 2 + choose(6);
+    const bool is_forward = choose(2) == 0;
+    std::set<std::string> found;
+    std::string start;
+    do {
+      const JsonReply page = dynamodb(
+          "Query",
+          fmt::format(
+              R"({{"TableName":"vault","IndexName":"shelves","Limit":{},"ScanIndexForward":{},{})"
+              R"("KeyConditionExpression":"#on = :on","ExpressionAttributeNames":{{"#on":"on"}},)"
+              R"("ExpressionAttributeValues":{{":on":{{"S":"shelf"}}}}}})",
+              limit, is_forward, start.empty() ? "" : R"("ExclusiveStartKey":)" + start + ","));
+      if (!page.is_done()) return false;
+      for (const std::string& item : page.elements("/Items")) {
+        if (found.insert(page.text(item + "/id/S")).second) continue;
+        blame("wrong bytes", "a query gave an item twice");
+        return false;
+      }
+      start = page.json("/LastEvaluatedKey");
+    } while (!start.empty());
+    return has_good_items(found);
   }
 
   bool receives_all() {

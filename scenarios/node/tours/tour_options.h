@@ -15,7 +15,8 @@ struct TourOptions {
   std::string admin_token = {};         // Empty: no tour uses the admin API.
   std::optional<int> shared_port = {};  // Half of the requests go there.
   bool has_small_parts = false;         // The nodes accept parts of 32 bytes in an upload.
-  bool is_calm = false;                 // The client is alone with one node, and no fault strikes.
+  bool is_calm = false;                 // The client is alone, and no request meets a fault.
+  bool do_shards_move = false;
 };
 
 }  // namespace keelson::scenarios

@@ -31,6 +31,9 @@ void add_wiped_machine(StormDraft& draft);
 void add_joining_machine(StormDraft& draft);
 void add_drain(StormDraft& draft);
 
+// growth_orders.cc
+void add_growth_orders(StormDraft& draft);
+
 // replaced_leader.cc
 void add_replaced_leader(StormDraft& draft);
 void add_late_replies(StormDraft& draft);

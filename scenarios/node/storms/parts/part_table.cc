@@ -70,6 +70,8 @@ std::vector<StormPart> episode_rows() {
     {"wrong_clocks", add_wrong_clocks, 120,
      kTrueDate | kThreeVoters | kFixedMembers | kNewestVersion | kKeptWrites, kCloseClocks,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
+    // Its oracle demands three voters, and a recovery begins with one.
+    {"growth_orders", add_growth_orders, 20, kFaultBudget, 0, {{"placement"}}},
   };
 }
 

@@ -100,7 +100,8 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
     TourOptions options{.nodes = storm.cluster().size(),
                         .root = draft.access.keys,
                         .admin_token = storm.config().admin_token,
-                        .has_small_parts = true};
+                        .has_small_parts = true,
+                        .do_shards_move = storm.options().shards.has_value()};
     if (draft.access.uses_shared_port) options.shared_port = kSharedPort;
     return std::make_unique<Clients>(draft.context.world, draft.context.report, options);
   });

@@ -1,0 +1,28 @@
+#include "scenarios/node/cluster/drawn_knobs.h"
+
+#include <fmt/format.h>
+
+namespace keelson::scenarios {
+
+DrawnKnobs::DrawnKnobs(RunContext& context, bool differ)
+    : context_(context),
+      differ_(differ),
+      per_million_(
+          pick<std::uint32_t>(context.choices.stream("storm/knob share"), {300'000, 800'000})) {}
+
+bool DrawnKnobs::is_small(std::string_view knob) {
+  const sim::Machine* const machine = context_.world.running();
+  if (machine == nullptr) return false;
+  const Start process = differ_ ? Start(machine->index(), machine->incarnation()) : Start();
+  const auto [drawn, is_new] = drawn_[process].try_emplace(knob);
+  if (!is_new) return drawn->second;
+  drawn->second = context_.choices.stream(fmt::format("storm/knob/{}", knob)).chance(per_million_);
+  if (drawn->second) {
+    context_.world.trace().remark(
+        fmt::format("the knob '{}' is small on {}", knob, differ_ ? machine->name() : "all nodes"));
+    context_.report.reached("storm: a knob was small");
+  }
+  return drawn->second;
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,150 @@
+// An operator gives the planner drawn orders while faults strike. At rest they are taken back, and
+// the logs must then show that the planner obeys, and puts every group in a right place.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/placement/placement.h"
+#include "scenarios/node/oracles/placement_checks.h"
+#include "scenarios/node/storms/parts/drawn_episode.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+class GrowthOrders : public DrawnEpisode {
+ public:
+  GrowthOrders(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "grower") {
+    storm.keep_all_nodes();
+  }
+
+  // An operator of shards may cut a bucket, so the oracle gets only the changes of members.
+  void on_applied(GroupId group, const raft::Entry& entry) override {
+    if (raft::is_configuration(entry.kind)) checks_.on_applied(group, entry, now());
+  }
+
+  void play() override {
+    for (auto left = 2 + chance_.choose(10); left > 0 && wait_up_to(std::chrono::milliseconds(400));
+         --left) {
+      const std::size_t number = 1 + chance_.choose(cluster_.size());
+      cluster_.spawn_client(number, [order = draw_order()](Env& env, Node& node) {
+        (void)node.placement().change(order,
+                                      Deadline::in(env.clock, std::chrono::milliseconds(500)));
+      });
+    }
+  }
+
+  void at_rest() override {
+    give(placement::Configure{
+        .is_on = true, .is_repair_paused = false, .is_balance_paused = false, .replicas = 3});
+    pin_all(false);
+    set_zones(0);
+    if (!come_to_rest()) return;
+    // Other zones call for moves, which any of three orders holds back.
+    const std::uint64_t brake = chance_.choose(3);
+    hold_back(brake, true);
+    const sim::TrueTime held = now();
+    set_zones(1 + chance_.choose(4));
+    if (context_.run_for(std::chrono::seconds(1)) && checks_.last_change() > held)
+      return context_.fail("placement", "disobeyed",
+                           "a replica moved against the operator's order");
+    hold_back(brake, false);
+    if (come_to_rest()) undo_last_move();
+  }
+
+ private:
+  // The planner waits 4 s between two moves of a group, and the log's time may run at half speed.
+  static constexpr Duration kQuiet = std::chrono::seconds(9);
+
+  placement::Order draw_order() {
+    const NodeId machine(1 + chance_.choose(cluster_.size()));
+    const auto draw_name = [this] { return pick<std::string>(chance_, {"", "a", "b"}); };
+    switch (chance_.choose(7)) {
+      case 0:
+        return placement::Pin{GroupId(chance_.choose(storm_.group_count() + 1)),
+                              chance_.chance(500'000)};
+      case 1:
+        return placement::Configure{.is_on = !chance_.chance(300'000),
+                                    .is_repair_paused = chance_.chance(300'000),
+                                    .is_balance_paused = chance_.chance(300'000)};
+      case 2:
+        return placement::Configure{.replicas = 1 + chance_.choose(5)};  // It must refuse 1 and 2.
+      case 3:
+      case 4:
+        return placement::Undo{chance_.choose(20)};
+      default:
+        return placement::ConfigureMachine{.id = machine, .zone = draw_name(), .rack = draw_name()};
+    }
+  }
+
+  void give(const placement::Order& order) {
+    achieve_in_node(context_, cluster_, 0, "a healthy cluster did not take an operator's order",
+                    [order](Node& node, Deadline deadline) {
+                      return node.placement().change(order, deadline).has_value();
+                    });
+  }
+
+  void pin_all(bool are_pinned) {
+    for (GroupId group(0); group.value < storm_.group_count(); group = group.next())
+      give(placement::Pin{group, are_pinned});
+  }
+
+  void hold_back(std::uint64_t brake, bool is_held) {
+    if (brake == 0) give(placement::Configure{.is_balance_paused = is_held});
+    if (brake == 1) give(placement::Configure{.is_on = !is_held});
+    if (brake == 2) pin_all(is_held);
+  }
+
+  // Without a shift there are no zones, and otherwise three.
+  void set_zones(std::uint64_t shift) {
+    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+      const NodeId id(number);
+      if (!checks_.is_member(GroupId(0), id)) continue;
+      zones_[id] = shift == 0 ? "" : fmt::format("zone-{}", (number + shift) % 5 % 3);
+      give(placement::ConfigureMachine{.id = id, .zone = zones_[id], .rack = ""});
+    }
+  }
+
+  bool come_to_rest() {
+    const sim::TrueTime begun = now();
+    const auto is_quiet = [&] { return now() >= std::max(begun, checks_.last_change()) + kQuiet; };
+    if (context_.demand("placement", "after faults ended, replicas kept moving", 10 * kQuiet,
+                        is_quiet))
+      checks_.check_at_rest(zones_, now());
+    return !context_.report.failed();
+  }
+
+  void undo_last_move() {
+    std::optional<placement::Task> last;
+    achieve_in_node(context_, cluster_, 0, "a healthy cluster did not list its tasks",
+                    [&](Node& node, Deadline deadline) {
+                      const auto status = node.placement().status(deadline);
+                      if (!status) return false;
+                      for (const placement::Task& task : status->directory.tasks) {
+                        if (task.moves_replica()) last = task;
+                      }
+                      return true;
+                    });
+    if (!last || last->rule != placement::Rule::zones || last->group == GroupId(0) ||
+        last->state != placement::Task::State::done)
+      return;
+    const placement::Task task = *last;
+    give(placement::Undo{task.number});
+    context_.demand("placement", "a move was not undone", kQuiet, [&] {
+      return checks_.is_member(task.group, task.from) && !checks_.is_member(task.group, task.to);
+    });
+    context_.report.reached("growth: a move was undone");
+  }
+
+  PlacementChecks checks_{context_.report, storm_.config().group_count,
+                          storm_.config().peers.size()};
+  std::map<NodeId, std::string> zones_;
+};
+
+}  // namespace
+
+void add_growth_orders(StormDraft& draft) {
+  draft.add_episode<GrowthOrders>();
+}
+
+}  // namespace keelson::scenarios
