@@ -176,6 +176,10 @@ std::size_t size_of_kind(BytesView key) {
 
 }  // namespace
 
+Result<void> repair_bucket(RepairPass& pass, const std::string& name) {
+  return pass.attempt("bucket", name, [&] { return BucketRows(pass, name).repair(); });
+}
+
 Result<void> repair_buckets(RepairPass& pass) {
   std::set<std::string> names;
   TRY(const std::vector<Bytes> prefixes, pass.prefixes_of("s3/", size_of_kind));
@@ -185,9 +189,7 @@ Result<void> repair_buckets(RepairPass& pass) {
     names.insert(bucket_of_entry(row.key));
     return {};
   }));
-  for (const std::string& name : names) {
-    TRY(pass.attempt("bucket", name, [&] { return BucketRows(pass, name).repair(); }));
-  }
+  for (const std::string& name : names) TRY(repair_bucket(pass, name));
   return {};
 }
 

@@ -107,7 +107,8 @@ class ObjectRepair {
         return attempt([&] { return repair_versions(pass_, bucket_, key); });
       }));
     }
-    return {};
+    // The objects may have been the only sign that the bucket keeps versions.
+    return has_versions ? Result<void>() : repair_bucket(pass_, bucket_);
   }
 
   Result<void> check_object(const std::string& key, const kv::ScannedRow& row) {

@@ -29,9 +29,9 @@ class VersionRepair {
   Result<bool> repair(const kv::ScannedRow* lost) {
     TRY(rows_, read());
     if (lost != nullptr) {
+      // An earlier batch may have dealt with that row, and left the other changes.
       const auto row = rows_.find(lost->key);
-      if (row == rows_.end()) return true;
-      if (row->second.version != lost->value.version) return changed_during_repair();
+      if (row == rows_.end() || row->second.version != lost->value.version) lost = nullptr;
     }
     TRY(const std::vector<ObjectRecord> versions, surviving_versions(lost));
     std::vector<kv::Mutation> changes = plan(versions);

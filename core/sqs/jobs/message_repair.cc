@@ -43,14 +43,28 @@ Result<void> remove_if_bodiless(RepairPass& pass, const Queue& queue, const Byte
   return pass.commit(std::move(batch));
 }
 
+// A receive moves a state to another row, so each group may have kept one. The older would hand the
+// message out while it is hidden, and outlast its deletion. If a client has only moved the state
+// during the scan, the conditions fail. Leaves the newer one in `known`.
+Result<void> remove_older_state(RepairPass& pass, kv::Condition& known, kv::Condition found) {
+  if (found.version > known.version) std::swap(found, known);
+  TRY(pass.execute({.conditions = {known, found}, .mutations = {{found.key, std::nullopt}}}));
+  return {};
+}
+
 Result<void> match_states(RepairPass& pass, const Queue& queue, Unmatched& unmatched) {
   Bytes reminded;
+  std::map<Bytes, kv::Condition> states;
   return pass.for_each_row(state_rows(queue), [&](const kv::ScannedRow& row) -> Result<void> {
     const Bytes place = place_of_state_row(queue, row.key);
     if (queue.is_fifo() && group_reminder(queue, place).key != reminded) {
       reminded = group_reminder(queue, place).key;
       TRY(pass.execute(
           {.conditions = {exists(row.key)}, .mutations = {group_reminder(queue, place)}}));
+    }
+    const kv::Condition state = version_is(row.key, row.value.version);
+    if (const auto [known, is_first] = states.try_emplace(place, state); !is_first) {
+      TRY(remove_older_state(pass, known->second, state));
     }
     if (unmatched.erase(place) > 0) return {};
     return remove_if_bodiless(pass, queue, row.key);

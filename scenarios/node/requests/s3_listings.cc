@@ -183,9 +183,9 @@ void list_pages(Client& client) {
       dice.maybe(3, "a|a/|a/1|aa|b|z");
   for (int page = 0; page < kPagesMax; ++page) {
     Entry last;
-    // In a storm, a page may end with a shard.
+    // A page may end with a shard.
     const Model model = [&](Prediction& must) {
-      last = predict_listing(must, listing, !client.is_calm());
+      last = predict_listing(must, listing, !client.is_calm() || client.do_shards_move());
     };
     if (!client.read(request_of(client, listing), model) || last.name.empty()) return;
     listing.last = last;
