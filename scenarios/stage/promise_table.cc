@@ -72,7 +72,7 @@ constexpr PromiseRow kPromiseRows[] = {
     {promise::kLimits, 0,
      "a run exceeds the events or the virtual time of its `RunLimits`. Changed choices can make a "
      "run endless, and this ends it"},
-    {promise::kProcess, 0, "the run ends its worker process without a report"},
+    {promise::kProcess, 0, "the run's worker process exits without a report"},
 };
 
 }  // namespace
