@@ -32,9 +32,15 @@ class SplitConditions {
     }
   }
 
-  // Which condition of the batch is the n-th of those that went to the group.
-  std::size_t position_in_batch(GroupId group, std::size_t number) const {
-    return positions_.at(group).at(number);
+  // Returns the first position in the batch that any group has refused. Callers order their
+  // conditions by which error goes first.
+  std::size_t first_failed(const std::map<GroupId, GroupCommit::Part>& parts) const {
+    std::size_t first = SIZE_MAX;
+    for (const auto& [group, part] : parts) {
+      if (!part.failed_condition) continue;
+      first = std::min(first, positions_.at(group).at(*part.failed_condition));
+    }
+    return first;
   }
 
  private:
@@ -111,10 +117,8 @@ Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline de
       case CommitOutcome::Kind::unknown: return Error{ErrorCode::timed_out, outcome.why};
       case CommitOutcome::Kind::aborted: break;
     }
-    if (const auto& failed = commit.failed_condition()) {
-      return BatchOutcome{.applied = false,
-                          .failed_condition =
-                              split.position_in_batch(failed->first, failed->second)};
+    if (commit.failed_condition()) {
+      return BatchOutcome{.applied = false, .failed_condition = split.first_failed(commit.parts)};
     }
     if (commit.has_moved()) return Error{ErrorCode::conflict, outcome.why};
     if (env_.clock.now() + kPause >= deadline.at) {

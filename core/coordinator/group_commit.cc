@@ -59,6 +59,11 @@ Result<GroupCommit::Prepared> GroupCommit::prepare_all(GroupId primary, Deadline
     });
   }
   (void)preparing.join(Deadline::never());  // Each has the deadline itself.
+  for (const auto& [group, result] : results) {
+    if (result && result->status == CommandResult::Status::conflict) {
+      parts.at(group).failed_condition = result->failed_condition;
+    }
+  }
   Prepared prepared;
   for (auto& [group, result] : results) {
     if (!result) return std::move(result).error();

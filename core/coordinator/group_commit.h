@@ -28,6 +28,7 @@ class GroupCommit {
   struct Part {
     std::vector<Condition> conditions;
     std::vector<Mutation> mutations;
+    std::optional<std::size_t> failed_condition = {};  // run() sets it.
   };
 
   // The references outlive it. `ttl`: how long it may take from the first prepare to the decision.
