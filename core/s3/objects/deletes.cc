@@ -39,6 +39,10 @@ class ConditionalDelete {
       : whole_(whole),
         http_(whole.http),
         request_{whole.request.bucket, item.key, Operation::delete_object, {}} {
+    // Policies may ask for the parameters of a presigned URL.
+    for (const auto& parameter : whole.request.parameters) {
+      if (parameter.name != "versionId") request_.parameters.push_back(parameter);
+    }
     http_.headers.set("If-Match", *item.etag);
     if (item.id) request_.parameters.push_back({"versionId", item.version, true});
   }
@@ -122,16 +126,19 @@ Outcome<void> refuse_without_right(const Context& context, const Call& call, Del
   TRY(const BucketRules rules, call.rules != nullptr
                                    ? Outcome<BucketRules>(*call.rules)
                                    : BucketRules::read(context, call.deadline(), {bucket, {}}));
+  const BucketRules of_bucket = rules.without_object();
   const bool depends_on_tags = rules.ask_for_tags(*call.who);
   for (Item& asked : deletion.objects) {
     if (asked.refusal) continue;
-    // An ETag needs the permission to read, which the object's ACL may give or withhold.
-    const bool depends_on_object = depends_on_tags || (asked.etag && !call.who->is_unlimited());
-    BucketRules with_object;
-    if (depends_on_object) {
-      TRY(with_object, BucketRules::read(context, call.deadline(), {bucket, asked.key, asked.id}));
-    }
-    const auto allowed = check_rights(depends_on_object ? with_object : rules, call, asked);
+    const auto check_with_object = [&]() -> Outcome<void> {
+      TRY(const BucketRules with_object,
+          BucketRules::read(context, call.deadline(), {bucket, asked.key, asked.id}));
+      return check_rights(with_object, call, asked);
+    };
+    Outcome<void> allowed =
+        depends_on_tags ? check_with_object() : check_rights(of_bucket, call, asked);
+    // An ETag needs the permission to read, which the object's ACL may give.
+    if (!allowed && asked.etag && !depends_on_tags) allowed = check_with_object();
     if (!allowed) asked.refusal = allowed.error();
   }
   return {};
