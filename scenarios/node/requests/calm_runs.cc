@@ -143,7 +143,7 @@ class CalmRequests {
     const Account earlier = client_->account();
     client_->end_leaps();
     operator_.stop_copy();
-    if (!take_steps(10 + chance_.choose(100))) return;
+    if (!take_steps(10 + chance_.choose(100)) || !client_->knows_account()) return;
     const Account later = client_->account();
     machine_.kill();
     operator_.lose_and_recover();

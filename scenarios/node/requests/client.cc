@@ -71,7 +71,8 @@ void Client::draw_mix() {
 void Client::step() {
   chance_.begin_item();
   const std::uint64_t seed = chance_.choose(UINT32_MAX);
-  if (seed == 0) return;
+  // A calm client lists all tables and users, so it cannot begin again.
+  if (seed == 0 || (is_calm_ && is_lost_ && !account_.prefix.empty())) return;
   if (is_lost_ || reads_in_doubt_ >= kReadsInDoubtMax) open_account();
   dice_ = std::make_unique<Dice>(seed);
   const auto operation = operations_[dice_->below(operations_.size())];
@@ -143,7 +144,10 @@ bool Client::send(Request request, const Model& model, bool writes) {
   bool may_be_torn = is_in_doubt;
   for (int sending = 1; sending <= kSendingsMax; ++sending) {
     if (is_stopping_) return false;
-    const Answer answer = sender_->send(sent);
+    Answer answer = sender_->send(sent);
+    // A slow copy is refused in the body of a 200.
+    if (is_calm_ && answer.status == 200 && !get(request.headers, "x-amz-copy-source").empty())
+      answer.kind = Answer::Kind::final;
     if (answer.kind == Answer::Kind::unknown && is_calm_) break;
     if (answer.kind == Answer::Kind::unknown && writes) {
       doubt(request, model);
@@ -184,7 +188,7 @@ std::string Client::check(const Request& request, const Model& model, const Answ
     if (!must.is_refused()) model(must);
     // The model always knows whether a request is refused. A slow copy says that in its body.
     const bool is_refusal = answer.status >= 400 || answer.body.find("<Error>") != Bytes::npos;
-    is_lost_ |= must.is_lost && !is_calm_ && (must.is_refused() ? is_refusal : answer.status < 400);
+    is_lost_ |= must.is_lost && (must.is_refused() ? is_refusal : answer.status < 400);
     return is_lost_ ? "" : must.objection_to(answer);
   };
   report_.count(answer.status < 400 ? "drawn requests served" : "drawn requests refused");

@@ -75,6 +75,7 @@ class Client {
   Text services() const { return services_; }
   bool is_calm() const { return is_calm_; }
   bool do_shards_move() const { return options_.do_shards_move; }
+  bool knows_account() const { return !is_lost_; }
   bool has_keys() const { return options_.root.has_value(); }
   void act_as_root() { caller_ = {}; }
 

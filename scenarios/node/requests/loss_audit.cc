@@ -80,19 +80,29 @@ class LossAudit {
     return found == nullptr ? nullptr : find(found->objects, key);
   }
 
+  // The rule of one moment may expire an object by its tags of the other.
   void check_kept_objects() {
     for (const auto& [name, bucket] : later_.buckets) {
+      const Bucket* const before = find(earlier_.buckets, name);
+      if (before == nullptr || !before->rules.empty() || !bucket.rules.empty()) continue;
       for (const auto& [key, versions] : bucket.objects) {
-        const auto* const before = versions_in(earlier_, name, key);
-        if (before == nullptr ||
-            !std::ranges::equal(*before, versions, {}, &Version::serial, &Version::serial))
-          continue;
-        for (const Version& each : versions) {
-          if (each.is_marker) continue;
-          demand(s3("GET", concat({name, "/", key}), {{"versionId", each.id}}) == each.body,
-                 "an object that did not change should keep its bytes");
-        }
+        const auto* const old = find(before->objects, key);
+        if (old != nullptr &&
+            std::ranges::equal(*old, versions, {}, &Version::serial, &Version::serial))
+          check_kept_versions(name, key, versions);
       }
+    }
+  }
+
+  void check_kept_versions(const std::string& bucket, const std::string& key,
+                           const std::vector<Version>& versions) {
+    const bool exists = !versions.empty() && !versions[0].is_marker;
+    demand(get(latest_[bucket], key) == (exists ? versions[0].etag : ""),
+           concat({"the unchanged key ", key, " should keep its latest version"}));
+    for (const Version& each : versions) {
+      if (each.is_marker) continue;
+      demand(s3("GET", concat({bucket, "/", key}), {{"versionId", each.id}}) == each.body,
+             "an object that did not change should keep its bytes");
     }
   }
 
@@ -130,7 +140,7 @@ class LossAudit {
 
   void check_bucket(const std::string& name) {
     s3("DELETE", name, {{"policy", "1"}});  // It may deny root.
-    const Fields latest = check_versions(name);
+    latest_[name] = check_versions(name);
     Fields listed;
     Fields page;
     do {
@@ -140,7 +150,7 @@ class LossAudit {
       for (const std::string& path : paths_in(page, "/Contents", "Key"))
         listed[get(page, path + "/Key")] = get(page, path + "/ETag");
     } while (get(page, "/IsTruncated") == "true");
-    demand(listed == latest, "the listing should have the latest versions");
+    demand(listed == latest_[name], "the listing should have the latest versions");
     // A body like XML gets the checksum that a bucket with locks demands.
     s3("PUT", name + "/new", {}, "<new/>");
     demand(s3("GET", name + "/new") == "<new/>", "a new object should be read back");
@@ -155,6 +165,8 @@ class LossAudit {
       for (const auto& [key, item] : table.items) {
         const Value* const old = find(before->items, key);
         if (old == nullptr) continue;
+        const bool has_end = item[kEnds].exists() || (*old)[kEnds].exists();
+        if (has_end && (table.expires_items || before->expires_items)) continue;
         const JsonText answer = dynamodb(
             "GetItem",
             {{"TableName", quote(name)}, {"Key", json_of_item(project(item, {{"k"}, {"r"}}))}});
@@ -268,8 +280,14 @@ class LossAudit {
       if (before == nullptr || before->serial != queue.serial) continue;
       std::int64_t kept = 0;
       for (const Message& each : queue.messages) {
-        if (!has_expired(queue, each, later_.now) && !has_expired(*before, each, later_.now))
-          kept += std::ranges::count(before->messages, each.serial, &Message::serial);
+        const auto old = std::ranges::find(before->messages, each.serial, &Message::serial);
+        if (old == before->messages.end() || has_expired(queue, each, later_.now) ||
+            has_expired(*before, each, later_.now))
+          continue;
+        ++kept;
+        if (!is_fifo(name) && !each.id.empty() &&
+            std::max(each.visible, old->visible) <= later_.now)
+          due_[name].insert(each.id);
       }
       demand(count_messages(name, "Messages|MessagesNotVisible|MessagesDelayed") >= kept,
              concat({"the queue should keep ", decimal(kept), " messages"}));
@@ -294,6 +312,8 @@ class LossAudit {
       sqs("DeleteMessage", name, {{"ReceiptHandle", answer.json("/Messages/0/ReceiptHandle")}});
     }
     demand(has_arrived, "a new message should arrive");
+    demand(std::ranges::includes(ids, due_[name]), "a message of both moments should arrive");
+    if (depends_on_sweep(earlier_, name) || depends_on_sweep(later_, name)) return;
     // A hidden message holds back those of its FIFO group.
     if (!is_fifo(name) || count_messages(name, "MessagesNotVisible|MessagesDelayed") == 0)
       demand(count_messages(name, "Messages") == 0, "every visible message should arrive");
@@ -302,6 +322,8 @@ class LossAudit {
   tours::TourClient& sender_;
   const Account& earlier_;
   const Account& later_;
+  std::map<std::string, Fields> latest_;  // check_versions() has given these, by bucket.
+  std::map<std::string, std::set<std::string>> due_;  // Each queue must hand out these ids.
   std::string objection_;
 };
 

@@ -80,7 +80,7 @@ Fields leaves_of(const Request& request, const tours::Answer& answer) {
     const auto [name, value] = tours::cut(line, ":");
     if (!is_among(name,
                   "date|server|connection|content-length|content-security-policy|x-content-type-"
-                  "options|transfer-encoding") &&
+                  "options") &&
         !value.starts_with("application/"))
       leaves[name] = value;
   }

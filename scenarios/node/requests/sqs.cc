@@ -1,6 +1,8 @@
 // The rules are those of AWS's documentation, and of docs/node/sqs.md.
 #include "scenarios/node/requests/sqs.h"
 
+#include <algorithm>
+
 namespace keelson::scenarios::requests {
 
 Request sqs_request(Text action, const std::string& queue, Fields members) {
@@ -30,6 +32,14 @@ std::int64_t number_of(const Queue& queue, Text attribute) {
 
 bool has_expired(const Queue& queue, const Message& message, std::int64_t now) {
   return message.sent + number_of(queue, "MessageRetentionPeriod") <= now;
+}
+
+bool depends_on_sweep(const Account& account, const std::string& name) {
+  const Queue* const queue = find(account.queues, name);
+  return queue != nullptr && is_fifo(name) &&
+         std::ranges::any_of(queue->messages, [&](const Message& each) {
+           return has_expired(*queue, each, account.now) && each.visible > account.now;
+         });
 }
 
 std::string dead_letter_queue_of(const Fields& attributes) {

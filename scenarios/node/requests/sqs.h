@@ -29,6 +29,8 @@ Queue* open_queue(Prediction& must, const std::string& name, Text permission = "
                   Text if_missing = "400 QueueDoesNotExist");
 std::int64_t number_of(const Queue& queue, Text attribute);
 bool has_expired(const Queue& queue, const Message& message, std::int64_t now);
+// A message that has expired while it was hidden holds its group back until a sweep removes it.
+bool depends_on_sweep(const Account& account, const std::string& name);
 // Returns the name of the queue in a redrive policy, or "".
 std::string dead_letter_queue_of(const Fields& attributes);
 // Returns the message, or the earlier one if this is a duplicate. Without a delay of its own, it

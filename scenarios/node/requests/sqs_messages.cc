@@ -1,6 +1,4 @@
 // Sends and receives messages, and uses their receipts, also those that are no longer valid.
-#include <algorithm>
-
 #include "core/digest/checksums.h"
 #include "scenarios/node/requests/sqs.h"
 
@@ -296,15 +294,6 @@ void predict_receive(Prediction& must, const Receive& receive, bool is_calm) {
   must.is_lost |= !is_enough && !is_calm;
   must.demand(is_enough, "a message should be received");
   must.body = object({{"Messages", array_if_any(messages)}});
-}
-
-// A message that has expired while it was hidden holds its group back until a sweep removes it.
-bool depends_on_sweep(const Account& account, const std::string& name) {
-  const Queue* const queue = find(account.queues, name);
-  return queue != nullptr && is_fifo(name) &&
-         std::ranges::any_of(queue->messages, [&](const Message& each) {
-           return has_expired(*queue, each, account.now) && each.visible > account.now;
-         });
 }
 
 // Returns whether it has received anything.
