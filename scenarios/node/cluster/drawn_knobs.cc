@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "sim/machine.h"
+
 namespace keelson::scenarios {
 
 DrawnKnobs::DrawnKnobs(RunContext& context, bool differ)
