@@ -121,6 +121,10 @@ Result<T> Coordinator::while_shards_move(Deadline deadline, const WorkOnce& work
   }
 }
 
+void Coordinator::add_peer(NodeId peer) {
+  if (std::ranges::count(options_.peers, peer) == 0) options_.peers.push_back(peer);
+}
+
 Result<BatchOutcome> Coordinator::execute(Batch batch, Deadline deadline) {
   TRY(client_.check_size(batch));
   const auto run = [this, deadline](Batch&& whole) {

@@ -67,6 +67,9 @@ class Coordinator : public Store, public Leadership {
   // --- the parts, for those who know groups ---
   GroupClient& client() { return client_; }
   const GroupClient& client() const { return client_; }
+  // The search for a leader asks this peer, too. A node that has lost its state may have no
+  // configuration that names it.
+  void add_peer(NodeId peer);
   ShardDirectory& shard_directory() { return shards_; }
   const Resolver& resolver() const { return resolver_; }
   const ShardMover& shard_mover() const { return shard_mover_; }
@@ -103,7 +106,7 @@ class Coordinator : public Store, public Leadership {
                                                                 Deadline deadline);
 
   Env& env_;
-  const CoordinatorOptions options_;
+  CoordinatorOptions options_;
   raft::RaftNode& raft_;
   StateStore& state_;
   GroupClient client_;
