@@ -47,8 +47,8 @@ std::set<NodeId> Epochs::peers() const {
 }
 
 void Epochs::on_connected(NodeId peer) {
-  peers_.insert(peer);
   coordinator_.add_peer(peer);
+  peers_.insert(peer);
   for (const auto& [group, epoch] : epochs_) tell(peer, group, epoch);
   if (unheard_.empty()) return raft_.peer_connected(peer);
   // Any answer will do: it arrives after the epochs that the peer has told.

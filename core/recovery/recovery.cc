@@ -37,12 +37,13 @@ Result<std::set<GroupId>> groups_to_recover(const Survey& survey, const std::set
   return lost;
 }
 
-// Nodes without data do not know the members, so any peer may have the last copy.
-std::set<NodeId> silent_nodes(const Survey& survey, std::set<NodeId> peers) {
-  for (const GroupId group : survey.groups()) {
-    if (survey.best_replica(group) != nullptr) return survey.silent();
-  }
+// Only a replica with data knows a group's members. Without one, any peer may have the last copy.
+std::set<NodeId> silent_nodes(const Survey& survey, const std::set<GroupId>& lost,
+                              std::set<NodeId> peers) {
+  const auto has_data = [&](GroupId group) { return survey.best_replica(group) != nullptr; };
+  if (std::ranges::all_of(lost, has_data)) return survey.silent();
   std::erase_if(peers, [&](NodeId peer) { return survey.reports().contains(peer); });
+  peers.merge(survey.silent());
   return peers;
 }
 
@@ -166,7 +167,7 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
   TRY(const std::set<GroupId> lost, groups_to_recover(before, groups));
   std::vector<Recovered> recovered;
   if (lost.empty()) return recovered;
-  for (const NodeId node : silent_nodes(before, epochs_.peers())) {
+  for (const NodeId node : silent_nodes(before, lost, epochs_.peers())) {
     if (lost_machines.contains(node) || lost_machines.contains(machine_of(node))) continue;
     return Error{ErrorCode::conflict,
                  to_string(node) + " does not answer: start it, or name it as lost"};
