@@ -37,8 +37,13 @@ def without_times(text):
     return re.sub(r"\b(in|after) [0-9.]+ s( and [0-9]+ runs)?", r"\1 # s", text.rstrip())
 
 
+def is_progress(line):
+    """Only a slow or busy host prints such a line. A caller may have replaced its numbers."""
+    return re.fullmatch(r"seed \S+ is at \S+ virtual seconds after \S+ s|\S.*: \S+ runs in \S+ processor seconds", line)
+
+
 def matches(lines, printed):
     """Whether the output is what the page shows."""
     parts = [r"(?:.*\n)*" if line.strip() == "[...]" else re.escape(without_times(line)) + "\n" for line in lines]
-    shown = "".join(without_times(line) + "\n" for line in printed.splitlines())
+    shown = "".join(without_times(line) + "\n" for line in printed.splitlines() if not is_progress(line))
     return re.fullmatch("".join(parts), shown) is not None

@@ -69,11 +69,6 @@ ODD = {
 }
 
 
-def without_progress(text):
-    """A slow or busy host shows the progress of a seed."""
-    return text.replace("seed # is at # virtual seconds after # s\n", "")
-
-
 def without_numbers(text):
     """What a seed means depends on the version of the program and on the processor."""
     text = re.sub(r"found the older value [0-9]+", "found nothing", text)
@@ -199,7 +194,7 @@ for count in range(1, 9999):
                 done = subprocess.run(["bash", "-c", command], cwd=folder, stdin=subprocess.DEVNULL,
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
                 shown = [without_numbers(line) for line in lines]
-                printed = without_progress(without_numbers(done.stdout))
+                printed = without_numbers(done.stdout)
                 self.assertTrue(matches(shown, printed), f"$ {command}\n{done.stdout[-3000:]}")
 
 
