@@ -108,7 +108,9 @@ class ObjectRepair {
       }));
     }
     // The objects may have been the only sign that the bucket keeps versions.
-    return has_versions ? Result<void>() : repair_bucket(pass_, bucket_);
+    if (has_versions) return {};
+    TRY(const auto place, pass_.first_key(all_places(bucket_)));
+    return place ? repair_bucket(pass_, bucket_) : Result<void>();
   }
 
   Result<void> check_object(const std::string& key, const kv::ScannedRow& row) {
