@@ -37,16 +37,6 @@ Result<std::set<GroupId>> groups_to_recover(const Survey& survey, const std::set
   return lost;
 }
 
-// Only a replica with data knows a group's members. Without one, any peer may have the last copy.
-std::set<NodeId> silent_nodes(const Survey& survey, const std::set<GroupId>& lost,
-                              std::set<NodeId> peers) {
-  const auto has_data = [&](GroupId group) { return survey.best_replica(group) != nullptr; };
-  if (std::ranges::all_of(lost, has_data)) return survey.silent();
-  std::erase_if(peers, [&](NodeId peer) { return survey.reports().contains(peer); });
-  peers.merge(survey.silent());
-  return peers;
-}
-
 raft::Epoch next_epoch(const Survey& survey, const std::set<GroupId>& groups, NodeId self) {
   raft::Term term;
   raft::LogIndex index;
@@ -133,10 +123,16 @@ Survey Recovery::survey(Deadline deadline, bool examines) {
         found.add(std::move(reply->report));
       } else if (reply.error().code == ErrorCode::unsupported) {
         found.add_unable(node);
+      } else {
+        found.add_unreachable(node);
       }
     });
   }
   (void)calls.join(Deadline::never());
+  // A peer may have connected for the first time during the calls.
+  for (const NodeId node : epochs_.peers()) {
+    if (!nodes.contains(node)) found.add_unreachable(node);
+  }
   return found;
 }
 
@@ -167,7 +163,7 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
   TRY(const std::set<GroupId> lost, groups_to_recover(before, groups));
   std::vector<Recovered> recovered;
   if (lost.empty()) return recovered;
-  for (const NodeId node : silent_nodes(before, lost, epochs_.peers())) {
+  for (const NodeId node : before.silent()) {
     if (lost_machines.contains(node) || lost_machines.contains(machine_of(node))) continue;
     return Error{ErrorCode::conflict,
                  to_string(node) + " does not answer: start it, or name it as lost"};

@@ -146,7 +146,10 @@ std::set<NodeId> Survey::silent() const {
   std::set<NodeId> nodes;
   for (const GroupId group : groups()) {
     const Replica* const best = best_replica(group);
-    if (best == nullptr) continue;
+    if (best == nullptr) {
+      if (is_lost(group)) nodes.insert(unreachable_.begin(), unreachable_.end());
+      continue;
+    }
     for (const NodeId member : best->configuration.nodes()) {
       if (!reports_.contains(member) && !unable_.contains(member)) nodes.insert(member);
     }

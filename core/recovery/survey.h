@@ -50,6 +50,8 @@ class Survey {
   void add(NodeReport report);
   // The node answered without a report: it is starting, or runs an earlier release.
   void add_unable(NodeId node) { unable_.insert(node); }
+  // The node is a known peer, and gave no answer.
+  void add_unreachable(NodeId node) { unreachable_.insert(node); }
 
   const std::map<NodeId, NodeReport>& reports() const { return reports_; }
   const std::set<NodeId>& unable() const { return unable_; }
@@ -71,7 +73,8 @@ class Survey {
   const Replica* leader(GroupId group) const;
   // Returns the latest epoch of the group that a node has heard of.
   raft::Epoch epoch_of(GroupId group) const;
-  // Returns the members of any group that did not answer.
+  // Returns the members of any group that did not answer. Only a replica with data knows a group's
+  // members. If a lost group has none, every unreachable node counts: it may have the last copy.
   std::set<NodeId> silent() const;
   // REQUIRES: there is a report.
   const kv::ShardMap& newest_map() const;
@@ -82,6 +85,7 @@ class Survey {
 
   std::map<NodeId, NodeReport> reports_;
   std::set<NodeId> unable_;
+  std::set<NodeId> unreachable_;
 };
 
 // Errors: conflict (a node that runs gave no report, so a group may only seem to be lost).

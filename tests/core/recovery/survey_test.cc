@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/recovery/advice.h"
+
 namespace keelson::recovery {
 namespace {
 
@@ -65,6 +67,21 @@ TEST(SurveyTest, AGroupIsNotLostWhileTheNodesStillAddIt) {
   ahead.replicas[0].may_stand = false;
   EXPECT_TRUE(survey_of({first, ahead}).is_lost(kG1));
   EXPECT_TRUE(survey_of({with_g1(voter(1, 1, 5), true), voter(2, 1, 5)}).is_lost(kG1));
+}
+
+TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
+  std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
+  const auto advice = [&] {
+    Survey survey = survey_of(reports);
+    survey.add_unreachable(NodeId(4));
+    return advise(survey);
+  };
+  for (NodeReport& report : reports) {
+    EXPECT_TRUE(advice().silent.empty());
+    report.replicas.push_back({.group = GroupId(1)});
+  }
+  EXPECT_EQ(advice().silent, std::set{NodeId(4)});
+  EXPECT_EQ(advice().ways.at(0).action, Way::Action::start_nodes);
 }
 
 TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
