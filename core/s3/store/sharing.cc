@@ -39,7 +39,7 @@ std::vector<Piece> pieces_of(const ObjectOctets& octets, const std::string& into
 }
 
 // False if the blob has too many.
-bool add_owner(BlobRecord& record, BlobOwner owner) {
+bool add_blob_owner(BlobRecord& record, BlobOwner owner) {
   const auto end = record.owners.end();
   if (std::find(record.owners.begin(), end, owner) != end) return true;
   if (record.owners.size() >= kOwnersMax()) return false;
@@ -81,7 +81,7 @@ Outcome<std::optional<StoredBody>> share_octets(const Context& context, const Ca
     if (record.state != BlobRecord::State::used) return std::optional<StoredBody>();
     BlobOwner as_seen = owner;
     if (buckets[keys[i]] == owner.bucket) as_seen.bucket.clear();
-    if (!add_owner(record, std::move(as_seen))) return std::optional<StoredBody>();
+    if (!add_blob_owner(record, std::move(as_seen))) return std::optional<StoredBody>();
     record.touched_ms = context.clock.wall_ms();
     body.conditions.push_back(version_is(keys[i], found[i]->version));
     body.mutations.push_back({keys[i], record.encode()});

@@ -8,18 +8,18 @@
 namespace keelson::scenarios {
 namespace {
 
-enum class Injury : std::uint8_t { wrong_bit, bad_sector, missing_file, passing_error };
+enum class InjuryKind : std::uint8_t { wrong_bit, bad_sector, missing_file, passing_error };
 
 // A lagging node is behind the logs of the others, and one that is down stays so.
 enum class Third : std::uint8_t { runs, lags, is_down };
 
-struct Structure {
+struct StoredStructure {
   const char* name;
   // The place differs from node to node, if the structure has more than one.
   std::function<GoodCopies::Place(DamageBench&, std::size_t node)> find;
 };
 
-void PrintTo(const Structure& structure, std::ostream* out) {  // NOLINT: GoogleTest names it.
+void PrintTo(const StoredStructure& structure, std::ostream* out) {  // NOLINT: GoogleTest names it.
   *out << structure.name;
 }
 
@@ -64,7 +64,7 @@ GoodCopies::Place in_last_batch(DamageBench& bench, std::size_t node) {
   return {path, bytes.find_last_not_of('\0')};
 }
 
-std::vector<Structure> all_structures() {
+std::vector<StoredStructure> all_structures() {
   return {{"identity", in_file("IDENTITY", 30)},
           {"shape", in_file("SHAPE", 20)},
           {"copy_of_identity", in_file("copies/IDENTITY", 30)},
@@ -129,14 +129,14 @@ class DamageTrial : public DamageBench {
     return steps;
   }
 
-  void injure(std::size_t node, const Structure& structure, Injury injury) {
+  void injure(std::size_t node, const StoredStructure& structure, InjuryKind injury) {
     const auto [path, at] = structure.find(*this, node);
     sim::SimDisk& disk = cluster.disk(node);
-    if (injury == Injury::passing_error) {
+    if (injury == InjuryKind::passing_error) {
       return disk.set_conditions(
           {.rules = {{.path_prefix = path, .read_error_per_million = 1'000'000}}});
     }
-    if (injury == Injury::missing_file) {
+    if (injury == InjuryKind::missing_file) {
       sim::DiskContent left = disk.visible_content();
       ASSERT_EQ(left.files.erase(path), 1U);
       return disk.fill(left);
@@ -147,7 +147,7 @@ class DamageTrial : public DamageBench {
     for (std::size_t frame = 32; frame + kPage < frames.size(); frame += 24 + kPage) {
       if (frames.compare(frame + 8, 8, frames, 16, 8) != 0) break;  // Its salt is outdated.
       if (read_number<std::uint32_t>(BytesView(frames).substr(frame)) != at / kPage + 1) continue;
-      harm(node, {path + "-wal", frame + 24}, Injury::wrong_bit, 1);
+      harm(node, {path + "-wal", frame + 24}, InjuryKind::wrong_bit, 1);
     }
   }
 
@@ -199,11 +199,12 @@ class DamageTrial : public DamageBench {
     world.run_for(std::chrono::seconds(seconds));
   }
 
-  void harm(std::size_t node, const GoodCopies::Place& at, Injury injury, std::uint64_t sector) {
+  void harm(std::size_t node, const GoodCopies::Place& at, InjuryKind injury,
+            std::uint64_t sector) {
     using Kind = sim::HarmKind;
     sim::SimDisk& disk = cluster.disk(node);
     EXPECT_TRUE(
-        injury == Injury::wrong_bit
+        injury == InjuryKind::wrong_bit
             ? disk.harm_at(Kind::flipped_bits, at.path, at.offset, 1)
             : disk.harm_at(Kind::unreadable_sector, at.path, at.offset / sector * sector, sector));
   }
@@ -227,25 +228,26 @@ class DamageTrial : public DamageBench {
   const Third third_;
 };
 
-class DamageTableTest : public testing::TestWithParam<Structure> {
+class DamageTableTest : public testing::TestWithParam<StoredStructure> {
  protected:
-  static constexpr std::array kInjuries{Injury::wrong_bit, Injury::bad_sector, Injury::missing_file,
-                                        Injury::passing_error};
+  static constexpr std::array kInjuries{InjuryKind::wrong_bit, InjuryKind::bad_sector,
+                                        InjuryKind::missing_file, InjuryKind::passing_error};
 
   static void run(std::size_t nodes, std::size_t harmed, Third third = Third::runs) {
     const std::uint64_t period = nodes == 1 ? 1 : 4;
     CaseSample sample(third == Third::runs ? period : 8, hash64(GetParam().name) + harmed);
-    for (const Injury injury : kInjuries) {
+    for (const InjuryKind injury : kInjuries) {
       // Then only an outdated replica has a state, and the advice says that writes are lost.
-      const bool leaves_no_state = injury == Injury::missing_file && third == Third::lags;
+      const bool leaves_no_state = injury == InjuryKind::missing_file && third == Third::lags;
       if (sample.skips_next()) continue;
       SCOPED_TRACE(testing::Message() << "injury " << static_cast<int>(injury));
       DamageTrial trial(nodes, third);
       trial.stop();
       for (std::size_t node = 1; node <= harmed; ++node) trial.injure(node, GetParam(), injury);
       if (leaves_no_state && trial.owed().empty()) continue;
-      const bool is_end_lost = GetParam().name == std::string_view("end_of_log") &&
-                               (injury == Injury::bad_sector || injury == Injury::missing_file);
+      const bool is_end_lost =
+          GetParam().name == std::string_view("end_of_log") &&
+          (injury == InjuryKind::bad_sector || injury == InjuryKind::missing_file);
       judge(trial, nodes > 1 && third != Third::is_down && (harmed == 1 || !is_end_lost));
     }
   }
@@ -287,7 +289,7 @@ TEST_P(DamageTableTest, AtEachStepOfACheckpoint) {
   const bool is_needed = std::string_view(GetParam().name).starts_with("sqlite_wal");
   CaseSample sample(is_needed ? 7 : 89, hash64(GetParam().name));
   for (std::size_t step = 0; step < steps; ++step) {
-    for (const Injury injury : kInjuries) {
+    for (const InjuryKind injury : kInjuries) {
       if (sample.skips_next()) continue;
       SCOPED_TRACE(testing::Message()
                    << "step " << step << ", injury " << static_cast<int>(injury));
