@@ -19,6 +19,7 @@ import unittest
 from tests.package.compiler_settings import ENVIRONMENT
 from tests.pages.page_commands import commands_of, matches
 from tests.support import ROOT
+from tests.support.campaign import sized
 from tests.support.commands import run
 from tests.support.processes import free_ports, own_loopback_host, wait_until
 
@@ -26,6 +27,8 @@ COUNTER = pathlib.Path(ROOT, "tools/simulate/tutorial")
 ELECTION = pathlib.Path(ROOT, "tools/gtest/tutorial")
 PAGES = {COUNTER: pathlib.Path(ROOT, "docs/testing/library-programs.md"),
          ELECTION: pathlib.Path(ROOT, "docs/testing/library.md")}
+# A seed of a whole cluster takes about a second. A command that names its own number of seeds keeps it.
+SEEDS = sized({"KEELSON_SEEDS": "5"}, {})
 
 
 def status_of_probe(address):
@@ -48,7 +51,7 @@ class Tutorial(unittest.TestCase):
         self.folder = self.home / "tutorial"
 
     def run_command(self, command, expect=None):
-        return run("bash", "-c", command, cwd=self.folder, env={**ENVIRONMENT, "HOME": str(self.home)},
+        return run("bash", "-c", command, cwd=self.folder, env={**ENVIRONMENT, **SEEDS, "HOME": str(self.home)},
                    expect=expect).output
 
     def prepare(self, tutorial):

@@ -8,6 +8,7 @@ import shutil
 import pytest
 
 from tests.support import ROOT
+from tests.support.campaign import sized
 from tests.support.commands import run
 
 STALE = "probes that reached a stale leader"
@@ -39,7 +40,7 @@ def short_gate(programs, tmp_path_factory):
     """The folder, the text and the report of a gate of all scenarios."""
     folder = tmp_path_factory.mktemp("short")
     text = run(programs / "keelson-gate", "gate", "--seeds", "12", "--regressions", f"{ROOT}/tests/regressions",
-               cwd=folder).stdout
+               *sized(["--search", "0"], []), cwd=folder).stdout
     return folder, text, (folder / "out/gate/keelson-seed-report-0.json").read_text()
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, NO_STORM, simulator  # noqa: F401
 from tests.support import ROOT, commands
+from tests.support.campaign import sized
 
 HERE = pathlib.Path(__file__).parent
 IDLE_MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["infinity"]\n'
@@ -67,7 +68,7 @@ def test_cpuid_is_replaced_where_it_cannot_be_trapped(sim, built, flags):
         assert "core 0, constant 11a20f22\n" in done.stdout
 
 
-@pytest.mark.parametrize("lacks", ["cpuid", "rdtsc", "listener", "cpuid,rdtsc,listener"])
+@pytest.mark.parametrize("lacks", ["cpuid,rdtsc,listener", *sized([], ["cpuid", "rdtsc", "listener"])])
 def test_only_the_doctor_names_what_a_host_lacks_while_runs_repeat(sim, built, lacks):
     (sim.folder / "my.toml").write_text(BUSY_SYSTEM % "300ms")
     program = [built / "without", lacks, sim.program]
