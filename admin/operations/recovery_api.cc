@@ -111,11 +111,11 @@ Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline dead
   json::array without_leader;
   std::set<GroupId> lost;
   for (const auto& [node, report] : survey.reports()) answered.emplace_back(to_string(node));
-  for (const NodeId node : survey.silent()) silent.emplace_back(to_string(node));
   for (const GroupId group : survey.groups()) {
     if (survey.is_lost(group)) lost.insert(group);
     if (survey.leader(group) == nullptr) without_leader.emplace_back(to_string(group));
   }
+  for (const NodeId node : survey.silent_for(lost)) silent.emplace_back(to_string(node));
   json::object body{{"answered", std::move(answered)},
                     {"silent", std::move(silent)},
                     {"without_leader", std::move(without_leader)},

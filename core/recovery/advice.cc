@@ -17,11 +17,11 @@ Loss loss_of_recovery(const Survey& survey, GroupId group) {
 
 Advice advise(const Survey& survey) {
   Advice advice;
-  advice.silent = survey.silent();
+  advice.groups = survey.groups();
+  std::erase_if(advice.groups, [&](GroupId group) { return !survey.is_lost(group); });
+  advice.silent = survey.silent_for(advice.groups);
   bool may_return = false;
-  for (const GroupId group : survey.groups()) {
-    if (!survey.is_lost(group)) continue;
-    advice.groups.insert(group);
+  for (const GroupId group : advice.groups) {
     advice.loss = std::max(advice.loss, loss_of_recovery(survey, group));
     const Replica* const best = survey.best_replica(group);
     may_return = may_return || std::ranges::any_of(advice.silent, [best](NodeId node) {

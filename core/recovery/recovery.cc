@@ -163,7 +163,7 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
   TRY(const std::set<GroupId> lost, groups_to_recover(before, groups));
   std::vector<Recovered> recovered;
   if (lost.empty()) return recovered;
-  for (const NodeId node : before.silent()) {
+  for (const NodeId node : before.silent_for(lost)) {
     if (lost_machines.contains(node) || lost_machines.contains(machine_of(node))) continue;
     return Error{ErrorCode::conflict,
                  to_string(node) + " does not answer: start it, or name it as lost"};

@@ -146,14 +146,18 @@ std::set<NodeId> Survey::silent() const {
   std::set<NodeId> nodes;
   for (const GroupId group : groups()) {
     const Replica* const best = best_replica(group);
-    if (best == nullptr) {
-      if (is_lost(group)) nodes.insert(unreachable_.begin(), unreachable_.end());
-      continue;
-    }
+    if (best == nullptr) continue;
     for (const NodeId member : best->configuration.nodes()) {
       if (!reports_.contains(member) && !unable_.contains(member)) nodes.insert(member);
     }
   }
+  return nodes;
+}
+
+std::set<NodeId> Survey::silent_for(const std::set<GroupId>& lost) const {
+  std::set<NodeId> nodes = silent();
+  const auto has_data = [this](GroupId group) { return best_replica(group) != nullptr; };
+  if (!std::ranges::all_of(lost, has_data)) nodes.insert(unreachable_.begin(), unreachable_.end());
   return nodes;
 }
 

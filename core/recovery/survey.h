@@ -73,9 +73,11 @@ class Survey {
   const Replica* leader(GroupId group) const;
   // Returns the latest epoch of the group that a node has heard of.
   raft::Epoch epoch_of(GroupId group) const;
-  // Returns the members of any group that did not answer. Only a replica with data knows a group's
-  // members. If a lost group has none, every unreachable node counts: it may have the last copy.
+  // Returns the members of any group that did not answer.
   std::set<NodeId> silent() const;
+  // Returns the nodes that a recovery of these groups gives up. Only a replica with data knows a
+  // group's members. Without one, any unreachable node may have the last copy.
+  std::set<NodeId> silent_for(const std::set<GroupId>& lost) const;
   // REQUIRES: there is a report.
   const kv::ShardMap& newest_map() const;
   kv::Timestamp latest_time() const;

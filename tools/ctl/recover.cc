@@ -89,8 +89,8 @@ void print_repair(const json::object& repair) {
 void print_ways(const json::object& losses) {
   if (!losses.contains("ways")) return;
   std::map<std::string, std::string> words{
-      {"start_nodes", fmt::format("Start {}, if the data directory is left",
-                                  fmt::join(names_in(losses, "silent"), " or "))},
+      {"start_nodes", fmt::format("Start {}, where the data directory is left",
+                                  fmt::join(names_in(losses, "silent"), " and "))},
       {"recover", "Recover from the nodes that answer"},
       {"restore", "Restore a backup"},
       {"nothing", "loses nothing"},

@@ -71,17 +71,16 @@ TEST(SurveyTest, AGroupIsNotLostWhileTheNodesStillAddIt) {
 
 TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
   std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
-  const auto advice = [&] {
-    Survey survey = survey_of(reports);
-    survey.add_unreachable(NodeId(4));
-    return advise(survey);
-  };
+  Survey survey = survey_of(reports);
+  survey.add_unreachable(NodeId(4));
   for (NodeReport& report : reports) {
-    EXPECT_TRUE(advice().silent.empty());
+    EXPECT_TRUE(advise(survey).silent.empty());
     report.replicas.push_back({.group = GroupId(1)});
+    survey.add(report);
   }
-  EXPECT_EQ(advice().silent, std::set{NodeId(4)});
-  EXPECT_EQ(advice().ways.at(0).action, Way::Action::start_nodes);
+  EXPECT_EQ(advise(survey).silent, std::set{NodeId(4)});
+  EXPECT_EQ(advise(survey).ways.at(0).action, Way::Action::start_nodes);
+  EXPECT_TRUE(survey.silent_for({kG0}).empty());
 }
 
 TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
