@@ -60,6 +60,22 @@ class Trial:
         paths = sorted(pathlib.Path(self.cluster.data_directory(node)).rglob("*"))
         return [path for path in paths if path.is_file() and path.read_bytes().strip(b"\0")]
 
+    def damage_value(self, text):
+        """Overwrites the text with zeros in the large values of the only node, while the node runs."""
+        [node] = self.cluster.nodes
+        wal = pathlib.Path(self.cluster.data_directory(node), "wal")
+
+        def has_left_log():
+            self.compact()  # An entry that arrives meanwhile keeps the segment in the log.
+            return not any(text in path.read_bytes() for path in wal.glob("0*"))
+
+        wait_until("the value has left the log", has_left_log, 30)
+        paths = [path for path in wal.glob("kept-*") if text in path.read_bytes()]
+        assert paths, "no large value has the text"
+        for path in paths:
+            with path.open("r+b") as file:  # The scrub would take a truncated file for the loss of other values.
+                file.write(path.read_bytes().replace(text, bytes(len(text))))
+
     def flip_a_bit(self, node):
         """Large files come more often, but do not crowd out the small ones. Unused space is left out."""
         files = self.files(node)
@@ -114,16 +130,7 @@ def test_one_wrong_bit_on_each_node_needs_no_operator(children, programs, seed):
 def test_a_backup_that_lacks_a_value_fails_but_is_kept(children, programs, tmp_path):
     trial = Trial(children, programs, "backup", nodes=1)
     trial.write([0])
-    part = trial.values["0"][:32].encode()
-
-    def has_left_log():
-        trial.compact()  # An entry that arrives meanwhile keeps the segment in the log.
-        return not any(part in path.read_bytes() for path in trial.files(trial.cluster.nodes[0]) if path.name[0] == "0")
-
-    wait_until("the value has left the log", has_left_log, 30)
-    for path in trial.files(trial.cluster.nodes[0]):
-        if path.name.startswith("kept-"):
-            path.write_bytes(path.read_bytes().replace(part, bytes(len(part))))
+    trial.damage_value(trial.values["0"][:32].encode())
     trial.cluster.ctl("backup", "--out", str(tmp_path / "backup"), expect=1)
     assert "object data/0" in trial.cluster.ctl("verify", str(tmp_path / "backup"), expect=1).stdout
 
@@ -151,10 +158,7 @@ def test_every_reader_stops_at_a_loss_until_it_is_accepted(children, programs):
     )["TableDescription"]["LatestStreamArn"]
     for n in "123":
         tables.put_item(TableName="revisions", Item={"id": {"S": "a"}, "n": {"S": n}, "text": {"S": n * 100_000}})
-    trial.compact()
-    for path in trial.files(node):
-        if path.name.startswith("kept-"):
-            path.write_bytes(path.read_bytes().replace(b"2" * 64, bytes(64)))
+    trial.damage_value(b"2" * 64)
     tables, streams = (boto(service, node.addresses["s3"], key=None, region="us-east-1", retries={"max_attempts": 0})
                        for service in ("dynamodb", "dynamodbstreams"))
 
