@@ -2,7 +2,6 @@
 #include "scenarios/run/command/slowness.h"
 
 #include <algorithm>
-#include <boost/algorithm/string/case_conv.hpp>
 #include <cctype>
 #include <optional>
 #include <span>
@@ -58,7 +57,7 @@ bool is_error_of_timeout(std::string_view line, bool was_waiting) {
   }
   return matches_a_line(line, kDeadlinesOfGo) ||
          (was_waiting &&
-          matches_a_line(boost::algorithm::to_lower_copy(std::string(line)), kPlainTimeouts));
+          matches_a_line(scenarios::in_lower_case(std::string(line)), kPlainTimeouts));
 }
 
 // The stack and the fields of an error are indented below it. Any other line is a later message.

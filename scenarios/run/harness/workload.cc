@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <utility>
 
 #include "scenarios/checker/history_checker.h"
@@ -37,7 +36,9 @@ std::string describe_anomalies(const checker::CheckOptions& options,
   for (const checker::Anomaly& anomaly : conclusion.anomalies) {
     text += fmt::format("\n{}: {}", anomaly.name, anomaly.explanation);
   }
-  boost::algorithm::replace_all(text, "\n", "\n      ");
+  for (auto at = text.find('\n'); at != std::string::npos; at = text.find('\n', at + 1)) {
+    text.insert(at + 1, "      ");
+  }
   return text;
 }
 

@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/case_conv.hpp>
 #include <functional>
 #include <memory>
 
 #include "scenarios/run/deployment/extension.h"
 #include "scenarios/run/harness/test_commands.h"
+#include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {
 
@@ -30,7 +30,7 @@ bool is_known_as_server(const Host& host, const System& system) {
 
 bool has_name_of_workload(const Host& host) {
   constexpr std::string_view kWords[] = {"workload", "driver", "client", "tester", "loadgen"};
-  const std::string name = boost::algorithm::to_lower_copy(host.name);
+  const std::string name = scenarios::in_lower_case(host.name);
   return std::ranges::any_of(kWords, [&](auto word) { return name.find(word) != name.npos; });
 }
 
