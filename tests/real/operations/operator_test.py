@@ -235,8 +235,9 @@ class Operator(RealTest):
         with open(path, "rb") as file:
             content = file.read()
         broken = path + ".broken"
-        for what, bad in (("altered", content[:len(content) // 2] + b"?" + content[len(content) // 2 + 1:]),
-                          ("cut off", content[:-20]), ("foreign", b"#!/bin/sh\n" * 10)):
+        altered = bytearray(content)
+        altered[len(content) // 2] ^= 1
+        for what, bad in (("altered", altered), ("cut off", content[:-20]), ("foreign", b"#!/bin/sh\n" * 10)):
             with open(broken, "wb") as file:
                 file.write(bad)
             said = self.ctl(self.all[3], "restore", "--from", broken, "--cluster-id", "restored",
