@@ -1,4 +1,4 @@
-"""Lets any Python import Debian's pytest, Selenium and z3.
+"""Lets any Python import Debian's pytest, Selenium, z3 and libclang.
 
 The python3 in PATH may not be Debian's, and then it often has a newer boto3, which the tests want. Debian's folder
 cannot simply be added to sys.path: that boto3 would find Debian's older awscrt there and use it.
@@ -9,9 +9,9 @@ import importlib.machinery
 import sys
 
 FOLDER = "/usr/lib/python3/dist-packages"
-# The three packages, and what they import.
+# These packages, and what they import.
 NAMES = {"pytest", "_pytest", "attr", "iniconfig", "packaging", "pluggy", "py", "selenium", "certifi", "urllib3", "six",
-         "z3", "pkg_resources"}
+         "z3", "pkg_resources", "clang"}
 
 
 class Finder(importlib.abc.MetaPathFinder):

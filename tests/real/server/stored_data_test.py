@@ -1,7 +1,8 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
-"""What a program of data format 2 has left behind, opened by this one.
+"""What earlier releases have stored, opened by this program.
 
-tests/golden/data_format_2.tar.xz is the data directory of a single node, made by `--make FILE` with such a program.
+Each archive in tests/golden has the data directory of a single node. `RELEASED-PROGRAM --make FILE` makes one, with
+data of all services and a backup. That of format 2 has only the objects.
 """
 
 import os
@@ -9,10 +10,14 @@ import sys
 import tarfile
 
 from tests.support import ROOT
+from tests.support.clients import boto
 from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.commands import run
 from tests.support.processes import Children, RealTest, main
 
 STORED = os.path.join(ROOT, "tests", "golden", "data_format_2.tar.xz")
+STORED_BY_0_9 = os.path.join(ROOT, "tests", "golden", "data_0.9.0.tar.xz")
+ITEM = {"id": {"S": "ada"}, "town": {"S": "London"}, "born": {"N": "1815"}}
 # Values below and above the size from which they are no longer in the rows, and one in several chunks.
 OBJECTS = {f"object-{size}": f"{size:08} ".encode() * (size // 9 + 1) for size in (1, 5000, 200_000, 1_500_000)}
 
@@ -24,6 +29,10 @@ def read_identity(cluster):
 
 def put(node, name, body):
     return node.request("s3", "PUT", f"/stored/{name}", body=body).status
+
+
+def clients_of(node):
+    return [boto(service, node.addresses[service], key=None) for service in ("s3", "dynamodb", "sqs")]
 
 
 class StoredData(RealTest):
@@ -51,6 +60,56 @@ class StoredData(RealTest):
             cluster.wait_settled()
             self.expect_objects(node, OBJECTS)
 
+    def expect_all_services(self, cluster):
+        cluster.start()
+        node = cluster.wait_settled()
+        self.expect_objects(node, OBJECTS)
+        s3, dynamodb, sqs = clients_of(node)
+        versions = s3.list_object_versions(Bucket="versions")["Versions"]
+        self.assertEqual([s3.get_object(Bucket="versions", Key="key", VersionId=each["VersionId"])["Body"].read()
+                          for each in versions], [b"new", b"old"])
+        upload = {"Bucket": "stored", "Key": "open",
+                  "UploadId": s3.list_multipart_uploads(Bucket="stored")["Uploads"][0]["UploadId"]}
+        parts = [{"PartNumber": each["PartNumber"], "ETag": each["ETag"]} for each in s3.list_parts(**upload)["Parts"]]
+        s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        self.assertEqual(s3.get_object(Bucket="stored", Key="open")["Body"].read(), b"a part")
+        self.assertEqual(dynamodb.scan(TableName="people")["Items"], [ITEM])
+        self.assertEqual(dynamodb.scan(TableName="people", IndexName="by_town")["Items"], [ITEM])
+        # A stored message would expire, so only the queue's settings are checked.
+        url = sqs.get_queue_url(QueueName="orders.fifo")["QueueUrl"]
+        settings = sqs.get_queue_attributes(QueueUrl=url, AttributeNames=["All"])["Attributes"]
+        self.assertEqual((settings["FifoQueue"], settings["VisibilityTimeout"]), ("true", "77"))
+
+    def test_a_directory_of_0_9_opens_whole(self):
+        with tarfile.open(STORED_BY_0_9) as archive:
+            archive.extractall(self.children.folder)
+        self.expect_all_services(Cluster(self.children, self.binary, nodes=loopback_nodes(1)))
+
+    def test_a_backup_of_0_9_is_restored_whole(self):
+        with tarfile.open(STORED_BY_0_9) as archive:
+            archive.extract("backup", self.children.folder)
+        cluster = Cluster(self.children, self.binary, nodes=loopback_nodes(1), name="restored", cluster_id="restored")
+        run(os.path.join(os.path.dirname(self.binary), "keelsonctl"), "restore", "--from", "backup", "--cluster-id",
+            "restored", "--node", f"n1={cluster.data_directory(cluster.nodes[0])}", cwd=self.children.folder)
+        self.expect_all_services(cluster)
+
+
+def fill_services(node):
+    s3, dynamodb, sqs = clients_of(node)
+    s3.create_bucket(Bucket="versions")
+    s3.put_bucket_versioning(Bucket="versions", VersioningConfiguration={"Status": "Enabled"})
+    for body in b"old", b"new":
+        s3.put_object(Bucket="versions", Key="key", Body=body)
+    upload = s3.create_multipart_upload(Bucket="stored", Key="open")["UploadId"]
+    s3.upload_part(Bucket="stored", Key="open", UploadId=upload, PartNumber=1, Body=b"a part")
+    dynamodb.create_table(
+        TableName="people", BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": name, "AttributeType": "S"} for name in ("id", "town")],
+        GlobalSecondaryIndexes=[{"IndexName": "by_town", "KeySchema": [{"AttributeName": "town", "KeyType": "HASH"}],
+                                 "Projection": {"ProjectionType": "ALL"}}])
+    dynamodb.put_item(TableName="people", Item=ITEM)
+    sqs.create_queue(QueueName="orders.fifo", Attributes={"FifoQueue": "true", "VisibilityTimeout": "77"})
+
 
 def make(binary, path):
     with Children() as children:
@@ -62,10 +121,14 @@ def make(binary, path):
         cluster.create_bucket("stored")
         for name, body in OBJECTS.items():
             assert put(node, name, body) == 200
+        fill_services(node)
+        backup = os.path.join(children.folder, "backup")
+        cluster.ctl("backup", "--out", backup)
         node.process.terminate()
         node.process.wait()
         with tarfile.open(path, "w:xz") as archive:
             archive.add(cluster.data_directory(node), os.path.basename(cluster.data_directory(node)))
+            archive.add(backup, "backup")
 
 
 if __name__ == "__main__":
