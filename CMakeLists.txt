@@ -102,7 +102,7 @@ endfunction()
 
 # keelson_options(NAME [LEVEL]): what every target of ours is compiled with. Generated code is not ours.
 function(keelson_options name)
-  set(levels ${ARGN} usual)
+  set(levels ${ARGN} ${KEELSON_FOLDER_LEVEL})
   list(GET levels 0 level)
   target_include_directories(${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
                                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>

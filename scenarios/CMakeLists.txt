@@ -1,3 +1,4 @@
+set(KEELSON_FOLDER_LEVEL cold)
 foreach(folder checker stage verdict faults property protocols node)
   add_subdirectory(${folder})
 endforeach()

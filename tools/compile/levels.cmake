@@ -1,7 +1,8 @@
 # How hard the compiler works on each library. There is one build, so CI tests what ships.
 #
-#   usual  Most code sets something up or runs rarely. -O1 compiles it in two thirds of the time of -O2.
-#   hot    Every request or simulated event passes through these libraries. They get -O2, and more inlining.
+#   hot    Every request or simulated event passes through these libraries. They get -O2.
+#   usual  This is the rest of the node and of the simulator. -O1 compiles it in three quarters of the time of -O2.
+#   cold   The code that sets up and checks runs gets -Og, which saves another fifth.
 #   test   Test code is not optimised. tests/functions.cmake defines this level.
 
 set(KEELSON_COMMON_HEADERS <algorithm> <array> <charconv> <chrono> <cstring> <deque> <functional> <map> <memory> <optional>
@@ -42,10 +43,12 @@ function(keelson_use_level name level)
   endif()
 endfunction()
 
+set(cold_options)
 set(usual_options)
 set(hot_options)
 if(NOT KEELSON_LEVEL_OF_USER)
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -O1")  # This is for targets without a level, such as generated code.
+  set(cold_options $<$<CONFIG:Release>:-Og>)
   set(usual_options $<$<CONFIG:Release>:-O1>)
   set(hot_options $<$<CONFIG:Release>:-O2>)
 endif()
@@ -55,14 +58,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
     list(APPEND quiet -Wno-dangling-pointer)  # It overlooks that a destructor takes a local out of an intrusive list.
   endif()
-  list(APPEND usual_options -fno-plt ${quiet})
-  list(APPEND hot_options -fno-plt ${quiet})
-  if(NOT KEELSON_SANITIZE AND NOT KEELSON_LEVEL_OF_USER)
-    # In a unity file GCC soon uses up its budget for inlining, and then calls even string_view::substr(). These flags
-    # save about a tenth of the instructions.
-    list(APPEND hot_options --param=early-inlining-insns=24 --param=inline-unit-growth=100
-                            --param=max-inline-insns-auto=40 --param=max-inline-insns-single=200)
-  endif()
+  foreach(level cold usual hot)
+    list(APPEND ${level}_options -fno-plt ${quiet})
+  endforeach()
 endif()
+keelson_level(cold BATCH 64 OPTIONS ${cold_options})
 keelson_level(usual BATCH 64 OPTIONS ${usual_options})
 keelson_level(hot BATCH 32 OPTIONS ${hot_options})
+set(KEELSON_FOLDER_LEVEL usual)  # A folder may set another default for itself and its subfolders.

@@ -1,3 +1,4 @@
+set(KEELSON_FOLDER_LEVEL cold)
 # The page's sources become a part of the program.
 set(page_files ${PROJECT_BINARY_DIR}/generated/tools/show/page_files.cc)
 set(folder ${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,3 +1,4 @@
+set(KEELSON_FOLDER_LEVEL cold)
 add_subdirectory(crashes)
 
 # The one way from a seed to a verdict. It has no command line, so that tests (tools/gtest) need no more than this.
