@@ -53,7 +53,7 @@ jobs:
       - name: gate
         run: |
           mkdir -p out
-          build/bin/keelson-sim gate --time 5m --twice 100 --base "$COMMIT" --shard "$SHARD/$SHARDS" \
+          build/bin/keelson-sim gate --time 5m --twice 100 --search 2m --base "$COMMIT" --shard "$SHARD/$SHARDS" \
             --shares out/shares.json --out "out/shard-$SHARD" --json > "out/shard-$SHARD.json"
       - uses: actions/upload-artifact@v6
         if: always()

@@ -55,7 +55,8 @@ def test_only_an_optional_package_that_is_not_offered_is_left_out(host, package,
 
 @pytest.mark.parametrize("arguments, program", [
     ("", "keelson-gate"), ("--scenario pause --time 5s", "keelson-gate"), ("--scenario=MY.TOML", "keelson-sim"),
-    ("--scenario compose.yml", "keelson-sim"), ("--regressions stored", "keelson-sim")])
+    ("--scenario compose.yml", "keelson-sim"), ("--regressions stored", "keelson-sim"),
+    ("--scenario aws_referee", "keelson-sim")])
 def test_fuzz_builds_the_smallest_program_that_will_do(host, arguments, program):
     host.stand_in("bin/cmake", 'echo "$@"')
     host.stand_in(f"build/bin/{program}", "exit 0")
@@ -88,7 +89,8 @@ def test_the_build_weighs_its_estimate_by_the_size_of_the_steps(took, jobs, elap
 
 def test_keelson_gate_has_the_storms_of_keelson_sim(programs):
     def storms_of(program):
-        report = run(programs / program, "run", "replaced_leader", "--json").stdout
-        return run(programs / program, "list").stdout, json.loads(report)["digest"]
+        reports = (run(programs / program, "run", name, "--json").stdout for name in ("replaced_leader", "aws_referee"))
+        listed = [line for line in run(programs / program, "list").stdout.splitlines() if not line.startswith("aws_")]
+        return listed, [json.loads(report)["digest"] for report in reports]
 
     assert storms_of("keelson-gate") == storms_of("keelson-sim")

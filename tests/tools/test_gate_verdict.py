@@ -39,8 +39,8 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
 def short_gate(programs, tmp_path_factory):
     """The folder, the text and the report of a gate of all scenarios."""
     folder = tmp_path_factory.mktemp("short")
-    text = run(programs / "keelson-gate", "gate", "--seeds", "12", "--regressions", f"{ROOT}/tests/regressions",
-               *sized(["--search", "0"], []), cwd=folder).stdout
+    text = run(programs / "keelson-gate", "gate", "--seeds", "20", "--regressions", f"{ROOT}/tests/regressions",
+               *sized([], ["--search", "1s"]), cwd=folder).stdout
     return folder, text, (folder / "out/gate/keelson-seed-report-0.json").read_text()
 
 
@@ -51,10 +51,17 @@ def test_a_short_gate_begins_with_the_claim_and_the_storm_and_names_the_rest(pro
     missed = json.loads(report)["without_turn"]
     assert "pause" in [*ran, *missed["scenarios"]] and ran.keys().isdisjoint(missed["scenarios"])
     assert missed["parts"] and ran["storm"]["parts"].keys().isdisjoint(missed["parts"])
-    assert f"got no turn: {len(missed['scenarios'])} scenarios ({missed['scenarios'][0]}, " in text
+    assert f"not run: {len(missed['scenarios'])} scenarios ({missed['scenarios'][0]}, " in text
     assert "every failure and 10 % of other runs are repeated" in text and text.count("\n") <= 11
-    line = re.search("got no turn: .*", verdict(programs, tmp_path, report, "--verbose"))[0]
+    line = re.search("not run: .*", verdict(programs, tmp_path, report, "--verbose"))[0]
     assert {*missed["scenarios"], *missed["parts"]} <= set(re.findall(r"\w+", line))
+
+
+def test_every_scenario_with_a_promise_about_the_probe_is_among_the_first(programs, short_gate):
+    listed = run(programs / "keelson-gate", "list").stdout
+    about_probe = set(re.findall(r"(?m)^(\w+) .*(?:\bprobes?\b|\b200\b)", listed)) - {"The"}
+    ran = {each["scenario"] for each in json.loads(short_gate[2])["scenarios"]}
+    assert {"leader_probe", "default_group"} < about_probe <= ran and "damaged_disks" in ran
 
 
 def test_a_pass_names_a_page_that_marks_the_refusals_of_a_stale_leader(short_gate):
@@ -96,16 +103,26 @@ def test_shards_share_out_the_dealt_seeds(programs, tmp_path):
 
 
 @pytest.mark.parametrize("flags, is_searched", [((), False), (("--search", "1ms"), True)])
-def test_a_slow_stored_run_without_a_rate_is_searched_for_only_on_request(programs, tmp_path, flags, is_searched):
+def test_a_stored_failure_of_the_node_is_searched_for_only_on_request(programs, tmp_path, flags, is_searched):
     (tmp_path / "old").mkdir()
-    shutil.copy(f"{ROOT}/tests/regressions/received_by_nobody.repro", tmp_path / "old")
-    done = run(programs / "keelson-gate", "gate", "--scenario", "sqs_standard", "--seeds", "1", "--regressions", "old",
+    shutil.copy(f"{ROOT}/tests/regressions/vote_of_a_removed_node.repro", tmp_path / "old")  # Its runs are cheap.
+    done = run(programs / "keelson-gate", "gate", "--scenario", "raft_walk", "--seeds", "1", "--regressions", "old",
                "--json", *flags, cwd=tmp_path, expect=None)
     stored, = json.loads(done.stdout)["regressions"]
     assert (stored["verdict"], stored["searched_runs"] > 0, stored["undecided"]) == ("held", is_searched, True)
 
 
+@pytest.mark.parametrize("command", [("run", "storm"), ("gate", "--scenario", "storm")])
+@pytest.mark.parametrize("flags, count", [
+    (("--script", "at 200ms: pause leader for 300ms; 100ms later: isolate follower for 300ms"), 6), (("--faults", "none"), 0)])
+def test_a_verdict_counts_planned_faults_and_not_their_effects(programs, tmp_path, command, flags, count):
+    text = run(programs / "keelson-gate", *command, "--parts", "none", "--seeds", "3", *flags, cwd=tmp_path,
+               expect=None).stdout
+    assert sum(map(int, re.findall(r"(\d+) (?:planned )?faults", text))) == count and "effect" not in text, text
+
+
 def test_walks_do_not_count_toward_the_rate_of_whole_runs(programs, tmp_path):
     text = run(programs / "keelson-sim", "gate", "--scenario", "late_replies", "--scenario", "raft_walk",
                "--seeds", "12", cwd=tmp_path).stdout
-    assert "not counted below: 6 runs of Raft alone" in text and re.search(r"(?m)^6 seeds, .*\(3/6\)$", text), text
+    assert "also simulated: 6 short runs of Raft alone" in text
+    assert re.search(r"(?m)^6 seeds, .*\(3/6\)$", text), text

@@ -74,8 +74,6 @@ void add_evidence(simulate::Outcome& outcome) {
   const scenarios::Report& report = forked.context->report;
   outcome.counts = forked.counts;
   for (const auto& [name, count] : report.counts()) outcome.counts[std::string(name)] += count;
-  for (const auto& [fault, count] : forked.context->world.ledger().plans().begun)
-    outcome.counts[simulate::kBegunFaults] += count;
   outcome.counts[simulate::kFinishedRuns] =
       forked.discarded.empty() && forked.skipped.empty() ? 1 : 0;
   outcome.evidence.warnings = report.evidence().warnings;

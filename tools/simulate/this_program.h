@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,6 +19,19 @@ namespace keelson::simulate {
 // Digests by names such as "image redis:7".
 using InputDigests = std::map<std::string, std::string>;
 
+// What a gate of all scenarios gives to some of them. They divide it among themselves.
+struct TimeShare {
+  enum class Start : std::uint8_t {
+    first,       // The gate is vacuous without them, and runs their first seeds twice.
+    early,       // Each has a seed right after those.
+    one_by_one,  // They join as their share allows, so a short gate runs only some.
+  };
+
+  std::uint64_t percent = 0;
+  Start start = Start::one_by_one;
+  std::vector<std::string> scenarios = {};  // Empty: all that no earlier row names.
+};
+
 // The promise that a program exists to test. A gate of all scenarios must put it to the test.
 struct Claim {
   std::string sentence;
@@ -30,8 +44,6 @@ struct Claim {
   std::string words_for_violations;
   // These counts say in which situations the trials were made, each by its name and its words.
   std::vector<std::pair<std::string, std::string>> situations = {};
-  // This scenario draws from what the others do.
-  std::string broadest_scenario = {};
   // This scenario runs only the core of the system. Its many cheap seeds are counted apart.
   std::string walk = {};
   std::string words_for_walk = {};
@@ -39,13 +51,12 @@ struct Claim {
   std::string examples = {};
   std::string words_for_example = {};
   std::string words_for_examples = {};  // These follow that count.
-  // These have no faults. The first draws its requests, and the second says all in one seed.
-  std::string calm_scenario = {};
-  std::string scripted_scenario = {};
+  std::vector<TimeShare> shares = {};  // The last row names no scenario.
 
-  // A gate of all scenarios begins with these, and is vacuous without one of them.
-  bool needs(const std::string& scenario) const {
-    return scenario == broadest_scenario || std::ranges::count(scenarios, scenario) > 0;
+  const TimeShare& share_of(const std::string& scenario) const {
+    return *std::ranges::find_if(shares, [&](const TimeShare& row) {
+      return row.scenarios.empty() || std::ranges::count(row.scenarios, scenario) > 0;
+    });
   }
 };
 

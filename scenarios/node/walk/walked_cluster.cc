@@ -233,6 +233,7 @@ void WalkedCluster::look_at(NodeId id) {
 
 // A fault is counted only where it takes effect.
 void WalkedCluster::count_fault(std::string_view kind) {
+  ++context_.world.ledger().plans().begun[kind];
   context_.world.ledger().injected(kind);
   context_.world.ledger().effective(kind);
 }

@@ -68,7 +68,8 @@ TEST(GateReportTest, ItEndsWithWhatAPersonLooksFor) {
   report.scenarios.back().reached["raft: another"] = 0;
   const std::string text = to_text(report);
   EXPECT_THAT(text.substr(text.rfind("\n\n")),
-              "\n\nfaults: 90 injected, of 1 kinds, with 6 effects; kinds without any: none\n"
+              "\n\nfaults: 0 planned; faults and conditions had 6 effects; "
+              "kinds without any: none\n"
               "paths: 1 of 2 taken; not taken:\n  raft: another\n"
               "3 seeds, each run twice, in 2.0 s: 1.5 a second; BROKEN in 2 seeds\n"
               "BROKEN 'lease' in pause: two hold it\n"

@@ -18,6 +18,7 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/struck_faults.h"
 #include "tools/simulate/workers/worker.h"
@@ -70,6 +71,11 @@ std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& set
     return 0;
   const bool has_rate = best_rate_of(repro) != nullptr;
   return settings.budget_ms.value_or(has_rate ? kSearchMs : kSearchMsOfBuiltInWithoutRate);
+}
+
+// Each fix of the node adds such a file, so their searches would take ever more of a gate's time.
+bool is_of_node(const ScenarioSpec& scenario) {
+  return this_program().claim && std::ranges::count(default_scenarios(), scenario) > 0;
 }
 
 std::string say_not_found(const Regression& regression, const sim::Repro& repro) {
@@ -197,10 +203,11 @@ class RegressionRuns {
 
   // The replay of a built-in scenario tells what each run of its search would cost. That of a
   // scenario file does not, since it includes the baseline.
-  bool is_search_in_vain(const sim::Repro& repro, const Outcome& replayed) const {
-    const std::int64_t budget_ms = search_budget_of(repro, settings_);
+  bool is_only_replayed(const sim::Repro& repro, const Outcome& replayed) const {
     if (settings_.budget_ms || replayed.scenario.is_described() || replayed.scenario.is_test())
       return false;
+    if (is_of_node(replayed.scenario)) return true;
+    const std::int64_t budget_ms = search_budget_of(repro, settings_);
     const std::int64_t real_ms = std::min(budget_ms, time_left_ms() - reserve_ms_);
     const std::int64_t ms = std::min(budget_ms, real_ms * static_cast<std::int64_t>(pool_.size()));
     return ms * 1'000'000 <=
@@ -209,9 +216,9 @@ class RegressionRuns {
 
   Result<void> search(const sim::Repro& repro, const Outcome& replayed, Regression& regression) {
     if (search_budget_of(repro, settings_) == 0) return {};
-    if (regression.was_replayed() && is_search_in_vain(repro, replayed)) {
+    if (regression.was_replayed() && is_only_replayed(repro, replayed)) {
       regression.is_undecided = true;
-      regression.answer = "only replayed, as a search would need more --search or --time";
+      regression.answer = "only replayed; give --search to try runs like it";
       return {};
     }
     OrderedRuns runs(pool_);

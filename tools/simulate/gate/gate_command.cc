@@ -172,7 +172,9 @@ void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
            "Processor time of each worker for shrinking a failure, or 0 not to shrink", 0);
   add_time(command, "--search", flags->search,
            "Processor time to search for each stored failure that passes, or 0 not to search", 0)
-      .by_default("2m, or at most 1s for a built-in scenario's file without a rate");
+      .by_default(this_program().claim
+                      ? "2m for your own files, and none for those of the built-in scenarios"
+                      : "2m, or at most 1s for a built-in scenario's file without a rate");
   add_explain_flag(command, options.explain_ms);
   command
       .add("--twice PERCENT", options.percent_run_twice,

@@ -275,7 +275,7 @@ void add_untested_claim(const GateReport& report, Summary& all) {
   const std::optional<Claim>& claim = this_program().claim;
   if (!claim || !report.is_of_all_scenarios()) return;
   for (const std::string& name : missed_turns(report).scenarios) {
-    if (claim->needs(name))
+    if (claim->share_of(name).start == TimeShare::Start::first)
       all.vacuities.push_back(name + ": no seed was run; raise --seeds or --time");
   }
   if (all.counts[claim->trials] > 0) return;

@@ -20,6 +20,7 @@
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/failure_text.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
 
@@ -45,11 +46,7 @@ Summary without_walk(Summary all, const GateReport& report) {
   all.seeds -= walk->seeds;
   all.seeds_run_once -= walk->seeds_run_once;
   all.virtual_ns -= walk->virtual_ns;
-  for (const auto& [kind, count] : walk->faults) {
-    all.faults[kind].injected -= count.injected;
-    all.faults[kind].effective -= count.effective;
-    if (all.faults[kind].injected == 0) all.faults.erase(kind);
-  }
+  if (walk->planned_faults() > 0) all.counts[kBegunFaults] -= walk->planned_faults();
   return all;
 }
 
@@ -98,28 +95,17 @@ std::vector<std::string> labelled(const char* label, std::vector<std::string> te
   return texts;
 }
 
-struct FaultTotals {
-  FaultCount sum;
-  std::size_t kinds = 0;
-  std::string idle;  // It has the kinds without an effect, each after a blank.
-};
-
-FaultTotals totals_of_faults(const Summary& all) {
-  FaultTotals totals;
+std::string say_effects(const Summary& all) {
+  std::uint64_t effects = 0;
+  std::string idle;
   for (const auto& [kind, count] : all.faults) {
     if (kind == "clock.origin") continue;  // Every clock has one, also without a storm.
-    ++totals.kinds;
-    totals.sum.injected += count.injected;
-    totals.sum.effective += count.effective;
-    if (count.injected > 0 && count.effective == 0) totals.idle += " " + kind;
+    effects += count.effective;
+    if (count.injected > 0 && count.effective == 0) idle += " " + kind;
   }
-  return totals;
-}
-
-std::string say_faults(const Summary& all) {
-  const auto [sum, kinds, idle] = totals_of_faults(all);
-  return fmt::format("faults: {} injected, of {} kinds, with {} effects; kinds without any:{}\n",
-                     sum.injected, kinds, sum.effective, idle.empty() ? " none" : idle);
+  return fmt::format("faults: {} planned; faults and conditions had {}; kinds without any:{}\n",
+                     all.planned_faults(), counted(effects, "effect"),
+                     idle.empty() ? " none" : idle);
 }
 
 std::string say_paths(const Summary& all) {
@@ -146,13 +132,29 @@ std::string say_seeds(const Summary& all, const std::string& outcome) {
                      wall > 0 ? static_cast<double>(all.seeds) / wall : 0, outcome);
 }
 
-std::string say_walks_and_seeds(const Summary& all, const GateReport& report, ExitCode code) {
+std::string say_whole_seeds(const Summary& all, const GateReport& report, ExitCode code) {
   const Summary whole = without_walk(all, report);
-  std::string seeds = say_seeds(whole, bound(whole, report, code));
+  return say_seeds(whole, bound(whole, report, code));
+}
+
+std::string say_walks(const GateReport& report) {
   const Summary* const walk = walk_of(report);
-  if (walk == nullptr) return seeds;
-  return fmt::format("not counted below: {} of {}\n{}", counted(walk->seeds, "run"),
-                     this_program().claim.value_or(Claim()).words_for_walk, seeds);
+  if (walk == nullptr) return "";
+  return fmt::format("also simulated: {} of {}\n", counted(walk->seeds, "short run"),
+                     this_program().claim.value_or(Claim()).words_for_walk);
+}
+
+std::string say_simulated(const Summary& all, const GateReport& report) {
+  const Summary whole = without_walk(all, report);
+  const std::size_t scenarios = report.scenarios.size() - (walk_of(report) == nullptr ? 0 : 1);
+  // A scenario may cause its faults without a plan, and reports up to 0.9.0 lack their count.
+  const std::string faults = whole.planned_faults() == 0
+                                 ? ""
+                                 : ", with " + counted(whole.planned_faults(), "planned fault");
+  return fmt::format("simulated: {:.0f} seconds in {} of {}{}; each run has its own random seed\n",
+                     seconds_number(whole.virtual_ns), counted(whole.seeds, "run"),
+                     counted(scenarios, "scenario"), faults) +
+         say_walks(report);
 }
 
 std::string say_claim(const GateReport& report, const Summary& all, bool is_verbose) {
@@ -183,7 +185,7 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
   const auto passes = [](const Regression& each) {
     return is_well(each) && each.was_replayed() && !each.is_accepted;
   };
-  std::string text = fmt::format("old bugs: {} of {} stored runs that once failed now pass",
+  std::string text = fmt::format("regression tests: {} of {} runs that once showed a bug now pass",
                                  std::ranges::count_if(all, passes), all.size());
   std::uint64_t runs = 0;
   for (const Regression& each : all) runs += is_well(each) ? each.searched_runs : 0;
@@ -191,6 +193,7 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
   if (const auto lost = std::ranges::count(all, false, &Regression::was_replayed))
     text += fmt::format("; {} could not be replayed", lost);
   const auto undecided = std::ranges::count(all, true, &Regression::is_undecided);
+  if (undecided > 0 && runs == 0) return text + "; --search would also try runs like them\n";
   if (undecided > 0)
     text += fmt::format("; for {}, too few similar runs were tried to rule the bug out", undecided);
   return text + "\n";
@@ -260,9 +263,9 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
     text += fmt::format("{:20} {}\n", "canary", report.canary);
   text += at_most(examples, labelled("written", report.artifacts));
   // What follows is still to be seen when all that is above has scrolled away.
-  if (with_counters) text += "\n" + say_faults(all) + say_paths(all);
-  text += missed_turns_as_text(report, is_verbose);
-  text += say_claim(report, all, is_verbose) + say_walks_and_seeds(all, report, code);
+  if (with_counters) text += "\n" + say_effects(all) + say_paths(all);
+  text += say_walks(report) + missed_turns_as_text(report, is_verbose);
+  text += say_claim(report, all, is_verbose) + say_whole_seeds(all, report, code);
   text += at_most(is_verbose ? SIZE_MAX : kLinesOfProblems, labelled("VACUOUS", all.vacuities));
   return is_verbose ? text + failures : text;
 }
@@ -321,21 +324,14 @@ std::string say_self_checks(const GateReport& report, const Summary& all) {
 // After a pass it has at most 11 lines, which a newcomer understands without the manual.
 std::string short_text(const GateReport& report, const Summary& all, ExitCode code) {
   const auto was_taken = [](const auto& path) { return path.second > 0; };
-  const Summary whole = without_walk(all, report);
-  const FaultTotals faults = totals_of_faults(whole);
-  std::string text = fmt::format(
-      "simulated: {:.0f} seconds in {}, with {} of {}; each run has its own random seed{}\n",
-      seconds_number(whole.virtual_ns), counted(report.scenarios.size(), "scenario"),
-      counted(faults.sum.injected, "fault"), counted(faults.kinds, "kind"),
-      faults.idle.empty() ? "" : "; faults without any effect:" + faults.idle);
-  text += missed_turns_as_text(report, false);
+  std::string text = say_simulated(all, report) + missed_turns_as_text(report, false);
   text += fmt::format("reached: {} of {} situations that the code marks as worth testing\n",
                       std::ranges::count_if(all.reached, was_taken), all.reached.size());
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   text += say_self_checks(report, all);
   if (!all.ledger.totals().by_entry.empty()) text += news_as_text(all) + say_known(report, all);
   text += excuses_as_text(all);
-  return text + say_claim(report, all, false) + say_walks_and_seeds(all, report, code) +
+  return text + say_claim(report, all, false) + say_whole_seeds(all, report, code) +
          say_problems(problems_of(report, all));
 }
 

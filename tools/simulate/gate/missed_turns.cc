@@ -14,7 +14,7 @@ namespace keelson::simulate {
 
 namespace {
 
-constexpr std::size_t kMissedNamesShown = 10;
+constexpr std::size_t kMissedNamesShown = 3;
 
 std::string say_names(std::vector<std::string> names, const char* noun, bool is_verbose) {
   const std::size_t count = names.size();
@@ -55,7 +55,7 @@ std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
     const scenarios::Deck* const deck = deck_of_mix(each);
     if (deck == nullptr || each.parts.empty()) continue;
     text += fmt::format(
-        "mixed: {} of '{}' had {} of its {} parts (workloads, faults, cluster shapes), in {} of {} "
+        "combined: {} of '{}' had {} of its {} workloads, faults and cluster shapes, in {} of {} "
         "possible pairs\n",
         counted(each.seeds, "run"), each.scenario.name(), each.parts.size(), deck->parts.size(),
         each.pairs.size(), deck->pairs.size());
@@ -65,8 +65,9 @@ std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
   if (!missed.scenarios.empty())
     lists.push_back(say_names(missed.scenarios, "scenario", is_verbose));
   if (!missed.parts.empty())
-    lists.push_back("in that mix, " + say_names(missed.parts, "part", is_verbose));
-  return lists.empty() ? text : fmt::format("{}got no turn: {}\n", text, fmt::join(lists, "; "));
+    lists.push_back(say_names(missed.parts, "part", is_verbose) + " of those combinations");
+  if (lists.empty()) return text;
+  return fmt::format("{}not run: {}; a longer --time runs more\n", text, fmt::join(lists, "; "));
 }
 
 }  // namespace keelson::simulate

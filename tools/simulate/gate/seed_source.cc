@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "scenarios/stage/search.h"
@@ -16,13 +17,8 @@ namespace {
 
 // A seed is expected to take this long, until one of its scenario has ended.
 constexpr std::uint64_t kUsualSeedUs = 250'000;
-// If the other scenarios together get 100 units of a gate, those that a claim needs get these.
-constexpr std::uint64_t kUnitsOfBroadest = 400;
-constexpr std::uint64_t kUnitsOfEachAttack = 52;
-constexpr std::uint64_t kUnitsOfWalk = 12;
-constexpr std::uint64_t kUnitsOfCalm = 140;
-// With this wait, a scenario has its first seed right after those of the claim.
-constexpr std::uint64_t kShortWaitUs = 500;
+// One percent of the gate has this weight, which is fine enough to divide among many scenarios.
+constexpr std::uint64_t kWeightOfPercent = 10'000;
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -60,31 +56,29 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> spe
       left_open_.insert(left_open_.begin(), job(i, nth));
   }
   const std::optional<Claim>& claim = this_program().claim;
-  if (claim && options.scenarios.empty()) favour(*claim);
+  if (claim && options.scenarios.empty()) divide_time(*claim);
 }
 
-// The other scenarios join one by one. Each base and shard begins with another of them, so that
-// many short gates reach them all.
-void SeedSource::favour(const Claim& claim) {
-  const std::uint64_t count = specs_.size();
-  const std::uint64_t first =
-      hash64(options_.base) % count + options_.shard * count / options_.shards;
-  std::uint64_t all = 0;
-  for (const Share& each : shares_) all += each.weight;
-  for (std::size_t i = 0; i < count; ++i) {
-    Share& share = shares_[i];
-    if (specs_[i].source == claim.broadest_scenario) {
-      share.weight = all * kUnitsOfBroadest / 100;
-    } else if (claim.needs(specs_[i].source)) {
-      share.weight =
-          all * (specs_[i].source == claim.walk ? kUnitsOfWalk : kUnitsOfEachAttack) / 100;
-    } else if (specs_[i].source == claim.calm_scenario) {
-      share.weight = all * kUnitsOfCalm / 100;
-      share.wait_us = kShortWaitUs;
-    } else if (specs_[i].source == claim.scripted_scenario) {
-      share.wait_us = kShortWaitUs;
-    } else {
-      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs * 2 / 3 / count;
+// Of the scenarios that join one by one, each base and shard begins with another, so that many
+// short gates reach them all.
+void SeedSource::divide_time(const Claim& claim) {
+  for (const TimeShare& row : claim.shares) {
+    std::vector<Share*> members;
+    std::uint64_t all = 0;
+    for (std::size_t i = 0; i < specs_.size(); ++i) {
+      if (&claim.share_of(specs_[i].source) != &row) continue;
+      members.push_back(&shares_[i]);
+      all += shares_[i].weight;
+    }
+    const std::uint64_t count = members.size();
+    for (std::size_t i = 0; i < count; ++i) {
+      Share& share = *members[i];
+      share.weight = row.percent * kWeightOfPercent * share.weight / all;
+      share.start = row.start;
+      if (row.start != TimeShare::Start::one_by_one) continue;
+      const std::uint64_t first =
+          hash64(options_.base) % count + options_.shard * count / options_.shards;
+      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs / count;
     }
   }
 }
@@ -92,7 +86,7 @@ void SeedSource::favour(const Claim& claim) {
 std::set<std::uint64_t> SeedSource::first_seeds() {
   std::set<std::uint64_t> seeds;
   for (std::size_t i = 0; i < specs_.size(); ++i) {
-    if (shares_[i].wait_us == 0) seeds.insert(job(i, 0).seed);
+    if (shares_[i].start == TimeShare::Start::first) seeds.insert(job(i, 0).seed);
   }
   return seeds;
 }
@@ -104,9 +98,10 @@ std::optional<Job> SeedSource::next() {
     return open;
   }
   if (options_.seeds > 0 && total_given_ >= options_.seeds) return std::nullopt;
+  const auto rank = [this](std::size_t i) { return std::pair(cost(i), shares_[i].start); };
   std::size_t chosen = 0;
   for (std::size_t i = 1; i < specs_.size(); ++i) {
-    if (cost(i) < cost(chosen)) chosen = i;
+    if (rank(i) < rank(chosen)) chosen = i;
   }
   ++total_given_;
   const std::uint64_t nth = plans_[chosen].next_position(progress_[chosen].given);

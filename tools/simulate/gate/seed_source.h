@@ -46,11 +46,12 @@ class SeedSource {
  private:
   struct Share {
     std::uint64_t weight = 1;
+    TimeShare::Start start = TimeShare::Start::first;
     std::uint64_t wait_us = 0;  // It delays the first seed, as if it had been spent.
     std::optional<scenarios::Dealer> dealer = {};
   };
 
-  void favour(const Claim& claim);
+  void divide_time(const Claim& claim);
   std::uint64_t cost(std::size_t scenario) const;
   Job job(std::size_t scenario, std::uint64_t nth);
 

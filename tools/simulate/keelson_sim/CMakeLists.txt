@@ -1,5 +1,6 @@
+set(KEELSON_FOLDER_LEVEL cold)
 add_library(keelson_built_in_storms STATIC built_in_storms.cc chosen_storm.cc)
-target_link_libraries(keelson_built_in_storms PUBLIC keelson_main keelson_scenarios keelson_aws_promises keelson_aws_referee)
+target_link_libraries(keelson_built_in_storms PUBLIC keelson_main keelson_scenarios)
 keelson_options(keelson_built_in_storms)
 
 add_executable(keelson-gate gate_main.cc)
@@ -16,7 +17,8 @@ if(KEELSON_STATIC_SQLITE)
 endif()
 
 add_executable(keelson-sim main.cc explore_command.cc recorded_faults.cc replay_recording.cc resemble_command.cc)
-target_link_libraries(keelson-sim PRIVATE keelson_built_in_storms keelson_explored_cluster keelson_server)
+target_link_libraries(keelson-sim PRIVATE keelson_built_in_storms keelson_aws_promises keelson_aws_referee
+                                          keelson_explored_cluster keelson_server)
 if(KEELSON_LINUX_PROGRAMS)
   target_sources(keelson-sim PRIVATE keys_command.cc packaged_debugger.cc refused_command.cc scenario_files.cc
                  baseline_folder.cc cluster_file.cc command_keys.cc doctor_command.cc init_command.cc scenario_text.cc)

@@ -2,21 +2,46 @@
 #include "tools/simulate/keelson_sim/built_in_storms.h"
 
 #include "core/base/version.h"
-#include "scenarios/aws/promises/aws_promises.h"
-#include "scenarios/aws/referee/aws_referee.h"
 #include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/node/storms/catalogue.h"
 #include "tools/simulate/keelson_sim/chosen_storm.h"
 
 namespace keelson::simulate {
 
+namespace {
+
+// Time goes to the runs that have found the most planted bugs in a second.
+std::vector<TimeShare> shares_of_gate() {
+  using enum TimeShare::Start;
+  return {
+      // It has every workload and fault, and finds the widest range of bugs.
+      {52, first, {"storm"}},
+      // They bring nearly all probes to stale leaders, which are the evidence for the claim.
+      {13, first, {"replaced_leader", "late_replies"}},
+      // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
+      {9, first, {"raft_walk"}},
+      // Without faults, a model predicts every answer in full. That finds the bugs of the services.
+      {10, early, {"calm_requests"}},
+      // They reach the rare decisions of a repair ten times as often as the other runs.
+      {9, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
+      // Each has a promise about the leader probe, so no gate should end without it.
+      {3,
+       early,
+       {"stale_leader", "leader_probe", "probe_bounds", "default_group", "broken_clocks",
+        "clock_drift", "transfer", "rolling_restart", "shared_port"}},
+      // Its first seed checks every documented answer, and further ones add little.
+      {1, early, {"calm_tours"}},
+      // The others seldom find a bug that `storm` misses.
+      {3, one_by_one}};
+}
+
+}  // namespace
+
 ProgramParts built_in_storms() {
   ProgramParts parts{.about = "Runs storms over Keelson's node",
                      .version = "keelson-sim " KEELSON_VERSION,
                      .scenarios = scenarios::all_scenarios(),
                      .feels_conditions = true};
-  parts.scenarios.push_back(scenarios::aws_promises());
-  parts.scenarios.push_back(scenarios::aws_referee());
   parts.claim = {.sentence = "a stale leader never answers 200 on a leader probe",
                  .scenarios = {"replaced_leader", "late_replies", "raft_walk"},
                  .trials = scenarios::kStaleProbes,
@@ -28,14 +53,12 @@ ProgramParts built_in_storms() {
                                 {scenarios::kStaleProbesInTransfer, "in a transfer"},
                                 {scenarios::kStaleProbesWithSiblings, "beside siblings"},
                                 {scenarios::kStaleProbesAtSharedPort, "at the shared port"}},
-                 .broadest_scenario = "storm",
                  .walk = "raft_walk",
                  .words_for_walk = "Raft alone, without the rest of a node",
                  .examples = scenarios::kStaleProbesWith503,
                  .words_for_example = "to see such a node refuse its probes, open",
                  .words_for_examples = "got 503",
-                 .calm_scenario = "calm_requests",
-                 .scripted_scenario = "calm_tours"};
+                 .shares = shares_of_gate()};
   parts.storm.make = chosen_storm;
   parts.groups = {
       {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},

@@ -1,4 +1,6 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
+#include "scenarios/aws/promises/aws_promises.h"
+#include "scenarios/aws/referee/aws_referee.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/built_in_storms.h"
 #include "tools/simulate/keelson_sim/cluster_file.h"
@@ -13,6 +15,8 @@
 int main(int argc, char** argv) {
   namespace simulate = keelson::simulate;
   simulate::ProgramParts parts = simulate::built_in_storms();
+  parts.scenarios.push_back(keelson::scenarios::aws_promises());
+  parts.scenarios.push_back(keelson::scenarios::aws_referee());
   parts.about = "Tests your programs under simulated faults";
   parts.more_commands = {simulate::add_explore, simulate::add_resemble};
   parts.replay_other = simulate::replay_recording;

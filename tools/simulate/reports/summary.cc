@@ -26,6 +26,7 @@
 #include "tools/simulate/workers/coverage_json.h"
 #include "tools/simulate/workers/failure_text.h"
 #include "tools/simulate/workers/verdict_json.h"
+#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
 
@@ -98,6 +99,10 @@ std::vector<Outcome> Summary::failures() const {
     if (counts.contains(scenarios::kFailovers)) run.counts[scenarios::kFailovers] = 0;
   }
   return runs;
+}
+
+std::uint64_t Summary::planned_faults() const {
+  return counts.contains(kBegunFaults) ? counts.at(kBegunFaults) : 0;
 }
 
 bool Summary::has_only_known_endings() const {

@@ -71,6 +71,7 @@ struct Summary {
   // A baseline or a calibration may have failed although no seed has.
   bool has_failed() const { return ledger.totals().red > 0; }
   std::uint64_t failure_count() const { return ledger.totals().red_seeds; }
+  std::uint64_t planned_faults() const;
   bool has_too_frequent() const { return !ledger.book().too_frequent.empty(); }
   // Returns the ledger's red examples. Each run has only its failure, and that one finding.
   std::vector<Outcome> failures() const;

@@ -108,11 +108,12 @@ struct RunInProgress {
         .count();
   }
 
-  // The scenarios of Keelson's own programs give their evidence themselves.
   void count_evidence() {
     evidence_of_world.clear();
-    if (world == nullptr || this_program().feels_conditions) return;
-    count_world_evidence(*world, evidence_of_world);
+    if (world == nullptr || job.scenario.is_described()) return;
+    count_planned_faults(*world, evidence_of_world);
+    // The scenarios of Keelson's own programs give their evidence themselves.
+    if (!this_program().feels_conditions) count_world_evidence(*world, evidence_of_world);
   }
 
   void report(const std::optional<Crash>& crash) {

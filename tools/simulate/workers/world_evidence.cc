@@ -27,6 +27,10 @@ bool has_plan_struck(sim::FaultLedger& ledger) {
 
 }  // namespace
 
+void count_planned_faults(sim::World& world, scenarios::Evidence::Counts& counts) {
+  for (const auto& [fault, count] : world.ledger().plans().begun) counts[kBegunFaults] += count;
+}
+
 void count_world_evidence(sim::World& world, scenarios::Evidence::Counts& counts) {
   const sim::FaultLedger::Plans& plans = world.ledger().plans();
   const bool has_any_run = std::ranges::any_of(world.machines(), &sim::Machine::has_run);

@@ -11,11 +11,13 @@
 namespace keelson::simulate {
 
 inline constexpr const char* kStartedPlans = "plans that started";
-// Only simulated tests have these two.
+// Verdicts give this number of faults. One fault may have thousands of effects.
 inline constexpr const char* kBegunFaults = "faults that began";
+// Only simulated tests have this.
 inline constexpr const char* kFinishedRuns = "runs that were not skipped";
 
-// Call it at the end of a run.
+// Call these two at the end of a run.
+void count_planned_faults(sim::World& world, scenarios::Evidence::Counts& counts);
 void count_world_evidence(sim::World& world, scenarios::Evidence::Counts& counts);
 
 // Returns a sentence for each thing that was in vain in all runs.
