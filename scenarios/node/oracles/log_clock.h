@@ -9,14 +9,17 @@
 // leader. True time would need an allowance for both, larger than any visibility in a scenario.
 // That the timestamps are those of the log, and grow in its order, is for StampCheck to judge.
 //
-// A group is found by a mark: a text that only a request to that queue contains.
+// A group is found by a mark: a text that only a request to that queue contains. Placement may
+// move the queue's shard, so the clock follows the row of that mark from group to group.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "core/kv/hlc.h"
+#include "core/kv/key_range.h"
 #include "core/raft/types.h"
 
 namespace keelson::scenarios {
@@ -24,13 +27,16 @@ namespace keelson::scenarios {
 class LogClock {
  public:
   void look_for(const std::string& queue, std::string mark) { marks_[queue] = std::move(mark); }
-  bool has_found(const std::string& queue) const { return groups_.contains(queue); }
+  bool has_found(const std::string& queue) const { return places_.contains(queue); }
 
   // An entry was applied somewhere.
   void on_applied(GroupId group, const raft::Entry& entry);
 
-  // Of the last entry of the queue's group that was applied anywhere, in ms. REQUIRES: has_found().
+  // No request that has returned was stamped later than this. REQUIRES: has_found().
   std::int64_t now_ms(const std::string& queue) const;
+  // No request that begins now is stamped earlier. The two differ only after the queue has begun to
+  // move. REQUIRES: has_found().
+  std::int64_t earliest_ms(const std::string& queue) const;
 
  private:
   struct Last {
@@ -38,8 +44,24 @@ class LogClock {
     kv::Timestamp at;
   };
 
+  struct Place {
+    GroupId first_group;
+    std::optional<Bytes> key;
+  };
+  struct Move {
+    kv::KeyRange range;
+    GroupId source;
+    kv::Timestamp fenced_at;
+    std::optional<GroupId> target = {};  // It is known once that group owns the range.
+    kv::Timestamp left_at = {};          // The source's log had then come this far.
+  };
+
+  // Returns null if the queue has never begun to move.
+  const Move* latest_move(const Place& place) const;
+
   std::map<std::string, std::string> marks_;  // Of queues whose group is not known yet.
-  std::map<std::string, GroupId> groups_;
+  std::map<std::string, Place> places_;
+  std::map<std::uint64_t, Move> moves_;  // By their numbers, which grow.
   std::map<GroupId, Last> last_;
 };
 

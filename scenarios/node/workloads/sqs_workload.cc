@@ -84,7 +84,7 @@ bool SqsWorkload::find_group_of(Client& client, const std::string& queue) {
   const std::string mark = fmt::format("{} is mark {}", queue, next_name_++);
   clock_.look_for(queue, mark);
   if (!send_to(client, queue, {{.value = mark, .group = "marks"}})) return false;
-  if (clock_.has_found(queue)) began_ms_ = clock_.now_ms(queue);
+  if (clock_.has_found(queue)) began_ms_ = clock_.earliest_ms(queue);
   return clock_.has_found(queue);
 }
 
@@ -198,6 +198,7 @@ void SqsWorkload::receive(Client& client, const std::string& queue, std::size_t 
       call(client, queue, {.act = MessageAct::receive, .hidden_ms = hidden_seconds * 1000});
   const std::string attempt =
       is_fifo_ ? fmt::format(R"(,"ReceiveRequestAttemptId":"attempt-{}")", next_name_++) : "";
+  const bool began_at_rest = is_settling_;  // A fault may have held up an earlier request.
   const AwsJsonAnswer told =
       ask(client, {.operation = "ReceiveMessage",
                    .body = fmt::format(R"({{"QueueUrl":"{}","MaxNumberOfMessages":{},)"
@@ -207,7 +208,7 @@ void SqsWorkload::receive(Client& client, const std::string& queue, std::size_t 
                    .may_repeat = is_fifo_,
                    .wait = seconds(wait_seconds)});
   if (!told.error.empty()) refuse(told.body);
-  check_wait(told, wait_seconds);
+  if (began_at_rest) check_wait(told, wait_seconds);
   history_.operations[op].sendings = std::max<std::uint64_t>(1, told.sendings);
   if (told.outcome == Outcome::fail) return end(op, checker::Outcome::fail);
   if (!told.is_done()) return;
@@ -219,7 +220,7 @@ void SqsWorkload::receive(Client& client, const std::string& queue, std::size_t 
 }
 
 void SqsWorkload::check_wait(const AwsJsonAnswer& told, std::int64_t wait_seconds) {
-  if (!is_settling_ || wait_seconds == 0 || told.sendings != 1 || !told.is_done()) return;
+  if (wait_seconds == 0 || told.sendings != 1 || !told.is_done()) return;
   report_.reached("sqs: a receive that waits was answered in a cluster at rest");
   if (told.took <= seconds(wait_seconds) + kWaitSlack) return;
   refuse(fmt::format("a receive that waits for {} s was answered after {}", wait_seconds,
@@ -367,7 +368,7 @@ std::size_t SqsWorkload::call(const Client& client, const std::string& queue,
   what.process = fmt::format("q{}", client.number);
   what.queue = queue;
   what.called = ++events_;
-  if (clock_.has_found(queue)) what.called_ms = clock_.now_ms(queue);
+  if (clock_.has_found(queue)) what.called_ms = clock_.earliest_ms(queue);
   history_.operations.push_back(std::move(what));
   return history_.operations.size() - 1;
 }
