@@ -22,6 +22,7 @@ constexpr std::size_t kReadBytes = 16 * 1024;
 constexpr Duration kLingerTime = 1s;
 constexpr std::size_t kLingerBytes = 8 * 1024 * 1024;
 constexpr Duration kAcceptBackoff = 100ms;
+constexpr Duration kAwaitInterval = 10ms;
 constexpr std::string_view kTooMany = "too many connections";
 
 }  // namespace
@@ -107,6 +108,11 @@ HttpServer::HttpServer(const Clock& clock, Scheduler& scheduler, Network& networ
       network_(network),
       handler_(handler),
       options_(std::move(options)),
+      requests_(metrics.counter("keelson_http_requests_total", "Answers, without those of probes.",
+                                {{"listener", options_.listener}})),
+      failures_(metrics.counter("keelson_http_failures_total",
+                                "Answers with 5xx other than 501, without those of probes.",
+                                {{"listener", options_.listener}})),
       refused_connections_(metrics.counter("keelson_http_connections_refused_total",
                                            "Connections beyond the limit.",
                                            {{"listener", options_.listener}})),
@@ -220,6 +226,16 @@ void HttpServer::end_session(std::uint64_t session_id) {
   sessions_.erase(id);  // Nothing is left of it unless the fiber never had its first turn.
   spare_sessions_.erase(id);
   connections_gauge_.set(static_cast<std::int64_t>(sessions_.size()));
+}
+
+void HttpServer::await_requests(Deadline deadline) {
+  CHECK(draining_);  // So each connection has one more request at most.
+  const auto is_awaited = [first_new = next_session_](const auto& entry) {
+    return entry.first < first_new && !entry.second->waits_for_request;
+  };
+  while (clock_.now() < deadline.at && std::ranges::any_of(sessions_, is_awaited)) {
+    scheduler_.sleep_until(std::min(clock_.now() + kAwaitInterval, deadline.at));
+  }
 }
 
 bool HttpServer::drain(Deadline deadline) {
@@ -400,7 +416,7 @@ bool HttpServer::answer(Session& session, HttpResponse& response, bool close) {
     if (first.size() > source->size()) return refuse(session, 500, "the body is too long");
   }
   if (options_.finish_response) options_.finish_response(response);
-  answers_[response.status / 100]->add();
+  count_answer(request, response.status);
   session.out.clear();
   serialize(response,
             {.head_request = request.is("HEAD"),
@@ -415,6 +431,14 @@ bool HttpServer::answer(Session& session, HttpResponse& response, bool close) {
       send_out(session, std::move(first)) && (source == nullptr || stream(session, *source, sent));
   if (!is_whole) session.connection->reset();  // Part of it may be out: nothing else may follow.
   return is_whole;
+}
+
+void HttpServer::count_answer(const HttpRequest& request, int status) {
+  answers_[status / 100]->add();
+  if (options_.is_probe && options_.is_probe(request)) return;
+  requests_.add();
+  // A healthy node gives 501 to a client that asks for a feature that it lacks.
+  if (status >= 500 && status != 501) failures_.add();
 }
 
 bool HttpServer::stream(Session& session, BodySource& source, std::uint64_t sent) {

@@ -76,6 +76,11 @@ class HttpServer {
   // elsewhere for their next request, before drain() closes what they would send it on.
   void begin_drain() { draining_ = true; }
 
+  // Suspends until the requests that are under way have ended, or until the deadline. It serves on
+  // meanwhile, because a balancer cuts the requests of a node that refuses its probes.
+  // REQUIRES: begin_drain() was called.
+  void await_requests(Deadline deadline);
+
   // Orderly end: accepts no more, closes connections that wait for a request, lets the requests in
   // flight finish until the deadline, and kills the rest. True if nothing had to be killed. Answers
   // given meanwhile carry "Connection: close".
@@ -106,6 +111,7 @@ class HttpServer {
   bool read_more(Session& session, Deadline deadline);
   bool respond(Session& session, RequestBody* body);
   bool answer(Session& session, HttpResponse& response, bool close);
+  void count_answer(const HttpRequest& request, int status);
   bool stream(Session& session, BodySource& source, std::uint64_t sent);
   bool send_out(Session& session, Bytes more);
   bool refuse(Session& session, int status, std::string_view message);
@@ -125,6 +131,8 @@ class HttpServer {
   std::int64_t date_second_ = -1;
 
   Counter* answers_[6];  // By the status code's first digit.
+  Counter& requests_;
+  Counter& failures_;
   Counter& refused_connections_;
   Gauge& connections_gauge_;
   Gauge& in_flight_gauge_;

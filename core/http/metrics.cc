@@ -3,6 +3,7 @@
 
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
 #include <sstream>
 
 #include "core/base/check.h"
@@ -16,13 +17,37 @@ double seconds(Duration span) {
   return static_cast<double>(span.count()) / 1e9;
 }
 
-prometheus::ClientMetric labelled(const Metrics::Labels& labels) {
+prometheus::ClientMetric labelled(Metrics::Labels labels, const Metrics::Labels& more) {
+  labels.insert(more.begin(), more.end());
   prometheus::ClientMetric metric;
   for (const auto& [name, value] : labels) metric.label.push_back({name, value});
   return metric;
 }
 
+RenderedFamily serialize_family(prometheus::MetricFamily family) {
+  const prometheus::TextSerializer serializer;
+  std::ostringstream head;
+  serializer.Serialize(head, {{family.name, family.help, family.type, {}}});
+  RenderedFamily rendered{.name = family.name, .head = head.str(), .series = {}};
+  std::ostringstream whole;
+  serializer.Serialize(whole, {std::move(family)});
+  rendered.series = whole.str().substr(rendered.head.size());
+  return rendered;
+}
+
 }  // namespace
+
+std::string join_families(std::vector<RenderedFamily> families) {
+  std::ranges::stable_sort(families, {}, &RenderedFamily::name);
+  std::string text;
+  std::string_view last;
+  for (const RenderedFamily& family : families) {
+    if (family.name != last) text += family.head;
+    text += family.series;
+    last = family.name;
+  }
+  return text;
+}
 
 void Counter::set_total(std::uint64_t total) {
   CHECK(total >= value_);
@@ -76,25 +101,25 @@ void Metrics::before_rendering(std::function<void()> refresh) {
   refreshes_.push_back(std::move(refresh));
 }
 
-std::string Metrics::render() const {
+std::vector<RenderedFamily> Metrics::render_families(const Labels& more) const {
   for (const auto& refresh : refreshes_) refresh();
-  std::vector<prometheus::MetricFamily> rendered;
+  std::vector<RenderedFamily> rendered;
   for (const auto& [name, family] : families_) {
     if (family.counters.empty() && family.gauges.empty() && family.histograms.empty()) continue;
     prometheus::MetricFamily out{name, family.help, prometheus::MetricType::Untyped, {}};
     for (const auto& [labels, counter] : family.counters) {
       out.type = prometheus::MetricType::Counter;
-      out.metric.push_back(labelled(labels));
+      out.metric.push_back(labelled(labels, more));
       out.metric.back().counter.value = static_cast<double>(counter.value());
     }
     for (const auto& [labels, gauge] : family.gauges) {
       out.type = prometheus::MetricType::Gauge;
-      out.metric.push_back(labelled(labels));
+      out.metric.push_back(labelled(labels, more));
       out.metric.back().gauge.value = static_cast<double>(gauge.value());
     }
     for (const auto& [labels, histogram] : family.histograms) {
       out.type = prometheus::MetricType::Histogram;
-      out.metric.push_back(labelled(labels));
+      out.metric.push_back(labelled(labels, more));
       auto& values = out.metric.back().histogram;
       for (std::size_t i = 0; i < histogram.bounds().size(); ++i) {
         values.sample_count += histogram.counts()[i];
@@ -103,11 +128,9 @@ std::string Metrics::render() const {
       values.sample_count += histogram.counts().back();
       values.sample_sum = seconds(histogram.sum());
     }
-    rendered.push_back(std::move(out));
+    rendered.push_back(serialize_family(std::move(out)));
   }
-  std::ostringstream text;
-  prometheus::TextSerializer().Serialize(text, rendered);
-  return text.str();
+  return rendered;
 }
 
 HttpResponse MetricsHandler::handle(const HttpRequest& request, Deadline) {

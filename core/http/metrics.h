@@ -36,6 +36,16 @@ class Gauge {
   std::int64_t value_ = 0;
 };
 
+// One metric in the text format, in parts, so that the series of several nodes can share its head.
+struct RenderedFamily {
+  std::string name;
+  std::string head;  // The lines HELP and TYPE.
+  std::string series;
+};
+
+// Returns the text of all, by name and with one head for each name.
+std::string join_families(std::vector<RenderedFamily> families);
+
 class Metrics {
  public:
   using Labels = std::map<std::string, std::string>;
@@ -58,7 +68,9 @@ class Metrics {
   void before_rendering(std::function<void()> refresh);
 
   // The Prometheus text format, version 0.0.4, families by name and series by labels.
-  std::string render() const;
+  std::string render() const { return join_families(render_families()); }
+  // Each series also gets the labels in `more`.
+  std::vector<RenderedFamily> render_families(const Labels& more = {}) const;
 
  private:
   struct Family;

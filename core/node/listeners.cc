@@ -16,6 +16,9 @@ namespace keelson {
 
 namespace {
 
+// A drain's last requests get at least this long, unless the grace period itself leaves them less.
+constexpr Duration kTimeOfLastRequests = std::chrono::seconds(1);
+
 // What the user has set a listener's address by.
 std::string setting_of(std::string_view listener) {
   return listener == kSharedListener ? "listen" : fmt::format("{}-listen", listener);
@@ -128,6 +131,7 @@ void Listeners::drain(Deadline deadline) {
   TaskGroup draining(env_.scheduler);
   for (const auto& [name, open] : open_) {
     draining.spawn("drain listener", [this, &name = name, &server = *open->server, deadline] {
+      server.await_requests(Deadline{deadline.at - kTimeOfLastRequests});
       if (!server.drain(deadline)) {
         SOMETIMES(env_.marks, "node: requests cut off by the drain's deadline");
         env_.log.event(name, "requests were cut off by the drain's deadline");

@@ -78,6 +78,8 @@ void write_group(api::Metrics& metrics, const MeasuredNode& node, GroupId id) {
 
   const auto counts = node.raft.counts(id);
   to.counter("keelson_raft_elections_total", "Elections this node has begun", counts.elections);
+  to.counter("keelson_raft_handovers_total", "Elections begun because the leader handed over",
+             counts.handovers);
   to.counter("keelson_raft_proposals_failed_total",
              "Proposals refused, lost, or of unknown outcome", counts.proposals_failed);
   to.gauge("keelson_raft_pending_proposals", "Proposals that wait to be applied",

@@ -3,7 +3,8 @@
 //
 // Per group: keelson_raft_{term,is_leader,leader,role,commit_index,applied_index,last_log_index,
 // snapshot_index,log_bytes,voters,learners,pending_proposals,pending_reads}, _elections_total,
-// _proposals_failed_total, _append_seconds, and of the leader _peer_lag_entries per peer. Per node:
+// _handovers_total, _proposals_failed_total, _append_seconds, and of the leader _peer_lag_entries
+// per peer. Per node:
 // keelson_log_*, keelson_state_*, keelson_disk_{full,free_bytes}, keelson_snapshots_*,
 // keelson_probe_*, keelson_forwarded_*, keelson_locks_*, and of the shard map as this node knows it
 // keelson_shards per group, keelson_shard_map_version, keelson_shard_moving; of the moves that this

@@ -51,7 +51,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   bool is_draining() const override { return is_withdrawn_ || own_.is_draining(); }
   bool is_ready() const override;
 
-  // --- the metrics listener: /metrics has this node's, /metrics?core=2 those of a sibling ---
+  // --- the metrics listener: /metrics has those of all cores, /metrics?core=2 those of one ---
   api::HttpResponse handle(const api::HttpRequest& request, Deadline deadline) override;
   std::size_t body_limit(const api::HttpRequest& head) const override {
     return api::MetricsHandler(metrics_).body_limit(head);
@@ -59,6 +59,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
 
  private:
   std::optional<NodeId> leading_sibling() const;
+  std::string render_machine(Deadline deadline);
 
   const Clock& clock_;
   const NodeConfig& config_;

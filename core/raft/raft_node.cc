@@ -120,7 +120,8 @@ RaftNode::GroupCounts RaftNode::counts(GroupId id) const {
   return {.elections = group.elections,
           .proposals_failed = group.proposals_failed,
           .pending_proposals = group.proposals.size(),
-          .pending_reads = group.reads.size()};
+          .pending_reads = group.reads.size(),
+          .handovers = group.handovers};
 }
 
 const Histogram& RaftNode::append_latency(GroupId group) const {
@@ -408,10 +409,15 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   const bool is_refusal = appended != nullptr && !appended->success && !appended->needs_snapshot;
   const LogIndex matched = is_refusal ? group.core.match_indexes()[from] : LogIndex();
   const auto* const append = std::get_if<AppendEntries>(&message);
+  const Term term = group.core.current_term();
   if (append != nullptr && disk_is_full_ && !append->entries.empty()) {
     group.core.step(from, what_has_room(*append), env_.clock.now());
   } else {
     group.core.step(from, message, env_.clock.now());
+  }
+  const auto* const order = std::get_if<TimeoutNow>(&message);
+  if (order != nullptr && order->term == term && group.core.current_term() > term) {
+    ++group.handovers;
   }
   if (group.observer) group.observer->on_received(from, incarnation, message);
   if (const auto running = group.catch_ups.find(from); running != group.catch_ups.end()) {

@@ -274,6 +274,7 @@ class RaftNode {
     std::uint64_t proposals_failed = 0;  // Refused, lost, or of unknown outcome.
     std::size_t pending_proposals = 0;
     std::size_t pending_reads = 0;
+    std::uint64_t handovers = 0;  // The elections that it began because its leader asked for them.
   };
   GroupCounts counts(GroupId group) const;
   // How long proposals took from the call until they were applied here.

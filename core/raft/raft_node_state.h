@@ -87,6 +87,7 @@ struct RaftNode::Group {
   ReadToken last_token;
   ReadRounds read_rounds;
   std::uint64_t elections = 0;
+  std::uint64_t handovers = 0;
   std::uint64_t proposals_failed = 0;
   Histogram append_latency{Histogram::request_bounds()};
   WaitQueue applied_changed;

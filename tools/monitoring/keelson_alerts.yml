@@ -1,5 +1,7 @@
 # Alerts for a Keelson cluster. `page` wakes somebody: data cannot be read or written, or soon will not be. `ticket` has time until the
-# morning. Each names the page that says what to do. Tested by tests/real/operations/monitoring_test.py.
+# morning. Each names the page that says what to do. Tested by monitoring_test.py and test_alerts.py in tests/real/operations.
+#
+# A machine with several cores has each series once for each core, and `without (core)` makes one alert of them.
 groups:
   - name: keelson
     rules:
@@ -28,15 +30,23 @@ groups:
           summary: "{{ $labels.instance }} does not answer. One more, and three nodes have no majority."
           runbook: docs/node/runbooks/replace-node.md
 
+      - alert: KeelsonNodeNotReady
+        expr: keelson_ready == 0 or keelson_silent_cores > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} runs, but is not ready or has a silent core. Run `keelsonctl overview`."
+          runbook: docs/node/monitoring.md
+
       - alert: KeelsonDiskFull
-        expr: keelson_disk_full == 1
+        expr: max without (core) (keelson_disk_full) == 1
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.instance }} is full: it takes no writes."
           runbook: docs/node/runbooks/full-disk.md
 
       - alert: KeelsonDiskFullSoon
-        expr: predict_linear(keelson_disk_free_bytes[6h], 24 * 3600) < 0
+        expr: min without (core) (predict_linear(keelson_disk_free_bytes[6h], 24 * 3600)) < 0
         for: 30m
         labels: {severity: ticket}
         annotations:
@@ -44,7 +54,7 @@ groups:
           runbook: docs/node/runbooks/full-disk.md
 
       - alert: KeelsonScrubFindsDamage
-        expr: increase(keelson_scrub_errors_total[1h]) > 0
+        expr: sum without (core) (increase(keelson_scrub_errors_total[1h])) > 0
         for: 1m
         labels: {severity: ticket}
         annotations:
@@ -52,7 +62,7 @@ groups:
           runbook: docs/node/runbooks/damaged-data.md
 
       - alert: KeelsonDamageIsNotRepaired
-        expr: keelson_damaged_values > 0 or keelson_state_damaged > 0 or keelson_disk_problems > 0
+        expr: max without (core) (keelson_damaged_values > 0 or keelson_state_damaged > 0 or keelson_disk_problems > 0)
         for: 30m
         labels: {severity: page}
         annotations:
@@ -60,7 +70,7 @@ groups:
           runbook: docs/node/runbooks/damaged-data.md
 
       - alert: KeelsonOldSecretMayWork
-        expr: keelson_reload_failed > 0 or keelson_secrets_differ > 0
+        expr: max without (core) (keelson_reload_failed > 0 or keelson_secrets_differ > 0)
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -75,29 +85,31 @@ groups:
           summary: "{{ $labels.peer }} is {{ $value }} entries behind in {{ $labels.group }} and does not catch up."
           runbook: docs/node/runbooks/replace-node.md
 
-      # A node that is stopped in good order costs one.
+      # Restarts and placement hand the lead over, which is no fault. Nodes before 0.10.0 do not count that.
       - alert: KeelsonLeadersChange
-        expr: sum by (job, group) (increase(keelson_raft_elections_total[15m])) > 5
+        expr: |
+          sum by (job, group) (increase(keelson_raft_elections_total[15m]) - increase(keelson_raft_handovers_total[15m])
+                               or increase(keelson_raft_elections_total[15m])) > 5
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }} has had more than five elections in a quarter of an hour: look at its network and disks."
           runbook: docs/node/monitoring.md
 
       - alert: KeelsonSlowDisk
-        expr: histogram_quantile(0.99, rate(keelson_log_sync_seconds_bucket[5m])) > 0.25
+        expr: max without (core) (histogram_quantile(0.99, rate(keelson_log_sync_seconds_bucket[5m])) > 0.25)
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "One in a hundred syncs of {{ $labels.instance }} takes more than a quarter of a second, and writes wait for it."
           runbook: docs/node/monitoring.md
 
-      # Followers answer 503 to every balancer that asks whether they lead; those are no failures.
+      # A short burst leaves the first window before it can page. The second is for a service with few requests.
       - alert: KeelsonRequestsFail
         expr: |
-          sum by (job, listener) (rate(keelson_http_answers_total{code="5xx"}[5m]))
-          - (sum by (job, listener) (rate(keelson_probe_requests_total{code="503"}[5m]))
-             or 0 * sum by (job, listener) (rate(keelson_http_answers_total{code="5xx"}[5m])))
-          > 0.01 * sum by (job, listener) (rate(keelson_http_answers_total[5m]))
+          sum by (job, listener) (rate(keelson_http_failures_total[2m]))
+            > 0.01 * sum by (job, listener) (rate(keelson_http_requests_total[2m]))
+          or sum by (job, listener) (rate(keelson_http_failures_total[5m]))
+            > 0.5 * sum by (job, listener) (rate(keelson_http_requests_total[5m]))
         for: 5m
         labels: {severity: page}
         annotations:
@@ -105,7 +117,7 @@ groups:
           runbook: docs/node/monitoring.md
 
       - alert: KeelsonConnectionsRefused
-        expr: rate(keelson_http_connections_refused_total[5m]) > 0
+        expr: sum without (core) (rate(keelson_http_connections_refused_total[5m])) > 0
         for: 5m
         labels: {severity: ticket}
         annotations:

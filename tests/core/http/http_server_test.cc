@@ -307,6 +307,28 @@ TEST_F(HttpServerTest, BeforeADrainClientsAreSentAwayWithTheirAnswers) {
   EXPECT_EQ(status_line(receive(*another)), "HTTP/1.1 200 OK");
 }
 
+TEST_F(HttpServerTest, ItServesOnUntilTheRequestsUnderWayHaveEnded) {
+  const auto idle = connect();
+  const auto busy = connect();
+  send(*busy, "GET /wait HTTP/1.1\r\nHost: h\r\n\r\n");
+  server_->begin_drain();
+  bool has_ended = false;
+  clients_.spawn("await", [&] {
+    server_->await_requests(Deadline::in(clock_, 8s));
+    has_ended = true;
+  });
+  pass(1s);
+  const auto probe = connect();
+  send(*probe, kGet);
+  EXPECT_EQ(status_line(receive(*probe)), "HTTP/1.1 200 OK");
+  const auto later = connect();
+  send(*later, "GET / HT");
+  EXPECT_FALSE(has_ended);
+  echo_.gate.set();
+  pass(2s);
+  EXPECT_TRUE(has_ended) << "neither an idle connection nor a later request is awaited";
+}
+
 TEST_F(HttpServerTest, ADrainKillsWhatIsLeftAtItsDeadline) {
   const auto busy = connect();
   send(*busy, "GET /wait HTTP/1.1\r\nHost: h\r\n\r\n");

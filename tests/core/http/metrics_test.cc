@@ -41,6 +41,19 @@ TEST(Metrics, AGaugeWhoseSeriesComeAndGoIsWrittenAnew) {
   metrics.clear_gauge("unknown");
 }
 
+TEST(Metrics, TheSeriesOfSeveralNodesShareOneHead) {
+  Metrics first;
+  first.gauge("b", "B.").set(1);
+  Metrics second;
+  second.gauge("b", "B.").set(2);
+  second.counter("a", "A.", {{"x", "y"}}).add();
+  std::vector<RenderedFamily> all = first.render_families();
+  for (const auto& family : second.render_families({{"core", "1"}})) all.push_back(family);
+  EXPECT_EQ(join_families(all),
+            "# HELP a A.\n# TYPE a counter\na{core=\"1\",x=\"y\"} 1\n"
+            "# HELP b B.\n# TYPE b gauge\nb 1\nb{core=\"1\"} 2\n");
+}
+
 TEST(MetricsHandler, AnswersOnePathOnly) {
   Metrics metrics;
   metrics.counter("a", "A.").add();

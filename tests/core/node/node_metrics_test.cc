@@ -60,6 +60,18 @@ TEST_F(NodeMetricsTest, TheLeaderAndItsFollowersTellTheirRoles) {
   EXPECT_NE(at(leader, R"(keelson_raft_elections_total{group="g0"})"), "0");
 }
 
+TEST_F(NodeMetricsTest, AHandoverIsCountedApartFromOtherElections) {
+  const std::size_t leader = nodes_.elect();
+  const std::size_t next = leader == 1 ? 2 : 1;
+  const std::string handovers = R"(keelson_raft_handovers_total{group="g0"})";
+  EXPECT_EQ(at(leader, handovers), "0");
+  ASSERT_TRUE(nodes_.on(leader, [&](Node& node) {
+    const auto deadline = Deadline::in(nodes_.cluster().machine(leader).clock(), 5s);
+    return node.raft().transfer_leadership(GroupId(0), NodeId(next), deadline).has_value();
+  }));
+  EXPECT_EQ(at(next, handovers), "1");
+}
+
 TEST_F(NodeMetricsTest, ProposalsAndSyncsAreMeasured) {
   const std::size_t leader = nodes_.elect();
   const std::size_t follower = leader == 1 ? 2 : 1;
