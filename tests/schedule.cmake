@@ -19,6 +19,7 @@ endmacro()
 
 keelson_lane(foreground 1
   real_aws_faults_faults:30 real_balancers_retries:25 real_balancers_healthy_clients:20 real_access_required_keys:11
+  real_balancers_silence:25 real_operations_alerts:20
   real_kubernetes:60 real_growth:40 real_sqs:33 real_cores:33 real_netns:27 real_operator:21 conformance_test:18
   real_guards:13 real_kill:13 real_rolling:13 recorder_test:11 real_startup:11 real_dynamodb:11 real_durable_load:10
   real_streams:8 real_caddy:7 real_haproxy:6 real_configurations:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)

@@ -6,13 +6,15 @@ through the balancer must be readable afterwards.
 """
 
 import concurrent.futures
+import contextlib
 import gzip
+import http.client
 import http.server
 import signal
 import threading
 import time
 
-from tests.support.cluster import DRAIN_TIMEOUT_MS, Cluster
+from tests.support.cluster import DRAIN_GRACE_MS, DRAIN_TIMEOUT_MS, Cluster
 from tests.support.http_client import request
 from tests.support.objects import Writer, missing_or_changed
 from tests.support.probing import Prober, judge
@@ -154,6 +156,22 @@ class BalancerStory(RealTest):
             self.cluster.wait_served(leader)
 
         self.tell("drained", drain, restart)
+
+    def test_3_a_paused_upload_outlasts_the_drain_of_its_node(self):
+        leader = self.cluster.wait_settled()
+        wait_until("only the leader gets requests", lambda: all(
+            request(self.balancer, "GET", "/healthz/leader").status == 200 for _ in range(6)), PATIENCE_S)
+        half = bytes(200_000)
+        with contextlib.closing(http.client.HTTPConnection(self.balancer, timeout=PATIENCE_S)) as upload:
+            upload.request("PUT", f"/{BUCKET}/paused", half, {"Content-Length": str(2 * len(half))})
+            time.sleep(0.2)  # Lets the upload reach the node.
+            leader.process.send_signal(signal.SIGTERM)
+            time.sleep(DRAIN_GRACE_MS / 1000 + 1.7)  # Two refused probes would have cut it by now.
+            upload.send(half)
+            self.assertEqual(upload.getresponse().status, 200)
+        self.assertEqual(leader.process.wait(PATIENCE_S), 0)
+        self.cluster.start_node(leader)
+        self.cluster.wait_served(leader)
 
     def test_4_requests_go_to_all_nodes_if_that_is_wanted(self):
         host = own_loopback_host()

@@ -1,6 +1,8 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
 """The shipped balancer configurations in front of stand-ins for nodes: many nodes, late names, and proxy headers."""
 
+import contextlib
+import http.client
 import http.server
 import itertools
 import json
@@ -25,6 +27,10 @@ class StandIn(http.server.BaseHTTPRequestHandler):
     """Answers every request with its own address and the proxy headers that it got."""
     protocol_version = "HTTP/1.1"  # A thread for each probe would be too slow on a busy machine.
     disable_nagle_algorithm = True
+
+    def do_PUT(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.do_GET()
 
     def do_GET(self):
         body = json.dumps({"host": self.connection.getsockname()[0],
@@ -97,6 +103,19 @@ class Configurations(RealTest):
             self.names.addresses[f"late-{program}.example"] = [HOSTS[1]]
             self.expect_requests_at(HOSTS[:2])
             balancer.kill()
+
+    def test_a_node_that_leaves_its_name_finishes_its_requests(self):
+        self.names.addresses["some.example"] = HOSTS[:1]
+        balancer = self.start("haproxy", {"KEELSON_S3_NAME": f"some.example:{NODE_PORT}"})
+        self.expect_requests_at(HOSTS[:1])
+        with contextlib.closing(http.client.HTTPConnection(self.address, timeout=PATIENCE_S)) as upload:
+            upload.request("PUT", "/bucket/key", b"a", {"Content-Length": "2"})
+            for hosts in (HOSTS[:2], HOSTS[1:2]):
+                self.names.addresses["some.example"] = hosts
+                threading.Event().wait(2.5)  # HAProxy looks the name up again each second.
+            upload.send(b"b")
+            self.assertEqual(json.load(upload.getresponse())["host"], HOSTS[0])
+        balancer.kill()
 
     def test_a_client_cannot_choose_the_proxy_headers(self):
         forged = {"X-Forwarded-For": "10.1.2.3", "X-Forwarded-Proto": "https"}

@@ -23,6 +23,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def serve(self):
         node = self.server
+        node.is_awake.wait(PATIENCE_S)
         if self.path.startswith("/healthz"):
             return self.answer(200 if node.leads or self.path == "/healthz" else 503)
         node.requests.append((self.headers, self.read_body()))
@@ -58,16 +59,19 @@ class KeepAliveHandler(Handler):
 
 
 class StandIn(http.server.ThreadingHTTPServer):
-    """`on_request` returns whether the request is answered."""
+    """`on_request` returns whether the request is answered. While `is_awake` is clear, nothing new is answered."""
     request_queue_size = 128
 
     def __init__(self, leads, handler):
         super().__init__((own_loopback_host(), 0), handler)
         self.leads, self.requests, self.on_request = leads, [], lambda: True
+        self.is_awake = threading.Event()
+        self.is_awake.set()
         self.address = f"{own_loopback_host()}:{self.server_port}"
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
     def close(self):
+        self.is_awake.set()
         self.shutdown()
         self.server_close()
 
@@ -83,7 +87,7 @@ def goes_to(address, node):
 
 
 @contextlib.contextmanager
-def balancer(program, address_count=1, handler=Handler):
+def balancer(program, address_count=1, handler=Handler, **variables):
     """Yields the balancer's addresses, its leader, its follower and its process."""
     require_programs(program)
     leader, follower = StandIn(True, handler), StandIn(False, handler)
@@ -101,7 +105,7 @@ def balancer(program, address_count=1, handler=Handler):
                    **dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), children.folder)}
         process = children.start(program, [program, *arguments], {
             **own, "KEELSON_S3_N1": leader.address, "KEELSON_S3_N2": follower.address,
-            "KEELSON_TIMEOUT": f"{TIMEOUT_S}s"})
+            "KEELSON_TIMEOUT": f"{TIMEOUT_S}s", **variables})
         wait_until("only the leader gets requests", lambda: goes_to(addresses[0], leader), PATIENCE_S)
         leader.requests, follower.requests = [], []
         yield addresses, leader, follower, process

@@ -40,6 +40,10 @@ SERVED = {
     "a long poll": Row((), SLOW, "GET /?Action=ReceiveMessage"),
     "a slow admin request": Row((), SLOW, "GET /admin/api/v1/overview"),
 }
+SERVED_BY_HAPROXY = {
+    "a small upload to a slow node": Row((5,), SLOW),
+    "a slow read": Row((), SLOW, "GET /bucket/key"),
+}
 WRITES = ["GET /?Action=SendMessage", "GET /?%41ction=SendMessage", "GET /?MessageBody=a;b&Action=SendMessage",
           "GET /?Action=SendMessage&MessageBody=100%", "POST /?Action=Publish", "PUT /bucket/key", "DELETE /bucket/key"]
 
@@ -75,10 +79,11 @@ def send_at_once(address, rows):
 @pytest.mark.parametrize("address_count", [1, 2])
 @pytest.mark.parametrize("program", ["haproxy", "caddy"])
 def test_each_request_reaches_the_leader_whole_and_once(program, address_count):
+    rows = SERVED | (SERVED_BY_HAPROXY if program == "haproxy" else {})
     with balancer(program, address_count, KeepAliveHandler) as (addresses, leader, follower, _):
-        assert send_at_once(addresses[-1], SERVED) == dict.fromkeys(SERVED, 200)
+        assert send_at_once(addresses[-1], rows) == dict.fromkeys(rows, 200)
         assert sorted((headers["X-Row"], size) for headers, size in leader.requests) == sorted(
-            (name, sum(row.pieces)) for name, row in SERVED.items())
+            (name, sum(row.pieces)) for name, row in rows.items())
         assert not any(FORGED in headers["X-Forwarded-For"] for headers, _ in leader.requests)
         for line in WRITES:
             # The first request leaves a used connection, on which a balancer is most ready to repeat.

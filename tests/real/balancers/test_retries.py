@@ -25,21 +25,17 @@ def test_a_write_that_no_node_has_seen_is_sent_again(balanced, size, pause):
     assert [got for _, got in follower.requests] == [size]
 
 
-@pytest.mark.parametrize("method, path, freezes, status", [
-    ("GET", "/bucket/key", False, 200), ("HEAD", "/bucket/key", False, 200), ("GET", "/bucket/key", True, 200),
-    ("PUT", "/bucket/key", False, 502), ("DELETE", "/bucket/key", False, 502), ("POST", "/", True, 504),
-    ("GET", "/?Action=SendMessage", False, 502)])
-def test_of_the_requests_under_way_only_a_read_is_sent_again(balanced, method, path, freezes, status):
+@pytest.mark.parametrize("method, path, status", [
+    ("GET", "/bucket/key", 200), ("HEAD", "/bucket/key", 200), ("GET", "/admin/api/v1/overview", 200),
+    ("PUT", "/bucket/key", 502), ("DELETE", "/bucket/key", 502), ("GET", "/?Action=SendMessage", 502)])
+def test_of_the_requests_under_way_only_a_read_is_sent_again(balanced, method, path, status):
     address, leader, follower = balanced
-    answered = threading.Event()
 
     def fail():
         leader.close()
         follower.leads = True
-        answered.wait(PATIENCE_S if freezes else 0)
     leader.on_request = fail
     assert request(address, method, path, timeout=PATIENCE_S).status == status
-    answered.set()
     assert (len(leader.requests), len(follower.requests)) == (1, 1 if status == 200 else 0)
 
 
