@@ -19,6 +19,11 @@ spec:
           labelSelector:
             matchLabels: {app: keelson-balancer}
       terminationGracePeriodSeconds: 60
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 99  # The image's user haproxy. The kubelet needs the number.
+        runAsGroup: 99
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: haproxy
           image: haproxy:2.8
@@ -40,6 +45,10 @@ spec:
               exec: {command: [sleep, "5"]}  # Until the service sends nobody here any more.
           resources:
             requests: {cpu: 100m, memory: 64Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: configuration, mountPath: /etc/haproxy, readOnly: true}
       volumes:

@@ -8,7 +8,8 @@ spec:
   serviceName: keelson-peers
   # All at once at the founding, which needs every node. Updates still replace one pod after the other.
   podManagementPolicy: Parallel
-  minReadySeconds: 2
+  # An update waits for DNS as KEELSON_DRAIN_GRACE_MS does, also if the pods that it replaces have a shorter grace.
+  minReadySeconds: 35
   selector:
     matchLabels: {app: keelson}
   template:
@@ -27,7 +28,7 @@ spec:
           labelSelector:
             matchLabels: {app: keelson}
       # Longer than KEELSON_DRAIN_TIMEOUT_MS: SIGTERM lets the node hand over its lead and drain.
-      terminationGracePeriodSeconds: 45
+      terminationGracePeriodSeconds: 75
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -56,9 +57,10 @@ spec:
             - {name: KEELSON_PEER_SECRET_FILE, value: /etc/keelson/peer-secret}
             - {name: KEELSON_ADMIN_TOKEN_FILE, value: /etc/keelson/admin-token}
             - {name: KEELSON_CREDENTIALS, value: /etc/keelson/credentials.toml}
-            # A service sends clients to a pod for some seconds after its end was asked for.
-            - {name: KEELSON_DRAIN_GRACE_MS, value: "5000"}
-            - {name: KEELSON_DRAIN_TIMEOUT_MS, value: "30000"}
+            # DNS may give the old address of a new pod for 30 s. So a pod that is to end votes on until the pod that was
+            # replaced before it can be found. Evictions and older controllers ignore minReadySeconds, but not this.
+            - {name: KEELSON_DRAIN_GRACE_MS, value: "35000"}
+            - {name: KEELSON_DRAIN_TIMEOUT_MS, value: "60000"}
           ports:
             - {name: clients, containerPort: 4566}
             - {name: peers, containerPort: 7000}

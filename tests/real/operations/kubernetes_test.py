@@ -3,8 +3,8 @@
 
 kubectl puts them together. Then this test is the kubelet: it starts each container's command with its variables, files
 and names, in a network namespace and a root folder of its own, and replaces the nodes one after the other under load.
-Each comes back at another address. No request fails but with a 503 that may be sent again. Then it follows the
-page to scale the cluster, back it up and restore it.
+Each comes back at another address, which DNS tells late. No request fails but with a 503 that may be sent
+again. Then it follows the page to scale the cluster, back it up and restore it.
 """
 
 import base64
@@ -18,6 +18,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import threading
 import time
 
 from tests.support import ROOT
@@ -37,6 +38,8 @@ except ImportError:
 
 TOOLS = os.path.join(ROOT, "tools")
 PATIENCE_S = 60
+DNS_LAG_S = 30  # This is what the Corefile of Kubernetes's documentation allows.
+SPEEDUP = 7  # That lag and the pauses of a drain are this much shorter here.
 LEADER = "127.0.0.1:4566"  # The balancer runs in this test's own namespace.
 
 
@@ -77,6 +80,8 @@ def variables_of(container, labels):
 
 
 class Kubernetes(RealTest):
+    publication = None  # The timer after which DNS has the address of the newest pod.
+
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -111,7 +116,19 @@ class Kubernetes(RealTest):
         self.assertEqual((budget["maxUnavailable"], budget["selector"]), (1, self.nodes["selector"]))
         drain_ms = int(variables_of(templates[0]["spec"]["containers"][0],
                                     {"apps.kubernetes.io/pod-index": "1"})["KEELSON_DRAIN_TIMEOUT_MS"])
+        self.assertGreater(self.nodes["minReadySeconds"], DNS_LAG_S)
         self.assertGreater(templates[0]["spec"]["terminationGracePeriodSeconds"] * 1000, drain_ms)
+
+    def test_1_every_pod_meets_the_level_restricted(self):
+        with open(os.path.join(TOOLS, "kubernetes", "restore.yaml"), encoding="utf-8") as file:
+            _, restore = yaml.safe_load_all(file)
+        for pod in (self.nodes["template"]["spec"], self.balancer["template"]["spec"], restore["spec"]):
+            context = pod["securityContext"]
+            self.assertEqual((context["runAsNonRoot"], context["seccompProfile"]), (True, {"type": "RuntimeDefault"}))
+            self.assertGreater(context["runAsUser"], 0)
+            for container in pod["containers"]:
+                own = container["securityContext"]
+                self.assertEqual((own["allowPrivilegeEscalation"], own["capabilities"]), (False, {"drop": ["ALL"]}))
 
     def write_names(self):
         """Writes the cluster's DNS names: each pod's address for its peers, and all pods' for the balancer."""
@@ -146,6 +163,8 @@ class Kubernetes(RealTest):
         pod = self.nodes["template"]["spec"]
         container = container or pod["containers"][0]
         variables = {**self.environment, **variables_of(container, {"apps.kubernetes.io/pod-index": str(index)})}
+        for name in variables.keys() & {"KEELSON_DRAIN_GRACE_MS", "KEELSON_DRAIN_TIMEOUT_MS"}:
+            variables[name] = int(variables[name]) // SPEEDUP
         data = os.path.join(self.children.folder, f"data-{index}")
         os.makedirs(data, exist_ok=True)
         shutil.chown(data, pod["securityContext"]["runAsUser"], pod["securityContext"]["fsGroup"])
@@ -170,7 +189,6 @@ class Kubernetes(RealTest):
             self.assertIsNone(node.process.poll(), f"{node} ended")
             return request(node.addresses["s3"], "GET", probe["path"]).status == 200
         wait_until(f"{node} is ready", is_ready, PATIENCE_S)
-        time.sleep(self.nodes["minReadySeconds"])
 
     def start_balancer(self):
         container = self.balancer["template"]["spec"]["containers"][0]
@@ -216,11 +234,12 @@ class Kubernetes(RealTest):
         self.assertEqual(request(LEADER, "PUT", "/stolen").status, 403)
         load = Load([kind(LEADER) for kind in kinds])
         with load:
-            for index in (3, 2, 1):  # As a StatefulSet does it.
+            for index in (3, 2, 1):  # As evictions do it, which do not wait for minReadySeconds.
                 self.replace(index)
                 before = load.counts()
                 wait_until("every client writes", lambda counts=before: load.failures() or all(
                     now - then >= 30 for now, then in zip(load.counts(), counts)), PATIENCE_S)
+        self.publication.join()
         self.assertEqual(load.failures(), [], load.told())
         print(f"\n  {load.told()}", flush=True)
         self.follow_the_page(load.clients)
@@ -294,8 +313,13 @@ class Kubernetes(RealTest):
         other = f"10.77.0.{10 + index}"
         run(*node.prefix, find_program("ip"), "address", "delete", f"{host}/24", "dev", "peers")
         run(*node.prefix, find_program("ip"), "address", "add", f"{other}/24", "dev", "peers")
-        node.addresses["raft"] = f"{other}:{port}"
-        self.write_names()
+        self.assertFalse(self.publication and self.publication.is_alive(), f"{node} ended before its peers had names")
+
+        def publish():
+            node.addresses["raft"] = f"{other}:{port}"
+            self.write_names()
+        self.publication = threading.Timer(DNS_LAG_S / SPEEDUP, publish)
+        self.publication.start()
         self.start_pod(index)
         self.wait_ready(index)
 
