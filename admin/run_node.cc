@@ -72,7 +72,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
     if (node.reason_to_stop()) return *node.reason_to_stop();
     return {};
   };
-  TRY(const bool serves, node.start());
+  TRY(const bool serves, node.start(hooks.on_waiting));
   if (!serves) return end();
   node.value_repair().name_keys_by(
       std::bind_front(admin::name_of_row, std::cref(env.clock), std::ref(node.coordinator())));

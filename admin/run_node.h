@@ -27,6 +27,8 @@ struct RunNodeHooks {
   std::function<std::optional<std::uint64_t>()> disk_size = {};
   // False leaves the admin port to a sibling. The node still answers its peers' admin calls.
   bool has_admin_port = true;
+  // Called when a node with a new directory begins to wait for a cluster, which may take for ever.
+  std::function<void()> on_waiting = {};
 };
 
 // Runs a node until env.stop_requested is set and then drains it within config.drain_timeout; a

@@ -212,7 +212,9 @@ class Reactor::SignalWatcher final : public Watcher {
       : reactor_(reactor), callback_(std::move(callback)) {
     sigemptyset(&set_);
     CHECK(sigaddset(&set_, signal) == 0);
-    CHECK(pthread_sigmask(SIG_BLOCK, &set_, nullptr) == 0);
+    sigset_t before;
+    CHECK(pthread_sigmask(SIG_BLOCK, &set_, &before) == 0);
+    was_blocked_ = sigismember(&before, signal) == 1;
     signalfd_ = signalfd(-1, &set_, SFD_NONBLOCK | SFD_CLOEXEC);
     CHECK(signalfd_ >= 0);
     watch_ = reactor_.watch(signalfd_, EPOLLIN, *this);
@@ -220,7 +222,7 @@ class Reactor::SignalWatcher final : public Watcher {
   ~SignalWatcher() {
     reactor_.forget(watch_);
     close(signalfd_);
-    pthread_sigmask(SIG_UNBLOCK, &set_, nullptr);
+    if (!was_blocked_) pthread_sigmask(SIG_UNBLOCK, &set_, nullptr);
   }
 
   void on_events(std::uint32_t) override {
@@ -232,6 +234,7 @@ class Reactor::SignalWatcher final : public Watcher {
   Reactor& reactor_;
   const std::function<void()> callback_;
   sigset_t set_;
+  bool was_blocked_ = false;
   int signalfd_ = -1;
   Watch watch_;
 };

@@ -50,8 +50,8 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
 
 Node::~Node() = default;
 
-Result<bool> Node::start() {
-  return Starter(*this).run();
+Result<bool> Node::start(const std::function<void()>& on_waiting) {
+  return Starter(*this).run(on_waiting);
 }
 
 std::vector<Error> Node::reload(const NodeConfig& renewed) {

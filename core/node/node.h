@@ -75,8 +75,8 @@ class Node : private raft::TransportHandler {
   // for a cluster, as long as it takes; false when env.stop_requested was set meanwhile, and there
   // is nothing to drain. Errors: invalid_argument (configuration, a directory of another node),
   // unavailable (an address that could not be listened on for config.listen_patience), corrupt,
-  // io_error, no_space.
-  Result<bool> start();
+  // io_error, no_space. `on_waiting` is called before that wait, if there is one.
+  Result<bool> start(const std::function<void()>& on_waiting = {});
 
   // Takes every secret and certificate of `renewed`. Each is taken or refused by itself. Returns an
   // error for each that stays as it was. REQUIRES: start() has returned true.

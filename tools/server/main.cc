@@ -13,6 +13,7 @@
 #include "tools/server/environment.h"
 #include "tools/server/serve.h"
 #include "tools/server/serve_options.h"
+#include "tools/server/service_manager.h"
 #include "tools/server/settings.h"
 #include "tools/server/start_failure.h"
 
@@ -94,6 +95,7 @@ int run(const std::vector<std::string>& arguments, const std::vector<std::string
 }  // namespace keelson::server
 
 int main(int argc, char** argv) {
+  keelson::server::hold_back_reloads();
   keelson::prefer_huge_pages();
   std::vector<std::string> environment;
   for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);

@@ -7,6 +7,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include "admin/console_files.h"
 #include "core/node/readiness.h"
@@ -197,14 +198,20 @@ void RealNodes::run_one(RunningNode& running,
   std::optional<TlsChance> chance;
   if (running.recorder) chance.emplace(env.random);
   TaskGroup fibers(env.scheduler);
+  bool is_accepted = false;
+  const auto accept = [&] {
+    if (!std::exchange(is_accepted, true) && on_accepted_) on_accepted_();
+  };
   const RunNodeHooks hooks{
       .on_started = [&](Node& node) {
         running.started = &node;
         if (running.recorder) running.recorder->on_started();
         if (const std::vector<Node*> started = serving(); !started.empty()) on_started(started);
+        accept();
       },
       .console = console_ ? &*console_ : nullptr,
-      .disk_size = [&running] { return size_of_disk(running.data_directory); }};
+      .disk_size = [&running] { return size_of_disk(running.data_directory); },
+      .on_waiting = accept};
   const auto ended = run_node(env, running.config, with_siblings(hooks, running, fibers));
   running.started = nullptr;
   running.has_ended = true;

@@ -45,6 +45,10 @@ class RealNodes {
   // The node has ended only because its recording begins anew with its next start.
   bool is_to_start_anew(std::size_t position) const;
 
+  // `on_accepted` is called once for each node: when it serves, or waits for a cluster. Its
+  // configuration and its directory are accepted by then.
+  void when_accepted(std::function<void()> on_accepted) { on_accepted_ = std::move(on_accepted); }
+
   // Starts every node, calls `on_started` when all serve, and returns when all have ended: by an
   // orderly stop after SIGTERM or SIGINT, or because one could not start, which ends the others
   // too.
@@ -83,6 +87,7 @@ class RealNodes {
   std::size_t core_ = 0;
   Deadline drained_by_ = Deadline::never();
   std::function<bool(const std::vector<Node*>&)> on_hangup_;
+  std::function<void()> on_accepted_;
   bool stop_requested_ = false;
   std::uint64_t hangups_ = 0;  // A newer one takes over from those that still try.
   Result<void> result_;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <cstdio>
 #include <deque>
 
@@ -10,6 +11,7 @@
 #include "tools/common/build_id.h"
 #include "tools/server/launch.h"
 #include "tools/server/real_nodes.h"
+#include "tools/server/service_manager.h"
 #include "tools/server/start_failure.h"
 
 namespace keelson::server {
@@ -50,6 +52,10 @@ void announce(const Node& node, EventLog& log, LogFormat log_format) {
   std::fputs(line.c_str(), stderr);
 }
 
+void report_start(EventLog& log) {
+  if (const auto told = notify_of_start(); !told) log.event("node", told.error().message);
+}
+
 // Runs a node on each core until all have ended.
 Result<void> serve_on_cores(const ServeOptions& options, const NodeConfig& config) {
   TRY(const DiskIo disk_io, parse_disk_io(options.disk_io));
@@ -62,8 +68,12 @@ Result<void> serve_on_cores(const ServeOptions& options, const NodeConfig& confi
                                        directory_of_core(options.data_dir, core), disk_io,
                                        log_format));
   }
+  std::atomic<std::size_t> accepted = 0;
   return run_on_threads(config.cores, [&](std::size_t core) {
     EventLog& log = loops[core].env(0).log;
+    loops[core].when_accepted([&] {
+      if (++accepted == config.cores) report_start(log);
+    });
     if (core == 0) log_warnings(options, config, loops[core].env(0));
     const auto on_started = [&](const std::vector<Node*>& started) {
       Node& node = *started.front();
@@ -85,6 +95,7 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
   TRY(nodes.add(config, options.data_dir, disk_io, log_format));
   EventLog& log = nodes.env(0).log;
   if (is_first) log_warnings(options, config, nodes.env(0));
+  if (is_first) nodes.when_accepted([&log] { report_start(log); });
   nodes.limit_clients();
   if (!options.record_directory.empty()) {
     const auto recorded = record(nodes, options);
@@ -116,6 +127,10 @@ Result<bool> serve_once(const ServeOptions& options, const NodeConfig& config, b
 Result<void> serve(const ServeOptions& options) {
   TRY(NodeConfig config, to_config(options));
   TRY(check_is_mounted(options.data_dir));
+  TRY(check_is_not_read_only("data-dir", options.data_dir));
+  if (!options.record_directory.empty()) {
+    TRY(check_is_not_read_only("record", options.record_directory));
+  }
   TRY(check_no_core_is_missing(options.data_dir, to_string(config.node_id), config.cores));
   if (config.cores > 1) return serve_on_cores(options, config);
   for (bool is_first = true;; is_first = false) {

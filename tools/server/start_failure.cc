@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <mntent.h>
+#include <sys/statvfs.h>
 
 #include <cstdio>
 #include <filesystem>
@@ -75,6 +76,19 @@ Result<void> check_is_mounted(const std::string& directory, const std::string& f
   return Error{ErrorCode::unavailable, "data-dir: " + directory + " has no data, and " + wanted +
                                            ", for which there is a disk in " + fstab +
                                            ", is not mounted yet"};
+}
+
+Result<void> check_is_not_read_only(const std::string& flag, const std::string& directory) {
+  std::error_code failure;
+  std::filesystem::path path = std::filesystem::absolute(directory, failure);
+  struct statvfs about = {};
+  // The directory may have to be created first.
+  while (statvfs(path.c_str(), &about) != 0 && path.has_relative_path()) path = path.parent_path();
+  if ((about.f_flag & ST_RDONLY) == 0) return {};
+  return Error{ErrorCode::io_error,
+               flag + ": " + directory +
+                   " is on a read-only file system. Under systemd, create the directory, and add "
+                   "it to ReadWritePaths with `systemctl edit keelson`"};
 }
 
 Result<void> check_is_not_restoring(const std::string& directory) {

@@ -26,6 +26,10 @@ ErrorCode code_of_unreadable(int error);
 Result<void> check_is_mounted(const std::string& directory, const std::string& fstab = "/etc/fstab",
                               const std::string& mounts = "/proc/self/mounts");
 
+// Checks that the directory of this flag is not on a read-only file system, as systemd makes most
+// of them for the service. Errors: io_error.
+Result<void> check_is_not_read_only(const std::string& flag, const std::string& directory);
+
 // Checks that no restore into this directory is unfinished. Errors: unavailable.
 Result<void> check_is_not_restoring(const std::string& directory);
 

@@ -39,7 +39,7 @@ constexpr Knob<Duration> kKeptAfterReader{"coordinator.kept_after_reader",
 
 }  // namespace
 
-Result<bool> Node::Starter::run() {
+Result<bool> Node::Starter::run(const std::function<void()>& on_waiting) {
   TRY(open());
   const auto listening =
       wait_to_listen(env_, config_.listen_patience, [this] { return listen_to_peers(); });
@@ -47,6 +47,7 @@ Result<bool> Node::Starter::run() {
   if (!listening) return listening.error();
   warn_of_loopback(env_.log, "raft", config_.raft_listen, node_.transport_->address());
   node_.joining_->seek_members();
+  if (on_waiting && directory_.identity().founders.empty()) on_waiting();
   TRY(const bool is_founded, found());
   if (!is_founded) {
     node_.joining_->stop();

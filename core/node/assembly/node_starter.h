@@ -12,7 +12,7 @@ class Node::Starter {
  public:
   explicit Starter(Node& node) : node_(node) {}
 
-  Result<bool> run();
+  Result<bool> run(const std::function<void()>& on_waiting);
 
  private:
   Result<void> open();

@@ -37,7 +37,7 @@ echo ready > {folder}/ready
 exec cat
 """
 
-# `restart` waits for the end, as the unit's Type=simple does, and not for the beginning.
+# `restart` waits for the end of the old process. Unlike systemd, it does not wait until the new one serves.
 SYSTEMCTL = """#!/bin/sh
 pid=/run/keelson.pid
 case "$*" in *keelson) ;; *) echo "systemctl $*: not known here" >&2; exit 1 ;; esac

@@ -1,0 +1,16 @@
+// What the server owes to a service manager such as systemd.
+#pragma once
+
+#include "core/base/result.h"
+
+namespace keelson::server {
+
+// Keeps SIGHUP from ending the process. It stays pending until a reactor takes it, so a reload
+// during a start is carried out afterwards. REQUIRES: the process has no other thread yet.
+void hold_back_reloads();
+
+// Says that the start has succeeded, as sd_notify(3) does. Without NOTIFY_SOCKET in the environment
+// it does nothing. Errors: io_error.
+Result<void> notify_of_start();
+
+}  // namespace keelson::server
