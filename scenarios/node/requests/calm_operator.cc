@@ -12,6 +12,11 @@ namespace {
 constexpr GroupId kKeptGroup(0);
 constexpr GroupId kLostGroup(1);
 
+// A repair leaves such data as it is, so every later one reports it again.
+bool is_about_kept_data(const recovery::Finding& finding) {
+  return finding.what == "record_lost";
+}
+
 }  // namespace
 
 bool CalmOperator::achieve(std::size_t number, const char* what, const NodeWork& work) {
@@ -107,10 +112,16 @@ void CalmOperator::demand_clean_repair() {
   achieve(1, "a healthy cluster did not begin a repair", [](Node& node, Deadline deadline) {
     return node.recovery().repairs().request(deadline).has_value();
   });
+  auto unreported = kept_;
   for (const recovery::Finding& finding : await_repair()) {
+    if (is_about_kept_data(finding) && unreported.erase({finding.kind, finding.name}) > 0) continue;
     context_.fail("requests", "a repair without cause",
                   fmt::format("the rows should agree, but a repair says of the {} {}: {} {}",
                               finding.kind, finding.name, finding.text, finding.item));
+  }
+  for (const auto& [kind, id] : unreported) {
+    context_.fail("requests", "kept data is gone",
+                  fmt::format("a repair kept the {} {}, but the next one lacks it", kind, id));
   }
   context_.run_for(std::chrono::seconds(1));  // A job that met the repair pauses for this long.
 }
@@ -151,7 +162,11 @@ void CalmOperator::lose_and_recover() {
   achieve(1, "a group with a good copy was not recovered", [](Node& node, Deadline deadline) {
     return node.recovery().recover({kLostGroup}, {NodeId(2)}, deadline).has_value();
   });
-  if (!await_repair().empty()) context_.report.reached("requests: a repair had findings");
+  const std::vector<recovery::Finding> findings = await_repair();
+  if (!findings.empty()) context_.report.reached("requests: a repair had findings");
+  for (const recovery::Finding& finding : findings) {
+    if (is_about_kept_data(finding)) kept_.emplace(finding.kind, finding.name);
+  }
 }
 
 }  // namespace keelson::scenarios::requests

@@ -2,6 +2,10 @@
 // world, and fail the run if the cluster does not follow.
 #pragma once
 
+#include <set>
+#include <string>
+#include <utility>
+
 #include "core/recovery/repairs.h"
 #include "scenarios/node/workloads/operator_calls.h"
 
@@ -18,7 +22,7 @@ class CalmOperator {
   void maintain();
   // Splits a shard at a stored row, and gives one half to the other group.
   void move_rows();
-  // Runs a repair, which must find nothing.
+  // Runs a repair. It must find what the repair after a loss has kept, and nothing else.
   void demand_clean_repair();
 
   // --- a loss, in three steps. REQUIRES: there are three nodes, and the client asks n1. ---
@@ -41,6 +45,8 @@ class CalmOperator {
   RunContext& context_;
   Cluster& cluster_;
   sim::ChoiceStream& chance_ = context_.choices.stream("requests/operator");
+  // The kinds and ids of the tables and queues whose data is kept without a record.
+  std::set<std::pair<std::string, std::string>> kept_;
 };
 
 }  // namespace keelson::scenarios::requests
