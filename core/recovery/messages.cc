@@ -34,7 +34,8 @@ constexpr auto wire_form(Of<Replica>) {
       field(13, &Replica::missing), field(14, &Replica::applied),
       field(15, &Replica::lacks_entries), field(16, &Replica::is_examined),
       field(17, &Replica::log_start, &raft::LogStart::index),
-      field(18, &Replica::log_start, &raft::LogStart::term), field(19, &Replica::damaged_keys));
+      field(18, &Replica::log_start, &raft::LogStart::term), field(19, &Replica::damaged_keys),
+      field(20, &Replica::snapshots_owed));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(field(1, &NodeReport::id), field(2, &NodeReport::incarnation),

@@ -17,6 +17,17 @@ raft::LogStart position_of(const raft::StateLabel& label) {
   return {label.index, label.term};
 }
 
+std::vector<NodeId> snapshots_owed_by(const raft::Raft& core) {
+  std::vector<NodeId> members;
+  for (const NodeId id : core.configuration().nodes()) {
+    const raft::Progress* const progress = core.progress_of(id);
+    if (progress != nullptr && progress->state() == raft::Progress::State::snapshotting) {
+      members.push_back(id);
+    }
+  }
+  return members;
+}
+
 // Keeps the other members as learners, so that a machine which returns, or takes the name of a lost
 // one, gets its data and its vote by itself. The default group also has their addresses.
 std::map<NodeId, raft::Member> first_members(const Replica& own, const Options& options) {
@@ -110,7 +121,8 @@ Replica Recovery::describe(GroupId group) const {
           .applied = state_.applied_index(group),
           .lacks_entries = state_.applied_index(group) >= core.log_start().index &&
                            core.last_applicable() < core.last_log_index(),
-          .log_start = core.log_start()};
+          .log_start = core.log_start(),
+          .snapshots_owed = snapshots_owed_by(core)};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {

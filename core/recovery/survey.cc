@@ -39,6 +39,14 @@ bool is_being_created(const Survey& survey, GroupId group) {
   });
 }
 
+// The ends of the logs do not show every such replica: it may have a damaged entry that the leader
+// has cut, or entries that differ from the leader's.
+bool is_owed_snapshot(const Survey& survey, const Replica& replica) {
+  const Replica* const leader = survey.leader(replica.group);
+  return leader != nullptr && leader->term == replica.term &&
+         std::ranges::count(leader->snapshots_owed, replica.node) > 0;
+}
+
 }  // namespace
 
 void Survey::add(NodeReport report) {
@@ -72,7 +80,8 @@ bool Survey::is_lost(GroupId group) const {
   // Only a leader replaces a damaged state, and a learner cannot become one.
   const auto is_whole = [&](const Replica* one) {
     const bool may_lead = one->may_stand || best->configuration.is_voter(one->node);
-    return may_lead && one->has_data && !one->is_damaged && !is_outdated(*one);
+    const bool needs_snapshot = is_outdated(*one) || is_owed_snapshot(*this, *one);
+    return may_lead && one->has_data && !one->is_damaged && !needs_snapshot;
   };
   if (best != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
   return std::none_of(replicas.begin(), replicas.end(), [&](const Replica* replica) {

@@ -34,6 +34,8 @@ struct Replica {
   // Releases up to 0.8.0 leave these empty.
   raft::LogStart log_start = {};
   std::vector<Bytes> damaged_keys = {};  // It cannot read the values of these rows.
+  // Releases up to 0.9.0 leave this empty.
+  std::vector<NodeId> snapshots_owed = {};  // It leads, and its log cannot help these members.
 };
 
 struct NodeReport {
@@ -59,7 +61,7 @@ class Survey {
   std::vector<const Replica*> replicas_of(GroupId group) const;
 
   // True if no replica could win an election among the nodes that answered, or if each is damaged
-  // or outdated.
+  // or needs a snapshot, so that none can make one.
   bool is_lost(GroupId group) const;
   // True if only a snapshot can bring the replica up to date, so that any of its rows may be old.
   bool is_outdated(const Replica& replica) const;

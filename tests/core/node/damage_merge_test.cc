@@ -110,6 +110,20 @@ TEST(DamageMergeTest, AReplicaThatIsBehindGivesOnlyRowsThatHaveNotChanged) {
   EXPECT_THAT(bench.cluster.read_all({}, DamageBench::kLost), testing::ElementsAre("small-30"));
 }
 
+TEST(DamageMergeTest, AGroupIsRecoveredIfOnlyADamagedStateHasAnEntry) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.cluster.put("cat", 400);
+  bench.cluster.put("dog", 400);
+  bench.world.run_for(200ms);
+  bench.cluster.on(1, [](Env&, Node& node) { *node.raft().compact_now(); });
+  bench.stop();
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
+  for (const std::size_t node : {2, 3}) erase_in_log(bench, node, "cat");
+  ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
 TEST(DamageMergeTest, TheLogIsACopyOfTheRowsThatItHasWritten) {
   DamageBench bench(1);
   fill_state(bench);

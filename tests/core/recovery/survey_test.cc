@@ -47,6 +47,26 @@ TEST(SurveyTest, AGroupIsLostIfNoReplicaCouldWinAnElection) {
   EXPECT_TRUE(survey_of({voter(1, 1, 5), voter(2, 1, 5), sealed}).is_lost(kG0));
 }
 
+TEST(SurveyTest, AGroupIsLostIfItsDamagedLeaderOwesASnapshotToAllOthers) {
+  struct Case {
+    bool is_leader_damaged;
+    std::vector<NodeId> owed;
+    std::uint64_t term_of_n3;
+    bool is_lost;
+  };
+  const NodeId n2(2);
+  const NodeId n3(3);
+  for (const Case& one : {Case{true, {n2, n3}, 1, true}, Case{true, {n2}, 1, false},
+                          Case{false, {n2, n3}, 1, false}, Case{true, {n2, n3}, 2, false}}) {
+    std::vector reports{voter(1, 1, 9), voter(2, 1, 9), voter(3, one.term_of_n3, 9)};
+    Replica& leader = reports[0].replicas[0];
+    leader.is_leader = true;
+    leader.is_damaged = one.is_leader_damaged;
+    leader.snapshots_owed = one.owed;
+    EXPECT_EQ(survey_of(reports).is_lost(kG0), one.is_lost);
+  }
+}
+
 TEST(SurveyTest, AGroupIsNotLostWhileTheNodesStillAddIt) {
   constexpr GroupId kG1(1);
   const auto with_g1 = [&](NodeReport report, bool has_data) {
