@@ -62,6 +62,19 @@ void Doubts::remove(const kv::KeyRange& range) {
   }
 }
 
+void Doubts::note_all_prepared(const std::vector<kv::Row>& rows) {
+  for (const kv::Row& row : rows) {
+    const auto stamped = kv::decode_command(row.is_lost ? BytesView() : row.value.value);
+    if (const auto* const prepare =
+            stamped ? std::get_if<kv::Prepare>(&stamped->command) : nullptr) {
+      note_prepared(*prepare, kv::Timestamp(row.value.version));
+    } else {
+      add(range_of_key(row.key));
+    }
+  }
+  knows_all_prepared_ = true;
+}
+
 void Doubts::note_prepared(const kv::Prepare& prepare, kv::Timestamp at) {
   Transaction& known = transactions_[prepare.transaction] = {{}, at};
   for (const kv::Mutation& mutation : prepare.mutations) known.keys.push_back(mutation.key);
@@ -119,12 +132,14 @@ void Doubts::follow_end(const kv::StampedCommand& stamped, const Bytes& id, Byte
 
 void Doubts::add_writes_of(const kv::Command& command) {
   if (const Bytes* const id = ended_by(command)) {
+    const kv::KeyRange row = row_under(kv::kPreparedRows, *id);
     if (const auto known = transactions_.find(*id); known != transactions_.end()) {
       for (const Bytes& key : known->second.keys) add(range_of_key(key));
-    } else {
+      add(row);
+    } else if (!knows_all_prepared_ || intersects(row)) {
       has_unknown_writes_ = true;
+      add(row);
     }
-    add(row_under(kv::kPreparedRows, *id));
     if (std::holds_alternative<kv::Decide>(command)) add(row_under(kv::kRecordRows, *id));
     return;
   }

@@ -35,6 +35,9 @@ class Doubts {
   void add(const kv::KeyRange& range);
   void remove(const kv::KeyRange& range);
 
+  // Takes the rows of all transactions that are open now. The end of any other one writes no data,
+  // unless its row is in doubt.
+  void note_all_prepared(const std::vector<kv::Row>& rows);
   // Takes a transaction that the replica has prepared, from its row.
   void note_prepared(const kv::Prepare& prepare, kv::Timestamp at);
   // Takes the next command of the log, with the result that this replica got.
@@ -54,6 +57,7 @@ class Doubts {
   std::map<Bytes, Bytes> ranges_;  // These are disjoint. An empty end is no end.
   std::set<Bytes> keys_;
   std::map<Bytes, Transaction> transactions_;
+  bool knows_all_prepared_ = false;
   bool has_unknown_writes_ = false;
 };
 

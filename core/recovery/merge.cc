@@ -149,10 +149,7 @@ Result<void> Merge::store_gaps(Doubts gaps, std::uint64_t version) {
 Result<void> Merge::replay(raft::LogIndex last, const std::vector<NodeId>& donors) {
   TRY(const std::vector<kv::Row> prepared,
       state_.scan(group_, kv::kPreparedRows, kv::end_of(kv::kPreparedRows), SIZE_MAX));
-  for (const kv::Row& row : prepared) {
-    TRY(const kv::StampedCommand stamped, kv::decode_command(row.value.value));
-    doubts_.note_prepared(std::get<kv::Prepare>(stamped.command), kv::Timestamp(row.value.version));
-  }
+  doubts_.note_all_prepared(prepared);
   while (follows_log() && at_.index < std::min(last, core_.last_log_index())) {
     Result<raft::Entry> entry = core_.log_entry(at_.index.next());
     if (!core_.log().has_intact(entry->index)) {
@@ -286,16 +283,27 @@ Result<void> Merge::take_rows(NodeId donor) {
   if (other.index == raft::LogIndex() || !has_same_history) return {};
   Doubts wanted(doubts_.ranges());
   for (const kv::KeyRange& range : theirs.missing) wanted.remove(range);
-  for (const kv::KeyRange& range : written_since(other.index)) wanted.remove(range);
+  if (wanted.is_empty()) return {};
+  TRY(const std::vector<kv::KeyRange> outdated, outdated_at(donor, theirs));
+  for (const kv::KeyRange& range : outdated) wanted.remove(range);
   for (const kv::KeyRange& range : wanted.ranges()) TRY(take_range(donor, other, range));
   return {};
 }
 
-// Returns the keys for which a replica at this index may have an old value.
-std::vector<kv::KeyRange> Merge::written_since(raft::LogIndex index) const {
-  Doubts written;
-  while (index < at_.index) {
-    index = index.next();
+// Returns the keys for which the donor may have an old value. The end of a transaction names no
+// keys, so they come from the transactions that the donor has open.
+Result<std::vector<kv::KeyRange>> Merge::outdated_at(NodeId donor, const Reply& its_doubts) {
+  if (its_doubts.at.index >= at_.index) return std::vector<kv::KeyRange>();
+  Doubts written(its_doubts.missing);
+  std::vector<kv::Row> prepared;
+  const auto keep = [&](const kv::KeyRange&, const std::vector<kv::Row>& rows) {
+    prepared.insert(prepared.end(), rows.begin(), rows.end());
+    return Result<void>();
+  };
+  TRY(read_rows(donor, its_doubts.at, {Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)},
+                keep));
+  written.note_all_prepared(prepared);
+  for (auto index = its_doubts.at.index.next(); index <= at_.index; index = index.next()) {
     if (!follows_log() || index <= core_.log_start().index) return std::vector<kv::KeyRange>(1);
     const raft::Entry& entry = core_.log_entry(index);
     if (entry.kind != raft::EntryKind::command) continue;
@@ -306,9 +314,8 @@ std::vector<kv::KeyRange> Merge::written_since(raft::LogIndex index) const {
   return written.has_unknown_writes() ? std::vector<kv::KeyRange>(1) : written.ranges();
 }
 
-Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range) {
-  // Each may have 1 MiB.
-  static constexpr Knob<std::size_t> kRowsAtOnce{"recovery.merge.rows_at_once", 8, 1};
+Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state,
+                               const kv::KeyRange& range) {
   // A donor that is ahead tells only of the rows that have not changed since. A transaction may
   // write a row later than its version says.
   const auto is_unchanged = [this](const kv::Row& row) {
@@ -316,19 +323,28 @@ Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state, kv
     return kv::Timestamp(row.value.version) <= memory.clock.last &&
            memory.locks.writer_of(row.key, kv::Timestamp(UINT64_MAX)) == nullptr;
   };
+  const auto take_part = [&](const kv::KeyRange& part,
+                             const std::vector<kv::Row>& rows) -> Result<void> {
+    if (its_state.index <= at_.index) return take(part, rows);
+    for (const kv::Row& row : rows) {
+      if (is_unchanged(row)) TRY(take(range_of_key(row.key), {row}));
+    }
+    return {};
+  };
+  return read_rows(donor, its_state, range, take_part);
+}
+
+Result<void> Merge::read_rows(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range,
+                              const VisitRows& visit) {
+  // Each may have 1 MiB.
+  static constexpr Knob<std::size_t> kRowsAtOnce{"recovery.merge.rows_at_once", 8, 1};
   while (true) {
     TRY(const Reply reply, call_(donor, {RowsRequest{group_, range, kRowsAtOnce()}}));
     if (reply.at != its_state) {
       return Error{ErrorCode::unavailable, to_string(donor) + " takes part in another recovery"};
     }
     const Bytes end = reply.rows.size() < kRowsAtOnce() ? range.to : reply.rows.back().key + '\0';
-    if (its_state.index <= at_.index) {
-      TRY(take({range.from, end}, reply.rows));
-    } else {
-      for (const kv::Row& row : reply.rows) {
-        if (is_unchanged(row)) TRY(take(range_of_key(row.key), {row}));
-      }
-    }
+    TRY(visit({range.from, end}, reply.rows));
     if (end == range.to) return {};
     range.from = end;
   }

@@ -48,6 +48,9 @@ class Merge {
                       const std::function<bool(BytesView key)>& holds_data);
 
  private:
+  // Gets all rows of one part of a range.
+  using VisitRows = std::function<Result<void>(const kv::KeyRange&, const std::vector<kv::Row>&)>;
+
   bool follows_log() const;
   Result<void> replay(raft::LogIndex last, const std::vector<NodeId>& donors);
   Result<void> apply(const raft::Entry& entry);
@@ -58,8 +61,10 @@ class Merge {
   Result<void> store_gaps(Doubts gaps, std::uint64_t version);
   Result<void> take(const kv::KeyRange& range, const std::vector<kv::Row>& rows);
   Result<void> take_rows(NodeId donor);
-  Result<void> take_range(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range);
-  std::vector<kv::KeyRange> written_since(raft::LogIndex index) const;
+  Result<void> take_range(NodeId donor, const raft::LogStart& its_state, const kv::KeyRange& range);
+  Result<std::vector<kv::KeyRange>> outdated_at(NodeId donor, const Reply& its_doubts);
+  Result<void> read_rows(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range,
+                         const VisitRows& visit);
 
   const GroupId group_;
   const raft::Raft& core_;

@@ -25,6 +25,22 @@ void fill_state(DamageBench& bench) {
   bench.settle();
 }
 
+// Sends one step of a transaction to the group, as a coordinator does.
+void send_step(DamageBench& bench, kv::Command step) {
+  bench.cluster.on(1, [&](Env& env, Node& node) {
+    const kv::Timestamp now = node.coordinator().now();
+    if (auto* const prepare = std::get_if<kv::Prepare>(&step)) prepare->begun = now;
+    EXPECT_TRUE(
+        node.coordinator().client().command(GroupId(0), step, now, Deadline::in(env.clock, 3s)));
+  });
+  bench.world.run_for(100ms);
+}
+
+void open_transaction(DamageBench& bench, const Bytes& id) {
+  const Bytes key = api::s3::object_record_key(DamagedCluster::kBucket, "small-05");
+  send_step(bench, kv::Prepare{id, GroupId(0), {GroupId(0)}, {}, 1min, {}, {{key, std::nullopt}}});
+}
+
 TEST(DamageMergeTest, ReplicasThatHaveSavedAtDifferentIndexesLoseNothing) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     SCOPED_TRACE(seed);
@@ -108,6 +124,27 @@ TEST(DamageMergeTest, AReplicaThatIsBehindGivesOnlyRowsThatHaveNotChanged) {
   EXPECT_FALSE(bench.heals());
   ASSERT_TRUE(bench.heals_by_recovery());
   EXPECT_THAT(bench.cluster.read_all({}, DamageBench::kLost), testing::ElementsAre("small-30"));
+}
+
+TEST(DamageMergeTest, AReplicaThatHasMissedTheEndOfATransactionGivesItsOtherRows) {
+  for (const bool is_open : {true, false}) {
+    DamageBench bench(3);
+    fill_state(bench);
+    if (is_open) open_transaction(bench, "the-transaction");
+    bench.settle();
+    bench.cluster.nodes().machine(3).crash();
+    send_step(bench, kv::Finish{"the-transaction", {}});
+    for (const std::size_t node : {1, 2}) {
+      bench.cluster.on(node, [](Env&, Node& its_node) { CHECK(its_node.state().make_durable()); });
+    }
+    bench.stop();
+    for (const std::size_t node : {1, 2, 3}) {
+      erase_page_with(bench, node, bench.cluster.objects().at(node < 3 ? "small-30" : "small-50"));
+      bench.erase(node, "state/state.db-wal", 0, 32);
+    }
+    ASSERT_TRUE(bench.heals_by_recovery());
+    bench.cluster.read_all(bench.all_objects(), "");
+  }
 }
 
 TEST(DamageMergeTest, AGroupIsRecoveredIfOnlyADamagedStateHasAnEntry) {

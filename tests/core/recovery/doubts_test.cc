@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/kv/command_summary.h"
+#include "core/kv/rows.h"
 
 namespace keelson::recovery {
 namespace {
@@ -67,6 +68,32 @@ TEST(DoubtsTest, ADoubtfulTransactionStrikesAgainWhenItEnds) {
   EXPECT_FALSE(doubts.has_unknown_writes());
   doubts.add_writes_of(kv::Finish{"unknown", kv::Timestamp(4)});
   EXPECT_TRUE(doubts.has_unknown_writes());
+}
+
+TEST(DoubtsTest, TheEndOfATransactionWritesOnlyTheKeysOfItsRow) {
+  const Bytes row = Bytes(kv::kPreparedRows) + "t";
+  const kv::Row whole{row, {kv::encode_command(transaction_on("a", "x")), 3}};
+  const kv::Row lost{row, {"", 3}, /*is_lost=*/true};
+  struct Case {
+    const char* name;
+    std::vector<kv::KeyRange> missing;
+    std::vector<kv::Row> prepared;
+    bool writes_x;
+    bool has_unknown_writes;
+  };
+  const Case cases[] = {{"it is open", {}, {whole}, true, false},
+                        {"it has ended before", {}, {}, false, false},
+                        {"its row is missing", {range_of_key(row)}, {}, false, true},
+                        {"its value is lost", {}, {lost}, false, true}};
+  for (const kv::Command& end : {kv::Command(kv::Finish{"t", {}}), kv::Command(kv::Decide{"t"})}) {
+    for (const Case& one : cases) {
+      Doubts doubts(one.missing);
+      doubts.note_all_prepared(one.prepared);
+      for (int copy = 0; copy < 2; ++copy) doubts.add_writes_of(end);
+      EXPECT_EQ(doubts.keys().contains("x"), one.writes_x) << one.name;
+      EXPECT_EQ(doubts.has_unknown_writes(), one.has_unknown_writes) << one.name;
+    }
+  }
 }
 
 TEST(DoubtsTest, ASummaryNamesTheKeysOfItsCommand) {
