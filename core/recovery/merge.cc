@@ -166,7 +166,8 @@ Result<void> Merge::apply(const raft::Entry& entry) {
   if (!is_current() || core_.leader()) {
     return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group_)};
   }
-  TRY(const std::vector<Bytes> results, state_.apply({{group_, entry}}));
+  TRY(const std::vector<Bytes> results,
+      state_.set_aside_state().note_write(state_.apply({{group_, entry}})));
   at_ = {entry.index, entry.term};
   if (entry.kind != raft::EntryKind::command || doubts_.is_empty()) return {};
   if (const auto stamped = kv::decode_command(entry.data)) doubts_.follow(*stamped, results.at(0));

@@ -34,6 +34,10 @@ Result<std::vector<kv::KeyRange>> Salvage::run(GroupId group, Work work, Deadlin
   fibers_.spawn("salvage", [this, group, work = std::move(work)] {
     auto done = begin_merge(group);
     if (done && work) done = work(merges_.at(group));
+    // If the new database is damaged, too, the next start makes another and keeps the old one.
+    if (const auto& failure = state_.set_aside_state().write_failure()) {
+      raft_.end_with_damaged_state(*failure);
+    }
     if (done) {
       result_ = merges_.at(group).lost();
     } else {
@@ -59,10 +63,7 @@ Result<void> Salvage::begin_merge(GroupId group) {
   if (is_needed(group)) {
     SOMETIMES(env_.marks, "recovery: rows were salvaged");
     TRY(unsure, unsure_rows(group));
-    const auto saved = state_.set_aside_state().salvage(group, unsure ? &*unsure : nullptr);
-    // The new database is damaged, too. The next start makes another, and keeps the old one.
-    if (!saved && saved.error().code == ErrorCode::corrupt) restart_soon();
-    TRY(saved);
+    TRY(state_.set_aside_state().salvage(group, unsure ? &*unsure : nullptr));
     missing = state_.set_aside_state().missing(group);
   }
   if (!missing) return Error{ErrorCode::io_error, "the saved rows cannot be read"};

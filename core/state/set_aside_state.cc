@@ -162,9 +162,10 @@ Result<std::optional<raft::LogIndex>> StateStore::SetAside::oldest(GroupId group
 }
 
 Result<void> StateStore::SetAside::write(const std::function<Result<void>()>& work) {
-  TRY(GrowingWriter(parts_.env.disk, parts_.writer, &parts_.durability.lock).in_transaction(work));
+  TRY(note_write(
+      GrowingWriter(parts_.env.disk, parts_.writer, &parts_.durability.lock).in_transaction(work)));
   const FiberLock::Hold one_at_a_time(parts_.durability.lock);
-  return parts_.has_long_wal() ? parts_.shorten_files() : Result<void>();
+  return parts_.has_long_wal() ? note_write(parts_.shorten_files()) : Result<void>();
 }
 
 // The rows go into a store that is listed as garbage until the last transaction, so that a crash
@@ -190,14 +191,14 @@ Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
   TRY(write([&] { return run_for_store(writer, sql::kAddGarbage, row.store); }));
   GroupClock clock;
   TRY(const std::vector<KeyRange> ranges, copy_rows(old, group, row.store, unsure, clock));
-  return install(group, row, [&]() -> Result<void> {
+  return note_write(install(group, row, [&]() -> Result<void> {
     for (const auto& [number, token, outcome] : tokens) {
       TRY(writer.put_token(row.store, number, token, outcome));
     }
     TRY(writer.put(row.store, kClockRow, 0, encode(clock)));
     TRY(writer.put(row.store, kMissingRangesRow, 0, packed(ranges)));
     return run_for_store(writer, sql::kDropGarbage, row.store);
-  });
+  }));
 }
 
 // Returns the ranges in which rows are missing.
@@ -308,7 +309,7 @@ Result<void> StateStore::SetAside::replace_rows(GroupId group, raft::LogIndex in
                                                 const std::vector<Row>& rows) {
   CHECK(index > raft::LogIndex());
   CHECK(!range.contains(kClockRow) && !range.contains(kMissingRangesRow));
-  TRY(parts_.saver.make_room());
+  TRY(note_write(parts_.saver.make_room()));
   const FiberLock::Hold applying(parts_.applied.lock);
   if (parts_.group(group).label.index != index) {
     return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group)};
@@ -333,7 +334,7 @@ Result<void> StateStore::SetAside::replace_rows(GroupId group, raft::LogIndex in
 
 Result<void> StateStore::SetAside::add_row(GroupId group, const Row& row) {
   CHECK(is_user_key(row.key));
-  TRY(parts_.saver.make_room());
+  TRY(note_write(parts_.saver.make_room()));
   const FiberLock::Hold applying(parts_.applied.lock);
   const GroupState& state = parts_.group(group);
   StoreRows own(parts_.reader, state.store);

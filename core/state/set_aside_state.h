@@ -82,6 +82,17 @@ class StateStore::SetAside {
                             const std::vector<Row>& rows);
   // Adds another replica's row to a salvaged group, unless it has a later version of it.
   Result<void> add_row(GroupId group, const Row& row);
+  // Takes the result of a recovery's write to the state in use, and returns it. Never suspends.
+  template <typename T>
+  Result<T> note_write(Result<T> result) {
+    if (!result &&
+        (result.error().code == ErrorCode::io_error || result.error().code == ErrorCode::corrupt)) {
+      write_failure_ = result.error();
+    }
+    return result;
+  }
+  // With one, the node must end: its state may refuse all writes, or have half of an entry.
+  const std::optional<Error>& write_failure() const { return write_failure_; }
 
  private:
   // REQUIRES: `reading_` is held while the result is used.
@@ -96,6 +107,7 @@ class StateStore::SetAside {
 
   Parts& parts_;
   bool is_kept_ = false;
+  std::optional<Error> write_failure_;
   FiberLock reading_;
   std::unique_ptr<SetAsideFiles> old_;
   std::map<std::string, std::map<GroupId, std::vector<KeyRange>>> examined_;  // By suffix.

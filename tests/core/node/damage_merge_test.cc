@@ -175,6 +175,20 @@ TEST(DamageMergeTest, TheLogIsACopyOfTheRowsThatItHasWritten) {
   bench.cluster.read_all(bench.all_objects(), "");
 }
 
+TEST(DamageMergeTest, ASyncThatFailsInARecoveryCostsOnlyARestart) {
+  for (const char* const file : {"state/DURABLE", "state/state.db-wal"}) {
+    SCOPED_TRACE(file);
+    DamageBench bench(1);
+    fill_state(bench);
+    bench.stop();
+    bench.erase(1, "state/state.db-wal", 0, 32);
+    bench.cluster.start();
+    bench.cluster.disk(1).fail_next(sim::DiskOperation::sync, 1, file);
+    ASSERT_TRUE(bench.heals());
+    bench.cluster.read_all(bench.all_objects(), "");
+  }
+}
+
 TEST(DamageMergeTest, ALostVersionCanBeReplaced) {
   DamageBench bench(1);
   const Bytes enabled =
