@@ -111,6 +111,9 @@ class LogReader {
 
   // After read() has failed, returns the earlier segment with which the log begins, or 0.
   std::uint32_t missing_begin() const { return missing_begin_; }
+  bool has_found_damage_in(std::uint32_t segment) const {
+    return log_.damaged_segments.contains(segment);
+  }
   const Result<void>& outline_error() const { return outline_error_; }
 
  private:
@@ -356,6 +359,25 @@ class LogReader {
   Bytes last_written_;
 };
 
+// A loss of power may undo the removal of the oldest segment, but not that of its outline. If the
+// later segments do not need it, its damage is no reason to refuse. Otherwise this returns
+// `refusal`.
+Result<std::optional<RecoveredLog>> read_without_oldest(Env& env, const WalOptions& options,
+                                                        std::uint32_t oldest, std::uint32_t newest,
+                                                        const Error& refusal, Deadline deadline) {
+  LogReader reader(env, options, deadline);
+  auto log = reader.read(oldest + 1, newest);
+  if (!log) TRY(reader.outline_error());
+  if (!log && log.error().code != ErrorCode::corrupt) return log;
+  if (!log || !*log) return refusal;
+  // The state may refer to large values in it.
+  TRY(env.disk.rename(wal_format::segment_path(oldest), wal_format::kept_segment_path(oldest),
+                      deadline));
+  TRY(env.disk.sync_directory("wal", deadline));
+  env.log.event("wal", fmt::format("segment {} is damaged, and no longer needed", oldest));
+  return log;
+}
+
 }  // namespace
 
 Result<std::optional<RecoveredLog>> recover_log(Env& env, const WalOptions& options,
@@ -369,11 +391,17 @@ Result<std::optional<RecoveredLog>> recover_log(Env& env, const WalOptions& opti
     if (newest > (segments.empty() ? 0 : *segments.rbegin())) segments.insert(newest);
   }
   if (segments.empty()) return std::optional<RecoveredLog>();
+  const std::uint32_t oldest = *segments.begin();
+  const std::uint32_t newest = *segments.rbegin();
   LogReader reader(env, options, deadline);
-  auto log = reader.read(*segments.begin(), *segments.rbegin());
+  auto log = reader.read(oldest, newest);
   if (!log) TRY(reader.outline_error());
-  if (log || reader.missing_begin() == 0 || !options.keeps_outlines) return log;
-  return LogReader(env, options, deadline).read(reader.missing_begin(), *segments.rbegin());
+  if (log || log.error().code != ErrorCode::corrupt || !options.keeps_outlines) return log;
+  if (reader.missing_begin() != 0) {
+    return LogReader(env, options, deadline).read(reader.missing_begin(), newest);
+  }
+  if (oldest == newest || !reader.has_found_damage_in(oldest)) return log;
+  return read_without_oldest(env, options, oldest, newest, log.error(), deadline);
 }
 
 }  // namespace keelson::storage

@@ -99,6 +99,27 @@ TEST_F(WalOutlineTest, DamageWithoutAnOutlineIsRefused) {
   EXPECT_EQ(run().error().code, ErrorCode::corrupt);
 }
 
+TEST_F(WalOutlineTest, ARemovedSegmentMayComeBackDamagedAndWithoutItsOutline) {
+  const char* const last_removed = "wal/00000004.log";
+  const Bytes segment = whole_.files.at(last_removed);
+  ASSERT_TRUE(run([](Wal& wal) {
+    wal.end_segment();
+    wal.compact(GroupId(0), {raft::LogIndex(5), raft::Term(5)});
+    *wal.remove_unneeded(Deadline::never());
+  }));
+  written_ = *run();
+  whole_ = node_.disk().visible_content();
+  ASSERT_TRUE(whole_.files.emplace(last_removed, segment).second);
+  for (std::size_t at = 0; at < segment.size(); ++at) {
+    change(last_removed, at, 0x55);
+    const auto found = run();
+    ASSERT_TRUE(found) << at << ": " << found.error().message;
+    EXPECT_EQ(*found, written_);
+    EXPECT_FALSE(node_.disk().read_visible(last_removed));
+    EXPECT_TRUE(node_.disk().read_durable("wal/kept-00000004"));
+  }
+}
+
 TEST_F(WalOutlineTest, TheScrubFindsDamageAndACutRemovesIt) {
   for (const char* const path : {kSegment, kOutline, "wal/00000004.log"}) {
     node_.disk().fill(whole_);
