@@ -109,7 +109,8 @@ class StagedWorkload : public Workload {
     while (number == 1 && !is_settled_) {
       env.scheduler.sleep_for(std::chrono::milliseconds(50));
       if (!options_.draws_only_at_work) chance.begin_item();
-      if (!is_settling_) continue;
+      // A write of another client could take effect after the last look.
+      if (!is_settling_ || working_ > 1) continue;
       is_settled_ = look_at_all(client);
       last_failure_ = is_settled_ ? "" : last_failure_of(client.protocol);
     }
