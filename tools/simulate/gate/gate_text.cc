@@ -133,7 +133,9 @@ std::string say_seeds(const Summary& all, const std::string& outcome) {
 }
 
 std::string say_whole_seeds(const Summary& all, const GateReport& report, ExitCode code) {
-  const Summary whole = without_walk(all, report);
+  const Summary* const walk = walk_of(report);
+  // Otherwise more seeds could be broken than the line has.
+  const Summary whole = walk != nullptr && walk->has_failed() ? all : without_walk(all, report);
   return say_seeds(whole, bound(whole, report, code));
 }
 
