@@ -28,7 +28,7 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
       env_{clock_,      env.network, env.disk,           env.random, env.scheduler,
            env.workers, env.process, env.stop_requested, env.log,    env.marks},
       config_(std::move(config)),
-      secrets_(std::make_unique<NodeSecrets>(clock_, config_)),
+      secrets_(std::make_unique<NodeSecrets>(env.clock, config_)),
       observer_(observer),
       request_memory_(std::make_unique<api::RequestMemory>(env.scheduler, metrics_,
                                                            config_.request_memory_bytes)),

@@ -14,7 +14,8 @@ namespace keelson {
 
 class NodeSecrets {
  public:
-  // The references outlive this object.
+  // The references outlive this object. `clock` is the machine's: the majority's date needs a
+  // session, so no session may need that date.
   NodeSecrets(const Clock& clock, const NodeConfig& config);
 
   // Errors: invalid_argument (a certificate cannot be used).
