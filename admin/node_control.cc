@@ -69,6 +69,9 @@ NodeStatus NodeControl::node_status() const {
   status.disk_problems = node_.disk_problems();
   status.rolled_back_ms = node_.rollback().noticed_ms();
   status.groups_before_rollback = node_.groups_before_rollback();
+  status.obstacle_to_resuming = node_.obstacle_to_resuming();
+  status.resumed_from_ms = node_.resumed_from_ms();
+  status.parted_peers = node_.parted_peers();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},
       {"clients", node_.certificate()},

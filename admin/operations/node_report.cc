@@ -93,6 +93,8 @@ std::string NodeReport::encode() const {
   for (const auto& [node, cluster] : foreign_peers) foreign[to_string(node)] = cluster;
   json::object urls;
   for (const auto& [name, url] : listeners) urls[name] = url;
+  json::array parted;
+  for (const NodeId node : parted_peers) parted.emplace_back(to_string(node));
   return json::serialize(json::object{
       {"id", to_string(id)},
       {"version", version},
@@ -102,6 +104,9 @@ std::string NodeReport::encode() const {
       {"is_draining", is_draining},
       {"wall_ms", wall_ms},
       {"rolled_back_ms", rolled_back_ms ? json::value(*rolled_back_ms) : json::value()},
+      {"resumed_from_ms", resumed_from_ms ? json::value(*resumed_from_ms) : json::value()},
+      {"obstacle_to_resuming", obstacle_to_resuming},
+      {"parted_peers", std::move(parted)},
       {"disk_size", disk_size ? json::value(*disk_size) : json::value()},
       {"certificate_ends", std::move(ends)},
       {"foreign_peers", std::move(foreign)},
@@ -129,6 +134,9 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   };
   if (is_told("disk_free")) report.disk_free = number_in(said, "disk_free");
   if (is_told("rolled_back_ms")) report.rolled_back_ms = number_in(said, "rolled_back_ms");
+  if (is_told("resumed_from_ms")) report.resumed_from_ms = number_in(said, "resumed_from_ms");
+  report.obstacle_to_resuming = text_in(said, "obstacle_to_resuming");
+  report.parted_peers = nodes_of(said.if_contains("parted_peers"));
   if (is_told("disk_size")) report.disk_size = number_in(said, "disk_size");
   if (const json::object* const ends = object_of(said, "certificate_ends")) {
     for (const auto& field : *ends) {

@@ -47,6 +47,17 @@ std::string key_of(const Reason& reason) {
                      reason.group ? to_string(*reason.group) : "");
 }
 
+void describe_images(const NodeReports& reports, json::object& body) {
+  std::optional<std::int64_t> resumed_ms;
+  for (const auto& [node, report] : reports) {
+    if (report) resumed_ms = std::max(resumed_ms, report->resumed_from_ms);
+  }
+  if (resumed_ms) body["recovered_to"] = api::iso_date(*resumed_ms);
+  json::array diverged;
+  for (const NodeId node : diverged_nodes(reports)) diverged.emplace_back(to_string(node));
+  if (!diverged.empty()) body["diverged"] = std::move(diverged);
+}
+
 }  // namespace
 
 Overview::Overview(const Clock& clock, const ClusterView& view, ClusterControl& control,
@@ -98,6 +109,9 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                                      .is_joint = group.is_joint};
   }
   report.rolled_back_ms = node.rolled_back_ms;
+  report.obstacle_to_resuming = node.obstacle_to_resuming;
+  report.resumed_from_ms = node.resumed_from_ms;
+  report.parted_peers = node.parted_peers;
   for (auto& [id, group] : report.groups) {
     group.awaits_admission = std::ranges::count(node.groups_before_rollback, id) > 0;
   }
@@ -251,8 +265,10 @@ std::string Overview::describe(const Caller& caller, Deadline deadline) {
     }
     nodes.push_back(std::move(entry));
   }
-  return json::serialize(json::object{
-      {"well", reasons.empty()}, {"reasons", std::move(why)}, {"nodes", std::move(nodes)}});
+  json::object body{
+      {"well", reasons.empty()}, {"reasons", std::move(why)}, {"nodes", std::move(nodes)}};
+  describe_images(reports, body);
+  return json::serialize(body);
 }
 
 }  // namespace keelson::admin

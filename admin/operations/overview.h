@@ -3,12 +3,14 @@
 // "Well" means that every group survives the loss of any one node: operators wait for it before
 // they stop the next machine. Only a cluster that has a single node is exempt.
 //
-//   {well, reasons:[{code, text, node?, group?, since}],
+//   {well, reasons:[{code, text, node?, group?, since}], recovered_to?, diverged?:[NODE],
 //    nodes:[{id, version, disk_free, disk_size, draining, seen_by:{NODE: ms or null},
 //            rolled_back_at?, listeners?:{"admin", "s3", "dynamodb", "sqs", "shared": URL}}]}
 //
 // A node that does not answer has null for all that only it can tell, and the listeners that it
-// told of last.
+// told of last. `recovered_to` is the date of the last write that the cluster kept when it
+// recovered from images by itself. `diverged` lists the nodes that have that reason, and those that
+// would have it if they were members.
 //
 // Every node is asked at once; each says how it is and whom it reaches. Reasons, the worst first:
 //
@@ -17,6 +19,7 @@
 //   no_writes     the group cannot be written: only with full disks would there be a majority
 //   damage        the node has found no good copy of some values, or its state is damaged
 //   rollback      the node's disk was rolled back, and a group has not admitted it again yet
+//   diverged      the node was refused: the cluster has gone on from images that are older than it
 //   foreign       the node was refused: its data directory is of another cluster
 //   keys          the node has no access keys, although the cluster or another node requires them
 //   secrets       the node's last reload has failed, or it accepts other secrets than its peers
@@ -37,6 +40,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -76,6 +80,9 @@ struct NodeReport {
   std::string key_problem = {};
   std::vector<std::string> disk_problems = {};
   std::optional<std::int64_t> rolled_back_ms = {};
+  std::string obstacle_to_resuming = {};  // These three are as in NodeStatus.
+  std::optional<std::int64_t> resumed_from_ms = {};
+  std::vector<NodeId> parted_peers = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);
@@ -93,6 +100,9 @@ GroupIndexes decode_indexes(std::string_view text);
 using NodeReports = std::map<NodeId, std::optional<NodeReport>>;
 // The newest entry of each group that any node knows to be committed.
 GroupIndexes latest_commits(const NodeReports& reports);
+
+// Returns the nodes that any other refuses because they are of another timeline.
+std::set<NodeId> diverged_nodes(const NodeReports& reports);
 
 // Returns every group that this node or a report names, with the voters that its leader or its most
 // advanced replica tells. This node's own record is empty or outdated if it has no replica.

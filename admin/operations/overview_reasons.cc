@@ -204,10 +204,42 @@ void judge_rollback(const NodeReport& node, std::vector<Reason>& reasons) {
       {.code = "rollback",
        .text = fmt::format(
            "The disk of {} was rolled back or has lost the end of its log, so it has no vote in {} "
-           "until a leader admits it again. If all nodes run and none leads, run `keelsonctl "
-           "recover`.",
+           "until a leader admits it again.",
            to_string(node.id), list_of(waiting)),
        .node = node.id});
+}
+
+// Nothing has stopped if all missing voters run, and only wait to be admitted again.
+std::string advice_without_majority(const std::vector<NodeId>& missing,
+                                    const NodeReports& reports) {
+  const auto was_rolled_back = [&](NodeId node) {
+    return reports.at(node) && reports.at(node)->rolled_back_ms;
+  };
+  if (!std::ranges::all_of(missing, was_rolled_back)) return kAdviceWithoutMajority;
+  for (const auto& [node, report] : reports) {
+    if (!report || report->obstacle_to_resuming.empty()) continue;
+    return fmt::format(
+        "Their disks were rolled back, and the nodes do not recover by themselves: {}. If that "
+        "stays so, run `keelsonctl recover`.",
+        report->obstacle_to_resuming);
+  }
+  return "Their disks were rolled back, or have lost the ends of their logs. After a start from "
+         "images, the nodes recover by themselves within seconds. Otherwise run `keelsonctl "
+         "recover`.";
+}
+
+// A node that is no member keeps no group from anything.
+void judge_diverged(const NodeReports& reports, std::vector<Reason>& reasons) {
+  for (const NodeId node : diverged_nodes(reports)) {
+    if (!reports.contains(node)) continue;
+    reasons.push_back(
+        {.code = "diverged",
+         .text = fmt::format("{0} is refused: the cluster has gone on from images that are older "
+                             "than the disk of {0}. Copy that disk if you want what only it has, "
+                             "and then empty its data directory.",
+                             to_string(node)),
+         .node = node});
+  }
 }
 
 }  // namespace
@@ -218,6 +250,14 @@ std::vector<NodeId> voters_of(const GroupStatus& group) {
     if (member.role == "voter") voters.push_back(member.id);
   }
   return voters;
+}
+
+std::set<NodeId> diverged_nodes(const NodeReports& reports) {
+  std::set<NodeId> nodes;
+  for (const auto& [node, report] : reports) {
+    if (report) nodes.insert(report->parted_peers.begin(), report->parted_peers.end());
+  }
+  return nodes;
 }
 
 // The newest entry of each group that anybody knows to be committed.
@@ -299,9 +339,9 @@ void Overview::judge_majorities(const NodeReports& reports, std::vector<Reason>&
     if (!lost.missing.empty()) groups_of_loss[lost].push_back(group.group_id);
   }
   for (const auto& [lost, groups] : groups_of_loss) {
-    const char* const advice = lost.only_writes
+    const std::string advice = lost.only_writes
                                    ? "Give full disks space, and start what has stopped."
-                                   : kAdviceWithoutMajority;
+                                   : advice_without_majority(lost.missing, reports);
     Reason reason{.code = lost.only_writes ? "no_writes" : "no_leader",
                   .text = fmt::format("{} fail in {}: there is no majority without {}. {}",
                                       lost.only_writes ? "Writes" : "Reads and writes",
@@ -415,6 +455,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_leaders(reports, reasons);
   judge_majorities(reports, reasons);
   judge_foreign(reports, reasons);
+  judge_diverged(reports, reasons);
   judge_reach(reports, reasons);
   judge_redundancy(reports, reasons);
   judge_lag(reports, reasons);
@@ -434,9 +475,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader", "no_writes", "damage",      "rollback",   "foreign", "keys",
-      "secrets",   "disk_full", "unreachable", "redundancy", "lagging", "placement",
-      "job",       "disk_low",  "clock",       "certificate"};
+      "no_leader", "no_writes", "damage",    "rollback",    "diverged",   "foreign",
+      "keys",      "secrets",   "disk_full", "unreachable", "redundancy", "lagging",
+      "placement", "job",       "disk_low",  "clock",       "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -1,4 +1,4 @@
-// Tested by tests/core/node/joining_test.cc.
+// Tested by tests/core/node/joining_test.cc and copies_test.cc.
 #include "core/node/cluster_shape.h"
 
 #include <fmt/format.h>
@@ -22,7 +22,8 @@ constexpr auto wire_form(protobuf::Of<Shape>) {
   using protobuf::field;
   return std::tuple(field(1, &Shape::cluster), field(2, &Shape::groups),
                     field(3, &Shape::addresses), field(4, &Shape::awaits_admission),
-                    field(5, &Shape::bootstrapped_ms));
+                    field(5, &Shape::bootstrapped_ms), field(6, &Shape::configured),
+                    field(7, &Shape::ignores_log));
 }
 
 namespace {
@@ -54,11 +55,60 @@ ClusterShape::ClusterShape(Env& env, const NodeConfig& config, raft::Transport& 
       shape_(stored),
       stored_(std::move(stored)),
       fibers_(env.scheduler) {
+  follow_operator();
   for (const auto& [id, address] : shape_.addresses) transport_.set_fallback(id, address);
+  if (shape_.ignores_log) transport_.ignore_logged_addresses();
+}
+
+// An entry that the last start did not have is compared with the remembered address.
+void ClusterShape::follow_operator() {
+  bool has_changed = false;
+  for (const auto& [id, address] : configured_) {
+    const auto& before = stored_.configured.contains(id) ? stored_.configured : stored_.addresses;
+    if (!before.contains(id) || before.at(id) == address) continue;
+    has_changed = true;
+    if (shape_.addresses.contains(id)) shape_.addresses[id] = address;
+  }
+  shape_.configured = configured_;
+  if (has_changed) forget_unnamed_machines();
+}
+
+void ClusterShape::forget_unnamed_machines() {
+  env_.log.event("node", "was given other addresses, and forgets those of the unnamed machines");
+  for (const auto& [id, address] : std::map(shape_.addresses)) {
+    if (configured_.contains(id)) continue;
+    transport_.set_fallback(id, {});
+    shape_.addresses.erase(id);
+  }
+  shape_.ignores_log = true;
+  transport_.ignore_logged_addresses();
+}
+
+// Only the log may have an address that the last start did not store, such as this node's own.
+void ClusterShape::compare_with_log(const raft::Configuration& members) {
+  const auto has_changed = [&](const auto& entry) {
+    const raft::Member* const member = members.find(entry.first);
+    return !stored_.configured.contains(entry.first) && member != nullptr &&
+           !member->address.empty() && member->address != entry.second;
+  };
+  if (!shape_.ignores_log && std::ranges::any_of(configured_, has_changed)) {
+    forget_unnamed_machines();
+  }
+}
+
+// Two new members may not have been connected when each compared its addresses with the others.
+void ClusterShape::ask_for_missing_addresses(const raft::Raft& first) {
+  if (!shape_.ignores_log || !first.leader() || first.leader() == config_.node_id) return;
+  const auto is_missing = [this](NodeId id) {
+    return !configured_.contains(machine_of(id)) && !shape_.addresses.contains(machine_of(id));
+  };
+  if (std::ranges::any_of(first.configuration().nodes(), is_missing)) {
+    to_ask_.insert(*first.leader());
+  }
 }
 
 Result<void> ClusterShape::create(ClusterIdentity cluster, Deadline deadline) {
-  shape_ = {.cluster = cluster, .groups = config_.group_count};
+  shape_ = {.cluster = cluster, .groups = config_.group_count, .configured = configured_};
   shape_.bootstrapped_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(1, env_.clock.wall_ms()));
   for (const auto& [id, address] : configured_) note_address(id, address);
@@ -76,6 +126,8 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
     has_answer = true;
     shape_.groups = theirs->groups;
     shape_.bootstrapped_ms = theirs->bootstrapped_ms;
+    shape_.ignores_log = theirs->ignores_log;
+    if (shape_.ignores_log) transport_.ignore_logged_addresses();
     take_addresses(member, *theirs);
     break;
   }
@@ -87,9 +139,11 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
 }
 
 void ClusterShape::start(const raft::RaftNode& raft) {
+  compare_with_log(raft.core(GroupId(0)).configuration());
   fibers_.spawn("cluster shape", [this, &raft] {
     while (true) {
       env_.scheduler.sleep_for(5 * config_.heartbeat_interval);
+      ask_for_missing_addresses(raft.core(GroupId(0)));
       compare_with_new_peers();
       forget_former_members(raft);
       warn_of_bootstrap(raft.core(GroupId(0)).configuration());
@@ -109,7 +163,8 @@ Bytes ClusterShape::answer() const {
   Shape told{.cluster = shape_.cluster,
              .groups = shape_.groups != 0 ? shape_.groups : config_.group_count,
              .addresses = shape_.addresses,
-             .bootstrapped_ms = shape_.bootstrapped_ms};
+             .bootstrapped_ms = shape_.bootstrapped_ms,
+             .ignores_log = shape_.ignores_log};
   told.addresses[machine_of(config_.node_id)] = configured_.at(config_.node_id);
   for (const auto& [id, address] : configured_) {
     if (transport_.is_connected(id)) told.addresses.try_emplace(id, address);
@@ -156,7 +211,8 @@ void ClusterShape::forget_former_members(const raft::RaftNode& raft) {
       const raft::Raft& core = raft.core(group);
       return !core.is_removed() && core.configuration().find(entry->first) != nullptr;
     };
-    if (std::ranges::any_of(groups, has_it)) continue;
+    // A connected machine may be about to become a member.
+    if (transport_.is_connected(entry->first) || std::ranges::any_of(groups, has_it)) continue;
     transport_.set_fallback(entry->first, {});
     shape_.addresses.erase(entry);
   }

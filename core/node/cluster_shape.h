@@ -4,6 +4,10 @@
 // A node with a new data directory learns both from any member, and peers compare addresses
 // whenever they connect. A learned address is the transport's fallback, so it never overrides one
 // that works. The file SHAPE keeps all this for the next start.
+//
+// The file also keeps the addresses that the operator gave. If one of them has changed, the
+// directory may be a copy, and all that it remembers may lead to its original. So the node dials
+// only the machines that the operator names, and those that it learns of from them.
 #pragma once
 
 #include <map>
@@ -26,6 +30,11 @@ struct Shape {
   bool awaits_admission = false;  // See core/node/joining.h.
   // The wall time of the bootstrap. It is 0 for a restored cluster or one of an earlier release.
   std::uint64_t bootstrapped_ms = 0;
+  // The operator gave these at the last start. Releases up to 0.9.0 do not store them.
+  std::map<NodeId, Address> configured = {};
+  // The operator has changed an address, so those in the log may belong to an original. This lasts,
+  // because a peer may send such an entry at any time. A new directory takes it from its member.
+  bool ignores_log = false;
 
   bool operator==(const Shape&) const = default;
 };
@@ -58,6 +67,10 @@ class ClusterShape {
   const Shape& shape() const { return shape_; }
 
  private:
+  void follow_operator();
+  void forget_unnamed_machines();
+  void compare_with_log(const raft::Configuration& members);
+  void ask_for_missing_addresses(const raft::Raft& first);
   Result<Shape> ask(NodeId peer);
   void take_addresses(NodeId from, const Shape& theirs);
   void compare_with_new_peers();

@@ -171,6 +171,7 @@ std::size_t Node::connections() const {
 void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
                       const raft::Message& message) {
   if (repairs_ == nullptr) return;
+  directory_->timeline().note_seal(raft::epoch_of(raft::term_of(message)), marks().own());
   repairs_->groups.epochs().on_message(group, message);
   raft_->receive(from, incarnation, group, message);
 }

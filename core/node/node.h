@@ -164,6 +164,12 @@ class Node : private raft::TransportHandler {
   const Rollback& rollback() const;
   // Returns the groups whose members, as far as this node knows, have it as it was before that.
   std::vector<GroupId> groups_before_rollback() const;
+  // Returns why the nodes do not recover from their images by themselves, or an empty text.
+  std::string obstacle_to_resuming() const;
+  // Returns the date of the last write that such a recovery has kept, in milliseconds since 1970.
+  std::optional<std::int64_t> resumed_from_ms() const;
+  // Returns the peers that this node refuses because they are of another timeline (timeline.h).
+  std::vector<NodeId> parted_peers() const;
   const raft::PeerMarks& marks() const;
   // What is still held, for leak checks after a drain.
   std::size_t connections() const;
@@ -179,6 +185,8 @@ class Node : private raft::TransportHandler {
   void on_claimed(const raft::Session& caller) override;
   void on_namesake(NodeId witness) override;
   void on_rolled_back(NodeId witness) override;
+  raft::Outlook outlook() const override;
+  Result<void> check_timeline(const raft::Session& peer, bool is_witness) override;
   void on_connected(NodeId peer) override;
   void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
   raft::MajorityClock::Cluster cluster_for_clock() const;

@@ -123,6 +123,7 @@ void Node::on_claimed(const raft::Session& caller) {
 
 // A node with data may be the real one, so it goes on trying.
 void Node::on_namesake(NodeId witness) {
+  if (witness != config_.node_id) directory_->timeline().note_namesake();
   const auto has_log = [this](GroupId group) { return raft_->core(group).last_log_index().value; };
   const bool is_starting = raft_ == nullptr && !directory_->identity().founders.empty();
   if (is_starting || directory_of_member(config_.node_id) == directory_->identity().incarnation)

@@ -1,10 +1,9 @@
-// How a node adds groups, at its start or while it runs, and leaves them at a rollback.
+// How a node adds groups, at its start or while it runs.
 // Tested by tests/core/node/new_groups_test.cc and the scenario split_and_merge.
 #include <algorithm>
 
 #include "core/node/assembly/node_repairs.h"
 #include "core/node/node.h"
-#include "core/node/readiness.h"
 #include "core/node/small_files.h"
 #include "core/placement/placement.h"
 
@@ -59,31 +58,6 @@ Result<void> Node::adopt_group(const placement::NewGroup& group, Deadline deadli
   // A start refuses a GROUPS that lacks a group.
   (void)copy_small_file(env_.disk, "GROUPS", deadline);
   return {};
-}
-
-// A part that has not started yet will take the incarnation from the directory.
-void Node::on_rolled_back(NodeId witness) {
-  directory_->rollback().renew(witness, directory_->identity(), [this](Incarnation incarnation) {
-    directory_->identity().incarnation = incarnation;
-    directory_->marks().store_own_as(incarnation);
-    if (raft_ != nullptr) raft_->renew_incarnation(incarnation);
-    if (readiness_ != nullptr) readiness_->renew_incarnation(incarnation);
-    if (repairs_ != nullptr) repairs_->groups.renew_incarnation(incarnation);
-    if (placement_ != nullptr) placement_->renew_incarnation(incarnation);
-    transport_->renew_incarnation(incarnation);
-  });
-}
-
-std::vector<GroupId> Node::groups_before_rollback() const {
-  if (!directory_->rollback().noticed_ms()) return {};
-  std::vector<GroupId> groups = raft_->groups();
-  std::erase_if(groups, [this](GroupId group) {
-    const raft::Raft& core = raft_->core(group);
-    if (core.is_removed() || core.needs_snapshot()) return true;
-    const raft::Member* const self = core.configuration().find(config_.node_id);
-    return self == nullptr || self->incarnation == directory_->identity().incarnation;
-  });
-  return groups;
 }
 
 }  // namespace keelson

@@ -24,7 +24,8 @@ void Rollback::open(Deadline deadline) {
 }
 
 void Rollback::renew(NodeId witness, storage::Identity identity,
-                     std::function<void(Incarnation)> on_renewed) {
+                     std::function<void(Incarnation)> on_renewed,
+                     std::function<Result<void>(Incarnation)> prepare) {
   SOMETIMES(env_.marks, "node: learned that its disk was rolled back");
   env_.log.event(
       "node", "its disk was rolled back: " + to_string(witness) +
@@ -32,8 +33,12 @@ void Rollback::renew(NodeId witness, storage::Identity identity,
   const std::int64_t now_ms = env_.clock.wall_ms();
   noticed_ms_ = now_ms;
   identity.incarnation = storage::draw_incarnation(env_);
-  fiber_.spawn("new incarnation", [this, now_ms, identity, done = std::move(on_renewed)] {
-    for (auto stored = store(identity, now_ms); !stored; stored = store(identity, now_ms)) {
+  const auto attempt = [this, now_ms, identity, first = std::move(prepare)]() -> Result<void> {
+    if (first) TRY(first(identity.incarnation));
+    return store(identity, now_ms);
+  };
+  fiber_.spawn("new incarnation", [this, attempt, identity, done = std::move(on_renewed)] {
+    for (auto stored = attempt(); !stored; stored = attempt()) {
       env_.log.event("node", "cannot store its new incarnation: " + stored.error().message);
       env_.scheduler.sleep_for(std::chrono::seconds(1));
     }

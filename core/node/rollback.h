@@ -26,9 +26,10 @@ class Rollback {
   // Reads the date of an earlier rollback, if it can.
   void open(Deadline deadline);
   // Stores `identity` with a new incarnation, however long that takes, and then calls `on_renewed`.
-  // Never suspends.
+  // `prepare` must succeed before that; it may suspend. This call never suspends.
   void renew(NodeId witness, storage::Identity identity,
-             std::function<void(Incarnation)> on_renewed);
+             std::function<void(Incarnation)> on_renewed,
+             std::function<Result<void>(Incarnation)> prepare = {});
   // Does the same at once, for a start that finds the end of its log gone.
   Result<void> renew_at_start(const Error& loss, storage::Identity identity);
   void stop() { fiber_.stop(); }

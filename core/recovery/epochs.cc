@@ -46,6 +46,14 @@ std::set<NodeId> Epochs::peers() const {
   return nodes;
 }
 
+std::vector<NodeId> Epochs::connected_peers() const {
+  std::vector<NodeId> connected;
+  for (const NodeId peer : peers()) {
+    if (sender_.version_of(peer)) connected.push_back(peer);
+  }
+  return connected;
+}
+
 void Epochs::on_connected(NodeId peer) {
   coordinator_.add_peer(peer);
   peers_.insert(peer);
@@ -60,9 +68,7 @@ void Epochs::on_connected(NodeId peer) {
 
 void Epochs::allow_early_elections() {
   unheard_.clear();
-  for (const NodeId peer : peers()) {
-    if (sender_.version_of(peer)) raft_.peer_connected(peer);
-  }
+  for (const NodeId peer : connected_peers()) raft_.peer_connected(peer);
 }
 
 void Epochs::on_message(GroupId group, const raft::Message& message) {

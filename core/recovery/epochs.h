@@ -38,6 +38,7 @@ class Epochs {
 
   // Returns every other node that this one knows of.
   std::set<NodeId> peers() const;
+  std::vector<NodeId> connected_peers() const;
   // Returns the latest epoch of each recovered group.
   const std::map<GroupId, raft::Epoch>& known() const { return epochs_; }
 

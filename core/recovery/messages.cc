@@ -23,6 +23,11 @@ constexpr auto encoded(int number, T Record::*member) {
 
 }  // namespace
 
+constexpr auto wire_form(Of<LastCommand>) {
+  return std::tuple(field(1, &LastCommand::at, &raft::LogStart::index),
+                    field(2, &LastCommand::at, &raft::LogStart::term),
+                    field(3, &LastCommand::stamp));
+}
 constexpr auto wire_form(Of<Replica>) {
   return std::tuple(
       field(1, &Replica::group), field(2, &Replica::term), field(3, &Replica::last_term),
@@ -35,20 +40,25 @@ constexpr auto wire_form(Of<Replica>) {
       field(15, &Replica::lacks_entries), field(16, &Replica::is_examined),
       field(17, &Replica::log_start, &raft::LogStart::index),
       field(18, &Replica::log_start, &raft::LogStart::term), field(19, &Replica::damaged_keys),
-      field(20, &Replica::snapshots_owed));
+      field(20, &Replica::snapshots_owed), field(21, &Replica::last_command));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(field(1, &NodeReport::id), field(2, &NodeReport::incarnation),
                     field(3, &NodeReport::now),
                     encoded<kv::decode_shard_map>(4, &NodeReport::shards),
-                    field(5, &NodeReport::replicas), field(6, &NodeReport::can_merge));
+                    field(5, &NodeReport::replicas), field(6, &NodeReport::can_merge),
+                    field(7, &NodeReport::can_resume), field(8, &NodeReport::is_of_image),
+                    field(9, &NodeReport::has_namesake), field(10, &NodeReport::connected));
 }
 constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));
 }
 constexpr auto wire_form(Of<ReportRequest>) {
   return std::tuple(field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch),
-                    field(3, &ReportRequest::examines));
+                    field(3, &ReportRequest::examines),
+                    field(4, &ReportRequest::point, &ResumePoint::epoch),
+                    field(5, &ReportRequest::point, &ResumePoint::last_write),
+                    field(6, &ReportRequest::point, &ResumePoint::last_stamp));
 }
 constexpr auto wire_form(Of<RowsRequest>) {
   return std::tuple(field(1, &RowsRequest::group),

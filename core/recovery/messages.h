@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/raft/entry_repair.h"
+#include "core/recovery/images.h"
 #include "core/recovery/survey.h"
 
 namespace keelson::recovery {
@@ -14,7 +15,8 @@ namespace keelson::recovery {
 struct ReportRequest {
   std::vector<GroupId> seal = {};
   raft::Epoch epoch = {};
-  bool examines = false;  // A damaged node finds out which rows it cannot read.
+  bool examines = false;   // A damaged node finds out which rows it cannot read.
+  ResumePoint point = {};  // The node stores this, unless it is empty.
 };
 
 // Asks for the first rows of a range in the node's own replica, however old that is.

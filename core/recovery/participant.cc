@@ -59,12 +59,18 @@ Result<Reply> Recovery::carry_out(const Ping&, Deadline) {
 }
 
 Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadline) {
+  if (!request.seal.empty()) options_.note_seal(request.epoch);
   for (const GroupId group : request.seal) epochs_.enter(group, request.epoch);
   for (const GroupId group : request.seal) {
     if (raft_.has_group(group)) TRY(raft_.seal(group, deadline));
   }
+  if (request.point.epoch != raft::Epoch()) TRY(options_.store_point(request.point));
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
   report.can_merge = true;
+  report.can_resume = options_.store_point != nullptr;
+  report.is_of_image = is_of_image();
+  report.has_namesake = options_.has_namesake();
+  report.connected = epochs_.connected_peers();
   for (const GroupId group : raft_.groups()) {
     TRY(Replica replica, report_on(group, request, deadline));
     if (replica.is_set_aside) report.shards = coordinator_.shards();
@@ -122,7 +128,8 @@ Replica Recovery::describe(GroupId group) const {
           .lacks_entries = state_.applied_index(group) >= core.log_start().index &&
                            core.last_applicable() < core.last_log_index(),
           .log_start = core.log_start(),
-          .snapshots_owed = snapshots_owed_by(core)};
+          .snapshots_owed = snapshots_owed_by(core),
+          .last_command = last_command_of(core, memory)};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
@@ -158,6 +165,8 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   if (!raft_.has_group(request.group)) {
     return Error{ErrorCode::invalid_argument, "it does not know " + to_string(request.group)};
   }
+  // After a restart since the seal, the node has yet to apply its whole log again.
+  if (raft_.core(request.group).is_replaced()) TRY(raft_.seal(request.group, deadline));
   Replica own = describe(request.group);
   Reply reply;
   if (own.lacks_entries || salvage_.is_needed(request.group)) {

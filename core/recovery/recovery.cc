@@ -76,6 +76,18 @@ Result<void> check_all_can_merge(const Survey& survey, const std::set<GroupId>& 
   return {};
 }
 
+// The new epoch would overwrite the cluster of the original as soon as the copy gets a session.
+Result<void> check_no_copy(const Survey& survey) {
+  for (const auto& [node, report] : survey.reports()) {
+    if (!report.has_namesake) continue;
+    return Error{ErrorCode::conflict,
+                 fmt::format("{0} is refused by its peers, because another {0} is running. If this "
+                             "is a copy, give it only new addresses in --peers",
+                             to_string(node))};
+  }
+  return {};
+}
+
 Result<void> check_nothing_is_lost(const Survey& sealed, const std::set<GroupId>& groups) {
   for (const GroupId group : groups) {
     const Replica* const best = sealed.best_replica(group);
@@ -139,17 +151,22 @@ Survey Recovery::survey(Deadline deadline, bool examines) {
 Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups,
                                                  const std::set<NodeId>& lost_machines,
                                                  Deadline deadline) {
-  return run(groups, lost_machines, /*accepts_loss=*/true, deadline);
+  return run(groups, lost_machines, Cause::order, deadline);
 }
 
 Result<std::vector<Recovered>> Recovery::recover_without_loss(const std::set<GroupId>& groups,
                                                               Deadline deadline) {
-  return run(groups, {}, /*accepts_loss=*/false, deadline);
+  return run(groups, {}, Cause::damage, deadline);
+}
+
+Result<std::vector<Recovered>> Recovery::resume(const std::set<GroupId>& groups,
+                                                const std::set<NodeId>& absent, Deadline deadline) {
+  return run(groups, absent, Cause::images, deadline);
 }
 
 Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
-                                             const std::set<NodeId>& lost_machines,
-                                             bool accepts_loss, Deadline deadline) {
+                                             const std::set<NodeId>& lost_machines, Cause cause,
+                                             Deadline deadline) {
   // Two recoveries of one node could choose the same epoch.
   if (std::exchange(is_recovering_, true)) {
     return Error{ErrorCode::unavailable, "this node is running another recovery"};
@@ -168,12 +185,21 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
     return Error{ErrorCode::conflict,
                  to_string(node) + " does not answer: start it, or name it as lost"};
   }
+  TRY(check_no_copy(before));
+  const AskNode ask = [&](NodeId node, const Request& asked) {
+    return call(node, asked, deadline);
+  };
+  if (cause == Cause::images) TRY(check_logs_agree(before, lost, ask));
   TRY(check_all_can_merge(before, lost));
   TRY(restart_damaged(before, lost, deadline));
   const raft::Epoch epoch = next_epoch(before, lost, options_.self);
   TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
-  if (!accepts_loss) TRY(check_nothing_is_lost(sealed, lost));
+  if (cause == Cause::damage) TRY(check_nothing_is_lost(sealed, lost));
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
+  if (cause == Cause::images) {
+    TRY(check_shards_agree(sealed, map, ask));
+    TRY(store_point(sealed, lost, epoch, deadline));
+  }
   if (lost.contains(kGroupOfMap)) {
     // Nodes keep the map with the highest version, and one that returns may have seen later ones.
     map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
@@ -194,6 +220,20 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
     recovered.push_back(founder);
   }
   return recovered;
+}
+
+// From now on each node refuses a latecomer that has more. One that has got in before must take
+// part, or it would be overwritten.
+Result<void> Recovery::store_point(const Survey& sealed, const std::set<GroupId>& lost,
+                                   raft::Epoch epoch, Deadline deadline) {
+  TRY(const Survey stored, seal(sealed, {.point = resume_point(sealed, lost, epoch)}, deadline));
+  for (const auto& [node, report] : stored.reports()) {
+    for (const NodeId peer : report.connected) {
+      if (sealed.reports().contains(peer)) continue;
+      return Error{ErrorCode::unavailable, to_string(peer) + " has connected meanwhile"};
+    }
+  }
+  return {};
 }
 
 // Rows are saved into a new database, which a node makes only when it starts.

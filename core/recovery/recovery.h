@@ -41,6 +41,11 @@ struct Options {
   // True for a row that clients read, and can write again. If its value cannot be decided, it gets
   // a lost value. The repair looks after all other rows.
   std::function<bool(BytesView key)> holds_data = {};
+  // These four are answered by core/node/timeline.h. The last may suspend.
+  std::function<bool(Incarnation)> is_of_image = [](Incarnation) { return false; };
+  std::function<bool()> has_namesake = [] { return false; };
+  std::function<void(raft::Epoch)> note_seal = [](raft::Epoch) {};
+  std::function<Result<void>(const ResumePoint&)> store_point = {};
 };
 
 // This is the outcome for one group.
@@ -63,6 +68,8 @@ class Recovery {
   PeerSnapshots& snapshots() { return snapshots_; }
   Losses& losses() { return losses_; }
   void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
+
+  bool is_of_image() const { return options_.is_of_image(options_.incarnation); }
 
   // Asks all nodes, and waits at most an election timeout for one that hangs.
   // With `examines`, damaged nodes also find out which rows they cannot read.
@@ -91,6 +98,11 @@ class Recovery {
   // would be, and the groups stay sealed), those above.
   Result<std::vector<Recovered>> recover_without_loss(const std::set<GroupId>& groups,
                                                       Deadline deadline);
+  // Does the same for groups that only rollbacks keep from a majority, if no node loses anything
+  // (images.h). The absent nodes have no vote in them. Errors: corrupt (the images do not fit
+  // together), those of recover().
+  Result<std::vector<Recovered>> resume(const std::set<GroupId>& groups,
+                                        const std::set<NodeId>& absent, Deadline deadline);
   // Lets readers pass every loss that a node knows of. See Losses::accept().
   Result<std::vector<std::string>> accept_losses(Deadline deadline) {
     return losses_.accept(survey(deadline), deadline);
@@ -103,10 +115,14 @@ class Recovery {
   Bytes serve(BytesView request);
 
  private:
+  enum class Cause : std::uint8_t { order, damage, images };
+
   // recovery.cc: the node that runs the recovery.
   Result<std::vector<Recovered>> run(const std::set<GroupId>& groups,
-                                     const std::set<NodeId>& lost_machines, bool accepts_loss,
+                                     const std::set<NodeId>& lost_machines, Cause cause,
                                      Deadline deadline);
+  Result<void> store_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
+                           Deadline deadline);
   Result<Survey> seal_and_merge(const Survey& before, const ReportRequest& request,
                                 Deadline deadline);
   Result<void> restart_damaged(const Survey& survey, const std::set<GroupId>& lost,

@@ -12,6 +12,12 @@
 
 namespace keelson::recovery {
 
+// The newest command of a replica that has a stamp.
+struct LastCommand {
+  raft::LogStart at = {};  // It is 0 if the command has left the log.
+  kv::Timestamp stamp = {};
+};
+
 // This describes one node's replica of one group.
 struct Replica {
   GroupId group;
@@ -34,8 +40,9 @@ struct Replica {
   // Releases up to 0.8.0 leave these empty.
   raft::LogStart log_start = {};
   std::vector<Bytes> damaged_keys = {};  // It cannot read the values of these rows.
-  // Releases up to 0.9.0 leave this empty.
+  // Releases up to 0.9.0 leave these empty.
   std::vector<NodeId> snapshots_owed = {};  // It leads, and its log cannot help these members.
+  LastCommand last_command = {};
 };
 
 struct NodeReport {
@@ -45,6 +52,11 @@ struct NodeReport {
   kv::ShardMap shards = {};  // The newest that the node has seen.
   std::vector<Replica> replicas = {};
   bool can_merge = false;  // False for releases up to 0.7.0 (merge.h).
+  // Releases up to 0.9.0 leave these empty (images.h).
+  bool can_resume = false;
+  bool is_of_image = false;   // It has this incarnation because its disk was rolled back.
+  bool has_namesake = false;  // Its peers say that another node with its id is running.
+  std::vector<NodeId> connected = {};
 };
 
 class Survey {

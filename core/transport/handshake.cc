@@ -213,15 +213,21 @@ Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, cons
   return session;
 }
 
-Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline) {
-  TRY(write_frame(*session.connection, FrameKind::recall, packed(of_peer.run, of_peer.synced),
+Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline,
+                               const Outlook& ours) {
+  TRY(write_frame(*session.connection, FrameKind::recall,
+                  packed(of_peer.run, of_peer.synced, ours.leader, ours.epoch, ours.last_stamp),
                   session.sending.get(), deadline));
   TRY(const Bytes payload,
       read_payload(*session.connection, session.received, session.receiving.get(), deadline));
   BytesView body = BytesView(payload).substr(1);
   LogMark own;
-  if (is_kind(payload, FrameKind::recall) && take_packed(body, own.run, own.synced)) return own;
-  return Error{ErrorCode::corrupt, "the handshake lacks this node's mark"};
+  if (!is_kind(payload, FrameKind::recall) || !take_packed(body, own.run, own.synced)) {
+    return Error{ErrorCode::corrupt, "the handshake lacks this node's mark"};
+  }
+  Outlook theirs;
+  if (take_packed(body, theirs.leader, theirs.epoch, theirs.last_stamp)) session.outlook = theirs;
+  return own;
 }
 
 }  // namespace keelson::raft

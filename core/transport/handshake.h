@@ -7,7 +7,8 @@
 //      neither a proof nor any frame after it fits another session, another direction, another pair
 //      of nodes, or hellos that somebody has changed. What is sent is authentic, not hidden.
 //      A node may know several secrets. It seals with its first, and accepts a proof by any.
-//   3. If both hellos name a run, each side recalls the mark of the other (peer_marks.h).
+//   3. If both hellos name a run, each side recalls the mark of the other (peer_marks.h), and tells
+//      its own Outlook.
 //
 //   hello := version_min:u32 version_max:u32 node_id:u64 incarnation:u64
 //            has_secret:u8 nonce:16 cluster_size:u32 cluster_id:bytes cluster:u64
@@ -17,9 +18,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/base/cluster_identity.h"
+#include "core/raft/epoch.h"
 #include "core/raft/protocol_version.h"
 #include "core/raft/types.h"
 #include "core/runtime/network.h"
@@ -63,6 +66,13 @@ Result<Hello> decode_hello(BytesView body);
 // The highest version that both speak. Errors: invalid_argument, naming both.
 Result<std::uint32_t> agree_on_version(const Hello& ours, const Hello& theirs);
 
+// Where a node stands. It lets a peer tell whether both are on one timeline (core/node/timeline.h).
+struct Outlook {
+  RunId leader = {};             // The run of the default group's leader, or 0 if it hears none.
+  Epoch epoch = {};              // The latest that it knows in any group.
+  std::uint64_t last_stamp = 0;  // The timestamp of the newest command in any group.
+};
+
 // Two nodes that have come to terms.
 struct Session {
   std::unique_ptr<Connection> connection;
@@ -79,6 +89,8 @@ struct Session {
   KeyUse key_use = KeyUse::untold;
   bool may_use_leases = true;
   RunId run = {};
+  LogMark recalled = {};                // This node's mark, as the peer recalls it.
+  std::optional<Outlook> outlook = {};  // Releases up to 0.9.0 do not tell it.
 };
 
 // Whether a node may be spoken to on this connection. Errors: invalid_argument, saying why not.
@@ -102,7 +114,9 @@ Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, cons
                                     const std::vector<Bytes>& secrets, const HelloCheck& check,
                                     Deadline deadline);
 
-// Step 3. Sends the peer's mark, and returns this node's, as the peer recalls it. Errors: as above.
-Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline);
+// Step 3. Sends the peer's mark, and returns this node's, as the peer recalls it. The peer's
+// outlook goes into the session. Errors: as above.
+Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline,
+                               const Outlook& ours = {});
 
 }  // namespace keelson::raft

@@ -16,6 +16,11 @@ Result<void> check_certificate(const TlsConnection* secured, NodeId id) {
                fmt::format("its certificate does not name {}", to_string(machine_of(id)))};
 }
 
+// A copy of a data directory has the incarnation of its original, but another run.
+bool are_two_processes(RunId one, RunId other) {
+  return one != RunId() && other != RunId() && one != other;
+}
+
 }  // namespace
 
 Hello Transport::make_hello(std::optional<NodeId> dialled) {
@@ -46,7 +51,8 @@ Result<void> Transport::check_dialling_peer(const Hello& theirs) const {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{} is no peer, and too many nodes are known", to_string(id))};
   }
-  const bool is_same_life = peer != nullptr && peer->incarnation == theirs.incarnation;
+  const bool is_same_life = peer != nullptr && peer->incarnation == theirs.incarnation &&
+                            !are_two_processes(peer->run, theirs.run);
   if (is_same_life && is_connected(id) && options_.self < id) {
     return Error{ErrorCode::unavailable, fmt::format("{} is connected", to_string(id))};
   }
@@ -54,18 +60,33 @@ Result<void> Transport::check_dialling_peer(const Hello& theirs) const {
 }
 
 // The connected directory may be that of a process which has died unnoticed. So it is called: an
-// answer proves that both run at once. The directory that the cluster has recorded always gets in.
+// answer proves that both run at once. The directory that the cluster has recorded always gets in
+// before another one.
+//
+// A known namesake must not slip in while the real node restarts. One that brings a recovery would
+// overwrite this cluster, so it never gets in.
 Result<void> Transport::check_no_namesake(Session& session, Deadline deadline) {
   const NodeId id = session.peer;
   Error refused{ErrorCode::invalid_argument,
                 fmt::format("it claims to be {}, which is running with another data directory",
                             to_string(id))};
   if (id == options_.self) return refused;
+  Peer* const peer = find(id);
+  if (peer == nullptr) return {};
   const auto is_taken = [&] {
-    return is_connected(id) && find(id)->incarnation != session.incarnation;
+    if (peer->connection == nullptr) return false;
+    if (peer->incarnation == session.incarnation) return are_two_processes(peer->run, session.run);
+    return handler_.directory_of_member(id) != session.incarnation;
   };
-  if (!is_taken() || handler_.directory_of_member(id) == session.incarnation) return {};
-  if (!call(id, {}, deadline)) return is_taken() ? refused : Result<void>();
+  if (is_taken() && call(id, {}, deadline)) {
+    peer->namesake = session.run;
+  } else {
+    if (is_taken()) return refused;
+    if (session.run == RunId() || session.run != peer->namesake) return {};
+    const bool may_restart = env_.clock.now() < peer->left_at + 3 * options_.idle_timeout;
+    const bool is_recovered = session.outlook && session.outlook->epoch > handler_.outlook().epoch;
+    if (!may_restart && !is_recovered) return {};
+  }
   Bytes frame;
   append_frame(frame, FrameKind::namesake, {}, {}, session.sending.get());
   if (!session.connection->write(frame, deadline)) return refused;
@@ -109,15 +130,26 @@ Result<void> Transport::check_no_renewal_since(std::uint64_t renewals) const {
   return Error{ErrorCode::unavailable, "this node's secrets were replaced during the handshake"};
 }
 
-// The node that has forgotten refuses the session itself, before it reads or writes any message.
-Result<void> Transport::compare_marks(Session& session, const Hello& ours, Deadline deadline) {
+Result<void> Transport::recall_marks(Session& session, const Hello& ours, Deadline deadline) {
   TRY(check_is_current(ours));
   if (ours.run == RunId()) session.run = {};
   if (session.run == RunId()) return {};
-  TRY(const LogMark recalled,
-      exchange_marks(session, options_.marks->recall(session.incarnation), deadline));
+  TRY(session.recalled, exchange_marks(session, options_.marks->recall(session.incarnation),
+                                       deadline, handler_.outlook()));
+  return {};
+}
+
+// The node that has forgotten refuses the session itself, before it reads or writes any message.
+// This check comes last, so that no namesake and no other cluster can take a node's votes.
+Result<void> Transport::compare_marks(const Session& session, const Hello& ours) {
   TRY(check_is_current(ours));
-  if (!options_.marks->has_forgotten(recalled)) return {};
+  if (session.run == RunId()) return {};
+  const bool is_witness = options_.marks->has_forgotten(session.recalled);
+  if (auto checked = handler_.check_timeline(session, is_witness); !checked) {
+    if (Peer* const peer = find(session.peer)) peer->was_refused = true;
+    return checked;
+  }
+  if (!is_witness) return {};
   is_rolled_back_ = true;
   ++renewals_;  // Other handshakes must not end in a session either.
   for (const auto& [id, peer] : peers_) {
@@ -154,10 +186,11 @@ Result<Session> Transport::begin_accepted(std::unique_ptr<Connection> connection
   };
   const Hello ours = make_hello();
   TRY(Session session, accept_with_secrets(std::move(connection), ours, secrets, check, deadline));
-  TRY(compare_marks(session, ours, deadline));
+  TRY(recall_marks(session, ours, deadline));
   TRY(check_no_namesake(session, deadline));
   TRY(check_no_renewal_since(renewals));
   TRY(check_cluster(session, ours.cluster));
+  TRY(compare_marks(session, ours));
   return session;
 }
 
@@ -191,7 +224,7 @@ Result<Session> Transport::begin_dialled(const Address& address, std::optional<N
   };
   const Hello ours = make_hello(expected);
   TRY(Session session, dial_with_secrets(std::move(connection), ours, secrets, check, deadline));
-  TRY(compare_marks(session, ours, deadline));
+  TRY(recall_marks(session, ours, deadline));
   TRY(check_no_renewal_since(renewals));
   session.calls_member = false;  // The peer has not called, whatever an earlier release leaves out.
   if (session.peer == options_.self) {
@@ -199,6 +232,7 @@ Result<Session> Transport::begin_dialled(const Address& address, std::optional<N
     return Error{ErrorCode::invalid_argument, "a node with this node's id listens there"};
   }
   TRY(check_cluster(session, ours.cluster));
+  TRY(compare_marks(session, ours));
   return session;
 }
 

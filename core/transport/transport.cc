@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/runtime/address.h"
 #include "core/runtime/read_buffer.h"
 #include "core/runtime/sync.h"
 #include "core/transport/parts.h"
@@ -129,6 +128,10 @@ bool Transport::is_connected(NodeId id) const {
 
 std::optional<std::uint32_t> Transport::version_of(NodeId id) const {
   return is_connected(id) ? std::optional(find(id)->version) : std::nullopt;
+}
+
+RunId Transport::run_of(NodeId id) const {
+  return is_connected(id) ? find(id)->run : RunId();
 }
 
 KeyUse Transport::key_use_of(NodeId id) const {
@@ -325,60 +328,6 @@ void Transport::greet(std::unique_ptr<Connection> connection) {
                      });
 }
 
-// The node with the larger id gives the other one time to dial. It must not wait for ever: the
-// other may not know of it, if it was no member when this one became one.
-void Transport::dial_loop(Peer& peer) {
-  const bool is_first_to_dial = options_.self < peer.id;
-  const Duration late = options_.call_back_interval > Duration::zero()
-                            ? std::min(options_.call_back_interval, options_.idle_timeout)
-                            : options_.idle_timeout;
-  const Duration redial = options_.redial_interval;
-  const Duration shortest = is_first_to_dial ? redial / 16 : std::min(redial, 2 * late);
-  const Duration longest = is_first_to_dial ? redial : late;
-  Duration pause = is_first_to_dial ? shortest : longest;
-  bool may_dial = is_first_to_dial;
-  std::uint64_t sessions = 0;
-  while (true) {
-    while (peer.address.empty() && peer.fallback.empty()) {
-      (void)peer.changed.wait(Deadline::never());
-    }
-    if (std::exchange(may_dial, true) && peer.connection == nullptr) dial(peer);
-    while (peer.connection != nullptr) (void)peer.changed.wait(Deadline::never());
-    // Both sides dial soon after a session: nodes end their first one when they enter their
-    // cluster, and a refusal shows that the peer's process is gone.
-    const bool had_session = std::exchange(sessions, peer.session_number) != peer.session_number;
-    pause = had_session ? shortest : std::min(2 * pause, longest);
-    (void)peer.changed.wait(Deadline::in(env_.clock, pause));
-  }
-}
-
-// One attempt, and the session if it succeeds.
-void Transport::dial(Peer& peer) {
-  const Address address = peer.address;
-  const Address dialled = address_to_dial(peer);
-  auto session = begin_dialled(dialled, peer.id, Deadline::in(env_.clock, options_.idle_timeout));
-  if (!session) {
-    peer.tries_fallback = !peer.tries_fallback;
-    refusals_.refused(fmt::format("no session with {} at {}: {}", to_string(peer.id), dialled,
-                                  session.error().message));
-    return;
-  }
-  // It may have moved meanwhile, or have dialled.
-  if (peer.address == address && peer.connection == nullptr) run_session(peer, *std::move(session));
-}
-
-Address Transport::address_to_dial(const Peer& peer) const {
-  const auto address_of = [&peer](const Peer& machine) {
-    if (machine.address.empty()) return machine.fallback;
-    return peer.tries_fallback && !machine.fallback.empty() ? machine.fallback : machine.address;
-  };
-  if (core_of(peer.id) == 0) return address_of(peer);
-  // A sibling moves with its machine.
-  const Peer* const first = find(machine_of(peer.id));
-  const bool has_first = first != nullptr && !address_of(*first).empty();
-  return address_of_core(address_of(has_first ? *first : peer), core_of(peer.id));
-}
-
 void Transport::run_session(Peer& peer, Session session) {
   // Leaves the peer unconnected however the session ends.
   struct InUse {
@@ -395,6 +344,7 @@ void Transport::run_session(Peer& peer, Session session) {
     ~InUse() {
       if (peer.connection != &connection) return;
       peer.connection = nullptr;
+      peer.left_at = transport.env_.clock.now();
       peer.changed.notify_all();
       peer.outgoing.clear();
       for (const auto& [id, call] : transport.pending_calls_) {
@@ -407,6 +357,9 @@ void Transport::run_session(Peer& peer, Session session) {
   env_.log.event("transport", fmt::format("connected to {}", to_string(peer.id)));
   {
     peer.incarnation = session.incarnation;
+    peer.run = session.run;
+    if (peer.namesake == session.run) peer.namesake = {};
+    peer.was_refused = true;  // A peer that refuses this node may close without a word.
     peer.version = session.version;
     peer.key_use = session.key_use;
     peer.may_use_leases = session.may_use_leases;
@@ -423,6 +376,7 @@ void Transport::run_session(Peer& peer, Session session) {
 void Transport::read_loop(Peer& peer, Session& session) {
   PartReader parts(options_.body_bytes_max);
   const auto take = [&](const Frame& frame) -> Result<void> {
+    peer.was_refused = frame.kind == FrameKind::namesake;
     // A newer session may be with another run, so `peer` cannot say whose mark this is.
     if (frame.kind == FrameKind::ping) on_ping(session, frame.body);
     if (frame.kind != FrameKind::part || peer.version < kVersionOfParts) {

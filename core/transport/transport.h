@@ -8,8 +8,8 @@
 // (outbox.h), so that a large message does not hold up a small one, whichever of them was there
 // before. What is too large for one frame travels in parts (parts.h).
 //
-// An id belongs to one data directory at a time. A second directory with a connected peer's id, a
-// namesake, is refused for as long as that peer answers.
+// An id belongs to one process at a time. A second one with a connected peer's id, a namesake, is
+// refused for as long as that peer answers, and while it may only be restarting.
 #pragma once
 
 #include <deque>
@@ -89,6 +89,11 @@ class TransportHandler {
   // The witness has shown that this node's disk was rolled back. The node has no sessions until
   // Transport::renew_incarnation(). Must not suspend.
   virtual void on_rolled_back(NodeId /*witness*/) {}
+  // Must not suspend.
+  virtual Outlook outlook() const { return {}; }
+  // An error refuses the peer. Otherwise a witness, which recalls batches that this node's log
+  // lacks, causes on_rolled_back(). Must not suspend.
+  virtual Result<void> check_timeline(const Session&, bool /*is_witness*/) { return {}; }
 };
 
 class Transport : public MessageSender {
@@ -133,6 +138,8 @@ class Transport : public MessageSender {
   // Gives a peer a second address, which is dialled when the first is missing or fails. An empty
   // address removes it.
   void set_fallback(NodeId id, const Address& address);
+  // From now on no address of set_peer() is dialled, but only the configured ones and fallbacks.
+  void ignore_logged_addresses() { ignores_logged_addresses_ = true; }
   // Returns the node that listens at this address, after a handshake. Errors: those of
   // Network::connect() and dial_session().
   Result<NodeId> identify(const Address& address, Deadline deadline);
@@ -148,6 +155,8 @@ class Transport : public MessageSender {
   bool is_congested(NodeId peer) const;
 
   bool is_connected(NodeId peer) const;
+  // Returns 0 if the peer is not connected, or does not tell.
+  RunId run_of(NodeId peer) const;
   // Where it listens. REQUIRES: started.
   Address address() const { return listener_->address(); }
 
@@ -188,7 +197,8 @@ class Transport : public MessageSender {
   Result<void> check_no_namesake(Session& session, Deadline deadline);
   Result<void> check_cluster(const Session& session, ClusterIdentity ours);
   Result<void> check_no_renewal_since(std::uint64_t renewals) const;
-  Result<void> compare_marks(Session& session, const Hello& ours, Deadline deadline);
+  Result<void> recall_marks(Session& session, const Hello& ours, Deadline deadline);
+  Result<void> compare_marks(const Session& session, const Hello& ours);
   Result<void> check_is_current(const Hello& ours) const;
   void begin_retiring(Peer& peer);
   void end_when_idle(Peer& peer, std::uint64_t session);
@@ -210,6 +220,7 @@ class Transport : public MessageSender {
   std::vector<Bytes> secrets_;
   std::uint64_t renewals_ = 0;  // Counts the calls of renew_sessions(), and rollbacks.
   bool is_rolled_back_ = false;
+  bool ignores_logged_addresses_ = false;
   KeyUse key_use_ = KeyUse::untold;
   std::uint64_t bootstrapped_ms_ = options_.bootstrapped_ms;
   std::map<NodeId, ClusterIdentity> clusters_heard_;

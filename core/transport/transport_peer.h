@@ -19,12 +19,16 @@ struct Transport::Peer {
   Address address;   // Empty while no configuration names it: it may dial, and is not dialled.
   Address fallback;  // Where other members say that it is; may be empty.
   bool tries_fallback = false;  // Changes with each attempt that fails.
+  bool was_refused = false;     // One side has refused the other after the handshake.
+  RunId namesake;               // The last process that was refused because this peer answered.
+  Instant left_at;              // The last session ended then.
   // The other cluster that its data directory was of when it was last heard; 0: it was of ours.
   ClusterIdentity foreign;
   WaitQueue changed;  // Its address has changed, or a session has begun or ended.
   // The session in use; a newer one takes its place. Null when not connected.
   Connection* connection = nullptr;
   Incarnation incarnation;           // That the peer speaks for in this session.
+  RunId run;                         // Of the process in this session.
   std::uint32_t version = 0;         // Agreed for it.
   bool is_sealed = false;            // The session's frames have seals.
   std::uint64_t session_number = 0;  // Counts connections used.

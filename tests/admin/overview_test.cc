@@ -301,6 +301,17 @@ TEST_F(OverviewTest, ARollbackIsAReasonUntilTheNodeIsAdmittedAndKeepsItsDate) {
   EXPECT_EQ(overview.at("nodes").at(0).at("rolled_back_at"), "1970-01-01T00:00:01.000Z");
 }
 
+TEST_F(OverviewTest, ItTellsThePointOfARecoveryFromImagesAndWhoWasLeftBehind) {
+  other.resumed_from_ms = 2000;
+  other.parted_peers = {NodeId(9)};
+  const Json overview = look();
+  EXPECT_EQ(reasons(overview), "");
+  EXPECT_EQ(overview.at("recovered_to"), "1970-01-01T00:00:02.000Z");
+  EXPECT_EQ(overview.at("diverged").at(0), "n9");
+  other.parted_peers = {NodeId(3)};
+  EXPECT_EQ(reasons(look()), "diverged n3");
+}
+
 TEST_F(OverviewTest, AClockThatIsOffIsNamed) {
   clock_error = 400;
   EXPECT_EQ(reasons(look()), "");

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
 
@@ -126,6 +127,14 @@ int Operator::tell_overview(const std::string& body, const std::string& why_not)
   }
   if (view.is_well) fmt::print("{}\n", why_not.empty() ? "all is well" : why_not);
   for (const std::string& reason : view.reasons) fmt::print("{}\n", reason);
+  if (!view.recovered_to.empty()) {
+    fmt::print("The cluster has recovered from its images by itself, to the point {}.\n",
+               view.recovered_to);
+  }
+  for (const std::string& id : view.diverged) {
+    if (std::ranges::count(view.nodes, id, &OverviewView::Node::id) > 0) continue;
+    fmt::print("{} is no member, and is refused: it is from before a restore. Empty it.\n", id);
+  }
   std::vector<std::vector<std::string>> rows{{"NODE", "VERSION", "FREE ON DISK", ""}};
   for (const OverviewView::Node& node : view.nodes) {
     rows.push_back({node.id, none_as_dash(node.version),

@@ -101,6 +101,10 @@ Result<OverviewView> parse_overview(const std::string& body) {
                           .is_draining = node.contains("draining") && node.at("draining") == true,
                           .rolled_back_at = text_at(node, "rolled_back_at")});
   }
+  view.recovered_to = text_at(object, "recovered_to");
+  for (const json::value& each : array_at(object, "diverged")) {
+    if (each.is_string()) view.diverged.emplace_back(each.get_string().c_str());
+  }
   return view;
 }
 

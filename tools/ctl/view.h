@@ -75,6 +75,8 @@ struct OverviewView {
   bool is_well = false;
   std::vector<std::string> reasons;  // Why not, in words, the worst first.
   std::vector<Node> nodes;
+  std::string recovered_to = {};
+  std::vector<std::string> diverged = {};
 };
 
 // Errors: corrupt (not what the admin API says).

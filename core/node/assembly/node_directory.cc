@@ -32,6 +32,7 @@ Result<void> NodeDirectory::open_log(Deadline deadline) {
   group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
   TRY(group_file_->open(deadline));
   rollback_.open(deadline);
+  timeline_.open(deadline);
   marks_ = std::make_unique<raft::PeerMarks>(env_, wal_->batches_synced());
   marks_->store_own_as(identity_.incarnation);
   marks_->start(config_.heartbeat_interval / 2, deadline);
@@ -71,6 +72,7 @@ Result<void> NodeDirectory::open_state(Deadline deadline) {
 
 void NodeDirectory::close(Deadline deadline) {
   rollback_.stop();
+  timeline_.stop();
   marks_->stop(deadline);
 }
 

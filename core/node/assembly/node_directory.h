@@ -6,6 +6,7 @@
 #include "core/node/assembly/node_log.h"
 #include "core/node/node_config.h"
 #include "core/node/rollback.h"
+#include "core/node/timeline.h"
 #include "core/placement/group_file.h"
 #include "core/state/state_store.h"
 
@@ -23,6 +24,7 @@ class NodeDirectory {
 
   storage::Identity& identity() { return identity_; }
   Rollback& rollback() { return rollback_; }
+  Timeline& timeline() { return timeline_; }
   placement::GroupFile& group_file() { return *group_file_; }
   storage::Wal& wal() { return *wal_; }
   raft::PeerMarks& marks() { return *marks_; }
@@ -33,6 +35,7 @@ class NodeDirectory {
   Env& env_;
   const NodeConfig& config_;
   storage::Identity identity_;
+  Timeline timeline_{env_};
   Rollback rollback_{env_};
   std::unique_ptr<placement::GroupFile> group_file_;
   std::unique_ptr<storage::Wal> wal_;

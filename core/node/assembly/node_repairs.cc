@@ -7,10 +7,20 @@ namespace keelson {
 
 namespace {
 
-recovery::Options options_of_recovery(const NodeConfig& config, Incarnation incarnation) {
-  recovery::Options options{config.node_id, incarnation, {}, config.election_timeout};
+recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& directory) {
+  recovery::Options options{
+      config.node_id, directory.identity().incarnation, {}, config.election_timeout};
   for (const auto& [id, address] : config.peers) options.peers.insert(id);
   options.holds_data = holds_client_data;
+  Timeline& timeline = directory.timeline();
+  options.is_of_image = std::bind_front(&Timeline::is_of_image, &timeline);
+  options.store_point = std::bind_front(&Timeline::store_point, &timeline);
+  options.note_seal = [&directory](raft::Epoch epoch) {
+    directory.timeline().note_seal(epoch, directory.marks().own());
+  };
+  // A refused node dials, and is told again, at least once in two election timeouts.
+  options.has_namesake =
+      std::bind_front(&Timeline::has_namesake_within, &timeline, 5 * config.election_timeout);
   return options;
 }
 
@@ -22,9 +32,10 @@ NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& dire
     : values(env, config, raft, directory.state(), directory.wal(), calls.caller(CallKind::value)),
       state(env, config, raft, directory.state(), coordinator.client(),
             calls.caller(CallKind::replacement)),
-      groups(env, options_of_recovery(config, directory.identity().incarnation), raft, transport,
-             directory.state(), coordinator, calls.caller(CallKind::recovery)),
+      groups(env, options_of_recovery(config, directory), raft, transport, directory.state(),
+             coordinator, calls.caller(CallKind::recovery)),
       self_recovery(env, config.node_id, config.election_timeout, groups, directory.state()),
+      image_recovery(env, config.node_id, config.election_timeout, groups),
       log(env, config, raft, directory.state(), directory.wal(), groups) {
   values.learn_versions_from(transport);
   calls.route_to(CallKind::value, values);
@@ -41,6 +52,7 @@ void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transpo
     if (transport.is_connected(id)) epochs.on_connected(id);
   }
   self_recovery.start();
+  image_recovery.start();
   log.start();
   groups.losses().watch();
 }
@@ -52,6 +64,12 @@ void NodeRepairs::stop() {
   log.stop();
   groups.losses().stop();
   self_recovery.stop();
+  image_recovery.stop();
+}
+
+void NodeRepairs::renew_incarnation(Incarnation incarnation) {
+  groups.renew_incarnation(incarnation);
+  image_recovery.on_rolled_back();
 }
 
 }  // namespace keelson

@@ -6,6 +6,7 @@
 #include "core/node/log_repair.h"
 #include "core/node/state_replacement.h"
 #include "core/node/value_repair.h"
+#include "core/recovery/image_recovery.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/self_recovery.h"
 
@@ -18,11 +19,13 @@ struct NodeRepairs {
 
   void start(const NodeConfig& config, const raft::Transport& transport);
   void stop();
+  void renew_incarnation(Incarnation incarnation);
 
   ValueRepair values;
   StateReplacement state;
   recovery::Recovery groups;
   recovery::SelfRecovery self_recovery;
+  recovery::ImageRecovery image_recovery;
   LogRepair log;
 };
 

@@ -168,6 +168,7 @@ void Node::Starter::build_groups() {
   for (const placement::NewGroup& group : directory_.group_file().groups()) {
     node_.add_group(group.id, group.incarnations());
   }
+  directory_.timeline().note_start(node_.raft_->core(GroupId(0)).last_log_index());
   node_.coordinator_ =
       std::make_unique<kv::Coordinator>(env_, std::move(coordinator_options), *node_.raft_,
                                         caller(CallKind::forwarded), directory_.state());

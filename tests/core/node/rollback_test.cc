@@ -62,6 +62,7 @@ TEST(RollbackTest, OnePeerKeepsARestoredNodeFromCountingUntilAMajorityAdmitsIt) 
       nodes.expect_three_voters();
       EXPECT_TRUE(nodes.node(victim).rollback().noticed_ms());
       EXPECT_FALSE(nodes.node(witness).rollback().noticed_ms());
+      EXPECT_TRUE(nodes.node(witness).recovery().epochs().known().empty());
     }
   }
 }
@@ -94,7 +95,7 @@ TEST(RollbackTest, TheSameImageIsNoticedEachTime) {
   }
 }
 
-TEST(RollbackTest, ImagesOfThreeAgesServeAfterOneRecovery) {
+TEST(RollbackTest, ImagesOfThreeAgesServeByThemselves) {
   ImagedCluster nodes;
   std::vector<sim::DiskContent> images;
   for (const std::size_t each : {1, 2, 3}) {
@@ -103,13 +104,10 @@ TEST(RollbackTest, ImagesOfThreeAgesServeAfterOneRecovery) {
     images.push_back(nodes.image_of(each));
   }
   for (const std::size_t each : {1, 2, 3}) nodes.start_from(each, images[each - 1]);
-  nodes.run_for(2s);
+  nodes.run_for(200ms);
   EXPECT_EQ(nodes.node(2).groups_before_rollback(), std::vector{GroupId(0)});
-  const auto recovered = nodes.on(
-      1, [](Node& node) { return node.recovery().recover({GroupId(0)}, {}, Deadline::never()); });
-  ASSERT_TRUE(recovered);
-  EXPECT_EQ(recovered->at(0).node, NodeId(3));
   nodes.expect_three_voters();
+  EXPECT_TRUE(nodes.node(3).resumed_from_ms());
   EXPECT_TRUE(nodes.write(1));
 }
 

@@ -1,0 +1,136 @@
+// Tested by tests/core/node/rollback_test.cc, copies_test.cc and the storm's part copied_machine.
+#include "core/node/timeline.h"
+
+#include <algorithm>
+
+#include "core/base/protobuf_record.h"
+#include "core/placement/checked_file.h"
+
+namespace keelson {
+
+constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
+  using protobuf::field;
+  using Point = recovery::ResumePoint;
+  return std::tuple(field(1, &StoredTimeline::of_image), field(2, &StoredTimeline::refused),
+                    field(3, &StoredTimeline::resumed, &Point::epoch),
+                    field(4, &StoredTimeline::resumed, &Point::last_write),
+                    field(5, &StoredTimeline::resumed, &Point::last_stamp),
+                    field(6, &StoredTimeline::sealed_in),
+                    field(7, &StoredTimeline::sealed_at, &raft::LogMark::run),
+                    field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced));
+}
+
+namespace {
+
+constexpr std::size_t kRefusedDirectoriesMax = 1000;
+constexpr Duration kRefusalShown = std::chrono::minutes(1);
+
+placement::CheckedFile timeline_file() {
+  return {"TIMELINE", "keelson timeline 1\n"};
+}
+
+}  // namespace
+
+void Timeline::open(Deadline deadline) {
+  const auto content = timeline_file().read(env_.disk, deadline);
+  if (!content) env_.log.event("node", content.error().message + "; going on without it");
+  if (!content || !*content) return;
+  auto decoded = protobuf::decode_record<StoredTimeline>(**content, "timeline");
+  if (decoded) stored_ = *std::move(decoded);
+}
+
+void Timeline::note_seal(raft::Epoch epoch, const raft::LogMark& own) {
+  if (epoch <= stored_.sealed_in) return;
+  stored_.sealed_in = epoch;
+  stored_.sealed_at = own;
+  store_soon();
+}
+
+Result<void> Timeline::check(const raft::Session& peer, bool is_witness, const Own& own) {
+  refused_at_.erase(peer.peer);
+  if (!has_parted(peer, is_witness, own)) return {};
+  refused_at_[peer.peer] = env_.clock.now();
+  SOMETIMES(env_.marks, "node: refused a peer of another timeline");
+  return Error{ErrorCode::invalid_argument,
+               to_string(peer.peer) +
+                   " is of another timeline: this node has gone on from an image or a copy that "
+                   "is older than what that node remembers. Both keep their data"};
+}
+
+// The news of a recovery overwrites a peer. That is meant only for the machines that it gave up.
+bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const {
+  if (!peer.outlook) return false;
+  const raft::Outlook& theirs = *peer.outlook;
+  if (is_witness && theirs.epoch < own.outlook.epoch) return true;
+  // A recovered copy soon has a longer log than its original, so the marks of today show nothing.
+  const raft::RunId run = peer.recalled.run;
+  const bool is_own_mark = run == own.run || run == stored_.sealed_at.run;
+  // The mark of a node that has just started leaves out the last batch of its log.
+  const bool is_after_seal = peer.recalled.synced > stored_.sealed_at.synced + 1;
+  if (theirs.epoch < stored_.sealed_in && is_after_seal && !is_own_mark) return true;
+  // A recovery from images has given up nobody.
+  return theirs.epoch < stored_.resumed.epoch && !is_within_point(theirs, own);
+}
+
+// True if the peer has no write that the recovery from images lacked, and serves no other cluster.
+bool Timeline::is_within_point(const raft::Outlook& theirs, const Own& own) const {
+  return theirs.last_stamp <= stored_.resumed.last_stamp.value &&
+         (theirs.leader == raft::RunId() || theirs.leader == own.outlook.leader);
+}
+
+bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own& own) {
+  const raft::Outlook theirs = peer.outlook.value_or(raft::Outlook());
+  const raft::Epoch resumed = stored_.resumed.epoch;
+  const bool has_resumed = resumed != raft::Epoch() && resumed == own.outlook.epoch;
+  if (peer.outlook && has_resumed && theirs.epoch <= resumed && is_within_point(theirs, own)) {
+    return false;
+  }
+  if (would_overwrite(peer, is_witness, own)) return true;
+
+  // A peer that follows this node's leader, or one that this node cannot hear, speaks for the
+  // serving cluster. Then it is this node alone that was rolled back.
+  const bool has_leader = theirs.leader != raft::RunId();
+  const bool may_be_ours = own.outlook.leader == raft::RunId() && theirs.epoch <= own.outlook.epoch;
+  if (has_leader && (may_be_ours || own.outlook.leader == theirs.leader)) {
+    if (std::erase(stored_.refused, peer.incarnation) > 0) store_soon();
+    return false;
+  }
+  if (std::ranges::count(stored_.refused, peer.incarnation) > 0) return true;
+  if (!is_witness || own.committed <= last_at_start_) return false;
+  if (!has_leader && stored_.refused.size() < kRefusedDirectoriesMax) {
+    stored_.refused.push_back(peer.incarnation);
+    store_soon();
+  }
+  return true;
+}
+
+std::vector<NodeId> Timeline::refused_peers() const {
+  std::vector<NodeId> peers;
+  for (const auto& [peer, at] : refused_at_) {
+    if (env_.clock.now() < at + kRefusalShown) peers.push_back(peer);
+  }
+  return peers;
+}
+
+Result<void> Timeline::store_image(Incarnation renewed) {
+  stored_.of_image = renewed;
+  return store();
+}
+
+Result<void> Timeline::store_point(const recovery::ResumePoint& point) {
+  stored_.resumed = point;
+  return store();
+}
+
+void Timeline::store_soon() {
+  fibers_.spawn("store timeline", [this] {
+    while (!store()) env_.scheduler.sleep_for(std::chrono::seconds(1));
+  });
+}
+
+Result<void> Timeline::store() {
+  const FairLock::Hold hold(file_lock_);
+  return timeline_file().write(env_.disk, protobuf::encode_record(stored_), Deadline::never());
+}
+
+}  // namespace keelson

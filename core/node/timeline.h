@@ -1,0 +1,86 @@
+// Timeline: keeps a node apart from peers whose past is not its own.
+//
+// A cluster that starts from images begins a second timeline. A machine that was not restored, or
+// the original of a copy, remembers the first. It is a witness of the rollback
+// (core/transport/peer_marks.h), but once the images have served, its word comes too late: the logs
+// have parted, and whichever side yields loses writes. So the node keeps its votes, and refuses the
+// witness, which keeps its data. An operator decides by emptying one of them.
+//
+// The file TIMELINE keeps what a restart must not forget of this. Without it, the node relies on
+// the marks alone, and starts no recovery by itself.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/recovery/images.h"
+#include "core/runtime/fair_lock.h"
+#include "core/runtime/task_group.h"
+#include "core/transport/handshake.h"
+
+namespace keelson {
+
+// This is the content of the file.
+struct StoredTimeline {
+  Incarnation of_image = {};              // The directory took this one for a witness.
+  std::vector<Incarnation> refused = {};  // These directories are of another timeline.
+  recovery::ResumePoint resumed = {};     // The last recovery from images went on from here.
+  // The last recovery that this node has heard of, and its own mark at that moment.
+  raft::Epoch sealed_in = {};
+  raft::LogMark sealed_at = {};
+};
+
+class Timeline {
+ public:
+  // What a node knows of itself when a peer connects.
+  struct Own {
+    raft::Outlook outlook;
+    raft::RunId run;
+    raft::LogIndex committed;  // In the default group.
+  };
+
+  // `env` outlives this object.
+  explicit Timeline(Env& env) : env_(env), file_lock_(env.scheduler), fibers_(env.scheduler) {}
+
+  void open(Deadline deadline);
+  void stop() { fibers_.stop(); }
+  // The log of the default group ended here when this node started.
+  void note_start(raft::LogIndex last) { last_at_start_ = last; }
+  void note_seal(raft::Epoch epoch, const raft::LogMark& own);
+
+  // Errors: invalid_argument (the peer is of another timeline). Never suspends.
+  Result<void> check(const raft::Session& peer, bool is_witness, const Own& own);
+  // Returns the peers that check() has refused lately.
+  std::vector<NodeId> refused_peers() const;
+
+  // Errors of both: io_error, no_space.
+  Result<void> store_image(Incarnation renewed);
+  Result<void> store_point(const recovery::ResumePoint& point);
+  // True if the directory has this incarnation because of a rollback, and not of a damaged log.
+  bool is_of_image(Incarnation directory) const { return stored_.of_image == directory; }
+  const recovery::ResumePoint& resumed() const { return stored_.resumed; }
+
+  // A peer has said that another node with this one's id is running.
+  void note_namesake() { namesake_at_ = env_.clock.now(); }
+  bool has_namesake_within(Duration span) const {
+    return namesake_at_ && env_.clock.now() < *namesake_at_ + span;
+  }
+
+ private:
+  bool would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const;
+  bool is_within_point(const raft::Outlook& theirs, const Own& own) const;
+  bool has_parted(const raft::Session& peer, bool is_witness, const Own& own);
+  void store_soon();
+  Result<void> store();
+
+  Env& env_;
+  StoredTimeline stored_;
+  raft::LogIndex last_at_start_;
+  std::map<NodeId, Instant> refused_at_;
+  std::optional<Instant> namesake_at_;
+  FairLock file_lock_;  // Two writers would share the temporary file.
+  TaskGroup fibers_;
+};
+
+}  // namespace keelson

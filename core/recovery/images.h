@@ -1,0 +1,55 @@
+// The rules for a cluster that starts from images of different ages. All but the newest images lose
+// their votes (core/node/rollback.h), so the groups need a recovery.
+//
+// An operator has nothing to decide about it if every voter answers, and the best replica of each
+// group has all that the others have. The first condition also keeps the claim: every voter leaves
+// the old epoch before the new one begins. These functions check both. The message of an error
+// tells an operator what stands in the way.
+#pragma once
+
+#include <functional>
+#include <set>
+
+#include "core/kv/group_memory.h"
+#include "core/raft/raft.h"
+#include "core/recovery/survey.h"
+
+namespace keelson::recovery {
+
+struct Reply;
+struct Request;
+using AskNode = std::function<Result<Reply>(NodeId, const Request&)>;
+
+// A recovery from images has gone on from here.
+struct ResumePoint {
+  raft::Epoch epoch = {};
+  kv::Timestamp last_write = {};  // The newest command of the recovered groups.
+  kv::Timestamp last_stamp = {};  // The newest command of any group, on any node that took part.
+};
+
+struct ResumePlan {
+  std::set<GroupId> groups;  // It is empty if there is nothing to do.
+  NodeId runner;             // Only this node begins, so that no two recoveries compete.
+  std::set<NodeId> present;  // These nodes answer.
+  std::set<NodeId> absent;   // These members do not answer, and have no vote in those groups.
+
+  bool operator==(const ResumePlan&) const = default;
+};
+
+LastCommand last_command_of(const raft::Raft& core, const kv::GroupMemory& memory);
+
+// Errors: conflict (a group lacks its majority for another reason than rollbacks).
+Result<ResumePlan> plan_resuming(const Survey& survey);
+
+// Checks the plan again, and that the best log of each group continues all others. Errors: corrupt
+// (it does not), those of plan_resuming() and `ask`.
+Result<void> check_logs_agree(const Survey& survey, const std::set<GroupId>& lost,
+                              const AskNode& ask);
+
+// Checks that each shard's rows are in the group that the map names. They are not if it has moved
+// between the images. Errors: corrupt, those of `ask`.
+Result<void> check_shards_agree(const Survey& sealed, const kv::ShardMap& map, const AskNode& ask);
+
+ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch);
+
+}  // namespace keelson::recovery

@@ -1,0 +1,388 @@
+// Copies of data directories beside their originals, and clusters that start from images.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "admin/run_node.h"
+#include "core/base/protobuf_record.h"
+#include "core/node/readiness.h"
+#include "core/placement/checked_file.h"
+#include "core/recovery/advice.h"
+#include "core/recovery/recovery.h"
+#include "scenarios/node/cluster/cluster.h"
+#include "sim/choices.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
+
+namespace keelson::copies_test {
+
+using namespace std::chrono_literals;
+using Ids = std::vector<std::size_t>;
+
+// Release 0.9.0 keeps these fields of the file SHAPE.
+struct OldShape {
+  std::uint64_t cluster = 0;
+  std::uint64_t groups = 0;
+  std::vector<Bytes> addresses;
+};
+constexpr auto wire_form(protobuf::Of<OldShape>) {
+  using protobuf::field;
+  return std::tuple(field(1, &OldShape::cluster), field(2, &OldShape::groups),
+                    field(3, &OldShape::addresses));
+}
+
+// Node K runs on machine K, and its copy on machine 10 + K. The cluster has two groups.
+class Site {
+ public:
+  explicit Site(std::size_t founders = 3) : choices_(1), world_(choices_), founders_(founders) {
+    for (std::size_t number = 1; number <= 15; ++number) world_.add_machine(name(number));
+    for (std::size_t number = 1; number <= founders; ++number) {
+      NodeConfig config = flags(number);
+      config.bootstrap = true;
+      start(number, config);
+    }
+    run_for(2s);
+  }
+  ~Site() {
+    for (const auto& each : world_.machines()) each->kill();
+  }
+
+  static std::string name(std::size_t number) { return fmt::format("m{}", number); }
+  static Address address(std::size_t number) { return name(number) + ":7000"; }
+
+  // --peers has the founders on the machines from `base` + 1 on, and the node itself.
+  NodeConfig flags(std::size_t number, std::size_t base = 0) const {
+    NodeConfig config = scenarios::scenario_config(0, 2);
+    config.bootstrap = false;
+    config.node_id = NodeId(number % 10);
+    for (std::size_t id = 1; id <= founders_; ++id) config.peers[NodeId(id)] = address(base + id);
+    config.peers[config.node_id] = config.raft_listen = address(number);
+    config.s3_listen = config.dynamodb_listen = name(number) + ":0";
+    config.sqs_listen = config.admin_listen = name(number) + ":0";
+    config.asks_for_admission = number % 10 > founders_;
+    return config;
+  }
+
+  void start(std::size_t number, const NodeConfig& config) {
+    stop({number});
+    machine(number).start([this, number, config](Env& own) {
+      Watched network(*this, number, own.network);
+      Env env{own.clock,   network,     own.disk,           own.random, own.scheduler,
+              own.workers, own.process, own.stop_requested, own.log,    own.marks};
+      CHECK(run_node(env, config, {.on_started = [&](Node& node) { nodes_[number] = &node; }}));
+    });
+  }
+  void start(const Ids& numbers) {
+    for (const std::size_t number : numbers) start(number, flags(number));
+  }
+  void stop(const Ids& numbers) {
+    for (const std::size_t number : numbers) {
+      nodes_.erase(number);
+      machine(number).kill();
+    }
+  }
+  void run_for(Duration span) { world_.run_for(span); }
+  sim::Machine& machine(std::size_t number) { return world_.machine(name(number)); }
+  Node& node(std::size_t number) { return *nodes_.at(number); }
+
+  // Images wait on the machines of the copies.
+  void copy(const Ids& numbers) {
+    for (const std::size_t number : numbers) put_disk(number, 10 + number);
+  }
+  void restore(const Ids& numbers) {
+    stop(numbers);
+    for (const std::size_t number : numbers) put_disk(10 + number, number);
+  }
+  // Each image has a write that the earlier ones lack.
+  void copy_in_turn(const Ids& numbers) {
+    for (const std::size_t number : numbers) {
+      EXPECT_TRUE(write(1, "before " + name(number)));
+      run_for(1s);
+      copy({number});
+    }
+  }
+  void make_shape_old(std::size_t number) {
+    machine(number).start([](Env& env) {
+      const placement::CheckedFile file{"SHAPE", "keelson shape 1\n"};
+      const auto old =
+          protobuf::decode_record<OldShape>(**file.read(env.disk, Deadline::never()), "shape");
+      CHECK(file.write(env.disk, protobuf::encode_record(*old), Deadline::never()));
+    });
+    run_for(100ms);
+  }
+
+  bool write(std::size_t number, const std::string& key) {
+    return on(number, [&](Node& at, Deadline deadline) {
+      return at.coordinator().execute({.mutations = {{key, "value"}}}, deadline).has_value();
+    });
+  }
+  bool has(std::size_t number, const std::string& key) {
+    return on(number, [&](Node& at, Deadline deadline) {
+      const GroupId group = at.coordinator().shards().group_of(key);
+      const auto reply = at.coordinator().client().read(group, {.keys = {key}}, deadline);
+      return reply && reply->values.at(0);
+    });
+  }
+  bool follow_advice(std::size_t number) {
+    return on(number, [](Node& at, Deadline deadline) {
+      const recovery::Advice advice = advise(at.recovery().survey(deadline));
+      return at.recovery().recover(advice.groups, advice.silent, deadline).has_value();
+    });
+  }
+  bool are_ready(const Ids& numbers) {
+    run_for(4s);
+    return std::ranges::all_of(
+        numbers, [this](std::size_t number) { return node(number).readiness().is_node_ready(); });
+  }
+  bool is_recovered(std::size_t number) {
+    return !node(number).recovery().epochs().known().empty();
+  }
+
+  std::size_t calls_to_originals = 0;  // By copies.
+  bool has_firewall = false;           // It stops those.
+
+ private:
+  class Watched : public Network {
+   public:
+    Watched(Site& site, std::size_t number, Network& network)
+        : site_(site), number_(number), network_(network) {}
+
+    Result<std::unique_ptr<Listener>> listen(const Address& at) override {
+      return network_.listen(at);
+    }
+    Result<std::unique_ptr<Connection>> connect(const Address& to, Deadline deadline) override {
+      if (number_ > 10 && to.size() == address(1).size()) {
+        ++site_.calls_to_originals;
+        if (site_.has_firewall) return Error{ErrorCode::unavailable, "refused"};
+      }
+      return network_.connect(to, deadline);
+    }
+
+   private:
+    Site& site_;
+    const std::size_t number_;
+    Network& network_;
+  };
+
+  void put_disk(std::size_t from, std::size_t to) {
+    stop({to});
+    machine(to).disk().fill(machine(from).disk().visible_content());
+  }
+  bool on(std::size_t number, const std::function<bool(Node&, Deadline)>& body) {
+    std::optional<bool> result;
+    machine(number).spawn(
+        "test", [&](Env& env) { result = body(node(number), Deadline::in(env.clock, 3s)); });
+    CHECK(world_.run_until([&] { return result.has_value(); }, world_.now() + 60s));
+    return *result;
+  }
+
+  sim::Choices choices_;
+  sim::World world_;
+  const std::size_t founders_;
+  std::map<std::size_t, Node*> nodes_;
+};
+
+TEST(CopiesTest, ACopyWithNewAddressesNeverDialsItsOriginal) {
+  Site site;
+  site.start({4});  // Only the log and SHAPE have its address.
+  site.run_for(2s);
+  for (const std::size_t id : {1, 3, 4}) {
+    for (const std::string kind : {"all new", "only itself", "of 0.9.0"}) {
+      SCOPED_TRACE(fmt::format("n{}, {}", id, kind));
+      site.copy({id});
+      NodeConfig config = site.flags(10 + id, 10);
+      if (kind == "only itself") config.peers = {{NodeId(id), Site::address(10 + id)}};
+      if (kind == "of 0.9.0") site.make_shape_old(10 + id);
+      for (int start = 0; start < 2; ++start) {
+        site.start(10 + id, config);
+        site.run_for(1s);
+      }
+      site.stop({10 + id});
+      EXPECT_EQ(std::exchange(site.calls_to_originals, 0), 0U);
+    }
+  }
+}
+
+TEST(CopiesTest, NodesThatGetTheLogFromACopyDoNotDialItsOriginalEither) {
+  Site site;
+  site.copy({2});
+  site.start({4});
+  site.run_for(2s);
+  site.copy({1});
+  site.start(11, site.flags(11, 10));
+  site.run_for(1s);
+  ASSERT_TRUE(site.follow_advice(11));
+  for (const std::size_t number : {12, 13, 15}) site.start(number, site.flags(number, 10));
+  EXPECT_TRUE(site.are_ready({11, 12, 13, 15}));
+  EXPECT_EQ(site.calls_to_originals, 0U);
+}
+
+TEST(CopiesTest, AnOutdatedButUnchangedPeersFlagStillWorks) {
+  Site site;
+  // Each node moves, and is told only its own new address.
+  for (const std::size_t id : {1, 2, 3}) {
+    site.stop({id});
+    site.copy({id});
+    site.start(10 + id, site.flags(10 + id));
+    site.run_for(2s);
+  }
+  site.stop({11, 12, 13});
+  for (const std::size_t number : {11, 12, 13}) site.start(number, site.flags(number));
+  EXPECT_TRUE(site.are_ready({11, 12, 13}));
+}
+
+TEST(CopiesTest, ACopyThatNamesTheOriginalsWaitsUntilItsOriginalIsGoneForGood) {
+  for (const std::size_t id : {1, 3}) {
+    SCOPED_TRACE(id);
+    Site site;
+    site.copy({id});
+    site.run_for(1s);
+    site.start(10 + id, site.flags(10 + id));
+    site.run_for(2s);
+    EXPECT_FALSE(site.follow_advice(10 + id));
+    site.calls_to_originals = 0;
+    site.run_for(2s);
+    EXPECT_LE(site.calls_to_originals, 20U);  // Each peer once in an election timeout.
+    site.stop({id});
+    site.run_for(1s);
+    site.start({id});
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
+    EXPECT_FALSE(site.node(id).rollback().noticed_ms());
+    site.stop({id});
+    EXPECT_TRUE(site.are_ready({2, 10 + id}));
+  }
+}
+
+TEST(CopiesTest, ARecoveredCopyThatReachesTheOriginalsDoesNoHarm) {
+  // After many writes and a restart, the marks no longer show that the copy is older.
+  for (const int writes : {0, 200}) {
+    SCOPED_TRACE(writes);
+    Site site;
+    site.has_firewall = true;
+    site.copy({1});
+    site.start(11, site.flags(11));
+    ASSERT_TRUE(site.write(2, "later"));
+    site.run_for(3s);
+    ASSERT_TRUE(site.follow_advice(11));
+    for (int count = 0; count < writes; ++count) ASSERT_TRUE(site.write(11, "rehearsal"));
+    site.has_firewall = false;
+    site.stop({1});
+    site.start(11, site.flags(11));
+    site.run_for(5s);
+    site.start({1});
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
+    EXPECT_TRUE(site.has(1, "later"));
+    EXPECT_FALSE(site.is_recovered(2));
+  }
+}
+
+TEST(ImagesTest, TheNodesGoOnFromTheNewestImageOnceEveryVoterAnswers) {
+  for (const Ids& order : {Ids{1, 2}, {2, 1}, {3, 2, 1}, {2, 3, 1}, {5, 1, 4, 2, 3}}) {
+    for (const std::size_t late : {order.front(), order.back()}) {
+      SCOPED_TRACE(fmt::format("{} voters, n{} is late", order.size(), late));
+      Site site(order.size());
+      site.copy_in_turn(order);
+      site.restore(order);
+      site.start(order);
+      site.stop({late});
+      site.run_for(3s);
+      EXPECT_FALSE(site.is_recovered(order[late == order[1] ? 0 : 1]));
+      site.start({late});
+      EXPECT_TRUE(site.are_ready(order));
+      EXPECT_TRUE(site.has(1, "before " + Site::name(order.back())));
+      EXPECT_TRUE(site.node(1).resumed_from_ms());
+    }
+  }
+}
+
+TEST(ImagesTest, ALearnerWithTheNewestImageLosesNothingWheneverItStarts) {
+  for (const Duration delay : {1s, 5s}) {
+    Site site;
+    site.start({4});
+    site.run_for(2s);
+    site.copy_in_turn({1, 2, 3, 4});
+    site.restore({1, 2, 3, 4});
+    site.start({1, 2, 3});
+    site.run_for(delay);
+    site.start({4});
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
+    const bool is_in_time = delay == 1s;
+    EXPECT_EQ(site.has(1, "before m4"), is_in_time);
+    EXPECT_EQ(site.is_recovered(4), is_in_time);
+    EXPECT_EQ(site.node(1).parted_peers().empty(), is_in_time);
+  }
+}
+
+TEST(ImagesTest, ALateLearnerThatHasNoLaterWriteRejoins) {
+  Site site;
+  site.start({4});
+  site.run_for(2s);
+  site.copy_in_turn({1, 2, 3});
+  site.run_for(3s);
+  site.restore({1, 2, 3});
+  site.stop({4});
+  site.start({1, 2, 3});
+  site.run_for(5s);
+  ASSERT_TRUE(site.write(1, "since"));
+  site.start({4});
+  EXPECT_TRUE(site.are_ready({1, 2, 3, 4}));
+  EXPECT_TRUE(site.has(4, "since"));
+}
+
+TEST(ImagesTest, AnEmptyDiskAmongTheImagesNeedsAnOperator) {
+  Site site;
+  site.copy_in_turn({1, 2});
+  site.restore({1, 2, 3});
+  site.start({1, 2, 3});
+  site.run_for(5s);
+  EXPECT_FALSE(site.is_recovered(1));
+  EXPECT_EQ(site.node(1).obstacle_to_resuming(), "n3 has lost its disk, or the end of its log");
+}
+
+// n4 joins after the images, and is not restored.
+void restore_without_n4(Site& site, bool are_of_one_moment) {
+  are_of_one_moment ? site.copy({1, 2, 3}) : site.copy_in_turn({1, 2, 3});
+  site.start({4});
+  site.run_for(2s);
+  for (int count = 0; count < 100; ++count) ASSERT_TRUE(site.write(1, "abandoned"));
+  site.run_for(1s);
+  site.stop({4});
+  site.restore({1, 2, 3});
+  site.start({1, 2, 3});
+  ASSERT_TRUE(site.are_ready({1, 2, 3}));
+  ASSERT_TRUE(site.write(1, "since"));
+}
+
+TEST(ImagesTest, AMachineFromBeforeTheRestoreTakesNoVoteAlsoAfterARestart) {
+  for (const bool are_of_one_moment : {true, false}) {
+    SCOPED_TRACE(are_of_one_moment);
+    Site site;
+    restore_without_n4(site, are_of_one_moment);
+    for (const Ids& started : {Ids{4}, {1, 2, 3}}) {
+      site.start(started);
+      EXPECT_TRUE(site.are_ready({1, 2, 3}));
+      EXPECT_TRUE(site.has(2, "since"));
+      EXPECT_FALSE(site.node(3).rollback().noticed_ms());
+      EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(4)});
+      EXPECT_FALSE(site.is_recovered(4));
+    }
+  }
+}
+
+TEST(ImagesTest, NoRecoveryChoosesBetweenTwoTimelines) {
+  Site site;
+  restore_without_n4(site, /*are_of_one_moment=*/true);
+  site.stop({1, 2, 3});
+  for (const std::size_t number : {4, 1, 2, 3}) {  // Each meets n4 before it has served.
+    site.start({number});
+    site.run_for(2s);
+  }
+  EXPECT_FALSE(site.is_recovered(1));
+  EXPECT_NE(site.node(1).obstacle_to_resuming().find("two timelines"), std::string::npos);
+  site.stop({4});
+  EXPECT_TRUE(site.are_ready({1, 2, 3}));
+  EXPECT_TRUE(site.has(2, "since"));
+}
+
+}  // namespace keelson::copies_test

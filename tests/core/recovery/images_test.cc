@@ -1,0 +1,118 @@
+#include "core/recovery/images.h"
+
+#include <gtest/gtest.h>
+
+#include "core/recovery/messages.h"
+
+namespace keelson::recovery::images_test {
+
+// The three voters of g0 reach each other. n1 and n2 were rolled back.
+std::vector<NodeReport> three_images() {
+  std::vector<NodeReport> reports;
+  for (const std::uint64_t id : {1, 2, 3}) {
+    Replica replica{.group = GroupId(0),
+                    .last_term = raft::Term(1),
+                    .last_index = raft::LogIndex(10 * id),
+                    .has_data = true,
+                    .may_stand = id == 3};
+    replica.last_command = {{replica.last_index, replica.last_term}, kv::Timestamp(10 * id)};
+    for (const std::uint64_t member : {1, 2, 3}) {
+      replica.configuration.members[NodeId(member)] = {.incarnation = Incarnation(member)};
+    }
+    reports.push_back({.id = NodeId(id),
+                       .incarnation = Incarnation(id == 3 ? id : 100 + id),
+                       .replicas = {replica},
+                       .can_resume = true,
+                       .is_of_image = id != 3,
+                       .connected = {NodeId(1), NodeId(2), NodeId(3)}});
+  }
+  return reports;
+}
+
+Survey survey_of(const std::vector<NodeReport>& reports) {
+  Survey survey;
+  for (const NodeReport& report : reports) survey.add(report);
+  return survey;
+}
+
+using Reports = std::vector<NodeReport>;
+
+TEST(ResumePlanTest, OnlyRollbacksMayStandInTheWay) {
+  EXPECT_EQ(plan_resuming(survey_of(three_images()))->runner, NodeId(1));
+  const std::pair<const char*, void (*)(Reports&)> rows[] = {
+      {"n3 does not answer", [](Reports& all) { all.pop_back(); }},
+      {"n2 has lost its disk, or the end of its log",
+       [](Reports& all) { all[1].is_of_image = false; }},
+      {"n3 runs an earlier release", [](Reports& all) { all[2].can_resume = false; }},
+      {"n2 has damaged data", [](Reports& all) { all[1].replicas[0].is_damaged = true; }},
+      {"n3 does not reach n2", [](Reports& all) { all[2].connected = {NodeId(1)}; }}};
+  for (const auto& [obstacle, change] : rows) {
+    Reports reports = three_images();
+    change(reports);
+    const auto plan = plan_resuming(survey_of(reports));
+    EXPECT_EQ(plan ? "" : plan.error().message, obstacle);
+  }
+}
+
+TEST(ResumePlanTest, OneRestoredVoterOfThreeNeedsNoRecovery) {
+  Reports reports = three_images();
+  reports[1].incarnation = Incarnation(2);
+  EXPECT_TRUE(plan_resuming(survey_of(reports))->groups.empty());
+}
+
+TEST(ResumePlanTest, TheBestLogMustContinueTheOthers) {
+  struct Row {
+    const char* what;
+    std::uint64_t stamp_of_n2;
+    std::optional<std::uint64_t> stamp_in_best_log;
+    bool agrees;
+  };
+  for (const Row& row : {Row{"the same entry", 20, 20, true},
+                         {"another entry of that index and term", 20, 21, false},
+                         {"an older entry that was replaced", 20, {}, true},
+                         {"a write after the best image", 31, {}, false}}) {
+    Reports reports = three_images();
+    reports[0].replicas[0].last_command.at = {};
+    reports[1].replicas[0].last_command.stamp = kv::Timestamp(row.stamp_of_n2);
+    const auto ask = [&](NodeId, const Request&) -> Result<Reply> {
+      Reply reply;
+      if (!row.stamp_in_best_log) return reply;
+      reply.answer.kind = raft::EntryAnswer::Kind::has_entry;
+      reply.entry = kv::encode_command(kv::Batch{.token = Bytes(16, 't')});
+      kv::set_stamp(reply.entry, {kv::Timestamp(*row.stamp_in_best_log), {}});
+      return reply;
+    };
+    EXPECT_EQ(check_logs_agree(survey_of(reports), {GroupId(0)}, ask).has_value(), row.agrees)
+        << row.what;
+  }
+}
+
+// The map says that the keys from "m" on have moved from g0 to g1.
+TEST(ResumePlanTest, AShardMustBeWhereTheMapSays) {
+  enum Step { nothing, begun, ended };
+  const kv::KeyRange moved{"m", ""};
+  const auto map = kv::ShardMap::of(5, {{"", GroupId(0)}, {"m", GroupId(1)}}, {});
+  for (const Step source : {nothing, ended}) {
+    for (const Step target : {nothing, begun, ended}) {
+      Reports reports = three_images();
+      for (NodeReport& report : reports) {
+        report.replicas.push_back(report.replicas[0]);
+        report.replicas[1].group = GroupId(1);
+        kv::Ownership& from = report.replicas[0].ownership;
+        kv::Ownership& to = report.replicas[1].ownership;
+        if (source == ended) CHECK(from.fence(4, moved) && from.begin_to_drop(4));
+        if (target != nothing) CHECK(to.begin_to_receive(4, moved));
+        if (target == ended) CHECK(to.own(4));
+      }
+      const auto ask = [&](NodeId, const Request& request) -> Result<Reply> {
+        if (std::get<RowsRequest>(request.what).group != GroupId(0)) return Reply();
+        return Reply{.rows = {kv::Row{.key = "row", .value = {}}}};
+      };
+      EXPECT_EQ(check_shards_agree(survey_of(reports), map, ask).has_value(),
+                source == ended && target == ended)
+          << source << " " << target;
+    }
+  }
+}
+
+}  // namespace keelson::recovery::images_test
