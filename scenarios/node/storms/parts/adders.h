@@ -74,6 +74,10 @@ void add_wrong_clocks(StormDraft& draft);
 
 // restored_image.cc
 void add_restored_image(StormDraft& draft);
+void add_cluster_images(StormDraft& draft);
+
+// copied_machine.cc
+void add_copied_machine(StormDraft& draft);
 
 // stored_rows_check.cc
 void add_stored_rows(StormDraft& draft);

@@ -66,6 +66,12 @@ std::vector<StormPart> episode_rows() {
     // It counts as a lost disk. Only peers of this release notice it, if they have been members.
     {"restored_image", add_restored_image, 120,
      kFaultBudget | kThreeVoters | kFixedMembers | kNewestVersion, kFaultBudget},
+    // The newest image must have every group. The recovery leaves one voter at first.
+    {"cluster_images", add_cluster_images, 30,
+     kFaultBudget | kFixedMembers | kNewestVersion | kNoPlanner,
+     kFaultBudget | kFixedMembers | kOneEpoch | kThreeVoters, {{"two_voters", 200}}},
+    // A copy whose files are damaged may not know that its addresses have changed.
+    {"copied_machine", add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}},
     // The wrong clocks must stay a minority, also after a loss. Earlier releases hide theirs.
     {"wrong_clocks", add_wrong_clocks, 120,
      kTrueDate | kThreeVoters | kFixedMembers | kNewestVersion | kKeptWrites, kCloseClocks,

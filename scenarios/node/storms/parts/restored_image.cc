@@ -1,38 +1,16 @@
-// A machine starts from an older image of its disks, while other faults go on.
+// One machine, or all, start from older images of their disks, while other faults go on.
 #include <algorithm>
+#include <map>
 
 #include "core/node/readiness.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/images.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
-class RestoredImage : public DrawnEpisode {
+class Restoring : public ImageEpisode {
  public:
-  RestoredImage(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "hypervisor") {}
-
-  void play() override {
-    storm_.rage_on(std::chrono::seconds(1));
-    const auto runs = [this](std::size_t node) { return cluster_.node(node + 1) != nullptr; };
-    if (!wait_up_to(timeout_) || !await([&] { return std::ranges::all_of(victims_, runs); }))
-      return;
-    if (storm_.nemesis().budget().harmed_count() > 0) return;
-    for (const std::size_t node : victims_) take_image(node);
-    if (!await([this] { return have_all_peers_seen_more(); })) return;
-    // The victim's promises matter most if one peer misses them, and the leader then goes down.
-    if (chance_.chance(600'000)) {
-      const FaultKind kind = chance_.chance(500'000) ? FaultKind::pause : FaultKind::isolate;
-      strike(kind, chance_.choose(cluster_.size()), 3 * timeout_);
-    }
-    // Another episode may have wiped a disk meanwhile.
-    if (!wait_up_to(3 * timeout_) || storm_.oracles().has_wiped()) return;
-    if (storm_.nemesis().budget().harmed_count() > 0) return;
-    const auto leader = storm_.latest_leader();
-    if (leader && chance_.chance(600'000)) strike(FaultKind::crash, *leader, 4 * timeout_);
-    restore();
-  }
-
   void after_healing() override {
     const auto has_rejoined = [this](std::size_t position) {
       const Node* const node = cluster_.node(position + 1);
@@ -43,55 +21,34 @@ class RestoredImage : public DrawnEpisode {
         context_.demand("rollback", "after faults ended, a restored machine did not rejoin",
                         2 * storm_.options().liveness_bound,
                         [&] { return std::ranges::all_of(victims_, has_rejoined); })) {
-      context_.report.reached("rollback: a restored machine rejoined");
+      context_.report.reached(success_);
     }
   }
 
- private:
-  struct Image {
-    Incarnation directory;
-    std::uint64_t batches_max;
-    std::function<void()> restore;
-  };
+ protected:
+  Restoring(Storm& storm, StormDraft& draft, const std::string& name, const char* success)
+      : ImageEpisode(storm, draft, name), success_(success) {}
 
-  bool await(const std::function<bool()>& condition) {
-    for (int look = 0; look < 100 && !condition(); ++look) {
-      if (!context_.run_for(timeout_ / 10)) return false;
+  // Returns true once every node that has no image yet has seen a later state of these.
+  bool take_images(const std::vector<std::size_t>& nodes) {
+    if (!await_running(nodes) || storm_.nemesis().budget().harmed_count() > 0) return false;
+    std::vector<Age> ages;
+    for (const std::size_t node : nodes) {
+      victims_.push_back(node);
+      ages.push_back(age_of(node));
+      restores_.push_back(storm_.take_image(node, ages.back().directory));
     }
-    return condition();
+    return await([&] { return have_peers_seen_more(victims_, ages); });
   }
 
-  void strike(FaultKind kind, std::size_t node, Duration duration) {
-    storm_.nemesis().strike({.kind = kind, .duration = duration, .targets = {node}});
+  // Another episode may have wiped a disk meanwhile.
+  bool are_disks_whole() {
+    return !storm_.oracles().has_wiped() && storm_.nemesis().budget().harmed_count() == 0;
   }
 
-  void take_image(std::size_t node) {
-    // The mark lacks a batch that is being synced, and the seals and cuts of a node by itself.
-    constexpr std::uint64_t kUntold = 8;
-    const auto text = cluster_.machine(node + 1).disk().read_visible("IDENTITY");
-    const Incarnation directory = storage::decode_identity(text.value_or(""))->incarnation;
-    const std::uint64_t synced = cluster_.node(node + 1)->marks().own().synced;
-    auto restore = storm_.take_image(node, directory);
-    images_.push_back({directory, synced + kUntold, std::move(restore)});
-  }
-
-  // This is the assumption of docs/claim.md. Any peer may lose power, and be the first to connect.
-  bool have_all_peers_seen_more() const {
-    for (std::size_t peer = 0; peer < cluster_.size(); ++peer) {
-      if (std::ranges::count(victims_, peer) > 0) continue;
-      const auto file = cluster_.machine(peer + 1).disk().read_durable(raft::PeerMarks::kPath);
-      auto marks = raft::PeerMarks::decode(file.value_or(""));
-      for (const Image& image : images_) {
-        if (marks[image.directory].synced <= image.batches_max) return false;
-      }
-    }
-    return true;
-  }
-
-  void restore() {
-    const auto start = storm_.nemesis().strike_until(
-        {.kind = FaultKind::crash, .targets = {victims_[0]}}, "to start it from an older image");
-    for (const Image& image : images_) image.restore();
+  void restore(const FaultAction& outage) {
+    const auto start = storm_.nemesis().strike_until(outage, "to start it from an older image");
+    for (const auto& put_back : restores_) put_back();
     context_.world.ledger().injected("disk.rolled_back");
     context_.world.ledger().effective("disk.rolled_back");
     is_restored_ = true;
@@ -100,17 +57,89 @@ class RestoredImage : public DrawnEpisode {
     storm_.rage_on(4 * timeout_);
   }
 
-  const Duration timeout_ = storm_.config().election_timeout;
-  const std::vector<std::size_t> victims_ =
-      with_siblings(chance_.choose(storm_.config().peers.size()));
-  std::vector<Image> images_;
+ private:
+  const char* const success_;
+  std::vector<std::size_t> victims_;
+  std::vector<std::function<void()>> restores_;
   bool is_restored_ = false;
+};
+
+class RestoredImage : public Restoring {
+ public:
+  RestoredImage(Storm& storm, StormDraft& draft)
+      : Restoring(storm, draft, "hypervisor", "rollback: a restored machine rejoined") {}
+
+  void play() override {
+    storm_.rage_on(std::chrono::seconds(1));
+    if (!wait_up_to(timeout_) || !take_images(machine_)) return;
+    // The victim's promises matter most if one peer misses them, and the leader then goes down.
+    if (chance_.chance(600'000)) {
+      const FaultKind kind = chance_.chance(500'000) ? FaultKind::pause : FaultKind::isolate;
+      strike(kind, chance_.choose(cluster_.size()), 3 * timeout_);
+    }
+    if (!wait_up_to(3 * timeout_) || !are_disks_whole()) return;
+    const auto leader = storm_.latest_leader();
+    if (leader && chance_.chance(600'000)) strike(FaultKind::crash, *leader, 4 * timeout_);
+    restore({.kind = FaultKind::crash, .targets = {machine_[0]}});
+  }
+
+ private:
+  const std::vector<std::size_t> machine_ =
+      with_siblings(chance_.choose(storm_.config().peers.size()));
+};
+
+// A backup tool takes one image after the other, while clients write. The last is taken when its
+// machine has every applied entry, and the power fails at that moment. So no write is given up: the
+// nodes must recover without an operator, and all oracles go on.
+class ClusterImages : public Restoring {
+ public:
+  ClusterImages(Storm& storm, StormDraft& draft)
+      : Restoring(storm, draft, "snapshotter", "rollback: a cluster went on from its images") {}
+
+  void play() override {
+    const std::size_t count = cluster_.size();
+    const std::size_t newest = chance_.choose(count);
+    if (count == 1) return;
+    // Most faults would keep the machines from seeing each other's later states.
+    if (!storm_.calm_down()) return;
+    for (std::size_t turn = 1; turn < count; ++turn) {
+      if (!take_images({(newest + turn) % count})) return;
+    }
+    storm_.rage_on(2 * timeout_);
+    const auto has_all = [&] { return has_every_applied_entry(newest); };
+    if (!wait_up_to(2 * timeout_) || !context_.run_until(has_all, now() + 4 * timeout_)) return;
+    if (!are_disks_whole()) return;
+    // The older images must wait for a voter that starts late.
+    const std::size_t late = chance_.choose(count);
+    if (chance_.chance(400'000)) strike(FaultKind::crash, late, 4 * timeout_);
+    restore({.kind = FaultKind::crash_all, .targets = {}});
+  }
+
+  Turn turn() const override { return Turn::last; }
+
+  void on_applied(GroupId group, const raft::Entry& entry) override {
+    applied_[group] = std::max(applied_[group], {entry.index, entry.term});
+  }
+
+ private:
+  bool has_every_applied_entry(std::size_t node) const {
+    return std::ranges::all_of(applied_, [&](const auto& last) {
+      return storm_.oracles().raft().has_stored(cluster_.id_of(node + 1), last.first, last.second);
+    });
+  }
+
+  std::map<GroupId, raft::LogStart> applied_;
 };
 
 }  // namespace
 
 void add_restored_image(StormDraft& draft) {
   draft.add_episode<RestoredImage>();
+}
+
+void add_cluster_images(StormDraft& draft) {
+  draft.allow_calm();
+  draft.add_episode<ClusterImages>();
 }
 
 }  // namespace keelson::scenarios

@@ -1,0 +1,65 @@
+// ImageEpisode: what the episodes have in common that take images of disks.
+#pragma once
+
+#include <algorithm>
+#include <functional>
+#include <vector>
+
+#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "sim/disk/sim_disk.h"
+
+namespace keelson::scenarios {
+
+class ImageEpisode : public DrawnEpisode {
+ protected:
+  using DrawnEpisode::DrawnEpisode;
+
+  // How far the log of an image has come.
+  struct Age {
+    Incarnation directory;
+    std::uint64_t batches_max;
+  };
+
+  // Lets the storm go on for up to ten election timeouts.
+  bool await(const std::function<bool()>& condition) {
+    for (int look = 0; look < 100 && !condition(); ++look) {
+      if (!context_.run_for(timeout_ / 10)) return false;
+    }
+    return condition();
+  }
+  bool await_running(const std::vector<std::size_t>& nodes) {
+    const auto runs = [this](std::size_t node) { return cluster_.node(node + 1) != nullptr; };
+    return await([&] { return std::ranges::all_of(nodes, runs); });
+  }
+
+  // REQUIRES: the node runs.
+  Age age_of(std::size_t node) const {
+    // The mark lacks a batch that is being synced, and the seals and cuts of a node by itself.
+    constexpr std::uint64_t kUntold = 8;
+    const auto text = cluster_.machine(node + 1).disk().read_visible("IDENTITY");
+    return {storage::decode_identity(text.value_or(""))->incarnation,
+            cluster_.node(node + 1)->marks().own().synced + kUntold};
+  }
+
+  // This is the assumption of docs/claim.md. Any peer may lose power, and be the first to connect.
+  bool have_peers_seen_more(const std::vector<std::size_t>& imaged,
+                            const std::vector<Age>& ages) const {
+    for (std::size_t peer = 0; peer < cluster_.size(); ++peer) {
+      if (std::ranges::count(imaged, peer) > 0) continue;
+      const auto file = cluster_.machine(peer + 1).disk().read_durable(raft::PeerMarks::kPath);
+      auto marks = raft::PeerMarks::decode(file.value_or(""));
+      for (const Age& age : ages) {
+        if (marks[age.directory].synced <= age.batches_max) return false;
+      }
+    }
+    return true;
+  }
+
+  void strike(FaultKind kind, std::size_t node, Duration duration) {
+    storm_.nemesis().strike({.kind = kind, .duration = duration, .targets = {node}});
+  }
+
+  const Duration timeout_ = storm_.config().election_timeout;
+};
+
+}  // namespace keelson::scenarios
