@@ -28,7 +28,8 @@ keelson_lane(foreground 2
   real_console_pages:23 show_page:19 real_recorder:18 real_recorder_netns:16 package_image:15 real_console_tasks:15
   real_few_rights:14 real_console_actions:14 real_events:13 real_runbooks:11 keelson_sim:9 real_console_orders:7
   real_access_secrets:30 real_access_browsers:20
-  real_console_placement:7 real_s3_smoke:7 real_sqs_matrix:6 real_three_copies:6 real_runbooks_placement:25)
+  real_console_placement:7 real_s3_smoke:7 real_sqs_matrix:6 real_three_copies:6 real_runbooks_placement:25
+  real_operations_day:35)
 # These shrink or measure within a span of real time, or their writes delay every sync on the disk. They need the whole
 # lane, which is only empty at the start, so their times are overstated.
 keelson_lane(foreground 4 planted_bugs:100 keelson_bench:99 real_s3_large:98)

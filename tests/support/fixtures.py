@@ -13,6 +13,7 @@ from tests.support.processes import SKIPPED, Children
 
 def pytest_addoption(parser):
     parser.addoption("--programs", default=f"{ROOT}/build/bin", help="the folder of the built programs")
+    parser.addoption("--old-programs", help="the folder of another release's programs, for tests that upgrade from it")
 
 
 def pytest_sessionstart():
