@@ -35,14 +35,21 @@ Result<bool> was_never_committed(const CallPeer& call, const std::vector<NodeId>
   return !members.members.empty() && !raft::is_quorum(members, may_have_it);
 }
 
-// True if the state of a peer includes the entry that this log has at `index`.
+// True if the state of a peer includes the entry that this log has at `index`. If that state is
+// beyond the end of this log, the start of the peer's log may show it.
 Result<bool> is_in_state_of_peer(const CallPeer& call, const std::vector<NodeId>& peers,
                                  GroupId group, const raft::Log& log, raft::LogIndex index) {
+  const auto includes_entry = [&](const raft::LogStart& end) {
+    return end.index >= std::max(index, log.start().index) && log.contains(end.index, end.term);
+  };
   for (const NodeId peer : peers) {
-    TRY(const Reply reply, call(peer, {DoubtsRequest{group}}));
-    const raft::LogStart& state = reply.at;
-    if (state.index >= std::max(index, log.start().index) && log.contains(state.index, state.term))
-      return true;
+    TRY(const Reply state, call(peer, {DoubtsRequest{group}}));
+    if (includes_entry(state.at)) return true;
+    if (state.at.index < index) continue;
+    TRY(const Reply reply, call(peer, {ReportRequest{}}));
+    for (const Replica& replica : reply.report.replicas) {
+      if (replica.group == group && includes_entry(replica.log_start)) return true;
+    }
   }
   return false;
 }

@@ -147,6 +147,31 @@ TEST(DamageMergeTest, AReplicaThatHasMissedTheEndOfATransactionGivesItsOtherRows
   }
 }
 
+TEST(DamageMergeTest, AReplicaThatIsBehindPassesADamagedEntryThatItsPeersHaveCut) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.cluster.put("cat", 400);
+  bench.cluster.put("dog", 400);
+  bench.world.run_for(300ms);
+  bench.cluster.nodes().machine(3).crash();
+  for (const std::size_t node : {1, 2}) {
+    bench.cluster.on(node, [](Env&, Node& its_node) { *its_node.raft().compact_now(); });
+  }
+  bench.cluster.put("later", 400);
+  bench.world.run_for(200ms);
+  for (const std::size_t node : {1, 2}) {
+    bench.cluster.on(node, [](Env&, Node& its_node) { CHECK(its_node.state().make_durable()); });
+  }
+  bench.stop();
+  for (const std::size_t node : {1, 2}) {
+    erase_page_with(bench, node, bench.cluster.objects().at("small-30"));
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  erase_in_log(bench, 3, "cat");
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
 TEST(DamageMergeTest, AGroupIsRecoveredIfOnlyADamagedStateHasAnEntry) {
   DamageBench bench(3);
   fill_state(bench);
