@@ -140,13 +140,21 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     return parts_.damage.repair(group_, {store_, Bytes(row.bytes(0)), row.integer(1), body});
   }
 
+  // A follower can still get the value from a peer that is down now, but a backup cannot. If only
+  // this node's disk fails to read it, the snapshot waits. Otherwise the receiver would count as
+  // caught up, and this replica could be removed with the last good copy.
+  bool is_sent_as_lost(const Error& error) {
+    if (error.code == kValueIsLost) return true;
+    if (error.code != ErrorCode::unavailable || !owned_) return false;
+    const auto body = decode_body_reference(keys_.bytes(2));
+    return body && !parts_.damage.file_error({store_, last_key_, keys_.integer(1), *body});
+  }
+
   Result<void> append_key() {
     CHECK(part_ == Part::keys);
     last_key_ = keys_.bytes(0);
     auto value = value_of(keys_);
-    // A follower can still get the value from a peer that is down now, but a backup cannot.
-    const bool is_lost = !value && (value.error().code == kValueIsLost ||
-                                    (value.error().code == ErrorCode::unavailable && owned_));
+    const bool is_lost = !value && is_sent_as_lost(value.error());
     if (is_lost) {
       TRY(const BodyReference body, decode_body_reference(keys_.bytes(2)));
       const std::string name = owned_ ? "" : parts_.damage.name_of(last_key_);
