@@ -2,6 +2,7 @@
 #include "scenarios/faults/fault_script.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
@@ -13,6 +14,8 @@
 #include "core/base/text.h"
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/place_name.h"
+#include "scenarios/faults/unknown_fault.h"
+#include "scenarios/stage/nearest_names.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
 
@@ -111,9 +114,7 @@ Result<void> check_fault_name(const std::string& fault) {
     return bad_step(fmt::format("'{}' lasts for a whole run; name it in 'with'", fault));
   }
   if (std::ranges::count(names, fault) > 0) return {};
-  const std::string meant = nearest(fault, names);
-  return bad_step(fmt::format("'{}' is not a fault{}", fault,
-                              meant.empty() ? "" : fmt::format("; is '{}' meant?", meant)));
+  return bad_step(say_is_no_fault(fault));
 }
 
 // `line` is the text that the words lie in.
@@ -226,6 +227,16 @@ bool is_aimed_fault(std::string_view fault) {
 
 bool is_condition(std::string_view fault) {
   return has_agent(fault, FaultRow::Agent::condition);
+}
+
+std::string say_is_no_fault(const std::string& word) {
+  const std::string lower = scenarios::in_lower_case(word);
+  std::string help = scenarios::ask_if_meant(word, fault_names());
+  if (lower == "restart" || lower == "reboot")
+    help = "a machine starts again by itself after 'stop', 'kill' or 'crash'";
+  if (lower == "heal") help = "a fault ends by itself, as in 'isolate n1 for 2s'";
+  if (help.empty()) help = fmt::format("the faults are {}", fmt::join(fault_names(), ", "));
+  return fmt::format("'{}' is not a fault; {}", word, help);
 }
 
 }  // namespace keelson::programs

@@ -45,7 +45,8 @@ inline constexpr std::string_view kCountOfCalls = "call|";
 // It counts the runs in which a workload did anything to the cluster.
 inline constexpr std::string_view kCountOfActiveRuns = "active|";
 
-// The scripts after the faults count as this workload.
+// The scripts before and after the faults count as these workloads.
+inline constexpr const char* kFirstScripts = "before_faults";
 inline constexpr const char* kFinalScripts = "after_faults";
 
 // These are the endings of a call.

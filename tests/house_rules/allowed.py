@@ -49,7 +49,7 @@ ALLOWED = [
     Allowed("banned_name", "tools/simulate/crashes/crashes.cc", "catch (...)", "it looks at an exception, and does not wait"),
     Allowed("banned_name", "tools/gtest/test_scenario.cc", "catch (...)", "the same"),
     Allowed("heavy_header", "core/digest/plain_hash.h", "openssl/", "only the sources of its folder include it"),
-    Allowed("heavy_header", "tools/gtest/test.h", "rapidcheck.h", "one header is enough to write a test"),
+    Allowed("heavy_header", "tools/gtest/macros.h", "rapidcheck.h", "one header is enough to write a test"),
     Allowed("header_shape", "tools/gtest/tutorial/election.h", "using namespace", "the tutorial is a small project of its own"),
     Allowed("include_form", "tools/gtest/tutorial/election_test.cc", "election.h", "the same"),
     Allowed("include_form", "tools/gtest/tutorial/main.cc", "election.h", "the same"),

@@ -29,8 +29,34 @@ def test_a_replaced_leader_answers_503(gate):
 def test_a_file_gives_the_run_of_its_flags(gate, programs, tmp_path):
     file = tmp_path / "odd name.TOML"
     file.write_text("\ufeff" + EXAMPLE.read_text().replace("sqs_fifo", " SQS_FIFO"), newline="\r\n")
-    of_file = json.loads(run(programs / "keelson-sim", "run", file, "--json").stdout)
-    assert of_file["digest"] == json.loads(gate("run", "storm", *EXAMPLE_FLAGS, "--json").stdout)["digest"]
+    of_flags = json.loads(gate("run", "storm", *EXAMPLE_FLAGS, "--json").stdout)
+    for program in "keelson-sim", "keelson-gate":
+        assert json.loads(run(programs / program, "run", file, "--json").stdout)["digest"] == of_flags["digest"]
+    assert of_flags["scenario"] in gate("gate", file, "--seeds", "1", "--shrink", "0", "--verbose").stdout
+
+
+@NEEDS_X86
+@pytest.mark.parametrize("name, text, words", [
+    ("my.toml", "[[machine]]", "need keelson-sim"), ("compose.yaml", "services:", "need keelson-sim"),
+    ("my.toml", "\n[cluster", "my.toml, line 2"), ("my.toml", "[cluster]\nvoter = 3", "is 'voters' meant?"),
+    ("other.toml", "", "other.toml"),
+])
+def test_keelson_gate_says_why_it_cannot_run_a_file(gate, tmp_path, name, text, words):
+    if text:
+        (tmp_path / name).write_text(text)
+    for command in "run", "gate":
+        assert words in gate(command, name, expect=2).stderr
+
+
+@pytest.mark.parametrize("command", ["run", "gate", "replay", "files"])
+def test_keelson_gate_offers_nothing_of_linux_programs(gate, command):
+    assert not re.search("Compose|COMMAND|antithesis|aws_|recording|--stop ", gate(command, "--help").stdout)
+
+
+@pytest.mark.parametrize("settings", ["election-timeout-ms=2000,heartbeat-ms=200", "heartbeat-ms=200",
+                                      "election-timeout-ms=5000"])
+def test_the_storm_takes_the_timeouts_that_the_node_ships(gate, settings):
+    gate("run", "storm", "--parts", "none", "--set", settings, "--script", "at 1s: isolate leader for 6s")
 
 
 def test_a_repro_file_and_a_repeat_line_carry_the_choice(gate, tmp_path):
@@ -61,6 +87,12 @@ def test_a_line_that_never_strikes_is_vacuous(gate, script):
 
 @pytest.mark.parametrize("flags, words", [
     ("--with sqs_fif", "no part 'sqs_fif'; is 'sqs_fifo' meant?"),
+    ("--parts sqs", "is 'sqs_standard' or 'sqs_fifo' meant?"),
+    ("--parts fifo_queue", "is 'sqs_fifo' meant?"),
+    ("--script 'at 1s: restart n1'", "starts again by itself after 'stop'"),
+    ("--script 'at 1s: heal'", "a fault ends by itself"),
+    ("--faults meteor", "the faults are "),
+    ("--set election=1", "is 'election-timeout-ms' meant?"),
     ("--voters 1 --with five_voters", "'five_voters' does not fit 'one_voter'"),
     ("--with keys --without KEYS", "'keys' is both wanted and left out"),
     ("--voters 0", "from 1 to 5 voters"),
@@ -99,4 +131,10 @@ def test_a_wrong_file_is_named(programs, tmp_path, text, words):
 def test_the_list_begins_with_the_storm_and_the_claim(gate):
     listed = gate("list")
     assert re.match(r"storm .*\nreplaced_leader ", listed.stdout) and "never answers 200" in listed.stderr
-    assert re.search(r"(?m)^five_voters +does not fit .*one_voter", gate("list", "--parts").stdout)
+    assert "is 'stale_leader' meant?" in gate("run", "stale_leeder", expect=2).stderr
+
+
+def test_each_part_is_described(gate):
+    listed = gate("list", "--parts").stdout
+    assert re.search(r"(?m)^five_voters +The cluster has five voters. It does not fit .*one_voter", listed)
+    assert [line for line in listed.splitlines() if not re.match(r"\w+ +[A-Z]", line)] == [], "see part_meanings.cc"

@@ -1,5 +1,5 @@
 set(KEELSON_FOLDER_LEVEL cold)
-# Only test.h knows GoogleTest, so a project links the version that it already has.
+# Only macros.h knows GoogleTest, so a project links the version that it already has.
 keelson_library(keelson_gtest keelson_property)
 target_link_libraries(keelson_gtest PRIVATE keelson_engine)
 

@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 #include <rapidcheck.h>
 
+#include <algorithm>
 #include <sstream>
 
 #include "scenarios/property/fault_plans.h"
 #include "scenarios/stage/printed_text.h"
+#include "tools/simulate/workers/worker.h"
 
 namespace keelson::gtest {
 
@@ -38,6 +40,40 @@ std::string text_of(const std::string& name, const Any& value,
   return scenarios::printable_text(text);
 }
 
+// An Any hides the length of its list. But lists and rc::state print their elements apart.
+std::ptrdiff_t pieces_in(const rc::Shrinkable<Any>& tree) {
+  std::ostringstream shown;
+  tree.value().showValue(shown);
+  return 1 + std::ranges::count_if(shown.view(), [](char at) { return at == ',' || at == '\n'; });
+}
+
+// rapidcheck drops every stretch of a list: row r of its forms keeps r elements, at r + 1 offsets.
+// Returns the positions of the halves, the quarters and so on, which are far fewer.
+std::vector<std::uint64_t> halvings_among_stretches(std::uint64_t length) {
+  std::vector<std::uint64_t> positions;
+  for (std::uint64_t dropped = length; dropped > 0; dropped /= 2) {
+    const std::uint64_t row = length - dropped;
+    for (std::uint64_t first = 0; first <= row; first += dropped)
+      positions.push_back(row * (row + 1) / 2 + first);
+  }
+  return positions;
+}
+
+// The forms that drop elements come first. A wrong guess here only changes the order of the tries.
+std::vector<std::uint64_t> cuts_of(const rc::Shrinkable<Any>& tree) {
+  const std::ptrdiff_t whole = pieces_in(tree);
+  rc::Seq<rc::Shrinkable<Any>> forms = tree.shrinks();
+  const auto second = rc::seq::at(forms, 1);
+  const bool has_rows = second && 3 * pieces_in(*second) < whole;
+  std::vector<std::uint64_t> positions;
+  while (const auto form = forms.next()) {
+    if (pieces_in(*form) >= whole) break;
+    for (std::size_t rest = has_rows ? positions.size() : 0; rest > 0; --rest) forms.next();
+    positions.push_back(positions.size());
+  }
+  return has_rows ? halvings_among_stretches(positions.size()) : positions;
+}
+
 }  // namespace
 
 struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
@@ -57,6 +93,10 @@ struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
         walked.push_back(step.value - 1);
       }
     }
+    if (job.cuts_of == values.size() - 1) {
+      cuts = cuts_of(tree);
+      simulate::end_run(std::nullopt);
+    }
     Any value = tree.value();
     const scenarios::FaultPlan* const plan = plan_in(value);
     has_faults = has_faults || (plan != nullptr && !plan->actions.empty());
@@ -69,6 +109,7 @@ struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
   std::vector<simulate::GeneratedValue> values;
   std::vector<std::pair<std::string, Any>> shown;
   bool has_faults = false;
+  std::vector<std::uint64_t> cuts;
   rc::detail::ImplicitParam<rc::gen::detail::param::CurrentHandler> binding{this};
 };
 
@@ -88,6 +129,10 @@ std::vector<simulate::GeneratedValue> GeneratedValues::list(
 
 bool GeneratedValues::has_faults() const {
   return handler_->has_faults;
+}
+
+const std::vector<std::uint64_t>& GeneratedValues::cuts() const {
+  return handler_->cuts;
 }
 
 }  // namespace keelson::gtest

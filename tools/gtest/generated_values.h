@@ -23,6 +23,8 @@ class GeneratedValues {
   std::vector<simulate::GeneratedValue> list(const std::vector<std::string>& machines) const;
   // True if one of them is a plan with a fault.
   bool has_faults() const;
+  // Returns Outcome::cuts.
+  const std::vector<std::uint64_t>& cuts() const;
 
  private:
   struct Handler;

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 
 #include "scenarios/stage/promise_table.h"
@@ -25,6 +26,7 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/workers/test_worker.h"
+#include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::gtest {
@@ -154,12 +156,30 @@ class TestFront {
       return plain + "  KEELSON_OUT: " + usable.error().message + "\n";
     }
     const std::string file = stem_of(seed) + ".repro";
+    int signal = 0;
+    const auto shrunk = shrink(seed, failure, file, signal);
+    std::string report =
+        shrunk ? explain(shrunk->repro, file, failure)
+               : plain + "  a later run was not shrunk: " + shrunk.error().message + "\n";
+    if (signal == 0) return report;
+    fmt::print("stopped; this is the best result so far:\n{}", report);
+    simulate::die_of(signal);
+  }
+
+  // It tells the failure first, since a time limit of CI may kill the process without warning.
+  Result<simulate::Shrunk> shrink(std::uint64_t seed, const scenarios::Failure& failure,
+                                  const std::string& file, int& signal) {
+    const simulate::CaughtStopSignals caught(signal);
+    if (settings_.shrink_ms > 0) {
+      fmt::print("found with KEELSON_SEED={}: {}\nshrinking; Ctrl-C shows the best result so far\n",
+                 seed, failure.message);
+      std::fflush(stdout);
+    }
     const simulate::Job job{.scenario = simulate::built_in(test_.name),
                             .seed = seed,
                             .times = times_to_repeat(failure)};
-    const auto shrunk = shrink_job(pool_, job, {.budget_ms = settings_.shrink_ms}, file);
-    if (!shrunk) return plain + "  a later run was not shrunk: " + shrunk.error().message + "\n";
-    return explain(shrunk->repro, file, failure);
+    return shrink_job(pool_, job, {.budget_ms = settings_.shrink_ms, .measures_rates = false},
+                      file);
   }
 
   std::string explain(const sim::Repro& repro, const std::string& file,

@@ -2,11 +2,21 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::gtest {
+
+// The fixture and the body of one run.
+class RunFixture {
+ public:
+  virtual ~RunFixture() = default;
+  virtual void set_up() = 0;
+  virtual void run(scenarios::RunContext& context) = 0;
+  virtual void tear_down() = 0;
+};
 
 struct SimulatedTest {
   std::string name;  // "Suite.Name".
@@ -14,7 +24,10 @@ struct SimulatedTest {
   // Returns whether the program has a test of that name. It may be null.
   bool (*has_test)(const std::string& name) = nullptr;
   bool has_fixture_failed = false;
+  std::unique_ptr<RunFixture> (*make_fixture)() = nullptr;  // If it is set, it replaces `body`.
 };
+
+std::string full_name(const char* suite, const char* test);
 
 // A run is discarded if its arguments miss a precondition. A whole test never is.
 enum class Ending { passed, failed, skipped, discarded };
@@ -27,8 +40,9 @@ struct TestVerdict {
 // Runs the seeds that the environment chooses. The first failure is shrunk and explained.
 TestVerdict run_seeds(const SimulatedTest& test);
 
-// These end the present run. `file` may be null. fail_run() returns only to the destructors of a
-// dead process, which would not run in reality. REQUIRES: called from within a test's body.
+// These end the present run. `file` may be null. fail_run() returns to the destructors of a dead
+// process, which would not run in reality, and to code that cleans up, such as TearDown().
+// REQUIRES: called from within a run.
 void fail_run(const char* file, int line, const char* message);
 [[noreturn]] void skip_run(const char* message);
 
@@ -36,5 +50,7 @@ void fail_run(const char* file, int line, const char* message);
 void add_counts(const scenarios::Evidence::Counts& counts);
 // True if the present run is from a file of 0.8, whose ClusterStorm generated other values.
 bool replays_file_of_0_8();
+// True if it is from a file of 0.8 or 0.9, whose ClusterStorm drew other parts and sizes.
+bool replays_file_up_to_0_9();
 
 }  // namespace keelson::gtest

@@ -3,16 +3,23 @@
 
 #include <fmt/format.h>
 #include <rapidcheck.h>
+#include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
+#include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <exception>
 
 #include "core/runtime/unwinding.h"
 #include "scenarios/stage/controls.h"
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
+#include "sim/tripwire/tripwire.h"
 #include "tools/gtest/generated_values.h"
+#include "tools/gtest/storm_values.h"
+#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/workers/worker.h"
 #include "tools/simulate/workers/world_evidence.h"
 
@@ -28,8 +35,42 @@ struct {
   std::string discarded;
   std::string skipped;
   scenarios::Evidence::Counts counts;
-  bool is_of_0_8 = false;
+  std::shared_ptr<const std::vector<scenarios::OwnCallSite>> call_sites;
+  std::uint64_t former_rules = 0;
+  std::unique_ptr<RunFixture> fixture;
+  bool is_tearing_down = false;
 } forked;
+
+// A fixture is outside the world, so it may use real files.
+void set_up_fixture(const SimulatedTest& test) {
+  const sim::TripwireLifted lifted;
+  forked.is_tearing_down = false;
+  forked.fixture = test.make_fixture();
+  forked.fixture->set_up();
+}
+
+void tear_down_fixture() {
+  if (!forked.fixture || std::exchange(forked.is_tearing_down, true)) return;
+  const sim::TripwireLifted lifted;
+  forked.fixture->tear_down();
+  forked.fixture.reset();  // This verifies its mocks.
+}
+
+// The run has ended halfway, and has its verdict. The fixture should still remove its files, but
+// may meet any state now, so a crash or a hang only ends the process.
+void clean_up_after_verdict() {
+  constexpr unsigned kSecondsToCleanUp = 10;
+  for (const int number : {SIGABRT, SIGALRM, SIGBUS, SIGFPE, SIGILL, SIGSEGV})
+    std::signal(number, [](int) { std::_Exit(1); });
+  alarm(kSecondsToCleanUp);
+  tear_down_fixture();
+  std::fflush(nullptr);
+}
+
+// gMock holds its lock while it says this, so the mocks of the fixture could not be destroyed.
+bool is_of_unmet_expectation(const char* message) {
+  return std::strstr(message, "call count doesn't match") != nullptr;
+}
 
 [[noreturn]] void on_terminate() {
   if (std::current_exception() == nullptr) std::abort();
@@ -62,9 +103,15 @@ void prepare_fork(const simulate::Job& job) {
   forked.context = &context;
   forked.values.emplace(*forked.job);
   forked.counts.clear();
-  forked.is_of_0_8 =
-      scenarios::given_choice(context.choices, stream_name(sim::StreamKind::former_rules), 2) != 0;
-  test.body(context);
+  forked.former_rules = scenarios::given_choice(
+      context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf09 + 1);
+  if (test.make_fixture == nullptr) {
+    test.body(context);
+  } else {
+    set_up_fixture(test);
+    forked.fixture->run(context);
+    tear_down_fixture();
+  }
   if (context.world.options().hindsight->is_void()) return;  // run_scenario() tries again.
   // The machines are not unwound, because they may refer to the body's variables, which are gone.
   simulate::end_run(std::nullopt);
@@ -84,6 +131,8 @@ void complete_outcome(simulate::Outcome& outcome) {
   add_evidence(outcome);
   sim::FaultLedger& ledger = forked.context->world.ledger();
   outcome.values = forked.values->list(ledger.plans().machines);
+  outcome.cuts = forked.values->cuts();
+  if (forked.call_sites && forked.job->wants_choices) outcome.call_sites = *forked.call_sites;
   // No nemesis may have got the generated plan. The test may also have applied it by itself.
   const bool is_calm = ledger.counts().size() == ledger.counts().count("clock.origin");
   const bool has_machines = !forked.context->world.machines().empty();
@@ -105,13 +154,24 @@ simulate::ThisProgram program_of(const SimulatedTest& test) {
   const auto run = [&test](scenarios::RunContext& context) { run_body(test, context); };
   return {.called_as = program_invocation_name,
           .scenarios = {{.name = test.name, .promise = {}, .must_reach = {}, .run = run}},
-          .forks = simulate::ForkedRuns{prepare_fork, complete_outcome}};
+          .forks = simulate::ForkedRuns{prepare_fork, complete_outcome, clean_up_after_verdict}};
 }
 
 void fail_run(const char* file, int line, const char* message) {
   if (Unwinding::is_dying()) return;
   const std::string place = file == nullptr ? "unknown file" : fmt::format("{}:{}", file, line);
-  simulate::end_run(simulate::Crash{"assertion", place, fmt::format("{}:\n{}", place, message)});
+  const std::string text = fmt::format("{}:\n{}", place, message);
+  if (forked.is_tearing_down || is_of_unmet_expectation(message))
+    return forked.context->fail("assertion", place, text);
+  simulate::end_run(simulate::Crash{"assertion", place, text});
+}
+
+std::string full_name(const char* suite, const char* test) {
+  return fmt::format("{}.{}", suite, test);
+}
+
+void share_call_sites(std::shared_ptr<const std::vector<scenarios::OwnCallSite>> sites) {
+  forked.call_sites = std::move(sites);
 }
 
 void add_counts(const scenarios::Evidence::Counts& counts) {
@@ -119,7 +179,11 @@ void add_counts(const scenarios::Evidence::Counts& counts) {
 }
 
 bool replays_file_of_0_8() {
-  return forked.is_of_0_8;
+  return forked.former_rules == simulate::kTestOf08;
+}
+
+bool replays_file_up_to_0_9() {
+  return forked.former_rules != 0;
 }
 
 void skip_run(const char* message) {

@@ -56,7 +56,8 @@ foreach(move ${moves})
   string(REPLACE " " ";" move "${move}")
   keelson_moved_header(${move})
 endforeach()
-keelson_moved_header(keelson/test.h tools/gtest/test.h)  # Users know these two names.
+keelson_moved_header(keelson/test.h tools/gtest/test.h)  # Users know these three names.
+keelson_moved_header(keelson/storm.h tools/gtest/storm.h)
 keelson_moved_header(keelson/cluster.h tools/gtest/cluster.h)
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/admin/tls_network.h CONTENT
      "#pragma once\n#include \"core/transport/tls_network.h\"\nnamespace keelson::admin { using raft::TlsNetwork; }\n")

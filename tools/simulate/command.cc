@@ -57,7 +57,9 @@ cli::Option add_flag_of_command(cli::Command& command, const CommandScenario& fl
 
 void add_lists_of_faults(cli::Command& command, CommandScenario& flags) {
   add_list_of_faults(command, "--faults LIST", flags.faults,
-                     "Use only these faults, such as crash,aws_late; none; or antithesis")
+                     this_program().read_scenario != nullptr
+                         ? "Use only these faults, such as crash,aws_late; none; or antithesis"
+                         : "Use only these faults, such as crash,isolate; or none")
       .by_default("those of the scenario");
   add_list_of_faults(command, "--with LIST", flags.with, "Add these faults, or parts of `storm`")
       .by_default("none");
@@ -117,7 +119,10 @@ std::function<void(const Outcome&)> as_end_of_run(std::function<int(const Outcom
   return [finish = std::move(finish)](const Outcome& outcome) {
     const int exit_code = finish(outcome);
     std::fflush(stdout);
-    if (this_program().forks) std::_Exit(exit_code);
+    const std::optional<ForkedRuns>& forks = this_program().forks;
+    if (!forks) return;
+    forks->clean_up();
+    std::_Exit(exit_code);
   };
 }
 
@@ -209,6 +214,14 @@ void add_command_flags(cli::Command& command, CommandScenario& flags) {
 Without a file, put a command after "--". It runs in a private copy of the current folder, and must
 exit with 0. The program's flags --accept TEST and --known FILE may stand here, too.
 Example: keelson-sim run --seeds 100 -- python3 -m unittest)");
+}
+
+std::string help_of_scenario() {
+  if (this_program().read_scenario != nullptr)
+    return "A scenario file, a Compose file, a test program, a name from `list`, or -- COMMAND";
+  return this_program().storm.read_file != nullptr
+             ? "A file with [cluster], a test program, or a name from `list`"
+             : "A test program, or a name from `list`";
 }
 
 void add_scenario_argument(cli::Command& command, ScenarioFlags& flags,

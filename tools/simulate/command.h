@@ -123,4 +123,7 @@ struct StudyOptions {
 };
 void add_study_flags(cli::Command& command, ScenarioFlags& flags, StudyOptions& options);
 
+// Says what this program takes as a scenario.
+std::string help_of_scenario();
+
 }  // namespace keelson::simulate

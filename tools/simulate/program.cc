@@ -263,9 +263,7 @@ int run(RunCommand command, const ScenarioFlags& flags) {
 }
 
 void add_run_flags(cli::Command& command, ScenarioFlags& flags, RunCommand& options) {
-  add_scenario_argument(
-      command, flags, "scenario SCENARIO", options.argument,
-      "A scenario file, a Compose file, a test program, a name from `list`, or -- COMMAND");
+  add_scenario_argument(command, flags, "scenario SCENARIO", options.argument, help_of_scenario());
   command.add("--seed N", options.seed, "First seed");
   command.add("--seeds N", options.seeds, "Number of consecutive seeds to run")
       .by_default("1, or as many as fit in --time");
@@ -380,7 +378,9 @@ int run_program(int argc, char** argv, ProgramParts parts) {
 
   Command chosen;
   ReplayCommand replay_command{flags};
-  cli::Command replay_app = app.add_command("replay", "Replay a .repro file or a node's recording");
+  cli::Command replay_app =
+      app.add_command("replay", parts.replay_other ? "Replay a .repro file or a node's recording"
+                                                   : "Replay a .repro file");
   replay_command.add_to(replay_app);
 
   add_shrink(app, chosen, flags);

@@ -51,7 +51,7 @@ struct Claim {
   std::string examples = {};
   std::string words_for_example = {};
   std::string words_for_examples = {};  // These follow that count.
-  std::vector<TimeShare> shares = {};  // The last row names no scenario.
+  std::vector<TimeShare> shares = {};   // The last row names no scenario.
 
   const TimeShare& share_of(const std::string& scenario) const {
     return *std::ranges::find_if(shares, [&](const TimeShare& row) {
@@ -70,13 +70,15 @@ struct StormHooks {
   Result<scenarios::Scenario> (*make)(const StormChoice& choice) = nullptr;
   // Returns nothing for a scenario file that describes something else.
   Result<std::optional<StormChoice>> (*read_file)(const std::string& path) = nullptr;
+  std::string_view (*meaning_of_part)(std::string_view part) = nullptr;
 };
 
 // A test's body lives in the process of its test framework, and may leave anything behind. So each
-// of its runs is a fork of that process. The fork calls these two around its run.
+// of its runs is a fork of that process. The fork calls these in their order.
 struct ForkedRuns {
   void (*prepare)(const Job& job);
   void (*complete)(Outcome& outcome);
+  void (*clean_up)() = [] {};  // The outcome has been reported by then.
 };
 
 struct ThisProgram {

@@ -8,7 +8,9 @@
 
 #include "core/http/http.h"
 #include "core/http/xml.h"
+#include "scenarios/node/clients/dynamodb_client.h"
 #include "scenarios/node/clients/endpoint.h"
+#include "scenarios/node/clients/sqs_client.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/client_trace.h"
 
@@ -76,6 +78,14 @@ std::optional<ClusterClient::Item> item_if_any(const JsonText& json, const std::
 
 // --- requests and answers, as reports show them ---
 
+// SNS wraps its <Error> in another element, and S3 does not.
+std::string message_in_xml(const Bytes& body) {
+  const Result<api::XmlElement> root = api::parse_xml(body);
+  if (!root) return {};
+  const api::XmlElement* const inner = root->find("Error");
+  return std::string((inner != nullptr ? *inner : *root).get("Message"));
+}
+
 std::string say_value(std::monostate /*nothing*/) {
   return "";
 }
@@ -132,7 +142,14 @@ ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, st
       report_(report),
       nodes_(nodes),
       watcher_(watcher),
-      chance_(machine.world().choices().stream(machine.name() + "/manners")) {}
+      chance_(machine.world().choices().stream(machine.name() + "/manners")),
+      dynamodb_(DynamoDbClient(env, machine, chance_, nodes)),
+      sqs_(SqsClient(env, machine, chance_, nodes)) {}
+
+void ClusterClient::sleep_for(Duration span) const {
+  if (watcher_ != nullptr) watcher_->before_sleep(span);
+  env_.scheduler.sleep_for(span);
+}
 
 void ClusterClient::use_node(std::size_t node) {
   s3_.node = wrapped(node);
@@ -147,7 +164,9 @@ auto ClusterClient::watched(std::string_view operation, const std::string& argum
   last_refusal_.clear();
   const sim::TrueTime begun = now();
   auto reply = call();
-  if ((reply.is_done() || !last_refusal_.empty()) && watcher_->loses_answer()) {
+  const bool is_answered = reply.is_done() || !last_refusal_.empty();
+  if (is_answered) watcher_->on_answer(reply.is_done() ? say_reply(reply) : last_message_);
+  if (is_answered && watcher_->loses_answer()) {
     reply = decltype(reply)();
     if constexpr (requires { reply.span; }) reply.span = {begun, now()};
     last_refusal_.clear();
@@ -237,8 +256,11 @@ S3Reply ClusterClient::ask_object_store(const HttpRequest& request) {
   last_answer_ = fmt::format("{} {} got {} {:.400}", request.method, request.target,
                              told.status == 0 ? "no whole answer" : std::to_string(told.status),
                              told.status >= 500 ? told.response.body : told.error);
-  if ((told.status >= 300 && told.status < 500) || told.status == 501)
+  if ((told.status >= 300 && told.status < 500) || told.status == 501) {
     last_refusal_ = told.error.empty() ? std::to_string(told.status) : told.error;
+    last_message_ = message_in_xml(told.response.body);
+    if (told.status < 500 && !last_message_.empty()) last_answer_ += ": " + last_message_;
+  }
   return told;
 }
 
@@ -430,7 +452,10 @@ JsonReply ClusterClient::ask_json(AwsJsonClient& client, const AwsJsonRequest& r
   Outcome outcome = answer.outcome;
   // An earlier attempt may have succeeded before the last one was refused.
   if (!answer.error.empty()) outcome = answer.sendings == 1 ? Outcome::fail : Outcome::unknown;
-  return {JsonText(answer.body), {outcome, answer.error, {begun, now()}}};
+  const JsonText body(answer.body);
+  last_message_ = body.text("/message");
+  if (last_message_.empty()) last_message_ = body.text("/Message");
+  return {body, {outcome, answer.error, {begun, now()}}};
 }
 
 SnsReply ClusterClient::sns(const std::string& form) {
@@ -457,6 +482,7 @@ SnsReply ClusterClient::ask_sns(const std::string& form) {
   reply.outcome = may_happen ? Outcome::unknown : Outcome::fail;
   reply.error = s3_error_code(reply.value);
   if (status / 100 == 4) last_refusal_ = reply.error;
+  last_message_ = message_in_xml(reply.value);
   return reply;
 }
 

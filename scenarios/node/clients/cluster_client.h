@@ -9,11 +9,10 @@
 #include <variant>
 #include <vector>
 
-#include "scenarios/node/clients/dynamodb_client.h"
+#include "scenarios/node/clients/aws_json_client.h"
 #include "scenarios/node/clients/item_request.h"
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/clients/s3_session.h"
-#include "scenarios/node/clients/sqs_client.h"
 #include "scenarios/node/clients/time_span.h"
 
 namespace keelson::scenarios {
@@ -57,10 +56,13 @@ class CallWatcher {
  public:
   virtual ~CallWatcher() = default;
   virtual void before_call(std::string_view operation, const std::string& arguments) = 0;
-  // A node has answered. If this returns true, the client does not learn that.
+  // A node has answered with this value, or has refused with this message.
+  virtual void on_answer(const std::string& /*said*/) {}
+  // If this returns true, the client does not learn of that answer.
   virtual bool loses_answer() = 0;
   virtual void after_call(Outcome outcome, const std::string& refusal,
                           const std::string& value) = 0;
+  virtual void before_sleep(Duration /*span*/) {}
 };
 
 class ClusterClient {
@@ -82,7 +84,7 @@ class ClusterClient {
   std::size_t nodes() const { return nodes_; }
   // The next calls go to this node. Nodes count from 1, and higher numbers wrap around.
   void use_node(std::size_t node);
-  void sleep_for(Duration span) const { env_.scheduler.sleep_for(span); }
+  void sleep_for(Duration span) const;
   // Says what the last call was, and what it got.
   const std::string& last_answer() const { return last_answer_; }
   // Repeats a call, such as [&] { return client.get_item(...); }, and returns its value.
@@ -162,10 +164,11 @@ class ClusterClient {
   CallWatcher* const watcher_;
   sim::ChoiceStream& chance_;
   S3Session s3_{env_, machine_};
-  DynamoDbClient dynamodb_{env_, machine_, chance_, nodes_};
-  SqsClient sqs_{env_, machine_, chance_, nodes_};
+  AwsJsonClient dynamodb_;
+  AwsJsonClient sqs_;
   std::string last_answer_;
   std::string last_refusal_;  // It is empty unless the last request itself was at fault.
+  std::string last_message_;  // The node has explained that refusal with it.
 };
 
 }  // namespace keelson::scenarios

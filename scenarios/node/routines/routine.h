@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "scenarios/node/clients/cluster_client.h"
+#include "scenarios/node/clients/dynamodb_client.h"
+#include "scenarios/node/clients/sqs_client.h"
 #include "scenarios/node/oracles/data_loss.h"
 #include "scenarios/node/oracles/delivery_ledger.h"
 #include "scenarios/node/workloads/workload.h"

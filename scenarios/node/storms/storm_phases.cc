@@ -1,6 +1,7 @@
 // The course of a storm: the set-up, safety under faults, and progress afterwards.
 #include <algorithm>
 
+#include "scenarios/node/cluster/patience.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/workloads/spread_groups.h"
 #include "sim/side_by_side.h"
@@ -12,6 +13,7 @@ using std::chrono::seconds;
 
 void Storm::add(std::unique_ptr<Workload> workload, WorkloadDemands demands) {
   Workload& added = *workload;
+  demands.bound = stretched(demands.bound, config().election_timeout);
   workloads_.add(added, std::move(demands), std::move(workload));
 }
 
@@ -67,7 +69,8 @@ bool Storm::set_up() {
   cluster_.start();
   if (drawn_.is_spread && !spread_groups(context_, cluster_)) return false;
   s3_->start();
-  const bool is_up = context_.demand("set-up", "a healthy cluster took no writes", seconds(20),
+  const bool is_up = context_.demand("set-up", "a healthy cluster took no writes",
+                                     stretched(seconds(20), config().election_timeout),
                                      [this] { return s3_->is_set_up(); });
   if (is_up && options_.probes) probes_->start();
   return is_up;

@@ -6,11 +6,26 @@
 #include <memory>
 #include <optional>
 
+#include "scenarios/node/cluster/patience.h"
+
 namespace keelson::scenarios {
+
+namespace {
+
+Duration limit_of_operator(Cluster& cluster) {
+  constexpr Duration kUsual = std::chrono::seconds(20);
+  for (std::size_t number = 1; number <= cluster.size(); ++number) {
+    if (Node* const node = cluster.node(number))
+      return stretched(kUsual, node->config().election_timeout);
+  }
+  return kUsual;
+}
+
+}  // namespace
 
 bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, const char* what,
                      const NodeWork& work) {
-  const sim::TrueTime limit = context.world.now() + std::chrono::seconds(20);
+  const sim::TrueTime limit = context.world.now() + limit_of_operator(cluster);
   for (std::size_t turn = 0; context.world.now() < limit && !context.report.failed(); ++turn) {
     const auto outcome = std::make_shared<std::optional<bool>>();
     const auto client = [outcome, work](Env& env, Node& node) {

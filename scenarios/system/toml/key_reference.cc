@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "core/base/check.h"
+#include "scenarios/system/toml/cluster_keys.h"
 #include "scenarios/system/toml/key_table.h"
 #include "scenarios/system/toml/toml_keys.h"
 
@@ -32,8 +33,9 @@ An editor can complete and check the keys. Save the output of `keelson-sim keys 
 
 // Tables that a file names are written as code, and the shared ones as words.
 std::string heading_of(const KeyTable& table) {
-  if (table.title.starts_with('[')) return fmt::format("`{}`", table.title);
   std::string heading = table.title;
+  if (const std::size_t begin = heading.find('['); begin != heading.npos)
+    return heading.insert(heading.rfind(']') + 1, "`").insert(begin, "`");
   std::ranges::replace(heading, '\'', '`');
   return heading;
 }
@@ -171,6 +173,22 @@ toml::table schema_of(const KeyTable& table) {
   return schema;
 }
 
+// [cluster] decides which keys a file has, and what [storm] is.
+toml::table schema_of_either_file() {
+  toml::table schema = schema_of(top_level_keys());
+  toml::table& properties = *schema["properties"].as_table();
+  const toml::table of_cluster = schema_of(cluster_file_keys());
+  for (const auto& [name, property] : *of_cluster["properties"].as_table())
+    properties.insert(name, property);
+  properties["storm"].as_table()->erase("allOf");
+  schema.insert("if", inline_table("{ required = ['cluster'] }"));
+  schema.insert("then", inline_table(reference(cluster_file_keys().id)));
+  schema.insert("else",
+                inline_table(fmt::format("{{ properties = {{ storm = {}, node = false }} }}",
+                                         reference("storm"))));
+  return schema;
+}
+
 }  // namespace
 
 std::string key_reference() {
@@ -189,7 +207,7 @@ std::string key_schema() {
   for (const KeyTable* table : all_key_tables()) {
     if (table != &top_level_keys()) definitions.insert(table->id, schema_of(*table));
   }
-  toml::table schema = schema_of(top_level_keys());
+  toml::table schema = schema_of_either_file();
   schema.insert("$schema", "http://json-schema.org/draft-07/schema#");
   schema.insert("title", "A scenario file of keelson-sim");
   schema.insert("definitions", std::move(definitions));

@@ -58,7 +58,7 @@ struct KeyTable {
 
 // The top level of a file, and of `x-keelson` in a Compose file.
 const KeyTable& top_level_keys();
-// Returns that table and all that it leads to, each once, in the order of the reference page.
+// Returns all tables, also those of a file with [cluster], in the order of the reference page.
 std::vector<const KeyTable*> all_key_tables();
 // REQUIRES: a table has this id.
 const KeyTable& key_table(std::string_view id);

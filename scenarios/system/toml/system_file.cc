@@ -121,7 +121,8 @@ void extend_system(const Keys& given, const std::filesystem::path& beside, Syste
   read_hosts(keys, beside, system);
   // With [aws], a workload or a client can be the whole system.
   if (system.machines.empty() && (!keys.has("aws") || keys.has("setup") || keys.has("action"))) {
-    keys.refuse("machine", "is missing: a system has at least one [[machine]]");
+    keys.refuse("machine",
+                "is missing: a system has at least one [[machine]], or else a [cluster]");
   }
   read_operator_commands(keys, system);
   read_storm(keys, system);

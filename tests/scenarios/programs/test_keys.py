@@ -13,6 +13,7 @@ import jsonschema  # Debian's, which tests.support has made importable.
 
 DOCS = pathlib.Path(ROOT, "docs")
 EXAMPLES = sorted([*pathlib.Path(ROOT, "scenarios", "examples").glob("*.toml"),
+                   *pathlib.Path(ROOT, "scenarios", "examples", "cluster").glob("*.toml"),
                    *pathlib.Path(ROOT, "bench", "bugs").glob("*.toml")])
 MACHINE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\n'
 # For each table of the schema, a file that ends inside that table.
@@ -66,7 +67,9 @@ def test_the_manuals_snippets_fit_the_schema(schema):
 
 @pytest.mark.parametrize("text", ["[storm]\nlenght = '1s'", "[storm]\nlength = '1 week'", "[storm]\nfaults = ['crush']",
                                   "[[machine]]\nprogram = '/bin/true'", MACHINE + "count = 0",
-                                  MACHINE + "restart = 'no'"])
+                                  MACHINE + "restart = 'no'", "[cluster]\nvoters = 9", "[cluster]\n" + MACHINE,
+                                  "[cluster]\n[storm]\nlongest_fault = '1s'", "[cluster]\n[node]\nlease-ms = 'x'",
+                                  MACHINE + "[node]\nlease-ms = 0"])
 def test_the_schema_refuses_mistakes(schema, text):
     assert errors(schema, text) != []
 

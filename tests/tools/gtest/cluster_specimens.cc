@@ -122,6 +122,57 @@ KEELSON_TEST(Passes, ExpectedRefusal) {
   put_in_vain(storm);
 }
 
+KEELSON_TEST(Passes, AMistypedSecondBucket) {
+  ClusterStorm storm(context, one_node({}));
+  storm.before_faults(create_my_bucket);
+  storm.before_faults([](ClusterClient& client) { client.create_bucket("_"); });
+  storm.add_workload(rc::gen::just(1), [](ClusterClient& client, int) {
+    for (const char* const bucket : {"mine", "mien"}) client.put_object(bucket, "cat", "meow");
+  });
+  storm.run();
+}
+
+KEELSON_TEST(Fails, AfterRefusals) {
+  ClusterStorm storm(context, one_node({}));
+  storm.before_faults([](ClusterClient& client) {
+    client.create_table("mine");
+    client.update_item("mine", "ada", {"ADD count :n", {{":n", 1}}});
+    client.put_object("mien", "cat", "meow");
+    client.send_message("mien", "meow");
+    client.sns("Publish");
+    ADD_FAILURE();
+  });
+  storm.run();
+}
+
+KEELSON_TEST(Fails, WithDrawnParts) {
+  ClusterStorm storm(context, {.voters = 1});
+  storm.before_faults([](ClusterClient&) { ADD_FAILURE(); });
+  storm.run();
+}
+
+KEELSON_TEST(Passes, ALongWait) {
+  ClusterStorm storm(context, one_node({}));
+  storm.after_faults([](ClusterClient& client) {
+    for (int timeout = 0; timeout < 3; ++timeout) client.sleep_for(30s);
+    create_my_bucket(client);
+  });
+  storm.run();
+}
+
+KEELSON_TEST(Passes, AMegabyte) {
+  ClusterStorm storm(context);
+  const std::string photo(1'000'000, 'c');
+  storm.before_faults([&](ClusterClient& client) {
+    create_my_bucket(client);
+    client.until_done([&] { return client.put_object("mine", "cat", photo); });
+  });
+  storm.after_faults([&](ClusterClient& client) {
+    EXPECT_TRUE(client.until_done([&] { return client.get_object("mine", "cat"); }) == photo);
+  });
+  storm.run();
+}
+
 KEELSON_TEST(Vacuous, NoCall) {
   ClusterStorm storm(context, one_node({}));
   storm.add_workload(rc::gen::just(1), [](ClusterClient&, int) {});

@@ -1,4 +1,5 @@
 // Tests as users write them. Many fail on purpose, and test_macros.py reads what they print.
+#include <gmock/gmock.h>
 #include <keelson/test.h>
 
 #include <filesystem>
@@ -174,6 +175,61 @@ struct WrongFixture : ::testing::Test {
   void SetUp() override { ADD_FAILURE(); }
 };
 KEELSON_TEST_F(WrongFixture, HasARightBody) {}
+
+struct Mailer {
+  MOCK_METHOD(void, send, ());
+};
+
+// It notes each of its steps in a real file.
+class Shop : public testing::Test {
+ protected:
+  static void note(const char* step) { std::ofstream("steps", std::ios::app) << step << ' '; }
+  static void SetUpTestSuite() { note("suite"); }
+  static void TearDownTestSuite() { note("done"); }
+  Shop() { note("built"); }
+  ~Shop() override { note("destroyed"); }
+
+  Mailer mailer_;
+  int open_orders_ = 0;
+
+ private:
+  void SetUp() override {
+    note("up");
+    EXPECT_CALL(mailer_, send()).Times(*rc::gen::just(1));
+  }
+  void TearDown() override {
+    EXPECT_EQ(open_orders_, 0);
+    note("down");
+  }
+};
+
+KEELSON_TEST_F(Shop, Order) {
+  bool sends = true;
+  do_chosen({{"nothing", [] {}},
+             {"no mail", [&] { sends = false; }},
+             {"two mails", [&] { mailer_.send(); }},
+             {"open order", [&] { ++open_orders_; }},
+             {"assertion", [&] { on_a_machine(context, [](Env&) { FAIL() << "in a machine"; }); }},
+             {"exception", [] { throw std::runtime_error("no stock"); }},
+             {"own mock", [] {
+                Mailer own;
+                EXPECT_CALL(own, send());
+              }}});
+  if (sends) mailer_.send();
+}
+
+struct WithoutMacro : testing::Test {
+  void simulate(RunContext& /*context*/, unsigned number) { EXPECT_LT(number, limit++); }
+  unsigned limit = 10;
+};
+TEST_F(WithoutMacro, Fails) {
+  gtest::run_test<WithoutMacro>(*this, &WithoutMacro::simulate);
+}
+
+KEELSON_PROPERTY(Odd, ShrinksSlowly, ()) {
+  const auto numbers = *rc::gen::container<std::vector<int>>(5000, rc::gen::inRange(1, 1'000'000));
+  EXPECT_LT(std::set(numbers.begin(), numbers.end()).size(), 2500U) << "too many";
+}
 
 // The variable stands for a rebuild with the fix.
 KEELSON_PROPERTY(Gated, UntilFixed, (unsigned number)) {

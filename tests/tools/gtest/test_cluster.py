@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from tests.support.campaign import sized
 from tests.support.commands import run
 from tests.tools.test_chosen_storm import EXAMPLE_FLAGS
 
@@ -38,6 +39,28 @@ def test_a_wrong_use_is_named(specimen, name, words):
     assert words in specimen(f"Fails.{name}", KEELSON_SEEDS="1", KEELSON_SHRINK_SECONDS="0")
 
 
+@pytest.mark.parametrize("name", ["ConsumerBooksEachPaymentOnce", "CacheAgreesWithTheStore"] + sized([], [
+    "TicketsAreUnique", "TransfersKeepTheSum", "ALeaseHasOneHolder"]))
+@pytest.mark.parametrize("seed", sized(["1"], ["1", "1001", "2001"]))
+def test_the_bug_of_an_application_shrinks_to_a_few_steps(specimen, name, seed):
+    output = specimen(f"Buggy.{name}", KEELSON_SEED=seed, KEELSON_SEEDS="100", KEELSON_JOBS="1",
+                      KEELSON_SHRINK_SECONDS="30")
+    assert len(re.findall(r"s client \d: |^    (?:Put|Get) ", output, re.MULTILINE)) in range(1, 6), output
+    assert "parts: none" in output and re.findall(r"(\d+) faults?[: ]", output) in ([], ["1"], ["2"]), output
+
+
+def test_a_report_keeps_the_messages_of_the_node(specimen):
+    output = specimen("Fails.AfterRefusals", KEELSON_SHRINK_SECONDS="0")
+    assert len(re.findall(r"-> refused: \w+: \w", output)) == 4 and "reserved keyword" in output, output
+
+
+def test_a_file_of_0_9_0_keeps_its_tiny_chunks(specimen, tmp_path):
+    for release, parts in ("0.9.0", "one_voter, small_chunks"), ("0.10.0", "one_voter"):
+        (tmp_path / "old.repro").write_text("keelson-repro 1\nscenario: Fails.WithDrawnParts\n"
+                                            f"build: keelson {release} gcc\nseed: 1\n\nstorm/part/small_chunks 0 1\n")
+        assert f"  parts: {parts}\n" in specimen("Fails.WithDrawnParts", KEELSON_REPLAY="old.repro")
+
+
 def test_a_bare_cluster_explains_itself(specimen, tmp_path):
     output = specimen("Fails.BareCluster", KEELSON_SEEDS="1", KEELSON_SHRINK_SECONDS="0")
     assert re.search(r"n\d.*lead", output) and not re.search(r"n\d > n\d: \d+ bytes", output), output
@@ -68,6 +91,9 @@ def test_a_wish_that_no_seed_meets_is_vacuous(specimen, name, pattern):
 
 @pytest.mark.parametrize("name, pattern", [
     ("Passes.ExpectedRefusal", r"\d+ calls \(\d+ done.* \d+ refused.*\) and \d+ fault"),
+    ("Passes.AMistypedSecondBucket", r"\d+ refused \[3 InvalidBucketName, \d+ NoSuchBucket\]"),
+    ("Passes.ALongWait", "done"),
+    ("Passes.AMegabyte", "done"),
     ("Passes.AUserTouchesTheWorld", "and 3 faults"),
     ("Passes.EachCallOfTheClient", "fault"),
     ("Outbox.SendsEveryOrder", r"\d+ done"),

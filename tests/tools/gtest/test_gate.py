@@ -61,11 +61,12 @@ def test_the_repeat_line_works_with_other_commands(tester):
     ("run 'my build/app' --with crash", 2, "cannot change"),
     ("gate --scenario 'my build/app:Odd.Skips' --seeds 3", 4, "skipped"),
     ("run 'my build/app:Odd.Skips' --out logs", 4, "skipped"),
-    ("run 'my build/app:WrongFixture.*'", 1, "if its fixture has failed"),
+    ("run 'my build/app:WrongFixture.*'", 1, "broke 'assertion'"),
+    ("gate 'my build/app:Shop.Order' --seeds 2 --shrink 0", 1, "never called"),
     ("gate --scenario 'my build/app' --before 'my build/app'", 2, "would excuse every failure"),
 ])
 def test_what_cannot_be_tested_is_no_pass(tester, line, code, words):
-    assert words in tester(line, expect=code)
+    assert words in tester(line, expect=code, DEED="no mail")
 
 
 def test_another_program_is_not_run(tester, tmp_path):

@@ -1,7 +1,10 @@
 """KEELSON_TEST and KEELSON_PROPERTY, by what the tests of specimens.cc print."""
 
+import itertools
 import os
 import re
+import signal
+import subprocess
 
 import pytest
 
@@ -57,6 +60,38 @@ def test_a_stored_crash_names_its_function_and_no_offset_that_a_rebuild_would_ch
 def test_correct_tests_pass_and_leave_no_files(specimen, tmp_path):
     assert "[  PASSED  ] 5 tests" in specimen("Passes*", expect=0)
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize("deed, words", [
+    ("nothing", "[  PASSED  ]"), ("no mail", "never called"), ("two mails", "called twice"),
+    ("open order", "open_orders_"), ("assertion", "in a machine"), ("exception", "no stock"),
+    ("own mock", "EXPECT_CALL(own, send())"),
+])
+def test_each_run_has_its_own_fixture_and_tears_it_down(specimen, tmp_path, deed, words):
+    output = specimen("Shop.Order", expect=0 if deed == "nothing" else 1, DEED=deed, KEELSON_SEEDS="2",
+                      KEELSON_JOBS="1", KEELSON_SHRINK_SECONDS="0")
+    assert words in output, output
+    assert re.fullmatch("suite (built up down destroyed ){2,}done ", (tmp_path / "steps").read_text())
+
+
+def test_run_test_still_takes_an_existing_fixture(specimen):
+    assert "value 1:\n    10\n" in specimen("WithoutMacro.Fails")
+
+
+@pytest.mark.parametrize("stop", [signal.SIGINT, signal.SIGTERM])
+def test_a_failure_is_told_at_once_and_a_signal_gets_the_best_result_so_far(programs, tmp_path, stop):
+    with subprocess.Popen([programs / "../test-bin/gtest-specimens", "--gtest_filter=Odd.ShrinksSlowly"], cwd=tmp_path,
+                          env={**os.environ, "KEELSON_SEED": "47"}, stdout=subprocess.PIPE, text=True) as test:
+        early = "".join(itertools.takewhile(lambda line: not line.startswith("shrinking"), test.stdout))
+        test.send_signal(stop)
+        rest = test.stdout.read()
+    assert "KEELSON_SEED=47" in early and "too many" in early
+    assert test.returncode == -stop and "best result so far" in rest and "too many" in failure_in(rest)
+
+
+def test_a_test_measures_no_rates(specimen, tmp_path):
+    specimen("Gated.UntilFixed")
+    assert "rate:" not in next(tmp_path.rglob("*.repro")).read_text()
 
 
 def test_a_run_without_a_verdict_does_not_pass(specimen):

@@ -31,4 +31,8 @@ if(CLUSTER)
   add_executable(cluster_test cluster_test.cc outbox_test.cc)
   target_link_libraries(cluster_test PRIVATE keelson::gtest keelson::cluster GTest::gtest_main)
   gtest_discover_tests(cluster_test)
+
+  # This one has a bug on purpose.
+  add_executable(counter_test counter_test.cc)
+  target_link_libraries(counter_test PRIVATE keelson::gtest keelson::cluster GTest::gtest_main)
 endif()

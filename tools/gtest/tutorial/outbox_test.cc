@@ -1,5 +1,5 @@
 // An outbox: a service stores each order as a row, and a relay moves the rows to a queue.
-#include <keelson/cluster.h>
+#include <keelson/storm.h>
 
 using namespace keelson::scenarios;
 

@@ -135,8 +135,10 @@ void add_files(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
       .required();
   command.add("--machine NAME", options->machine, "Copy only from this machine").by_default("all");
   command.add("--below PATH", options->below, "Copy only this file or directory of each machine");
-  command.add_switch("--stop", options->stops,
-                     "First stop the services with SIGTERM, so that they write coverage data");
+  if (this_program().read_scenario != nullptr) {
+    command.add_switch("--stop", options->stops,
+                       "First stop the services with SIGTERM, so that they write coverage data");
+  }
   command.on_chosen(
       [&, options] { chosen = [&, options] { return copy_files(*options, flags); }; });
 }

@@ -47,9 +47,9 @@ int list_parts(const scenarios::Deck& deck) {
       if (one != other && std::ranges::count(deck.pairs, pair) == 0)
         excluded.push_back(deck.parts[other]);
     }
-    fmt::print("{:20} {}{}\n", deck.parts[one],
-               excluded.empty() ? "fits all other parts" : "does not fit ",
-               fmt::join(excluded, ", "));
+    fmt::print("{:20} {}{}{}.\n", deck.parts[one],
+               this_program().storm.meaning_of_part(deck.parts[one]),
+               excluded.empty() ? "" : ". It does not fit ", fmt::join(excluded, ", "));
   }
   return 0;
 }
@@ -60,7 +60,7 @@ void add_list(cli::Command& app, Command& chosen, const std::vector<ScenarioGrou
   const auto lists_parts = std::make_shared<bool>();
   cli::Command command =
       app.add_command("list", "List the built-in scenarios and the promises that they check");
-  if (this_program().storm.make != nullptr)
+  if (this_program().storm.meaning_of_part != nullptr)
     command.add_switch("--parts", *lists_parts, "List the parts of the scenario `storm` instead");
   command.on_chosen([&chosen, &groups, lists_parts] {
     chosen = [&groups, lists_parts] {

@@ -212,7 +212,9 @@ int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& re
 
 void ReplayCommand::add_to(cli::Command& command) {
   add_scenario_argument(command, flags, "file RUN", what,
-                        "A .repro file, a recording, or a scenario with --seed");
+                        this_program().read_scenario != nullptr
+                            ? "A .repro file, a recording, or a scenario with --seed"
+                            : "A .repro file, or a scenario with --seed");
   command.add("--seed N", seed, "Seed of the scenario").by_default("none");
   command.add("--trace FILE", trace_file, "Write the run's trace").by_default("none");
   command.add_switch("--verbose", verbose, "Also print the counters of faults and paths");

@@ -94,7 +94,9 @@ class FailureSearch {
     if (rate != repro_.rates.end() && rate->second.failed > 0) {
       return std::max(runs_called_for(rate->second), kLeastRatedRuns);
     }
-    if (kind == kPlainRuns && scenario_of(repro_).is_test()) return kMostRatedRuns;
+    // A test measures no rates for its own files, and has found their failures in about 100 seeds.
+    if (kind == kPlainRuns && scenario_of(repro_).is_test())
+      return repro_.rates.empty() && !repro_.shrunk.empty() ? 2 * kManyRuns : kMostRatedRuns;
     // A gate runs the plain seeds of a built-in scenario anyway.
     if (kind == kPlainRuns && !scenario_of(repro_).is_described()) return 0;
     if (kind == kPlainRuns && new_runs_.is_of_command()) return 2 * kManyRuns;

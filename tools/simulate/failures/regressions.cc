@@ -69,8 +69,8 @@ std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& set
   if (!named.empty() &&
       std::ranges::count(named, scenario_of(repro).source, &ScenarioSpec::source) == 0)
     return 0;
-  const bool has_rate = best_rate_of(repro) != nullptr;
-  return settings.budget_ms.value_or(has_rate ? kSearchMs : kSearchMsOfBuiltInWithoutRate);
+  const bool is_long = best_rate_of(repro) != nullptr || scenario_of(repro).is_test();
+  return settings.budget_ms.value_or(is_long ? kSearchMs : kSearchMsOfBuiltInWithoutRate);
 }
 
 // Each fix of the node adds such a file, so their searches would take ever more of a gate's time.

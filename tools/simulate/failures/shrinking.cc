@@ -23,7 +23,9 @@ namespace {
 constexpr std::int64_t kEndOfFirstShrinking = 35;
 constexpr std::int64_t kEndOfLongShrinking = 60;
 constexpr std::int64_t kEndOfEdits = 80;
-constexpr std::int64_t kEndOfPassingRun = 85;
+constexpr std::int64_t kEndOfEditsWithoutRates = 95;
+// The search for a passing run gets this percentage more.
+constexpr std::int64_t kShareOfPassingRun = 5;
 
 // The seeds that have chosen a script would flatter it, so others measure it.
 constexpr std::uint64_t kFirstSeedOfRates = 1'000'001;
@@ -37,6 +39,7 @@ class Shrinking {
       : runs_(runs),
         trials_(runs, failing, settings.on_fewer_faults),
         budget_ms_(budget_ms),
+        measures_rates_(settings.measures_rates),
         times_(times),
         out_file_(out_file),
         shrunk_{failing, failing, repro_of(failing, sim::by_stream(failing.choices), out_file)} {}
@@ -54,14 +57,16 @@ class Shrinking {
       allow(kEndOfEdits);
       if (!record.drafts.empty()) script = tune_script(runs_, new_runs_, record);
     }
-    TRY(shrink_choices(kEndOfEdits));
+    const std::int64_t end_of_edits = measures_rates_ ? kEndOfEdits : kEndOfEditsWithoutRates;
+    TRY(shrink_choices(end_of_edits));
     if (!script.empty() && !record.drafts.empty()) repro.script = script;
     // Each run that is stuck takes its whole limit.
     if (budget_ms_ > 0 && shrunk_.failing.failure->oracle != scenarios::promise::kStuck) {
-      allow(kEndOfPassingRun);
-      runs_.set_budget(std::max(budget_ms_ * kEndOfPassingRun / 100, runs_.spent_ms() + 1));
+      const std::int64_t end = end_of_edits + kShareOfPassingRun;
+      allow(end);
+      runs_.set_budget(std::max(budget_ms_ * end / 100, runs_.spent_ms() + 1));
       repro.passes_with = find_passing_run(runs_, shrunk_.outcome);
-      measure_rates();
+      if (measures_rates_) measure_rates();
     }
     shrunk_.runs = runs_.count();
     TRY(files::write(out_file_, sim::to_text(repro)));
@@ -126,6 +131,7 @@ class Shrinking {
   OrderedRuns& runs_;
   WorkerTrials trials_;
   const std::int64_t budget_ms_;
+  const bool measures_rates_;
   const std::int64_t time_ms_ = time_left_ms();
   const RunTimes times_;
   const std::string& out_file_;

@@ -31,6 +31,7 @@ struct GateFlags {
   GateOptions options;
   std::chrono::milliseconds time{0};
   std::string shard;
+  std::vector<std::string> arguments;
   std::vector<std::string> scenarios;
   std::chrono::milliseconds shrink{20'000};
   std::chrono::milliseconds limit{600'000};
@@ -97,6 +98,7 @@ int gate(GateFlags flags, const ScenarioFlags& shared) {
       return usage("--shard: '" + flags.shard + "' is not I/N with I < N");
     }
   }
+  flags.scenarios.insert(flags.scenarios.begin(), flags.arguments.begin(), flags.arguments.end());
   const auto scenarios = named_scenarios(flags.scenarios, shared);
   if (!scenarios) return usage(scenarios.error().message);
   options.scenarios = *scenarios;
@@ -146,13 +148,12 @@ void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
   GateOptions& options = flags->options;
   options.base = "keelson";
   cli::Command command = app.add_command("gate", "Run stored failures and new seeds, for CI");
+  command.add("scenarios SCENARIO", flags->arguments, help_of_scenario()).by_default("all");
   add_time(command, "--time", flags->time, "End within this much real time")
       .by_default("60s without --seeds");
   command.add("--seeds N", options.seeds, "Number of seeds to run in each shard")
       .by_default("as many as fit in --time");
-  command
-      .add("--scenario NAME", flags->scenarios,
-           "Run only this scenario or test program; may be repeated")
+  command.add("--scenario NAME", flags->scenarios, "The same as an argument; may be repeated")
       .by_default("all");
   command.add("--base TEXT", options.base, "New seeds are derived from this, such as a commit id");
   command

@@ -4,7 +4,9 @@
 #include "core/base/version.h"
 #include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/node/storms/catalogue.h"
+#include "scenarios/node/storms/user/part_meanings.h"
 #include "tools/simulate/keelson_sim/chosen_storm.h"
+#include "tools/simulate/keelson_sim/cluster_file.h"
 
 namespace keelson::simulate {
 
@@ -59,7 +61,10 @@ ProgramParts built_in_storms() {
                  .words_for_example = "to see such a node refuse its probes, open",
                  .words_for_examples = "got 503",
                  .shares = shares_of_gate()};
-  parts.storm.make = chosen_storm;
+  parts.storm = {.make = chosen_storm, .meaning_of_part = scenarios::meaning_of_part};
+#if defined(__x86_64__)
+  parts.storm.read_file = read_cluster_file;
+#endif
   parts.groups = {
       {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},
       {"The claim, that " + parts.claim->sentence,

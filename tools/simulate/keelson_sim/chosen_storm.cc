@@ -9,6 +9,7 @@
 #include "core/base/text.h"
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/fault_script.h"
+#include "scenarios/faults/unknown_fault.h"
 #include "scenarios/node/storms/user/node_settings.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
@@ -46,10 +47,7 @@ Result<void> limit_parts(const StormChoice& choice, ClusterOptions& options) {
 Result<void> limit_faults(const StormChoice& choice, ClusterOptions& options) {
   for (const std::string& name : only_these(choice.faults, choice)) {
     options.with.push_back(name);
-    if (scenarios::find_fault(name) != nullptr) continue;
-    const std::string meant = nearest(name, programs::fault_names());
-    return bad_choice(fmt::format("'{}' is not a fault{}", name,
-                                  meant.empty() ? "" : "; is '" + meant + "' meant?"));
+    if (scenarios::find_fault(name) == nullptr) return bad_choice(programs::say_is_no_fault(name));
   }
   for (const std::string& name : options.with) {
     if (const auto kind = programs::nemesis_kind(name)) options.faults.kinds.push_back(*kind);

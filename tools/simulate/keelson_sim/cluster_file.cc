@@ -7,9 +7,12 @@
 #include <filesystem>
 
 #include "core/base/text.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/system/toml/cluster_keys.h"
 #include "scenarios/system/toml/toml_keys.h"
 #include "tools/common/files.h"
 #include "tools/simulate/keelson_sim/chosen_storm.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -21,10 +24,8 @@ std::string list_under(const programs::Keys& keys, const char* key, const char* 
 }
 
 StormChoice choice_in(const programs::Keys& file) {
-  const programs::Keys cluster =
-      file.nested(file.table("cluster"), "[cluster]", {"voters", "parts", "with", "without"});
-  const programs::Keys storm = file.nested(file.table("storm"), "[storm]",
-                                           {"faults", "with", "without", "script", "length"});
+  const programs::Keys cluster = file.one("cluster");
+  const programs::Keys storm = file.one("storm");
   StormChoice choice{
       .parts = list_under(cluster, "parts", "none"),
       .faults = list_under(storm, "faults", "none"),
@@ -32,7 +33,7 @@ StormChoice choice_in(const programs::Keys& file) {
       .without = list_under(cluster, "without", "") + "," + list_under(storm, "without", ""),
       .length = storm.text("length"),
       .script = storm.text_or_texts("script")};
-  if (cluster.has("voters")) choice.voters = std::to_string(cluster.number("voters", 1, 5, 0));
+  if (cluster.has("voters")) choice.voters = std::to_string(cluster.number("voters", 0));
   for (const auto& [name, value] : file.table("node")) {
     const std::int64_t number = value.value_exact<std::int64_t>().value_or(-1);
     if (number < 0)
@@ -46,19 +47,35 @@ StormChoice choice_in(const programs::Keys& file) {
   return choice;
 }
 
+Error why_it_is_no_cluster_file(const std::string& path, const toml::parse_result& parsed) {
+  if (!parsed && scenarios::in_lower_case(path).ends_with(".toml")) {
+    return {ErrorCode::invalid_argument,
+            fmt::format("{}, line {}: {}", path, parsed.error().source().begin.line,
+                        parsed.error().description())};
+  }
+  return {ErrorCode::invalid_argument,
+          fmt::format("{} has no [cluster]; other files need keelson-sim, which `tools/build "
+                      "keelson-sim` builds",
+                      path)};
+}
+
 }  // namespace
 
 Result<std::optional<StormChoice>> read_cluster_file(const std::string& path) {
   std::optional<StormChoice> other;
   std::error_code ignored;
-  if (!std::filesystem::is_regular_file(path, ignored)) return other;  // A pipe is read only once.
+  const bool is_only_reader = this_program().read_scenario == nullptr;
+  // A pipe is read only once.
+  if (!is_only_reader && !std::filesystem::is_regular_file(path, ignored)) return other;
   const Result<std::string> bytes = files::read(path);
   const Result<std::string> text = bytes ? plain_text(*bytes) : bytes;
   const toml::parse_result parsed = toml::parse(text ? *text : "");
-  if (!parsed || !parsed.table().contains("cluster")) return other;
+  if (!parsed || !parsed.table().contains("cluster")) {
+    if (!is_only_reader) return other;
+    return text ? why_it_is_no_cluster_file(path, parsed) : text.error();
+  }
   programs::Complaints complaints(path);
-  const programs::Keys file(parsed.table(), "a file with [cluster]", {"cluster", "storm", "node"},
-                            complaints);
+  const programs::Keys file(parsed.table(), programs::cluster_file_keys(), complaints);
   const StormChoice choice = choice_in(file);
   if (const std::optional<Error>& wrong = complaints.first()) return *wrong;
   if (const auto made = chosen_storm(choice); !made)

@@ -10,8 +10,8 @@
 
 namespace keelson::simulate {
 
-// Returns nothing for any other file, whose own reader then says what is wrong with it.
-// Errors: invalid_argument.
+// Returns nothing for any other file, if this program has a reader that will say what is wrong with
+// it. Errors: invalid_argument, and those of reading.
 Result<std::optional<StormChoice>> read_cluster_file(const std::string& path);
 
 }  // namespace keelson::simulate

@@ -3,7 +3,6 @@
 #include "scenarios/aws/referee/aws_referee.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/built_in_storms.h"
-#include "tools/simulate/keelson_sim/cluster_file.h"
 #include "tools/simulate/keelson_sim/doctor_command.h"
 #include "tools/simulate/keelson_sim/init_command.h"
 #include "tools/simulate/keelson_sim/keys_command.h"
@@ -32,7 +31,6 @@ int main(int argc, char** argv) {
   parts.more_commands.push_back(simulate::add_config);
   parts.more_commands.push_back(simulate::add_keys);
   parts.read_scenario = simulate::read_scenario_file;
-  parts.storm.read_file = simulate::read_cluster_file;
   parts.digest_inputs = simulate::digest_inputs_of_file;
   parts.debug_processes = simulate::debug_packaged_programs;
   parts.host_limits = simulate::missing_abilities;

@@ -90,9 +90,10 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes
     const std::string refusals = sum.refused == 0 ? ""
                                                   : fmt::format(", and {} got {}", sum.refused,
                                                                 fmt::join(sum.refusals, " or "));
-    // A final check may well demand a refusal.
+    // A set-up or a final check may well demand a refusal.
     unmet.add(
-        is_sure && whose.first != scenarios::kFinalScripts,
+        is_sure && whose.first != scenarios::kFirstScripts &&
+            whose.first != scenarios::kFinalScripts,
         fmt::format("{} of {} never succeeded in {}{}; if that is intended, call expect_refusal()",
                     whose.second, whose.first, counted(sum.calls, "call"), refusals));
   }
@@ -126,18 +127,25 @@ UnmetWishes wishes_in(const TestCounts& counts, std::uint64_t seeds) {
 
 std::string say_test_evidence(const TestCounts& counts) {
   TestCounts endings;
+  std::map<std::string, TestCounts> refusals;  // By ending.
   std::uint64_t total = 0;
   for (const CountedCalls& calls : calls_in(counts)) {
     endings[calls.ending] += calls.count;
+    if (!calls.refusal.empty()) refusals[calls.ending][calls.refusal] += calls.count;
     total += calls.count;
   }
   std::string faults =
       counted(counts.contains(kBegunFaults) ? counts.at(kBegunFaults) : 0, "fault");
   if (total == 0) return faults;
-  std::string list;
-  for (const auto& [ending, count] : endings)
-    list += fmt::format("{}{} {}", list.empty() ? "" : ", ", count, ending);
-  return fmt::format("{} ({}) and {}", counted(total, "call"), list, faults);
+  std::vector<std::string> list;
+  for (const auto& [ending, count] : endings) {
+    std::string& text = list.emplace_back(fmt::format("{} {}", count, ending));
+    std::vector<std::string> named;
+    for (const auto& [refusal, times] : refusals[ending])
+      named.push_back(fmt::format("{} {}", times, refusal));
+    if (!named.empty()) text += fmt::format(" [{}]", fmt::join(named, ", "));
+  }
+  return fmt::format("{} ({}) and {}", counted(total, "call"), fmt::join(list, ", "), faults);
 }
 
 std::vector<std::string> unmet_wishes(const TestCounts& counts, std::uint64_t seeds) {

@@ -9,7 +9,7 @@
 
 namespace keelson::simulate {
 
-// Returns "12 calls (9 done, 3 refused) and 5 faults".
+// Returns "12 calls (9 done, 3 refused [3 NoSuchBucket]) and 5 faults".
 std::string say_test_evidence(const scenarios::Evidence::Counts& counts);
 
 // Returns a sentence for each wish that no run has met.

@@ -31,6 +31,7 @@ class OrderedRuns {
   bool is_out_of_time() const { return time_left_ms() <= reserve_ms_; }
   bool is_over() const { return spent_ms() >= budget_ms_ || is_out_of_time(); }
   std::uint64_t count() const { return count_; }
+  std::size_t workers() const { return pool_.size(); }
 
   // It is asked for job 0, 1, ... until it has none. Some jobs are asked for ahead, and in vain.
   using Jobs = std::function<std::optional<Job>(std::size_t number)>;

@@ -22,8 +22,13 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
   const ScenarioSpec located = locate_scenario(*repro, path, named);
   repro->scenario = located.name();
   // A test reads this choice (tools/gtest/simulation.h).
-  if (located.is_test() && repro->build_id.starts_with("keelson 0.8."))
-    repro->choices[stream_name(sim::StreamKind::former_rules)] = {{.nth = 0, .value = 1}};
+  for (const auto& [release, value] :
+       {std::pair("keelson 0.8.", kTestOf08), std::pair("keelson 0.9.", kTestOf09)}) {
+    if (!located.is_test() || !repro->build_id.starts_with(release)) continue;
+    // 0.9.0 has kept the choice when it shrank a file of 0.8.
+    repro->choices.try_emplace(stream_name(sim::StreamKind::former_rules),
+                               std::vector<sim::Choice>{{.nth = 0, .value = value}});
+  }
   if (const auto scenario = look_up_scenario(located); !scenario) {
     return Error{ErrorCode::invalid_argument, path + ": " + scenario.error().message};
   }

@@ -14,6 +14,10 @@
 
 namespace keelson::simulate {
 
+// A test's file of these releases gets this value as its choice of StreamKind::former_rules.
+inline constexpr std::uint64_t kTestOf08 = 1;
+inline constexpr std::uint64_t kTestOf09 = 2;
+
 // The scenario is named as it is found from the working directory, or among the `named` ones.
 // Errors: invalid_argument, whose message names the file.
 Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named = {});

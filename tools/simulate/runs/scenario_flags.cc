@@ -56,6 +56,12 @@ bool names_a_run(const std::string& subcommand, const std::string& word) {
   return subcommand != "run" && subcommand != "gate" && subcommand != "init" && is_data;
 }
 
+// keelson-gate reads no other files, so it takes this one for a built-in name at first.
+bool may_be_cluster_file(const ScenarioSpec& named) {
+  return this_program().storm.read_file != nullptr && named.program.empty() &&
+         has_ending_of_file(named.source);
+}
+
 scenarios::FaultSelection faults_of_flags(const CommandScenario& flags) {
   const auto names_in = [](const std::vector<std::string>& lists) {
     return scenarios::names_in_list(fmt::to_string(fmt::join(lists, ",")));
@@ -126,7 +132,7 @@ Result<void> ScenarioFlags::complete(bool keeps_secrets) {
 bool ScenarioFlags::describes_scenario(const std::string& argument) const {
   if (argument.empty()) return !command.words.empty();
   const ScenarioSpec named = spec_named(argument);
-  return named.is_described() || named.is_chosen_storm();
+  return named.is_described() || named.is_chosen_storm() || may_be_cluster_file(named);
 }
 
 Result<std::vector<ScenarioSpec>> ScenarioFlags::scenarios_of(const std::string& argument) const {
@@ -135,7 +141,7 @@ Result<std::vector<ScenarioSpec>> ScenarioFlags::scenarios_of(const std::string&
     named = {.kind = ScenarioSpec::Kind::command, .command = command};
     std::erase(named.command.faults, kFaultsOfAntithesis);
   }
-  if (named.kind == ScenarioSpec::Kind::file && this_program().storm.read_file != nullptr) {
+  if (may_be_cluster_file(named)) {
     TRY(const std::optional<StormChoice> read, this_program().storm.read_file(named.source));
     if (read) named = {.source = kStorm, .storm = changed_by(*read, {}, named.faults)};
   }

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "scenarios/faults/fault_choices.h"
 #include "scenarios/stage/promise_table.h"
+#include "tools/simulate/runs/call_faults.h"
 #include "tools/simulate/runs/run_source.h"
 
 namespace keelson::simulate {
@@ -29,47 +31,149 @@ std::optional<sim::Trials::Found> WorkerTrials::first_failing(const Candidates& 
     std::optional<sim::ChoicesByStream> choices = candidate(number);
     return choices ? std::optional(job_for(smallest_, *std::move(choices))) : std::nullopt;
   };
-  std::optional<Found> found;
-  runs_.run(job, [&](std::size_t number, Outcome outcome) {
-    if (!fails_as_demanded(outcome)) return true;
-    found = Found{number, outcome.choices};
-    smallest_ = std::move(outcome);
-    return false;
-  });
-  if (found) note_progress(found->choices);
-  return found;
+  const std::optional<std::size_t> taken = take_first(job);
+  return taken ? std::optional(Found{*taken, smallest_.choices}) : std::nullopt;
 }
 
-bool WorkerTrials::shrink_values() {
+// A candidate that has passed, because a fault of a client may have missed its call.
+struct WorkerTrials::Retry {
+  std::size_t number;
+  sim::ChoicesByStream original;
+  Job job;
+  int tries = 0;
+};
+
+struct WorkerTrials::Taken {
+  std::size_t number;
+  Outcome outcome;
+};
+
+// Takes the first job that fails, as it is or in a retry. The row pauses whenever it has a retry
+// for each worker, which does not change the result.
+std::optional<std::size_t> WorkerTrials::take_first(const OrderedRuns::Jobs& jobs,
+                                                    const EndsRow& ends_row) {
+  std::map<std::size_t, Job> ahead;  // `jobs` is asked for each only once.
+  std::optional<Taken> taken;
+  std::size_t next = 0;
+  for (bool is_paused = true; !taken && std::exchange(is_paused, false);) {
+    const auto job = [&, first = next](std::size_t offset) -> std::optional<Job> {
+      if (ahead.contains(first + offset)) return ahead.at(first + offset);
+      std::optional<Job> fresh = jobs(first + offset);
+      if (fresh) ahead.emplace(first + offset, *fresh);
+      return fresh;
+    };
+    std::vector<Retry> retries;
+    runs_.run(job, [&](std::size_t, Outcome outcome) {
+      if (ends_row && ends_row(outcome)) return false;
+      if (fails_as_demanded(outcome)) {
+        taken = Taken{next, std::move(outcome)};
+        return false;
+      }
+      const Job done = std::move(ahead.extract(next).mapped());
+      plan_retry({next++, done.fixed.value_or(sim::ChoicesByStream()), done}, outcome, retries);
+      is_paused = retries.size() == runs_.workers();
+      return !is_paused;
+    });
+    if (std::optional<Taken> earlier = first_failing_retry(std::move(retries)))
+      taken = std::move(earlier);
+  }
+  if (!taken) return std::nullopt;
+  go_back_to(std::move(taken->outcome));
+  return taken->number;
+}
+
+void WorkerTrials::plan_retry(Retry retry, const Outcome& passed,
+                              std::vector<Retry>& retries) const {
+  if (passed.call_sites.empty()) return;
+  MovedFaults moved =
+      with_faults_at_their_calls(retry.original, smallest_.call_sites, passed.call_sites);
+  // A fault that has moved shifts the calls after it. That is worth a second try if faults are few.
+  const int tries = moved.count == 2 || moved.count == 3 ? 2 : 1;
+  if (moved.choices == retry.job.fixed || ++retry.tries > tries) return;
+  retry.job.fixed = std::move(moved.choices);
+  retries.push_back(std::move(retry));
+}
+
+std::optional<WorkerTrials::Taken> WorkerTrials::first_failing_retry(std::vector<Retry> retries) {
+  std::optional<Taken> taken;
+  while (!retries.empty()) {
+    const std::vector<Retry> due = std::exchange(retries, {});
+    const auto job = [&](std::size_t i) {
+      return i < due.size() ? std::optional(due[i].job) : std::nullopt;
+    };
+    runs_.run(job, [&](std::size_t i, Outcome outcome) {
+      if (fails_as_demanded(outcome)) {
+        taken = Taken{due[i].number, std::move(outcome)};
+        return false;
+      }
+      plan_retry(due[i], outcome, retries);
+      return true;
+    });
+  }
+  return taken;
+}
+
+bool WorkerTrials::take_redrawn(const sim::ChoicesByStream& fixed,
+                                const std::vector<sim::Choices::Redraw>& redraws) {
+  const auto job = [&](std::size_t number) -> std::optional<Job> {
+    if (number == redraws.size()) return std::nullopt;
+    Job redrawn = job_for(smallest_, fixed);
+    redrawn.redraw = redraws[number];
+    return redrawn;
+  };
+  return take_first(job).has_value();
+}
+
+void WorkerTrials::go_back_to(Outcome earlier) {
+  smallest_ = std::move(earlier);
+  note_progress(smallest_.choices);
+}
+
+// After a success the next try is only a little bolder, since the boldest have just passed. A value
+// is done when all of its forms have passed in a row.
+bool WorkerTrials::shrink_each_value(bool only_cuts) {
   bool has_shrunk = false;
-  for (std::size_t value = 0; value < smallest_.values.size(); ++value) {
-    while (value < smallest_.values.size() && take_simpler(value)) has_shrunk = true;
+  for (std::size_t value = 0, first = 0; value < smallest_.values.size();) {
+    const std::optional<std::size_t> taken = take_simpler(value, only_cuts, first);
+    has_shrunk = has_shrunk || taken;
+    if (!taken && first == 0) ++value;
+    first = taken > 0U ? *taken - 1 : 0;
   }
   return has_shrunk;
 }
 
-// Replaces a value by the first of its simpler forms that still fails.
-bool WorkerTrials::take_simpler(std::size_t value) {
+std::vector<std::uint64_t> WorkerTrials::cuts_of(std::size_t value) {
+  Job asking = job_like(smallest_, sim::by_stream(smallest_.choices));
+  asking.cuts_of = value;
+  std::vector<std::uint64_t> cuts;
+  runs_.run([&](std::size_t number) { return number == 0 ? std::optional(asking) : std::nullopt; },
+            [&](std::size_t, Outcome outcome) {
+              cuts = std::move(outcome.cuts);
+              return false;
+            });
+  return cuts;
+}
+
+// Replaces a value by the next of its simpler forms that still fails, and returns its number.
+std::optional<std::size_t> WorkerTrials::take_simpler(std::size_t value, bool only_cuts,
+                                                      std::size_t first) {
+  const std::vector<std::uint64_t> cuts = only_cuts ? cuts_of(value) : std::vector<std::uint64_t>();
   Outcome wanted = smallest_;
   std::vector<std::uint64_t>& path = wanted.values[value].path;
   path.push_back(0);
   const sim::ChoicesByStream choices = sim::by_stream(wanted.choices);
-  const auto job = [&](std::size_t position) {
-    path.back() = position;
+  const auto job = [&](std::size_t offset) -> std::optional<Job> {
+    if (only_cuts && first + offset >= cuts.size()) return std::nullopt;
+    path.back() = only_cuts ? cuts[first + offset] : first + offset;
     return job_for(wanted, choices);
   };
-  bool is_taken = false;
-  runs_.run(job, [&](std::size_t, Outcome outcome) {
-    if (outcome.failure && outcome.failure->oracle == scenarios::promise::kProcess) return true;
-    // A path ends early where its tree does.
-    if (value >= outcome.values.size() || outcome.values[value].path.size() < path.size()) {
-      return false;
-    }
-    is_taken = fails_as_demanded(outcome);
-    if (is_taken) smallest_ = std::move(outcome);
-    return !is_taken;
-  });
-  return is_taken;
+  // A path ends early where its tree does.
+  const auto has_no_such_form = [&](const Outcome& outcome) {
+    if (outcome.failure && outcome.failure->oracle == scenarios::promise::kProcess) return false;
+    return value >= outcome.values.size() || outcome.values[value].path.size() < path.size();
+  };
+  const std::optional<std::size_t> offset = take_first(job, has_no_such_form);
+  return offset ? std::optional(first + *offset) : std::nullopt;
 }
 
 Job WorkerTrials::job_for(const Outcome& like, sim::ChoicesByStream choices) const {

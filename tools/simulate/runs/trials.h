@@ -30,8 +30,15 @@ class WorkerTrials : public sim::Trials {
 
   bool fails_as_demanded(const Outcome& outcome) const;
 
-  // Shrinks what a property has generated. Returns whether any value has become simpler.
-  bool shrink_values();
+  // These two shrink what a property has generated, and return whether any value has become
+  // simpler. The first only drops elements of lists, which takes far fewer runs.
+  bool drop_elements() { return shrink_each_value(/*only_cuts=*/true); }
+  bool shrink_values() { return shrink_each_value(/*only_cuts=*/false); }
+  // Takes the first run that fails with the present values, these choices and one of the redraws.
+  bool take_redrawn(const sim::ChoicesByStream& fixed,
+                    const std::vector<sim::Choices::Redraw>& redraws);
+  // REQUIRES: smallest() has returned `earlier`.
+  void go_back_to(Outcome earlier);
   // The last run that failed as demanded.
   const Outcome& smallest() const { return smallest_; }
   // Returns the faults of that run.
@@ -40,7 +47,17 @@ class WorkerTrials : public sim::Trials {
   }
 
  private:
-  bool take_simpler(std::size_t value);
+  struct Retry;
+  struct Taken;
+  using EndsRow = std::function<bool(const Outcome& outcome)>;
+
+  std::optional<std::size_t> take_first(const OrderedRuns::Jobs& jobs,
+                                        const EndsRow& ends_row = {});
+  void plan_retry(Retry retry, const Outcome& passed, std::vector<Retry>& retries) const;
+  std::optional<Taken> first_failing_retry(std::vector<Retry> retries);
+  bool shrink_each_value(bool only_cuts);
+  std::vector<std::uint64_t> cuts_of(std::size_t value);
+  std::optional<std::size_t> take_simpler(std::size_t value, bool only_cuts, std::size_t first);
   Job job_for(const Outcome& like, sim::ChoicesByStream choices) const;
   void note_progress(const std::vector<sim::DrawnChoice>& left);
 

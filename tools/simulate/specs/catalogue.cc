@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "core/base/check.h"
+#include "scenarios/stage/nearest_names.h"
 #include "tools/simulate/specs/test_list.h"
 #include "tools/simulate/this_program.h"
 
@@ -25,6 +26,15 @@ Result<scenarios::Scenario> make_scenario(const ScenarioSpec& spec) {
   return scenarios::Scenario{.name = "test", .promise = {}, .must_reach = {}, .run = refuse};
 }
 
+Error unknown_scenario(const std::string& name) {
+  std::vector<std::string> names;
+  for (const scenarios::Scenario& each : this_program().scenarios) names.emplace_back(each.name);
+  const std::string question = scenarios::ask_if_meant(name, names);
+  return {ErrorCode::invalid_argument,
+          fmt::format("unknown scenario '{}'; see `{} list`{}{}", name, program_name(),
+                      question.empty() ? "" : "; ", question)};
+}
+
 }  // namespace
 
 Result<const scenarios::Scenario*> look_up_scenario(const ScenarioSpec& spec) {
@@ -33,8 +43,7 @@ Result<const scenarios::Scenario*> look_up_scenario(const ScenarioSpec& spec) {
     for (const scenarios::Scenario& scenario : this_program().scenarios) {
       if (scenario.name == spec.source) return &scenario;
     }
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("unknown scenario '{}'; see `{} list`", spec.source, program_name())};
+    return unknown_scenario(spec.source);
   }
   static std::deque<std::pair<ScenarioSpec, scenarios::Scenario>> read;  // Each is read once.
   for (const auto& [known, scenario] : read) {

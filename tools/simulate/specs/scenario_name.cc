@@ -158,6 +158,11 @@ std::string ScenarioSpec::name() const {
   return text + suffix_of(faults);
 }
 
+bool has_ending_of_file(const std::string& name) {
+  const std::string lower = scenarios::in_lower_case(name);
+  return lower.ends_with(".toml") || lower.ends_with(".yaml") || lower.ends_with(".yml");
+}
+
 ScenarioSpec spec_named(std::string_view name) {
   if (auto storm = storm_named(name)) return {.source = kStorm, .storm = *std::move(storm)};
   if (this_program().read_scenario == nullptr) return built_in_or_test(std::string(name));
@@ -166,10 +171,8 @@ ScenarioSpec spec_named(std::string_view name) {
   if (auto command = command_named(source)) {
     return {.kind = ScenarioSpec::Kind::command, .command = *std::move(command), .faults = faults};
   }
-  for (const char* const ending : {".toml", ".yaml", ".yml"}) {
-    if (scenarios::in_lower_case(source).ends_with(ending))
-      return {.kind = ScenarioSpec::Kind::file, .source = source, .faults = faults};
-  }
+  if (has_ending_of_file(source))
+    return {.kind = ScenarioSpec::Kind::file, .source = source, .faults = faults};
   return built_in_or_test(std::string(name));
 }
 

@@ -17,4 +17,7 @@ namespace keelson::simulate {
 // Reverses ScenarioSpec::name().
 ScenarioSpec spec_named(std::string_view name);
 
+// True if the name ends like a scenario file or a Compose file.
+bool has_ending_of_file(const std::string& name);
+
 }  // namespace keelson::simulate

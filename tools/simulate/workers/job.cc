@@ -73,6 +73,7 @@ std::string to_json_line(const Job& job) {
   if (!job.played.empty()) object["played"] = json::value_from(job.played);
   if (job.plans) object["plans"] = json::value_from(*job.plans);
   if (job.wants_needs) object["wants_needs"] = true;
+  if (job.cuts_of) object["cuts_of"] = *job.cuts_of;
   if (!job.policy.list.empty() || !job.policy.accepted.empty())
     object["policy"] = json::value_from(job.policy);
   if (job.wants_lines) object["wants_lines"] = true;
@@ -135,6 +136,8 @@ Result<Job> job_from_json(const std::string& line) {
   job.wants_build = object.contains("wants_build");
   if (object.contains("plans")) job.plans = json::value_to<PlanOrder>(object.at("plans"));
   job.wants_needs = object.contains("wants_needs");
+  if (const json::value* const number = object.if_contains("cuts_of"))
+    job.cuts_of = number->to_number<std::size_t>();
   if (object.contains("policy")) job.policy = json::value_to<Policy>(object.at("policy"));
   job.wants_lines = object.contains("wants_lines");
   job.wants_events = object.contains("wants_events");

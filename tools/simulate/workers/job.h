@@ -61,6 +61,8 @@ struct Job {
   std::optional<scenarios::Reach> covers = {};
   std::optional<PlanOrder> plans = {};  // It goes with `wants_build`.
   bool wants_needs = false;             // See Search::examine().
+  // If set, the run ends when it has generated the value of this number, and names its cuts.
+  std::optional<std::size_t> cuts_of = {};
   Policy policy = {};  // A pool that has one sets it.
 };
 

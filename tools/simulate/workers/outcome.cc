@@ -11,6 +11,10 @@ namespace keelson::scenarios {
 BOOST_DESCRIBE_STRUCT(SuitePart, (), (first_seed, is_whole, weight, cost, tests, changed_tests))
 }  // namespace keelson::scenarios
 
+namespace keelson::scenarios {
+BOOST_DESCRIBE_STRUCT(OwnCallSite, (), (stream, item, at_ns, operation, details))
+}  // namespace keelson::scenarios
+
 namespace keelson::simulate {
 
 namespace json = boost::json;
@@ -127,6 +131,8 @@ std::string to_json_line(const Outcome& outcome) {
                       {"all_events", to_array(outcome.all_events)},
                       {"telling", json::value_from(outcome.telling)},
                       {"is_last", outcome.is_last}};
+  if (!outcome.call_sites.empty()) object["call_sites"] = json::value_from(outcome.call_sites);
+  if (!outcome.cuts.empty()) object["cuts"] = json::value_from(outcome.cuts);
   object["found"] = json::value_from(outcome.found);
   object["diagnoses"] = json::value_from(outcome.diagnoses);
   object["known"] = json::object();  // Up to 0.8.0, a front reads `build` only beside this.
@@ -186,6 +192,10 @@ Result<Outcome> outcome_from_json(const std::string& line) {
     outcome.discarded = json::value_to<std::string>(object.at("discarded"));
     outcome.skipped = json::value_to<std::string>(object.at("skipped"));
   }
+  if (const json::value* const sites = object.if_contains("call_sites"))
+    outcome.call_sites = json::value_to<std::vector<scenarios::OwnCallSite>>(*sites);
+  if (const json::value* const cuts = object.if_contains("cuts"))
+    outcome.cuts = json::value_to<std::vector<std::uint64_t>>(*cuts);
   if (const json::value* const all = object.if_contains("all_events"))
     outcome.all_events = to_events(all->as_array());
   if (const json::value* const parts = object.if_contains("parts")) {

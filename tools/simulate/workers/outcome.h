@@ -14,6 +14,7 @@
 #include "scenarios/stage/failure.h"
 #include "scenarios/stage/findings.h"
 #include "scenarios/stage/line_coverage.h"
+#include "scenarios/stage/own_calls.h"
 #include "scenarios/stage/scripted_run.h"
 #include "scenarios/stage/suite_part.h"
 #include "scenarios/verdict/ledger.h"
@@ -85,6 +86,10 @@ struct Outcome {
   // These two come with `build`.
   std::vector<scenarios::SuitePart> parts = {};
   std::set<std::string> files_of_baseline = {};
+  std::vector<scenarios::OwnCallSite> call_sites = {};  // They come with `choices`.
+  // They answer Job::cuts_of: the positions of the simpler forms that drop a half, a quarter and so
+  // on of the value's elements.
+  std::vector<std::uint64_t> cuts = {};
 };
 
 // Returns `found`, with the scenario and the seed. A failure that no recorder has seen is added:

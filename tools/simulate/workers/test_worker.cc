@@ -53,13 +53,14 @@ pid_t start_test_worker(const std::string& program, const std::string& test, int
 }
 
 void explain_end_of_test_worker(int status, Outcome& outcome) {
-  if (status == 0) {  // The fixture has skipped the test.
+  if (status == 0) {  // SetUpTestSuite() has skipped the test.
     outcome.failure.reset();
     outcome.counts[kFinishedRuns] = 0;
   } else if (outcome.failure) {
-    add_to_message(*outcome.failure,
-                   "; if its fixture has failed, the program shows why with --gtest_filter=" +
-                       outcome.scenario.source);
+    add_to_message(
+        *outcome.failure,
+        "; if its suite could not be set up, the program shows why with --gtest_filter=" +
+            outcome.scenario.source);
   }
 }
 

@@ -1,5 +1,5 @@
 // A program with simulated tests (tools/gtest) serves as the worker for one of them. It sets up the
-// test's fixture once, and forks for each job.
+// test's suite once, and forks for each job.
 #pragma once
 
 #include <sys/types.h>

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 
 namespace keelson::simulate {
 
@@ -40,12 +41,29 @@ bool was_told_to_stop() {
   return stop_signal != 0;
 }
 
-int exit_code_unless_stopped(int exit_code) {
-  if (!was_told_to_stop()) return exit_code;
+CaughtStopSignals::CaughtStopSignals(int& caught) : caught_(caught) {
+  sigaction(SIGINT, nullptr, &on_interrupt_);
+  sigaction(SIGTERM, nullptr, &on_termination_);
+  catch_stop_signals();
+}
+
+CaughtStopSignals::~CaughtStopSignals() {
+  sigaction(SIGINT, &on_interrupt_, nullptr);
+  sigaction(SIGTERM, &on_termination_, nullptr);
+  caught_ = stop_signal;
+  stop_signal = 0;
+}
+
+void die_of(int signal) {
   std::fflush(nullptr);
-  std::signal(stop_signal, SIG_DFL);
-  std::raise(stop_signal);
-  return 128 + stop_signal;  // Process 1 of a container survives its own signal.
+  std::signal(signal, SIG_DFL);
+  std::raise(signal);
+  std::_Exit(128 + signal);  // Process 1 of a container survives its own signal.
+}
+
+int exit_code_unless_stopped(int exit_code) {
+  if (was_told_to_stop()) die_of(stop_signal);
+  return exit_code;
 }
 
 }  // namespace keelson::simulate

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <csignal>
 #include <cstdint>
 #include <optional>
 
@@ -31,8 +32,23 @@ inline bool is_time_up() {
 // From now on, SIGINT and SIGTERM use up all time.
 void catch_stop_signals();
 bool was_told_to_stop();
-// After such a signal, it ends the process by that signal, as shells and schedulers expect.
-// Otherwise it returns `exit_code`.
+// Catches them like that while it exists, for a process that has other uses. Then `caught` gets the
+// signal or 0, and time and signals are as they were.
+class CaughtStopSignals {
+ public:
+  explicit CaughtStopSignals(int& caught);
+  ~CaughtStopSignals();
+  CaughtStopSignals(const CaughtStopSignals&) = delete;
+  CaughtStopSignals& operator=(const CaughtStopSignals&) = delete;
+
+ private:
+  int& caught_;
+  struct sigaction on_interrupt_ = {};
+  struct sigaction on_termination_ = {};
+};
+// Ends the process by this signal, as shells and schedulers expect.
+[[noreturn]] void die_of(int signal);
+// After such a signal, it dies of that signal. Otherwise it returns `exit_code`.
 int exit_code_unless_stopped(int exit_code);
 
 }  // namespace keelson::simulate

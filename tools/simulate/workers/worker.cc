@@ -101,6 +101,7 @@ struct RunInProgress {
   sim::World* world = nullptr;
   scenarios::Evidence::Counts evidence_of_world = {};
   bool is_before_seed = false;
+  bool has_ended = false;
 
   std::int64_t wall_ns() const {
     return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now() -
@@ -405,8 +406,10 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
 void end_run(const std::optional<Crash>& crash) {
   const sim::TripwireLifted lifted;
   CHECK(present_run != nullptr);
+  if (std::exchange(present_run->has_ended, true)) std::_Exit(1);  // Its clean-up has failed.
   for (const int timer : {SIGPROF, SIGALRM}) std::signal(timer, SIG_IGN);  // The watchdog's.
   present_run->report(crash);
+  if (const auto& forks = this_program().forks) forks->clean_up();
   // The run's fibers and objects are in an unknown state: nothing is unwound.
   std::_Exit(1);
 }

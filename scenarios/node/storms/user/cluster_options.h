@@ -35,11 +35,15 @@ struct ClusterOptions {
   // Without `kinds`, the plan has all that the cluster of the run must survive.
   PlanBounds faults = {};
   std::function<void(NodeConfig&)> configure = {};  // It has the last word on the nodes' settings.
-  Duration liveness_bound = std::chrono::seconds(10);  // A healed cluster must serve within this.
+  // A healed cluster must serve within this. The default grows with a long election timeout.
+  Duration liveness_bound = std::chrono::seconds(10);
   // These lines (scenarios/faults/fault_script.h) replace the random faults.
   std::vector<std::string> script = {};
   NodeSettings settings = {};
   ClientFaults client_faults = ClientFaults::pauses_and_lost_answers;
+  // A script must end within this in a healthy cluster, apart from its long sleeps. With 0 it is a
+  // minute, or more with a long election timeout.
+  Duration script_bound = {};
 };
 
 // Returns the storm without clients of a test. Errors: invalid_argument.

@@ -7,6 +7,7 @@
 
 #include "core/base/text.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/stage/nearest_names.h"
 #include "scenarios/stage/printed_text.h"
 
 namespace keelson::scenarios {
@@ -14,7 +15,7 @@ namespace keelson::scenarios {
 namespace {
 
 constexpr const char* kElectionSetting = "election-timeout-ms";
-constexpr std::uint64_t kUsualElectionMs = 250;
+constexpr const char* kHeartbeatSetting = "heartbeat-ms";
 
 template <auto Field>
 void set_number(NodeConfig& config, std::uint64_t number) {
@@ -53,9 +54,9 @@ struct SettingRow {
 
 constexpr SettingRow kSettingRows[] = {
     {kGroupsSetting, set_number<&NodeConfig::group_count>, 1, 16},
-    {kElectionSetting, set_election_timeout, 100, 1000},
-    {"heartbeat-ms", set_time<&NodeConfig::heartbeat_interval>, 5, 500, true},
-    {kLeaseSetting, set_time<&NodeConfig::lease>, 0, 900, true},
+    {kElectionSetting, set_election_timeout, 100, 5000},
+    {kHeartbeatSetting, set_time<&NodeConfig::heartbeat_interval>, 5, 2500, true},
+    {kLeaseSetting, set_time<&NodeConfig::lease>, 0, 4500, true},
     {"balance-interval-ms", set_time<&NodeConfig::balance_interval>, 0, 3'600'000, true},
     {"probe-timeout-ms", set_time<&NodeConfig::probe_timeout>},
     {"wal-segment-bytes", set_segment_bytes},
@@ -66,13 +67,22 @@ constexpr SettingRow kSettingRows[] = {
 
 Result<const SettingRow*> find_setting(const std::string& name) {
   const std::string usual = usual_name_of_setting(name);
-  std::string names;
+  std::vector<std::string> names;
   for (const SettingRow& row : kSettingRows) {
     if (row.name == usual) return &row;
-    names.append(names.empty() ? "" : ", ").append(row.name);
+    names.emplace_back(row.name);
   }
   return Error{ErrorCode::invalid_argument,
-               fmt::format("the storm has no setting '{}'; it has {}", name, names)};
+               fmt::format("the storm has no setting '{}'; {}", name, say_nearest(usual, names))};
+}
+
+// Short timeouts give a storm more elections. A slower heartbeat gets the one that the node ships.
+std::uint64_t election_ms_beside(const NodeSettings& settings) {
+  constexpr std::uint64_t kUsualMs = 250;
+  const auto heartbeat = settings.find(kHeartbeatSetting);
+  if (heartbeat == settings.end() || 2 * heartbeat->second <= kUsualMs) return kUsualMs;
+  return std::max<std::uint64_t>(NodeConfig().election_timeout / std::chrono::milliseconds(1),
+                                 2 * heartbeat->second);
 }
 
 }  // namespace
@@ -85,13 +95,15 @@ std::string usual_name_of_setting(std::string_view name) {
 
 Result<NodeSettings> checked_settings(const NodeSettings& given) {
   NodeSettings settings;
+  bool depends_on_elections = false;
   for (const auto& [name, value] : given) {
     TRY(const SettingRow* const row, find_setting(name));
     if (value < row->least || value > row->most)
       return wrong(row->name, fmt::format("must be {} to {} in a storm", row->least, row->most));
     settings[std::string(row->name)] = value;
-    if (row->depends_on_elections) settings.try_emplace(kElectionSetting, kUsualElectionMs);
+    depends_on_elections = depends_on_elections || row->depends_on_elections;
   }
+  if (depends_on_elections) settings.try_emplace(kElectionSetting, election_ms_beside(settings));
   NodeConfig config = scenario_config(1, 1);
   config.node_id = NodeId(1);
   apply_settings(settings, config);

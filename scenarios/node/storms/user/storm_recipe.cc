@@ -9,6 +9,7 @@
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/faults/script_fit.h"
 #include "scenarios/node/storms/user/node_settings.h"
+#include "scenarios/stage/nearest_names.h"
 #include "scenarios/stage/printed_text.h"
 
 namespace keelson::scenarios {
@@ -26,14 +27,13 @@ Result<void> check_strikes_cluster(const FaultRow& row) {
 }
 
 Error unknown_part(const std::string& name) {
-  std::vector<std::string> known;
-  std::string parts;
-  for (const StormPart& part : storm_parts())
-    parts += (parts.empty() ? "" : ", ") + known.emplace_back(part.name);
-  for (const FaultRow& row : fault_table()) known.emplace_back(row.name);
-  const std::string meant = nearest(name, known);
-  return bad_options("the storm has no part '{}'; {}", name,
-                     meant.empty() ? "it has " + parts : "is '" + meant + "' meant?");
+  std::vector<std::string> parts;
+  for (const StormPart& part : storm_parts()) parts.emplace_back(part.name);
+  std::vector<std::string> faults;
+  for (const FaultRow& row : fault_table()) {
+    if (check_strikes_cluster(row)) faults.emplace_back(row.name);
+  }
+  return bad_options("the storm has no part '{}'; {}", name, say_nearest(name, parts, faults));
 }
 
 // REQUIRES: all wanted names are added before the others.
@@ -157,6 +157,13 @@ Result<StormRecipe> StormRecipe::from(const ClusterOptions& options) {
   TRY(fit_parts_to_settings(recipe));
   if (!options.script.empty()) TRY(add_script(recipe));
   return recipe;
+}
+
+Duration StormRecipe::election_timeout() const {
+  NodeConfig config = scenario_config(1, 1);
+  apply_settings(options.settings, config);
+  if (options.configure) options.configure(config);
+  return config.election_timeout;
 }
 
 void StormRecipe::apply_to(StormDraft& draft) const {

@@ -14,6 +14,8 @@ struct StormRecipe {
   // Errors: invalid_argument, if no seed could run these options.
   static Result<StormRecipe> from(const ClusterOptions& options);
 
+  // Returns the election timeout that the options fix, or else a short one.
+  Duration election_timeout() const;
   // Sets all but the plan.
   void apply_to(StormDraft& draft) const;
   // True if a random fault may be of this kind.

@@ -54,15 +54,31 @@ void UserClient::before_call(std::string_view operation, const std::string& argu
 void UserClient::draw_fault() {
   using std::chrono::milliseconds;
   fault_.reset();
+  site_.reset();
   if (ground_.faults.empty() || !ground_.storm->is_raging()) return;
-  sim::ChoiceStream& stream = world_.choices().stream(
+  const std::string name =
       stream_name(sim::StreamKind::aimed_fault,
-                  fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1))));
+                  fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1)));
+  sim::ChoiceStream& stream = world_.choices().stream(name);
   stream.begin_item();
+  site_ = ground_.sites->size();
+  ground_.sites->push_back(
+      {name, ++items_[name], world_.now().ns, operation_, machine_.name() + ": " + call_});
   if (!stream.chance(ground_.faults_per_million)) return;
   fault_ = ground_.faults[stream.choose(ground_.faults.size())];
   const std::uint64_t step_ms = pick<std::uint64_t>(stream, {1, 3, 10, 30});
   fault_length_ = milliseconds(step_ms * (1 + stream.choose(100)));
+}
+
+void UserClient::on_answer(const std::string& said) {
+  said_ = as_short_line(said);
+  if (site_) (*ground_.sites)[*site_].details += " -> " + said_;
+}
+
+void UserClient::before_sleep(Duration span) {
+  constexpr Duration kShortPause = std::chrono::milliseconds(100);
+  if (span > kShortPause && span - kShortPause <= kLongestSleep - slept_)
+    slept_ += span - kShortPause;
 }
 
 bool UserClient::loses_answer() {
@@ -80,15 +96,14 @@ void UserClient::after_call(Outcome outcome, const std::string& refusal, const s
                                   : outcome != Outcome::fail ? kCallUnknown
                                   : refusal.empty()          ? kCallFailed
                                                              : kCallRefused;
-  const std::string detail = as_short_line(refusal + value);
+  std::string detail = as_short_line(refusal + value);
+  if (!refusal.empty() && !said_.empty()) detail += ": " + said_;
   const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
   world_.trace().note(0, OwnCallEvent{machine_.name(), call_, answer});
   const auto expected =
       ground_.counts.find(concat({kCountOfExpectedRefusal, refusal.empty() ? ending : refusal}));
   if (expected != ground_.counts.end()) ++expected->second;
-  if (!workload_.empty())
-    ++ground_
-          .counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
+  ++ground_.counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
   if (is_due(CallFault::pause_after)) pause("after");
   if (is_due(CallFault::kill_after)) kill("after");
 }

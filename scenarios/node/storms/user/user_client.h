@@ -3,11 +3,14 @@
 #pragma once
 
 #include <functional>
+#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/storms/storm.h"
+#include "scenarios/stage/own_calls.h"
 
 namespace keelson::scenarios {
 
@@ -26,13 +29,18 @@ struct ClientGround {
   std::vector<CallFault> faults = {};
   std::uint32_t faults_per_million = 0;  // This share of the calls gets one.
   Evidence::Counts counts = {};          // scenarios/stage/test_events.h has their names.
+  std::shared_ptr<std::vector<OwnCallSite>> sites = std::make_shared<std::vector<OwnCallSite>>();
 };
 
 class UserClient : private CallWatcher {
  public:
   using Script = std::function<void(ClusterClient& client)>;
 
-  // The calls count for `workload`. If that is empty, they are not counted.
+  // Sleeps extend the time limit of a script by at most this. SQS can delay a message for 15
+  // minutes.
+  static constexpr Duration kLongestSleep = std::chrono::minutes(20);
+
+  // The calls count for `workload`.
   UserClient(ClientGround& ground, sim::Machine& machine, std::string workload, Script script)
       : ground_(ground),
         machine_(machine),
@@ -48,10 +56,14 @@ class UserClient : private CallWatcher {
   // The faults of the next calls belong to the operation of this time. So they stay with it when
   // shrinking removes others.
   void begin_operation(Duration at) { operation_at_ = at; }
+  // Returns how long it has slept on purpose. Short pauses, as between polls, do not count.
+  Duration slept() const { return slept_; }
 
  private:
   void before_call(std::string_view operation, const std::string& arguments) override;
+  void on_answer(const std::string& said) override;
   bool loses_answer() override;
+  void before_sleep(Duration span) override;
   void after_call(Outcome outcome, const std::string& refusal, const std::string& value) override;
   void draw_fault();
   bool is_due(CallFault fault) const { return fault_ == fault && ground_.storm->is_raging(); }
@@ -66,10 +78,14 @@ class UserClient : private CallWatcher {
   const Script script_;
   bool is_killed_ = false;
   Duration operation_at_{};
+  Duration slept_{};
+  std::map<std::string, std::uint64_t> items_;  // It counts the calls by their stream.
 
   // These describe the present call.
   std::string operation_;
   std::string call_;
+  std::string said_;
+  std::optional<std::size_t> site_;  // A position in ClientGround::sites.
   std::optional<CallFault> fault_;
   Duration fault_length_{};
 };

@@ -7,6 +7,7 @@
 #include <deque>
 
 #include "scenarios/faults/fault_names.h"
+#include "scenarios/node/cluster/patience.h"
 #include "scenarios/node/storms/user/chosen_faults.h"
 #include "scenarios/node/storms/user/user_client.h"
 #include "scenarios/stage/test_events.h"
@@ -18,6 +19,14 @@ namespace {
 
 constexpr std::uint32_t kNeedsOfTest =
     kOpenServices | kNewestVersion | kReadableValues | kTrueDate | kOneEpoch | kKeptWrites;
+
+// The storm's own values are small, and meet several chunks only if those are tiny. A test's
+// ordinary object would then take many thousands of writes and messages.
+void allow_ordinary_data(NodeConfig& config) {
+  constexpr std::size_t kSmallestChunk = 16 << 10;
+  config.s3_chunk_bytes = std::max(config.s3_chunk_bytes, kSmallestChunk);
+  config.snapshot_chunk_bytes = std::max(config.snapshot_chunk_bytes, kSmallestChunk);
+}
 
 StormRecipe recipe_or_misuse(const ClusterOptions& options) {
   Result<StormRecipe> recipe = StormRecipe::from(options);
@@ -85,6 +94,26 @@ struct UserStorm::State {
       ground.counts[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
   }
 
+  void make_draft() {
+    StormOptions base = small_storm();
+    for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
+    const bool has_own_data = !base.clients.empty() && !has_rules_of_0_9;
+    if (!base.clients.empty() || !invariants.empty()) recipe.parts.needs |= kNeedsOfTest;
+    if (has_own_data) recipe.parts.needs |= kLargeChunks;
+    if (recipe.options.client_faults == ClientFaults::none) base.clients.clear();
+    draft = std::make_unique<StormDraft>(context, std::move(base), recipe.parts);
+    if (has_own_data && !draft->has("small_chunks")) draft->configure(allow_ordinary_data);
+    recipe.apply_to(*draft);
+    if (!has_rules_of_0_9) election_timeout = recipe.election_timeout();
+    if (recipe.options.liveness_bound == ClusterOptions().liveness_bound)
+      draft->options.liveness_bound = stretched(recipe.options.liveness_bound, election_timeout);
+  }
+
+  Duration script_bound() const {
+    const Duration given = recipe.options.script_bound;
+    return given > Duration::zero() ? given : stretched(std::chrono::minutes(1), election_timeout);
+  }
+
   RunContext& context;
   StormRecipe recipe;
   MakePlan make_plan;
@@ -97,8 +126,10 @@ struct UserStorm::State {
   std::size_t last_number = 0;
   std::size_t single_clients = 0;
   std::size_t workloads = 0;
+  bool has_rules_of_0_9 = false;
 
   // run() sets these.
+  Duration election_timeout = {};
   FaultProfile fair = {};
   std::unique_ptr<StormDraft> draft = {};
   std::unique_ptr<ChosenFaults> faults = {};
@@ -132,9 +163,23 @@ class UserStorm::Scripts : public Episode {
   }
 
   bool await(const std::deque<UserClient>& clients) {
-    return context_.demand("script", "in a healthy cluster, a client of the test did not finish",
-                           std::chrono::minutes(1),
-                           [&] { return std::ranges::none_of(clients, &UserClient::is_busy); });
+    const auto have_ended = [&] { return std::ranges::none_of(clients, &UserClient::is_busy); };
+    const auto limit = [&] {
+      Duration slept{};
+      for (const UserClient& client : clients) slept = std::max(slept, client.slept());
+      return state_.script_bound() + slept;
+    };
+    const sim::TrueTime begun = context_.world.now();
+    for (Duration granted{}; granted < limit() && !context_.report.failed();) {
+      granted = limit();
+      if (context_.run_until(have_ended, begun + granted)) return true;
+    }
+    context_.report.fail("liveness", "script",
+                         fmt::format("in a healthy cluster, a client of the test did not finish "
+                                     "within {}; if it needs longer, raise script_bound",
+                                     say(limit())),
+                         context_.world.now());
+    return false;
   }
 
   void check_invariants() {
@@ -177,7 +222,7 @@ UserStorm::State& UserStorm::state_before_run() {
 }
 
 void UserStorm::before_faults(Script script) {
-  state_before_run().add(state_->before, "", std::move(script));
+  state_before_run().add(state_->before, kFirstScripts, std::move(script));
 }
 
 void UserStorm::add_client(Script script) {
@@ -189,6 +234,23 @@ void UserStorm::add_clients_of_workload(std::vector<Script> scripts) {
   const std::string name = fmt::format("workload {}", ++state_before_run().workloads);
   state_->ground.counts[concat({kCountOfActiveRuns, name})] = 0;
   for (Script& script : scripts) state_->add(state_->during, name, std::move(script));
+}
+
+void UserStorm::add_operations(const std::vector<OwnOperation>& operations,
+                               const PerformOperation& perform, std::size_t clients) {
+  std::vector<Script> scripts(clients);
+  for (std::size_t number = 0; number < clients; ++number) {
+    const auto next = std::make_shared<std::size_t>();  // It outlasts a kill of the client.
+    scripts[number] = [this, operations, perform, number, next](ClusterClient& client) {
+      while (*next < operations.size()) {
+        const OwnOperation& operation = operations[(*next)++];
+        if (operation.client != number) continue;
+        await_operation(client, operation.at);
+        perform(client, operation.value.get());
+      }
+    };
+  }
+  add_clients_of_workload(std::move(scripts));
 }
 
 void UserStorm::after_faults(Script script) {
@@ -208,14 +270,9 @@ void UserStorm::expect_refusal(const std::string& error) {
 bool UserStorm::run() {
   State& state = state_before_run();
   RunContext& context = state.context;
-  StormOptions base = small_storm();
-  for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
-  if (!base.clients.empty() || !state.invariants.empty()) state.recipe.parts.needs |= kNeedsOfTest;
-  if (state.recipe.options.client_faults == ClientFaults::none) base.clients.clear();
   state.prepare_clients();
-  state.draft = std::make_unique<StormDraft>(context, std::move(base), state.recipe.parts);
+  state.make_draft();
   StormDraft& draft = *state.draft;
-  state.recipe.apply_to(draft);
   draft.options.make_plan = [&state](std::size_t nodes, const FaultProfile& fair) {
     state.fair = fair;
     if (!state.make_plan) return state.recipe.draw_plan(state.context.choices, nodes, fair);
@@ -274,6 +331,16 @@ std::optional<std::size_t> UserStorm::await_new_leader(ClusterClient& client, st
   return leader();
 }
 
+std::optional<std::size_t> UserStorm::await_new_leader(ClusterClient& client,
+                                                       std::size_t former) const {
+  return await_new_leader(client, former,
+                          stretched(std::chrono::seconds(5), state_->election_timeout));
+}
+
+void UserStorm::keep_rules_of_0_9() {
+  state_before_run().has_rules_of_0_9 = true;
+}
+
 Duration UserStorm::length() const {
   return state_->recipe.options.faults.span;
 }
@@ -285,6 +352,10 @@ void UserStorm::await_operation(ClusterClient& client, Duration at) {
 
 const Evidence::Counts& UserStorm::counts() const {
   return state_->ground.counts;
+}
+
+std::shared_ptr<const std::vector<OwnCallSite>> UserStorm::call_sites() const {
+  return state_->ground.sites;
 }
 
 Result<Scenario> storm_with(const ClusterOptions& options) {

@@ -1,5 +1,5 @@
 // UserStorm: the one storm, with all its oracles, and with clients and invariants that a test adds.
-// Tests use it as ClusterStorm (tools/gtest/cluster.h), which brings the generators.
+// Tests use it as ClusterStorm (tools/gtest/storm.h), which brings the generators.
 #pragma once
 
 #include <functional>
@@ -11,9 +11,12 @@
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/user/cluster_options.h"
+#include "scenarios/stage/own_calls.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
+
+class Cluster;
 
 class UserStorm {
  public:
@@ -27,7 +30,7 @@ class UserStorm {
   UserStorm(const UserStorm&) = delete;
   UserStorm& operator=(const UserStorm&) = delete;
 
-  // Each script gets a client machine. All must end within a minute once the cluster is healthy.
+  // Each script gets a client machine. All must end within ClusterOptions::script_bound.
   void before_faults(Script script);
   void add_client(Script script);  // It begins with the faults, and again if it is killed.
   void after_faults(Script script);
@@ -53,17 +56,28 @@ class UserStorm {
   // false if the storm is calm or over, or if the cluster of this run need not survive the fault.
   bool strike(const std::string& fault);
   // Suspends the client until another node than `former` is elected, and returns that node.
+  // It gives up after `within`, by default 5 s, or more with a long election timeout.
   std::optional<std::size_t> await_new_leader(ClusterClient& client, std::size_t former,
-                                              Duration within = std::chrono::seconds(5)) const;
+                                              Duration within) const;
+  std::optional<std::size_t> await_new_leader(ClusterClient& client, std::size_t former) const;
 
  protected:
+  using PerformOperation = std::function<void(ClusterClient& client, const void* value)>;
+
+  // For a stored run: any part and any size may be drawn.
+  void keep_rules_of_0_9();
   Duration length() const;
+  // REQUIRES: the operations are in the order of their times.
+  void add_operations(const std::vector<OwnOperation>& operations, const PerformOperation& perform,
+                      std::size_t clients);
   // The calls of these clients are counted together.
   void add_clients_of_workload(std::vector<Script> scripts);
   // Suspends a client of a workload until its next operation is due.
   void await_operation(ClusterClient& client, Duration at);
   // Returns the counts of the clients' calls.
   const Evidence::Counts& counts() const;
+  // The list grows while the storm runs, and outlives it.
+  std::shared_ptr<const std::vector<OwnCallSite>> call_sites() const;
 
  private:
   class Scripts;

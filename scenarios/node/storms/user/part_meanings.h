@@ -1,0 +1,11 @@
+// What each part of the storm is, for `list --parts`.
+#pragma once
+
+#include <string_view>
+
+namespace keelson::scenarios {
+
+// Returns one sentence without its full stop. It is empty for an unknown name.
+std::string_view meaning_of_part(std::string_view part);
+
+}  // namespace keelson::scenarios

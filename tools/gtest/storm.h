@@ -1,0 +1,48 @@
+// Simulated tests of Keelson's own cluster. Other projects include this file as <keelson/storm.h>,
+// and link keelson::gtest, keelson::cluster and GoogleTest. docs/testing/cluster.md is the manual.
+//
+// Every test compiles this file, so it includes no header of the node, and its templates only hand
+// their values to the libraries. cluster.h adds the rest.
+#pragma once
+
+#include "scenarios/node/storms/user/user_storm.h"
+#include "tools/gtest/macros.h"
+#include "tools/gtest/storm_values.h"
+
+namespace keelson::scenarios {
+
+// The one storm as the fixture of a property. rapidcheck generates and shrinks the operations of
+// the test's own clients.
+class ClusterStorm : public UserStorm {
+ public:
+  explicit ClusterStorm(RunContext& context, const ClusterOptions& options = {})
+      : UserStorm(context, options, gtest::plans_of_stored_run()) {
+    if (gtest::replays_file_up_to_0_9()) keep_rules_of_0_9();
+    gtest::share_call_sites(call_sites());
+  }
+  ~ClusterStorm() { gtest::add_counts(counts()); }
+
+  // While faults strike, `clients` clients call `perform(ClusterClient&, const Operation&)` at
+  // generated times. Each waits for its last call before it makes the next. A client that was
+  // killed goes on with its next operation.
+  template <typename Operation, typename Perform>
+  void add_workload(rc::Gen<Operation> operations, Perform perform, std::size_t clients = 2) {
+    const auto hide_type = [](Operation&& drawn) {
+      return gtest::AnyOperation(
+          new Operation(std::move(drawn)),
+          [](const void* value) { delete static_cast<const Operation*>(value); },
+          [](const void* value, std::ostream& out) {
+            rc::show(*static_cast<const Operation*>(value), out);
+          });
+    };
+    add_operations(
+        gtest::generate_operations(rc::gen::map(std::move(operations), hide_type), clients,
+                                   length()),
+        [perform](ClusterClient& client, const void* value) mutable {
+          perform(client, *static_cast<const Operation*>(value));
+        },
+        clients);
+  }
+};
+
+}  // namespace keelson::scenarios

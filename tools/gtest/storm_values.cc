@@ -1,0 +1,40 @@
+// Tested by tests/tools/gtest/test_cluster.py.
+#include "tools/gtest/storm_values.h"
+
+#include <rapidcheck.h>
+
+#include "core/base/check.h"
+#include "scenarios/property/fault_plans.h"
+#include "scenarios/property/workloads.h"
+#include "tools/gtest/simulation.h"
+
+namespace keelson::gtest {
+
+AnyOperation::AnyOperation(const void* owned, void (*destroy)(const void* value), Show how_to_show)
+    : value(owned, destroy), show(how_to_show) {}
+
+void showValue(const AnyOperation& operation, std::ostream& out) {
+  operation.show(operation.value.get(), out);
+}
+
+std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
+                                                         std::size_t clients, Duration span) {
+  if (clients == 0) misuse("a workload needs at least one client");
+  const scenarios::WorkloadBounds bounds{
+      .clients = clients, .span = span, .are_runs_slow = !replays_file_of_0_8()};
+  const auto requests = *scenarios::workloads(std::move(operations), bounds).as("the operations");
+  std::vector<scenarios::OwnOperation> all;
+  all.reserve(requests.size());
+  for (const auto& each : requests) all.push_back({each.at, each.client, each.operation.value});
+  return all;
+}
+
+std::function<scenarios::FaultPlan(std::size_t nodes, const scenarios::PlanBounds& bounds)>
+plans_of_stored_run() {
+  if (!replays_file_of_0_8()) return {};
+  return [](std::size_t nodes, const scenarios::PlanBounds& bounds) {
+    return *scenarios::fault_plans(nodes, bounds).as("the faults");
+  };
+}
+
+}  // namespace keelson::gtest

@@ -1,0 +1,45 @@
+// What a ClusterStorm generates. rapidcheck's templates for it are compiled once, in the library.
+#pragma once
+
+#include <functional>
+#include <iosfwd>
+#include <memory>
+#include <vector>
+
+#include "scenarios/faults/plan_bounds.h"
+#include "scenarios/stage/own_calls.h"
+
+namespace rc {
+template <typename T>
+class Gen;
+}
+
+namespace keelson::gtest {
+
+// An operation of a workload, whatever its type is.
+struct AnyOperation {
+  using Show = void (*)(const void* value, std::ostream& out);
+
+  AnyOperation() = default;
+  AnyOperation(const void* owned, void (*destroy)(const void* value), Show how_to_show);
+
+  std::shared_ptr<const void> value;
+  Show show = nullptr;
+};
+
+// How rapidcheck prints it; it demands the name.
+void showValue(const AnyOperation& operation, std::ostream& out);
+
+// Returns them in the order of their times. REQUIRES: called from within a test's body.
+std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
+                                                         std::size_t clients, Duration span);
+
+// Returns an empty function, unless the present run is from a file of 0.8, which generated its
+// plan.
+std::function<scenarios::FaultPlan(std::size_t nodes, const scenarios::PlanBounds& bounds)>
+plans_of_stored_run();
+
+// Shrinking will read these after the present run.
+void share_call_sites(std::shared_ptr<const std::vector<scenarios::OwnCallSite>> sites);
+
+}  // namespace keelson::gtest
