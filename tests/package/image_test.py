@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
 """The container image: made twice, unpacked, and run as its configuration says, with clients at its one address; and
-the manual's three ways to start a node, and the README's requests.
+the manual's three ways to start a node, and its first requests.
 
     tests/package/image_test.py BUILD-FOLDER
 """
@@ -25,7 +25,7 @@ from tests.support.processes import Children, free_ports, own_loopback_host, req
 from tests.support.rolling_load import dynamodb
 
 TOOL = os.path.join(ROOT, "tools", "package", "image")
-ADDRESS = "127.0.0.1:4566"  # The README's.
+ADDRESS = "127.0.0.1:4566"  # The manual's.
 UNPACKED_BYTES_MAX = 60 << 20
 
 
@@ -96,9 +96,9 @@ class Image(unittest.TestCase):
             self.children.print_logs()
             raise
 
-    def test_the_ways_to_start_a_node_and_the_requests_of_the_readme(self):
-        with open(os.path.join(ROOT, "README.md"), encoding="utf-8") as readme:
-            page = re.sub(r"\\\n +", "", readme.read().split("\n## The node with AWS")[1].split("\n## ")[0])
+    def test_the_ways_to_start_a_node_and_the_first_requests(self):
+        with open(os.path.join(ROOT, "docs", "node", "first-requests.md"), encoding="utf-8") as requests:
+            page = re.sub(r"\\\n +", "", requests.read())
         start, *uses = re.findall(r"^    (.*)$", page, re.MULTILINE)
         with open(os.path.join(ROOT, "docs", "node", "run.md"), encoding="utf-8") as run_page:
             ways = [command for command, _ in commands_of(run_page.read())]
@@ -142,7 +142,7 @@ if __name__ == "__main__":
     require_programs("umoci", "cpack", "aws")
     if os.geteuid() != 0:
         skip("only root can change to the image's user")
-    reenter_in_namespace()  # Where the README's port is free.
+    reenter_in_namespace()  # Where the manual's port is free.
     run("ip", "link", "set", "lo", "up")
     Image.build = os.path.abspath(sys.argv.pop(1))
     unittest.main(verbosity=2)

@@ -25,10 +25,18 @@ from tests.support.processes import free_ports, own_loopback_host, wait_until
 
 COUNTER = pathlib.Path(ROOT, "tools/simulate/tutorial")
 ELECTION = pathlib.Path(ROOT, "tools/gtest/tutorial")
+README = pathlib.Path(ROOT, "README.md")
+CLUSTER_PAGE = pathlib.Path(ROOT, "docs/testing/cluster.md")
 PAGES = {COUNTER: pathlib.Path(ROOT, "docs/testing/library-programs.md"),
          ELECTION: pathlib.Path(ROOT, "docs/testing/library.md")}
 # A seed of a whole cluster takes about a second. A command that names its own number of seeds keeps it.
 SEEDS = sized({"KEELSON_SEEDS": "5"}, {})
+
+
+def without_what_the_node_decides(report):
+    """Any change of the node moves the times, and the values before the shrinking. The source's folder goes too."""
+    report = re.sub(r"\d+ vs \d+(?=\nshrinking)|\d+\.\d+s", "#", report)
+    return re.sub(r"\S*/(?=counter_test.cc)", "", report)
 
 
 def status_of_probe(address):
@@ -77,6 +85,13 @@ class Tutorial(unittest.TestCase):
                          expect=0)
         self.follow_page(ELECTION)
         self.fail_over_on_real_sockets()
+        self.run_the_property_of_the_readme()
+
+    def run_the_property_of_the_readme(self):
+        [lines] = [lines for command, lines in commands_of(README.read_text()) if command == "build/counter_test"]
+        printed = self.run_command("build/counter_test", expect=1)
+        shown = without_what_the_node_decides("\n".join(lines)).splitlines()
+        self.assertTrue(matches(shown, without_what_the_node_decides(printed)), printed)
 
     def fail_over_on_real_sockets(self):
         host = own_loopback_host()
@@ -101,6 +116,10 @@ class Tutorial(unittest.TestCase):
             for block in blocks:
                 self.assertIn(block, sources)
         self.assertLessEqual(len((COUNTER / "counter.cc").read_text().splitlines()), 50)
+        for page in README, CLUSTER_PAGE:
+            self.assertIn(f"```cpp\n{(ELECTION / 'counter_test.cc').read_text()}```", page.read_text())
+        for line in re.findall(r"^(?:find|add|target)_\w+\(.*", CLUSTER_PAGE.read_text(), re.MULTILINE):
+            self.assertIn(line, (ELECTION / "CMakeLists.txt").read_text())
 
 
 if __name__ == "__main__":
