@@ -20,7 +20,10 @@ void Transport::dial_loop(Peer& peer) {
   const Duration redial = options_.redial_interval;
   const Duration shortest = is_first_to_dial ? redial / 16 : std::min(redial, 2 * late);
   const Duration longest = is_first_to_dial ? redial : late;
-  const Duration after_refusals = std::max(longest, options_.idle_timeout / 2);
+  // Two nodes that dial at once drop each other's connection, which looks like a refusal. With
+  // equal pauses they would do so for ever.
+  const Duration after_refusals =
+      std::max(longest, options_.idle_timeout / 2) * (is_first_to_dial ? 2 : 3) / 2;
   Duration pause = is_first_to_dial ? shortest : longest;
   bool may_dial = is_first_to_dial;
   std::uint64_t sessions = 0;
