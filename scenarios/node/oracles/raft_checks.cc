@@ -81,6 +81,10 @@ void RaftChecks::on_vote_reply(NodeId from, NodeId to, GroupId id,
   note_promise(from, to, id, reply.term, "voted", now);
   note_vote(from, id, reply.term, to, "sent its vote", now);
   check_vote_is_durable(from, to, id, reply.term, "sent it its vote", now);
+  // One write may take the disk past the term of the vote, which then never shows there.
+  if (sees_disks_ && members_[{from, id}].durable.current_term > reply.term) {
+    quorums_.on_durable_vote(from, id, reply.term, to);
+  }
 }
 
 void RaftChecks::on_append_reply(NodeId from, NodeId to, GroupId id,
