@@ -6,8 +6,8 @@
 This adds the names of a built tree to the list, which is a step of each release. It removes none.
 
 A name belongs to the header through which users reach it. A function is listed once for each number of arguments that
-it takes, as in `hash64/2`. A class has its inherited members, and an alias has the members of its class. So a refactoring
-that users cannot notice loses no name.
+it takes, as in `hash64/2`. A class has its inherited members, and an alias has the members of its class. So a
+refactoring that users cannot notice loses no name.
 """
 
 import collections

@@ -114,7 +114,8 @@ def test_a_stored_failure_of_the_node_is_searched_for_only_on_request(programs, 
 
 @pytest.mark.parametrize("command", [("run", "storm"), ("gate", "--scenario", "storm")])
 @pytest.mark.parametrize("flags, count", [
-    (("--script", "at 200ms: pause leader for 300ms; 100ms later: isolate follower for 300ms"), 6), (("--faults", "none"), 0)])
+    (("--script", "at 200ms: pause leader for 300ms; 100ms later: isolate follower for 300ms"), 6),
+    (("--faults", "none"), 0)])
 def test_a_verdict_counts_planned_faults_and_not_their_effects(programs, tmp_path, command, flags, count):
     text = run(programs / "keelson-gate", *command, "--parts", "none", "--seeds", "3", *flags, cwd=tmp_path,
                expect=None).stdout

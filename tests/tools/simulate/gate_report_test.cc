@@ -208,7 +208,7 @@ TEST(GateReportTest, AStoredFailureThatCannotBeReplayedIsNeverCalledFixed) {
     report.regressions = {each};
     EXPECT_NE(verdict(each), "held");
     EXPECT_THAT(to_text(report, false),
-                HasSubstr("0 of 1 stored runs that once failed now pass; 1 could not be replayed"));
+                HasSubstr("0 of 1 runs that once showed a bug now pass; 1 could not be replayed"));
   }
 }
 

@@ -8,9 +8,8 @@ namespace keelson::scenarios {
 namespace {
 
 raft::Entry entry_of(std::uint64_t index, std::int64_t ms, const kv::Command& command) {
-  raft::Entry made{.term = raft::Term(1),
-                   .index = raft::LogIndex(index),
-                   .data = kv::encode_command(command)};
+  raft::Entry made{
+      .term = raft::Term(1), .index = raft::LogIndex(index), .data = kv::encode_command(command)};
   kv::set_stamp(made.data, {kv::timestamp_of(ms), {}});
   return made;
 }
