@@ -39,7 +39,7 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
 def short_gate(programs, tmp_path_factory):
     """The folder, the text and the report of a gate of all scenarios."""
     folder = tmp_path_factory.mktemp("short")
-    text = run(programs / "keelson-gate", "gate", "--seeds", "20", "--regressions", f"{ROOT}/tests/regressions",
+    text = run(programs / "keelson-gate", "gate", "--seeds", "50", "--regressions", f"{ROOT}/tests/regressions",
                *sized([], ["--search", "1s"]), cwd=folder).stdout
     return folder, text, (folder / "out/gate/keelson-seed-report-0.json").read_text()
 
@@ -62,6 +62,13 @@ def test_every_scenario_with_a_promise_about_the_probe_is_among_the_first(progra
     about_probe = set(re.findall(r"(?m)^(\w+) .*(?:\bprobes?\b|\b200\b)", listed)) - {"The"}
     ran = {each["scenario"] for each in json.loads(short_gate[2])["scenarios"]}
     assert {"leader_probe", "default_group"} < about_probe <= ran and "damaged_disks" in ran
+
+
+def test_the_scenarios_that_a_short_gate_leaves_out_hold_too(programs, tmp_path, short_gate):
+    names = json.loads(short_gate[2])["without_turn"]["scenarios"]
+    done = run(programs / "keelson-gate", "gate", *(f"--scenario={name}" for name in names), "--seeds", str(len(names)),
+               "--twice", "0", "--json", cwd=tmp_path)
+    assert [each["seeds"] for each in json.loads(done.stdout)["scenarios"]] == [1] * len(names)
 
 
 def test_a_pass_names_a_page_that_marks_the_refusals_of_a_stale_leader(short_gate):

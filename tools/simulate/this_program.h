@@ -23,7 +23,7 @@ using InputDigests = std::map<std::string, std::string>;
 struct TimeShare {
   enum class Start : std::uint8_t {
     first,       // The gate is vacuous without them, and runs their first seeds twice.
-    early,       // Each has a seed right after those.
+    early,       // Each has a seed within the first seconds.
     one_by_one,  // They join as their share allows, so a short gate runs only some.
   };
 

@@ -168,7 +168,7 @@ void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
   command
       .add("--shares FILE", options.shares_file,
            "Keep past results in this file, and give more time to scenarios that found failures")
-      .by_default("equal time for all");
+      .by_default("none");
   add_time(command, "--shrink", flags->shrink,
            "Processor time of each worker for shrinking a failure, or 0 not to shrink", 0);
   add_time(command, "--search", flags->search,

@@ -67,7 +67,7 @@ std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
   if (!missed.parts.empty())
     lists.push_back(say_names(missed.parts, "part", is_verbose) + " of those combinations");
   if (lists.empty()) return text;
-  return fmt::format("{}not run: {}; a longer --time runs more\n", text, fmt::join(lists, "; "));
+  return fmt::format("{}not run: {}; raise --time or --seeds\n", text, fmt::join(lists, "; "));
 }
 
 }  // namespace keelson::simulate

@@ -19,6 +19,8 @@ namespace {
 constexpr std::uint64_t kUsualSeedUs = 250'000;
 // One percent of the gate has this weight, which is fine enough to divide among many scenarios.
 constexpr std::uint64_t kWeightOfPercent = 10'000;
+// The early scenarios join this far apart, so that even a very short gate has several storms.
+constexpr std::uint64_t kUsBetweenEarlyStarts = 500'000;
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -62,6 +64,7 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> spe
 // Of the scenarios that join one by one, each base and shard begins with another, so that many
 // short gates reach them all.
 void SeedSource::divide_time(const Claim& claim) {
+  std::uint64_t early_start_us = 0;
   for (const TimeShare& row : claim.shares) {
     std::vector<Share*> members;
     std::uint64_t all = 0;
@@ -75,6 +78,10 @@ void SeedSource::divide_time(const Claim& claim) {
       Share& share = *members[i];
       share.weight = row.percent * kWeightOfPercent * share.weight / all;
       share.start = row.start;
+      if (row.start == TimeShare::Start::early) {
+        early_start_us += kUsBetweenEarlyStarts;
+        share.wait_us = early_start_us * share.weight / (100 * kWeightOfPercent);
+      }
       if (row.start != TimeShare::Start::one_by_one) continue;
       const std::uint64_t first =
           hash64(options_.base) % count + options_.shard * count / options_.shards;

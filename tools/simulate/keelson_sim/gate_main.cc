@@ -3,7 +3,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
+#include <string>
 #include <string_view>
 
 #include "tools/simulate/keelson_sim/built_in_storms.h"
@@ -11,9 +13,12 @@
 
 namespace {
 
-// A stored run has its scenario in its name, too.
 bool names_simulated_aws(std::string_view word) {
-  return word.find("aws_promises") != word.npos || word.find("aws_referee") != word.npos;
+  const std::string file = std::filesystem::path(word).filename();
+  return std::ranges::any_of(std::array{"aws_promises", "aws_referee"}, [&](const char* name) {
+    return word == name || word == std::string("--scenario=") + name ||
+           (file.starts_with(name) && file.ends_with(".repro"));
+  });
 }
 
 // Release 0.9.0 had the scenarios of the simulated AWS in this program, so their commands still

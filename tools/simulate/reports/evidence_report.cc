@@ -184,7 +184,11 @@ std::vector<std::string> warnings_of(const Summary& summary) {
 std::string say_evidence(const Summary& summary) {
   const Evidence& evidence = summary.evidence;
   if (summary.scenario.is_test()) return say_test_evidence(summary.counts);
-  if (!evidence.is_counted) return counted(summary.planned_faults(), "planned fault");
+  if (!evidence.is_counted) {
+    const bool has_plans = summary.planned_faults() > 0 || summary.scenario.is_chosen_storm();
+    return has_plans ? counted(summary.planned_faults(), "planned fault")
+                     : "only the scenario's own faults";
+  }
   if (summary.scenario.is_command()) return say_struck_faults(evidence.faults);
   std::vector<std::string> parts = {counted(evidence.operations, "operation")};
   if (evidence.health_checks > 0) parts.push_back(counted(evidence.health_checks, "health check"));

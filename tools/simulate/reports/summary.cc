@@ -35,7 +35,9 @@ namespace json = boost::json;
 namespace {
 
 // A fault that was injected seldom may well have come to nothing each time.
-constexpr std::uint64_t kInjectedToJudge = 20;
+std::uint64_t injected_to_judge(std::string_view kind) {
+  return kind == "net.half_open" ? 500 : 20;  // One power loss injects it for each connection.
+}
 
 // Every world has these, whatever a scenario wants to go wrong. A system that looks at no clock, or
 // sends little, is not hurt by them: that tells something of the simulator only where the systems
@@ -144,7 +146,7 @@ void Summary::judge_vacuity(bool judge_reached) {
   const bool feels_conditions = this_program().feels_conditions && !scenario.is_described();
   for (const auto& [kind, count] : faults) {
     if (comes_unasked(kind) && !feels_conditions) continue;
-    if (count.injected >= kInjectedToJudge && count.effective == 0) {
+    if (count.injected >= injected_to_judge(kind) && count.effective == 0) {
       vacuities.push_back(fmt::format("{}: {} was injected {} times and never had an effect",
                                       scenario.name(), kind, count.injected));
     }
