@@ -176,7 +176,8 @@ Result<void> Merge::apply(const raft::Entry& entry) {
   TRY(const std::vector<Bytes> results,
       state_.set_aside_state().note_write(state_.apply({{group_, entry}})));
   at_ = {entry.index, entry.term};
-  if (entry.kind != raft::EntryKind::command || doubts_.is_empty()) return {};
+  // Even without doubts it must note each Prepare, since the entry that ends it may be damaged.
+  if (entry.kind != raft::EntryKind::command) return {};
   if (const auto stamped = kv::decode_command(entry.data)) doubts_.follow(*stamped, results.at(0));
   return {};
 }
