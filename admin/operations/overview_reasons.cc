@@ -235,8 +235,9 @@ void judge_diverged(const NodeReports& reports, std::vector<Reason>& reasons) {
     reasons.push_back(
         {.code = "diverged",
          .text = fmt::format("{0} is refused: the cluster has gone on from images that are older "
-                             "than the disk of {0}. Copy that disk if you want what only it has, "
-                             "and then empty its data directory.",
+                             "than the disk of {0}. Stop {0} now, because it may still serve. Copy "
+                             "that disk if you want what only it has, and then empty its data "
+                             "directory.",
                              to_string(node)),
          .node = node});
   }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/base/protobuf_record.h"
@@ -23,7 +24,7 @@ constexpr auto wire_form(protobuf::Of<Shape>) {
   return std::tuple(field(1, &Shape::cluster), field(2, &Shape::groups),
                     field(3, &Shape::addresses), field(4, &Shape::awaits_admission),
                     field(5, &Shape::bootstrapped_ms), field(6, &Shape::configured),
-                    field(7, &Shape::ignores_log));
+                    field(7, &Shape::ignores_log), field(8, &Shape::join));
 }
 
 namespace {
@@ -62,15 +63,43 @@ ClusterShape::ClusterShape(Env& env, const NodeConfig& config, raft::Transport& 
 
 // An entry that the last start did not have is compared with the remembered address.
 void ClusterShape::follow_operator() {
-  bool has_changed = false;
+  std::set<NodeId> changed;
+  bool keeps_a_member = !config_.join.empty() && config_.join == stored_.join;
   for (const auto& [id, address] : configured_) {
     const auto& before = stored_.configured.contains(id) ? stored_.configured : stored_.addresses;
-    if (!before.contains(id) || before.at(id) == address) continue;
-    has_changed = true;
+    if (!before.contains(id)) continue;
+    if (before.at(id) == address) {
+      keeps_a_member = keeps_a_member || !share_machine(id, config_.node_id);
+      continue;
+    }
+    changed.insert(machine_of(id));
     if (shape_.addresses.contains(id)) shape_.addresses[id] = address;
   }
   shape_.configured = configured_;
-  if (has_changed) forget_unnamed_machines();
+  shape_.join = config_.join;
+  // A machine that has only moved is still told to seek its cluster, whose members may be others
+  // now.
+  const bool has_only_moved = keeps_a_member && changed == std::set{machine_of(config_.node_id)};
+  if (!changed.empty() && !has_only_moved) forget_unnamed_machines();
+}
+
+// An address that enters the log while this node leads comes from an operator, and not from the log
+// of an original.
+void ClusterShape::note_addresses_of_new_members(const raft::RaftNode& raft) {
+  std::optional<raft::Term> led_in;
+  raft::Configuration known;
+  while (true) {
+    const raft::Raft& first = raft.core(GroupId(0));
+    const bool leads = first.role() == raft::Role::leader;
+    for (const NodeId id : first.configuration().nodes()) {
+      const Address& address = first.configuration().find(id)->address;
+      const bool is_new = known.find(id) == nullptr || known.find(id)->address != address;
+      if (leads && led_in == first.current_term() && is_new) note_address(id, address);
+    }
+    led_in = leads ? std::optional(first.current_term()) : std::nullopt;
+    known = first.configuration();
+    env_.scheduler.sleep_for(config_.heartbeat_interval);
+  }
 }
 
 void ClusterShape::forget_unnamed_machines() {
@@ -108,7 +137,10 @@ void ClusterShape::ask_for_missing_addresses(const raft::Raft& first) {
 }
 
 Result<void> ClusterShape::create(ClusterIdentity cluster, Deadline deadline) {
-  shape_ = {.cluster = cluster, .groups = config_.group_count, .configured = configured_};
+  shape_ = {.cluster = cluster,
+            .groups = config_.group_count,
+            .configured = configured_,
+            .join = config_.join};
   shape_.bootstrapped_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(1, env_.clock.wall_ms()));
   for (const auto& [id, address] : configured_) note_address(id, address);
@@ -140,6 +172,8 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
 
 void ClusterShape::start(const raft::RaftNode& raft) {
   compare_with_log(raft.core(GroupId(0)).configuration());
+  if (shape_.ignores_log)
+    fibers_.spawn("new members", [this, &raft] { note_addresses_of_new_members(raft); });
   fibers_.spawn("cluster shape", [this, &raft] {
     while (true) {
       env_.scheduler.sleep_for(5 * config_.heartbeat_interval);

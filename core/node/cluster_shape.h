@@ -35,6 +35,7 @@ struct Shape {
   // The operator has changed an address, so those in the log may belong to an original. This lasts,
   // because a peer may send such an entry at any time. A new directory takes it from its member.
   bool ignores_log = false;
+  std::vector<Address> join = {};  // The operator gave these at the last start, too.
 
   bool operator==(const Shape&) const = default;
 };
@@ -69,6 +70,7 @@ class ClusterShape {
  private:
   void follow_operator();
   void forget_unnamed_machines();
+  void note_addresses_of_new_members(const raft::RaftNode& raft);
   void compare_with_log(const raft::Configuration& members);
   void ask_for_missing_addresses(const raft::Raft& first);
   Result<Shape> ask(NodeId peer);

@@ -28,8 +28,21 @@ Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
   if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return {};
   // A machine that was restored with its memory has served before, and that proves nothing.
   if (is_witness && peer.recalled.run == marks().own().run) return {};
-  return directory_->timeline().check(
-      peer, is_witness, {outlook(), marks().own().run, raft_->core(GroupId(0)).commit_index()});
+  const raft::Outlook own = outlook();
+  Result<void> checked = directory_->timeline().check(
+      peer, is_witness, {own, marks().own().run, raft_->core(GroupId(0)).commit_index()});
+  // The older side may be the original of a copy, so it must go on. Then this side must not draw
+  // clients too.
+  const bool has_rival = !checked && peer.outlook && peer.outlook->epoch < own.epoch &&
+                         peer.outlook->leader != raft::RunId() &&
+                         peer.outlook->leader != own.leader;
+  if (has_rival && coordinator_ != nullptr && !coordinator_->is_draining()) {
+    env_.log.event("node", to_string(peer.peer) +
+                               " has a leader from before the recovery. This node fails its probes "
+                               "until it is restarted; first stop the side that you do not want");
+    coordinator_->begin_drain();
+  }
+  return checked;
 }
 
 // A part that has not started yet will take the incarnation from the directory.

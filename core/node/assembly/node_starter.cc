@@ -47,7 +47,8 @@ Result<bool> Node::Starter::run(const std::function<void()>& on_waiting) {
   if (!listening) return listening.error();
   warn_of_loopback(env_.log, "raft", config_.raft_listen, node_.transport_->address());
   node_.joining_->seek_members();
-  if (on_waiting && directory_.identity().founders.empty()) on_waiting();
+  const bool bootstraps_alone = config_.bootstrap && config_.peers.size() == 1;
+  if (on_waiting && directory_.identity().founders.empty() && !bootstraps_alone) on_waiting();
   TRY(const bool is_founded, found());
   if (!is_founded) {
     node_.joining_->stop();

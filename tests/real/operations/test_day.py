@@ -250,7 +250,59 @@ def upgrade(day):
 
 
 # The longest come first.
-ROWS = [copy_all_with_two_cores, snapshot_with_placement_and_two_cores, snapshot_under_writes_with_a_late_voter,
+def move_with_only_a_retired_peer(day):
+    _, _, n3 = day.begin()
+    n4, moved = new_nodes(4)[3], new_nodes(4)[3]
+    n4.bootstraps = moved.bootstraps = False
+    n4.peers, moved.peers = [n3, n4], [n3, moved]
+    day.start(n4)
+    day.cluster.ctl("add-learner", "n4", "--address", n4.addresses["raft"], "--wait")
+    day.cluster.ctl("replace", "n3", "n4")
+    day.cluster.nodes[2] = n4
+    day.stop(n3)
+    day.wait_well()
+    time.sleep(ELECTION)  # A node stores the addresses that it has learned twice a second.
+    day.stop(n4)
+    day.cluster.nodes[2] = moved
+    day.start(moved)
+
+
+def add_a_machine_after_all_have_moved(day):
+    old = day.begin()
+    day.stop(*old)
+    day.cluster.nodes = new_nodes(3)
+    for node in day.cluster.nodes:
+        node.bootstraps, node.peers = False, list(day.cluster.nodes)
+    day.start(*day.cluster.nodes)
+    day.write()
+    day.wait_well()
+    n4 = new_nodes(4)[3]
+    n4.bootstraps, n4.peers = False, [*old, n4]
+    day.start(n4)
+    day.cluster.ctl("add-learner", "n4", "--address", n4.addresses["raft"], "--wait")
+    day.cluster.nodes.append(n4)
+
+
+def return_after_a_recovery_from_an_image(day):
+    n1, n2, n3 = day.begin()
+    day.take_images(n1)
+    day.write()
+    time.sleep(AGE)
+    day.cluster.kill(n2, n3)
+    day.start_from_images(n1)
+    day.cluster.wait_served(n1)
+    day.cluster.ctl(*day.cluster.ctl("recover").stdout.splitlines()[-1].split()[1:])
+    wait_until("the survivor leads", lambda: n1.probe_leader().status == 200, PATIENCE)
+    day.start(n2, n3)
+    wait_until("only the old majority has a leader",
+               lambda: 200 in (n2.probe_leader().status, n3.probe_leader().status) and n1.probe_leader().status == 503,
+               PATIENCE)
+    day.empty(n1)
+    day.start(n1)
+
+
+ROWS = [return_after_a_recovery_from_an_image, move_with_only_a_retired_peer, add_a_machine_after_all_have_moved,
+        copy_all_with_two_cores, snapshot_with_placement_and_two_cores, snapshot_under_writes_with_a_late_voter,
         suspend_while_certificates_are_renewed, snapshot_idle, snapshot_two_voters, copy_one,
         copy_one_after_a_machine_was_added, restore_images_beside_a_newer_machine, restart, upgrade, suspend, move_one,
         move_all, restore_one_image, restore_a_backup, replace_a_disk, replace_a_machine, rotate_secrets]
