@@ -77,9 +77,11 @@ bool Survey::is_lost(GroupId group) const {
   const std::vector<const Replica*> replicas = replicas_of(group);
   const raft::Epoch epoch = epoch_of(group);
   const Replica* const best = best_replica(group);
-  // Only a leader replaces a damaged state, and a learner cannot become one.
+  // Only a leader replaces a damaged state, and a learner cannot become one. A removed node stands
+  // for as long as it has not heard of the commit, but nobody extends its log any more.
   const auto is_whole = [&](const Replica* one) {
-    const bool may_lead = one->may_stand || best->configuration.is_voter(one->node);
+    const bool may_lead =
+        best->configuration.is_voter(one->node) || (one->may_stand && could_win(*one, replicas));
     const bool needs_snapshot = is_outdated(*one) || is_owed_snapshot(*this, *one);
     return may_lead && one->has_data && !one->is_damaged && !needs_snapshot;
   };
