@@ -151,6 +151,7 @@ class VaultRoutine : public Routine {
       blame("a good copy was not used",
             client().last_answer() + ", although a disk had a good copy");
     if (!value) return false;
+    if (are_losses_accepted() && vault_.lost.contains(name)) return true;  // It may be older.
     histories_[name].note_read(value->empty() ? "" : digest_of(*value), {begun, now()});
     if (const auto wrong = histories_[name].check({})) blame("wrong bytes", name + ": " + *wrong);
     const auto position = std::ranges::find(registers_, name) - registers_.begin();
@@ -188,8 +189,14 @@ class VaultRoutine : public Routine {
     });
   }
 
-  // No operator has accepted a loss yet, so no reader may pass one.
+  // True if the operator could not wait for the audit, because gaps held up the move of a shard.
+  bool are_losses_accepted() const { return !vault_.is_damaged && !vault_.lost.empty(); }
+
+  // No reader may pass a loss before an operator has accepted it.
   void check_for_silent_gaps() {
+    const auto blame_gap = [this](const std::string& message) {
+      if (!are_losses_accepted()) blame("a silent gap", message);
+    };
     const JsonReply scan = dynamodb("Scan", R"({"TableName":"vault","ConsistentRead":true})");
     std::set<std::string> found = absent_;
     for (const std::string& item : scan.elements("/Items")) found.insert(scan.text(item + "/id/S"));
@@ -197,17 +204,16 @@ class VaultRoutine : public Routine {
     for (const std::string& name : registers_) {
       if (!is_complete || kind_of_record(name) != RecordKind::item || found.contains(name))
         continue;
-      blame("a silent gap", "a scan succeeded without " + name);
+      blame_gap("a scan succeeded without " + name);
     }
     for (const char* const kind : kListings) {
       if (const auto name = find_unlisted(kind, absent_); name && !name->empty())
-        blame("a silent gap", "a listing succeeded without " + *name);
+        blame_gap("a listing succeeded without " + *name);
     }
     std::size_t next = 0;
     for (const ClusterClient::Message& message : client().receive_messages(kFifo).value) {
       const std::string name = fmt::format("{}f{:02}", kVaultMark, next++);
-      if (!message.body.starts_with(name))
-        blame("a silent gap", "a FIFO group passed over " + name);
+      if (!message.body.starts_with(name)) blame_gap("a FIFO group passed over " + name);
       unreceived_.erase(name);
       (void)client().delete_message(kFifo, message.receipt);
     }

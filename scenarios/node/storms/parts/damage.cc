@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "admin/backup/backup_format.h"
+#include "core/recovery/recovery.h"
 #include "core/storage/wal_format.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/copy_census.h"
@@ -78,9 +79,11 @@ class Damage : public DrawnEpisode {
     }
     await_repairs();
     is_repaired_ = true;
+    if (harms_states(draft_)) watch_moves({});
   }
 
   void at_rest() override {
+    is_at_rest_ = true;
     for (const Bytes& key : vault_.missing) {
       if (operator_.has_listed({key, key + '\0'})) continue;
       return context_.fail("damage", "a silent loss",
@@ -254,6 +257,29 @@ class Damage : public DrawnEpisode {
     }
   }
 
+  // No shard leaves a group with gaps, and the vault has them accepted only late in its audit. So
+  // the operator accepts them as soon as a move has stood still beside them for a second.
+  void watch_moves(std::optional<std::uint64_t> before) {
+    if (is_at_rest_) return;
+    const std::optional<std::uint64_t> move = find_move_beside_gaps();
+    if (move && move == before) {
+      context_.report.reached("damage: a move waited until gaps were accepted");
+      vault_.is_damaged = false;  // Readers may pass what is lost from now on.
+      operator_.accept_losses();
+    }
+    context_.world.at(now() + seconds(1), [this, move] { watch_moves(move); });
+  }
+
+  std::optional<std::uint64_t> find_move_beside_gaps() {
+    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+      Node* const node = cluster_.node(number);
+      if (node == nullptr || node->recovery().losses().problem().empty()) continue;
+      const std::optional<kv::ShardMove> move = node->coordinator().shards().move();
+      if (move && !move->is_switched) return move->number;
+    }
+    return std::nullopt;
+  }
+
   void replace_hopeless_disks() {
     for (std::size_t node = 0; node < cluster_.size(); ++node) {
       if (cluster_.start_failure(node + 1).empty() ||
@@ -296,6 +322,7 @@ class Damage : public DrawnEpisode {
   std::optional<std::size_t> absent_;                      // This machine is down throughout.
   std::map<std::size_t, std::uint64_t> struck_processes_;  // It has the latest one of each node.
   bool is_repaired_ = false;
+  bool is_at_rest_ = false;
 };
 
 }  // namespace
