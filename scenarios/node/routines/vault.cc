@@ -189,8 +189,7 @@ class VaultRoutine : public Routine {
     });
   }
 
-  // True if the operator could not wait for the audit, because gaps held up the move of a shard.
-  bool are_losses_accepted() const { return !vault_.is_damaged && !vault_.lost.empty(); }
+  bool are_losses_accepted() const { return vault_.were_gaps_accepted && !vault_.lost.empty(); }
 
   // No reader may pass a loss before an operator has accepted it.
   void check_for_silent_gaps() {

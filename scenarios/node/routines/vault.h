@@ -23,6 +23,8 @@ struct Vault {
 
   std::function<void()> accept_losses;  // It asks the operator for that, and does not wait.
   bool is_damaged = false;
+  // The operator could not wait for the audit, because gaps held up the move of a shard.
+  bool were_gaps_accepted = false;
   std::set<std::string> lost;              // The names of the records that may fail.
   std::map<std::string, Bytes> item_keys;  // It has the key in the store of each lost item.
   // The keys in the store of lost records that were answered as if they did not exist.

@@ -264,6 +264,7 @@ class Damage : public DrawnEpisode {
     const std::optional<std::uint64_t> move = find_move_beside_gaps();
     if (move && move == before) {
       context_.report.reached("damage: a move waited until gaps were accepted");
+      vault_.were_gaps_accepted = true;
       vault_.is_damaged = false;  // Readers may pass what is lost from now on.
       operator_.accept_losses();
     }
