@@ -3,6 +3,7 @@
 
 #include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>
+#include <pthread.h>
 #include <rapidcheck.h>
 
 #include <memory>
@@ -45,15 +46,42 @@
 
 namespace keelson::gtest {
 
+// GoogleTest has no way to release the lock under which it reports a result. Only an explicit
+// instantiation may name that private member.
+namespace {  // NOLINT(google-build-namespaces, cert-dcl59-cpp)
+struct LockOfResults {
+  friend ::testing::internal::Mutex& lock_of(LockOfResults);
+};
+template <auto kMember>
+struct ExposedLock {
+  friend ::testing::internal::Mutex& lock_of(LockOfResults) {
+    return ::testing::UnitTest::GetInstance()->*kMember;
+  }
+};
+template struct ExposedLock<&::testing::UnitTest::mutex_>;
+}  // namespace
+
 // Hands the results of EXPECT and ASSERT to the run, in place of GoogleTest.
 class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
  public:
-  AssertionRelay() : ScopedFakeTestPartResultReporter(nullptr) {}
+  AssertionRelay() : ScopedFakeTestPartResultReporter(INTERCEPT_ALL_THREADS, nullptr) {}
 
   void ReportTestPartResult(const ::testing::TestPartResult& result) override {
+    reporting_thread_ = pthread_self();
     if (result.skipped()) skip_run(result.message());
     if (result.failed()) fail_run(result.file_name(), result.line_number(), result.message());
+    reporting_thread_ = {};
   }
+
+  // A run that ends within a report never returns to it, but its fixture may report more.
+  void abandon_report() {
+    if (pthread_equal(reporting_thread_, pthread_self()) == 0) return;
+    reporting_thread_ = {};
+    new (&lock_of(LockOfResults()))::testing::internal::Mutex();
+  }
+
+ private:
+  pthread_t reporting_thread_ = {};
 };
 
 // keelson-sim finds the tests of a program by their labels, so no optimiser may drop one.
@@ -111,7 +139,10 @@ class FixtureOf final : public RunFixture {
   void run(scenarios::RunContext& context) override {
     call_with_drawn_arguments(test_, &Test::simulate, context);
   }
-  void tear_down() override { FixtureSteps::tear_down(test_); }
+  void tear_down() override {
+    relay_.abandon_report();
+    FixtureSteps::tear_down(test_);
+  }
 
  private:
   AssertionRelay relay_;  // It comes first, because mocks report when they are destroyed.

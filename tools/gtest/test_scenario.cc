@@ -16,6 +16,7 @@
 #include "scenarios/stage/controls.h"
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
+#include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/gtest/generated_values.h"
 #include "tools/gtest/storm_values.h"
@@ -39,6 +40,7 @@ struct {
   std::uint64_t former_rules = 0;
   std::unique_ptr<RunFixture> fixture;
   bool is_tearing_down = false;
+  std::optional<simulate::Crash> failure_of_thread;  // GoogleTest's lock guards it.
 } forked;
 
 // A fixture is outside the world, so it may use real files.
@@ -54,6 +56,14 @@ void tear_down_fixture() {
   const sim::TripwireLifted lifted;
   forked.fixture->tear_down();
   forked.fixture.reset();  // This verifies its mocks.
+  if (const auto& failure = forked.failure_of_thread)
+    forked.context->fail(failure->oracle, failure->kind, failure->message);
+}
+
+// The filter would kill a thread or a child of SetUp() that blocks its signal, so it comes later.
+void watch_host() {
+  const sim::TripwireLifted lifted;
+  if (simulate::may_watch_host()) sim::watch_system_calls();
 }
 
 // The run has ended halfway, and has its verdict. The fixture should still remove its files, but
@@ -89,6 +99,7 @@ bool is_of_unmet_expectation(const char* message) {
     crash = simulate::crash_of_exception();
     crash->kind = abi::__cxa_current_exception_type()->name();
   }
+  if (!crash && forked.discarded.empty()) tear_down_fixture();  // It may still fail the run.
   simulate::end_run(crash);
 }
 
@@ -106,9 +117,11 @@ void prepare_fork(const simulate::Job& job) {
   forked.former_rules = scenarios::given_choice(
       context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf09 + 1);
   if (test.make_fixture == nullptr) {
+    watch_host();
     test.body(context);
   } else {
     set_up_fixture(test);
+    watch_host();
     forked.fixture->run(context);
     tear_down_fixture();
   }
@@ -158,9 +171,14 @@ simulate::ThisProgram program_of(const SimulatedTest& test) {
 }
 
 void fail_run(const char* file, int line, const char* message) {
-  if (Unwinding::is_dying()) return;
   const std::string place = file == nullptr ? "unknown file" : fmt::format("{}:{}", file, line);
   const std::string text = fmt::format("{}:\n{}", place, message);
+  // A thread of the fixture must not touch the world, so its failure counts at the end.
+  if (gettid() != getpid()) {
+    if (!forked.failure_of_thread) forked.failure_of_thread = {"assertion", place, text};
+    return;
+  }
+  if (Unwinding::is_dying()) return;
   if (forked.is_tearing_down || is_of_unmet_expectation(message))
     return forked.context->fail("assertion", place, text);
   simulate::end_run(simulate::Crash{"assertion", place, text});
@@ -188,6 +206,7 @@ bool replays_file_up_to_0_9() {
 
 void skip_run(const char* message) {
   forked.skipped = *message == 0 ? "the test has skipped itself" : message;
+  tear_down_fixture();
   simulate::end_run(std::nullopt);
 }
 

@@ -2,9 +2,11 @@
 #include <gmock/gmock.h>
 #include <keelson/test.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <random>
+#include <thread>
 
 using namespace keelson;
 using namespace keelson::scenarios;
@@ -211,12 +213,32 @@ KEELSON_TEST_F(Shop, Order) {
              {"open order", [&] { ++open_orders_; }},
              {"assertion", [&] { on_a_machine(context, [](Env&) { FAIL() << "in a machine"; }); }},
              {"exception", [] { throw std::runtime_error("no stock"); }},
+             {"skip", [] { GTEST_SKIP(); }},
+             {"early success", [] { RC_SUCCEED("enough"); }},
              {"own mock", [] {
                 Mailer own;
                 EXPECT_CALL(own, send());
               }}});
   if (sends) mailer_.send();
 }
+
+struct BusySetUp : testing::Test {
+  void SetUp() override {
+    do_chosen({{"failing thread", [] { std::thread([] { FAIL() << "on a thread"; }).join(); }},
+               {"death test", [] { EXPECT_DEATH(std::abort(), ""); }},
+               {"failed check", [] { EXPECT_DEATH(CHECK(getpid() == 0), "getpid"); }},
+               {"blocked signals", [] { std::thread(write_without_signals).join(); }}});
+  }
+
+  static void write_without_signals() {
+    sigset_t all;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, nullptr);
+    std::ofstream("/dev/null") << 1;
+  }
+};
+
+KEELSON_TEST_F(BusySetUp, Works) {}
 
 struct WithoutMacro : testing::Test {
   void simulate(RunContext& /*context*/, unsigned number) { EXPECT_LT(number, limit++); }

@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 
 import pytest
 
@@ -65,13 +66,25 @@ def test_correct_tests_pass_and_leave_no_files(specimen, tmp_path):
 @pytest.mark.parametrize("deed, words", [
     ("nothing", "[  PASSED  ]"), ("no mail", "never called"), ("two mails", "called twice"),
     ("open order", "open_orders_"), ("assertion", "in a machine"), ("exception", "no stock"),
-    ("own mock", "EXPECT_CALL(own, send())"),
+    ("own mock", "EXPECT_CALL(own, send())"), ("skip", "never called"), ("early success", "never called"),
 ])
 def test_each_run_has_its_own_fixture_and_tears_it_down(specimen, tmp_path, deed, words):
     output = specimen("Shop.Order", expect=0 if deed == "nothing" else 1, DEED=deed, KEELSON_SEEDS="2",
                       KEELSON_JOBS="1", KEELSON_SHRINK_SECONDS="0")
     assert words in output, output
     assert re.fullmatch("suite (built up down destroyed ){2,}done ", (tmp_path / "steps").read_text())
+
+
+def test_an_unmet_mock_does_not_hold_up_the_clean_up_after_a_failure(specimen):
+    began = time.monotonic()
+    specimen("Shop.Order", DEED="assertion", KEELSON_JOBS="1", KEELSON_SHRINK_SECONDS="0")
+    assert time.monotonic() - began < 10  # A clean-up that hangs is ended after that long.
+
+
+@pytest.mark.parametrize("deed, code", [("failing thread", 1), ("death test", 0), ("failed check", 0),
+                                        ("blocked signals", 0)])
+def test_set_up_may_use_threads_and_children(specimen, deed, code):
+    assert ("on a thread" in specimen("BusySetUp.Works", expect=code, DEED=deed, KEELSON_SEEDS="2")) == (code == 1)
 
 
 def test_run_test_still_takes_an_existing_fixture(specimen):

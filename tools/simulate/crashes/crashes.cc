@@ -40,6 +40,15 @@ std::function<void(const Crash&)>& reporter() {
   return report;
 }
 
+pid_t& reporting_process() {
+  static pid_t process = 0;
+  return process;
+}
+
+bool is_child_of_run() {
+  return reporter() != nullptr && getpid() != reporting_process();
+}
+
 std::string_view name_of_signal(int number) {
   switch (number) {
     case SIGABRT:
@@ -59,6 +68,7 @@ std::string_view name_of_signal(int number) {
 
 [[noreturn]] void report_and_end(const Crash& crash) {
   const sim::TripwireLifted lifted;
+  abort_in_child_of_run(crash.message);
   for (const int number : kSignals) std::signal(number, SIG_DFL);
   std::signal(SIGALRM, SIG_DFL);
   alarm(kSecondsToReport);
@@ -106,6 +116,7 @@ std::string text_of_exception() {
 
 void on_signal(int number, siginfo_t* about, void* context) {
   const sim::TripwireLifted lifted;
+  if (is_child_of_run()) return static_cast<void>(std::raise(number));  // The handler is reset.
   if (const char* const call = sim::tripped_by()) {
     report_and_end({.oracle = "tripwire",
                     .kind = call,
@@ -185,6 +196,13 @@ Crash crash_of_exception() {
           .message = fmt::format("uncaught {}{}{}", type, text_of_exception(), in_callers())};
 }
 
+void abort_in_child_of_run(const std::string& message) {
+  if (!is_child_of_run()) return;
+  std::fprintf(stderr, "%s\n", message.c_str());
+  std::signal(SIGABRT, SIG_DFL);
+  std::abort();
+}
+
 void end_run_by(const Crash& crash) {
   CHECK(reporter() != nullptr);
   report_and_end(crash);
@@ -192,6 +210,7 @@ void end_run_by(const Crash& crash) {
 
 CrashReports::CrashReports(std::function<void(const Crash&)> report) {
   reporter() = std::move(report);
+  reporting_process() = getpid();
   set_handlers(true);
 }
 

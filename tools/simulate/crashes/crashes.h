@@ -38,4 +38,8 @@ class CrashReports {
   CrashReports& operator=(const CrashReports&) = delete;
 };
 
+// A child of a run's process, such as that of a death test, must die without answering for the run.
+// In any other process, this returns.
+void abort_in_child_of_run(const std::string& message);
+
 }  // namespace keelson::simulate

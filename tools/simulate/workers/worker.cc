@@ -249,11 +249,9 @@ struct AnswerTo {
 
 using OnEnd = std::function<void(const Outcome&)>;
 
-// The simulated Linux makes real system calls while its world runs. Nothing else may.
 void watch_host_unless_used(scenarios::RunOptions& options) {
-  if (&packaged::run != nullptr || &posix::refused_calls != nullptr) return;
-  if (this_program().feels_conditions) return;  // Keelson's own programs must all judge alike.
-  sim::watch_system_calls();
+  if (!may_watch_host()) return;
+  if (!this_program().forks) sim::watch_system_calls();  // A test does so after its SetUp().
   if (!options.listener) return;
   options.listener = [hear = options.listener](const sim::TraceEvent& event) {
     const sim::TripwireLifted lifted;  // It may write a trace.
@@ -403,8 +401,15 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   return decided(std::move(outcome), job.policy);
 }
 
+// The simulated Linux makes real system calls while its world runs. Nothing else may.
+bool may_watch_host() {
+  if (&packaged::run != nullptr || &posix::refused_calls != nullptr) return false;
+  return !this_program().feels_conditions;  // Keelson's own programs must all judge alike.
+}
+
 void end_run(const std::optional<Crash>& crash) {
   const sim::TripwireLifted lifted;
+  abort_in_child_of_run(crash ? crash->message : "");
   CHECK(present_run != nullptr);
   if (std::exchange(present_run->has_ended, true)) std::_Exit(1);  // Its clean-up has failed.
   for (const int timer : {SIGPROF, SIGALRM}) std::signal(timer, SIG_IGN);  // The watchdog's.

@@ -25,6 +25,9 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
 void run_baseline(const scenarios::Scenario& scenario, const Job& job,
                   const std::function<void(const Outcome&)>& on_end);
 
+// True if the runs of this program get the filter of sim/tripwire/system_calls.h.
+bool may_watch_host();
+
 // Reports the present run as it stands, and ends its process. Without a crash, the run has passed.
 [[noreturn]] void end_run(const std::optional<Crash>& crash);
 
