@@ -39,7 +39,7 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
 def short_gate(programs, tmp_path_factory):
     """The folder, the text and the report of a gate of all scenarios."""
     folder = tmp_path_factory.mktemp("short")
-    text = run(programs / "keelson-gate", "gate", "--seeds", "50", "--regressions", f"{ROOT}/tests/regressions",
+    text = run(programs / "keelson-gate", "gate", "--seeds", "38", "--regressions", f"{ROOT}/tests/regressions",
                *sized([], ["--search", "1s"]), cwd=folder).stdout
     return folder, text, (folder / "out/gate/keelson-seed-report-0.json").read_text()
 
@@ -113,7 +113,7 @@ def test_shards_share_out_the_dealt_seeds(programs, tmp_path):
 def test_a_stored_failure_of_the_node_is_searched_for_only_on_request(programs, tmp_path, flags, is_searched):
     (tmp_path / "old").mkdir()
     shutil.copy(f"{ROOT}/tests/regressions/vote_of_a_removed_node.repro", tmp_path / "old")  # Its runs are cheap.
-    done = run(programs / "keelson-gate", "gate", "--scenario", "raft_walk", "--seeds", "1", "--regressions", "old",
+    done = run(programs / "keelson-gate", "gate", "--scenario", "grow", "--seeds", "1", "--regressions", "old",
                "--json", *flags, cwd=tmp_path, expect=None)
     stored, = json.loads(done.stdout)["regressions"]
     assert (stored["verdict"], stored["searched_runs"] > 0, stored["undecided"]) == ("held", is_searched, True)

@@ -73,6 +73,7 @@ void SeedSource::divide_time(const Claim& claim) {
       members.push_back(&shares_[i]);
       all += shares_[i].weight;
     }
+    if (all == 0) continue;
     const std::uint64_t count = members.size();
     for (std::size_t i = 0; i < count; ++i) {
       Share& share = *members[i];
