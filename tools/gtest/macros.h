@@ -7,8 +7,10 @@
 #include <rapidcheck.h>
 
 #include <memory>
+#include <optional>
 #include <tuple>
 #include <type_traits>
+#include <vector>
 
 #include "tools/gtest/simulation.h"
 
@@ -135,18 +137,21 @@ class FixtureOf final : public RunFixture {
  public:
   static std::unique_ptr<RunFixture> make() { return std::unique_ptr<RunFixture>(new FixtureOf); }
 
-  void set_up() override { FixtureSteps::set_up(test_); }
+  void set_up() override { FixtureSteps::set_up(*test_); }
   void run(scenarios::RunContext& context) override {
-    call_with_drawn_arguments(test_, &Test::simulate, context);
+    call_with_drawn_arguments(*test_, &Test::simulate, context);
   }
   void tear_down() override {
     relay_.abandon_report();
-    FixtureSteps::tear_down(test_);
+    FixtureSteps::tear_down(*test_);
+    const std::vector<void*> pointers = words_of(&*test_, sizeof(Test));
+    test_.reset();
+    verify_surviving_mocks(pointers);
   }
 
  private:
   AssertionRelay relay_;  // It comes first, because mocks report when they are destroyed.
-  Test test_ = Test();
+  std::optional<Test> test_{std::in_place};
 };
 
 // Completes `test` with what GoogleTest knows, runs its seeds, and reports the verdict.

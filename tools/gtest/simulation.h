@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "scenarios/stage/scenario.h"
 
@@ -45,6 +46,11 @@ TestVerdict run_seeds(const SimulatedTest& test);
 // REQUIRES: called from within a run.
 void fail_run(const char* file, int line, const char* message);
 [[noreturn]] void skip_run(const char* message);
+
+// A machine's program may share a mock with the fixture, and keep it alive beyond the run. gMock
+// knows its mocks only by address, so it is asked about each word that the fixture had.
+std::vector<void*> words_of(const void* object, std::size_t bytes);
+void verify_surviving_mocks(const std::vector<void*>& addresses);
 
 // Adds to the counts of the present run. Unlike those of a Report, their names need not last.
 void add_counts(const scenarios::Evidence::Counts& counts);

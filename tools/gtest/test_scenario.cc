@@ -26,6 +26,9 @@
 
 namespace keelson::gtest {
 
+// This is testing::Mock::VerifyAndClearExpectations. It is null in a program without gMock.
+[[gnu::weak]] bool verify_mock(void* mock) asm("_ZN7testing4Mock26VerifyAndClearExpectationsEPv");
+
 namespace {
 
 // A fork has only one run, and the handlers below get no argument that could carry it.
@@ -182,6 +185,17 @@ void fail_run(const char* file, int line, const char* message) {
   if (forked.is_tearing_down || is_of_unmet_expectation(message))
     return forked.context->fail("assertion", place, text);
   simulate::end_run(simulate::Crash{"assertion", place, text});
+}
+
+std::vector<void*> words_of(const void* object, std::size_t bytes) {
+  std::vector<void*> words(bytes / sizeof(void*));
+  std::memcpy(words.data(), object, words.size() * sizeof(void*));
+  return words;
+}
+
+void verify_surviving_mocks(const std::vector<void*>& addresses) {
+  if (&verify_mock == nullptr) return;
+  for (void* const each : addresses) verify_mock(each);
 }
 
 std::string full_name(const char* suite, const char* test) {

@@ -192,6 +192,7 @@ class Shop : public testing::Test {
   ~Shop() override { note("destroyed"); }
 
   Mailer mailer_;
+  std::shared_ptr<Mailer> shared_ = std::make_shared<Mailer>();
   int open_orders_ = 0;
 
  private:
@@ -213,6 +214,11 @@ KEELSON_TEST_F(Shop, Order) {
              {"open order", [&] { ++open_orders_; }},
              {"assertion", [&] { on_a_machine(context, [](Env&) { FAIL() << "in a machine"; }); }},
              {"exception", [] { throw std::runtime_error("no stock"); }},
+             {"shared mock",
+              [&] {
+                EXPECT_CALL(*shared_, send());
+                on_a_machine(context, [kept = shared_](Env& env) { env.scheduler.sleep_for(1h); });
+              }},
              {"skip", [] { GTEST_SKIP(); }},
              {"early success", [] { RC_SUCCEED("enough"); }},
              {"own mock", [] {

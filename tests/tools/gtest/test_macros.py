@@ -67,6 +67,7 @@ def test_correct_tests_pass_and_leave_no_files(specimen, tmp_path):
     ("nothing", "[  PASSED  ]"), ("no mail", "never called"), ("two mails", "called twice"),
     ("open order", "open_orders_"), ("assertion", "in a machine"), ("exception", "no stock"),
     ("own mock", "EXPECT_CALL(own, send())"), ("skip", "never called"), ("early success", "never called"),
+    ("shared mock", "EXPECT_CALL(*shared_, send())"),
 ])
 def test_each_run_has_its_own_fixture_and_tears_it_down(specimen, tmp_path, deed, words):
     output = specimen("Shop.Order", expect=0 if deed == "nothing" else 1, DEED=deed, KEELSON_SEEDS="2",
