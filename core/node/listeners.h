@@ -76,7 +76,7 @@ class Listeners {
   // Breaks off the requests that are under way. Never suspends.
   void cut_requests();
 
-  // Ends all at once, each in good order, or by the deadline. Each listens on until the requests
+  // Ends all at once, each gracefully, or by the deadline. Each listens on until the requests
   // that it has now are answered. REQUIRES: begin_drain() was called.
   void drain(Deadline deadline);
 

@@ -33,7 +33,7 @@ struct StoredTimeline {
 
 class Timeline {
  public:
-  // What a node knows of itself when a peer connects.
+  // A node knows this of itself when a peer connects.
   struct Own {
     raft::Outlook outlook;
     raft::RunId run;

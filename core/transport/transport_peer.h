@@ -28,7 +28,7 @@ struct Transport::Peer {
   // The session in use; a newer one takes its place. Null when not connected.
   Connection* connection = nullptr;
   Incarnation incarnation;           // That the peer speaks for in this session.
-  RunId run;                         // Of the process in this session.
+  RunId run;                         // It names the process in this session.
   std::uint32_t version = 0;         // Agreed for it.
   bool is_sealed = false;            // The session's frames have seals.
   std::uint64_t session_number = 0;  // Counts connections used.

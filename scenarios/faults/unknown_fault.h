@@ -1,4 +1,4 @@
-// What to say about a word that names no fault. fault_script.cc defines it.
+// This is the message for a word that names no fault. fault_script.cc defines it.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What to suggest for a name that is unknown.
+// This file suggests known names for an unknown one.
 #pragma once
 
 #include <string>

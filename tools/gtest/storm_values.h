@@ -1,4 +1,4 @@
-// What a ClusterStorm generates. rapidcheck's templates for it are compiled once, in the library.
+// A ClusterStorm generates these values. rapidcheck's templates for them are compiled only once.
 #pragma once
 
 #include <functional>

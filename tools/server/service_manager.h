@@ -1,4 +1,4 @@
-// What the server owes to a service manager such as systemd.
+// This file lets the server work with a service manager such as systemd.
 #pragma once
 
 #include "core/base/result.h"

@@ -19,7 +19,7 @@ namespace keelson::simulate {
 // Digests by names such as "image redis:7".
 using InputDigests = std::map<std::string, std::string>;
 
-// What a gate of all scenarios gives to some of them. They divide it among themselves.
+// A gate of all scenarios gives this share to some of them, which divide it among themselves.
 struct TimeShare {
   enum class Start : std::uint8_t {
     first,       // The gate is vacuous without them, and runs their first seeds twice.

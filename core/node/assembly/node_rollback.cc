@@ -1,4 +1,4 @@
-// What the parts of a node do and tell when a disk was rolled back.
+// These methods tell the parts of a node that its disk was rolled back, and report on that.
 // Tested by tests/core/node/rollback_test.cc and copies_test.cc.
 #include <algorithm>
 

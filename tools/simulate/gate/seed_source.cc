@@ -61,7 +61,7 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> spe
   if (claim && options.scenarios.empty()) divide_time(*claim);
 }
 
-// Of the scenarios that join one by one, each base and shard begins with another, so that many
+// Each base and shard begins with another of the scenarios that join one by one, so that many
 // short gates reach them all.
 void SeedSource::divide_time(const Claim& claim) {
   std::uint64_t early_start_us = 0;

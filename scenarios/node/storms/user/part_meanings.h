@@ -1,4 +1,4 @@
-// What each part of the storm is, for `list --parts`.
+// This file describes each part of the storm, for `list --parts`.
 #pragma once
 
 #include <string_view>
