@@ -187,6 +187,8 @@ class Node : private raft::TransportHandler {
   void on_rolled_back(NodeId witness) override;
   raft::Outlook outlook() const override;
   Result<void> check_timeline(const raft::Session& peer, bool is_witness) override;
+  BytesView timeline_news() const override;
+  void on_timeline_news(BytesView news) override;
   void on_connected(NodeId peer) override;
   void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
   raft::MajorityClock::Cluster cluster_for_clock() const;

@@ -17,7 +17,8 @@ constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
                     field(5, &StoredTimeline::resumed, &Point::last_stamp),
                     field(6, &StoredTimeline::sealed_in),
                     field(7, &StoredTimeline::sealed_at, &raft::LogMark::run),
-                    field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced));
+                    field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced),
+                    field(9, &StoredTimeline::refused_by_any));
 }
 
 namespace {
@@ -29,6 +30,19 @@ placement::CheckedFile timeline_file() {
   return {"TIMELINE", "keelson timeline 1\n"};
 }
 
+bool hears_a_leader(const raft::Session& peer) {
+  return peer.outlook && peer.outlook->leader != raft::RunId();
+}
+
+// Returns true if the list has changed.
+bool add_directory(std::vector<Incarnation>& list, Incarnation directory) {
+  if (list.size() >= kRefusedDirectoriesMax || std::ranges::count(list, directory) > 0) {
+    return false;
+  }
+  list.push_back(directory);
+  return true;
+}
+
 }  // namespace
 
 void Timeline::open(Deadline deadline) {
@@ -37,6 +51,7 @@ void Timeline::open(Deadline deadline) {
   if (!content || !*content) return;
   auto decoded = protobuf::decode_record<StoredTimeline>(**content, "timeline");
   if (decoded) stored_ = *std::move(decoded);
+  refresh_news();
 }
 
 void Timeline::note_seal(raft::Epoch epoch, const raft::LogMark& own) {
@@ -48,7 +63,47 @@ void Timeline::note_seal(raft::Epoch epoch, const raft::LogMark& own) {
 
 Result<void> Timeline::check(const raft::Session& peer, bool is_witness, const Own& own) {
   refused_at_.erase(peer.peer);
-  if (!has_parted(peer, is_witness, own)) return {};
+  if (is_refused_stranger(peer) || has_parted(peer, is_witness, own)) return refuse(peer);
+  const auto stranger = strangers_.find(peer.incarnation);
+  if (stranger == strangers_.end()) {
+    accepted_.insert(peer.incarnation);
+    if (std::erase(stored_.refused_by_any, peer.incarnation) > 0) store_soon();
+    return {};
+  }
+  // Without a leader this node overwrites nothing, and may need the stranger's vote.
+  if (own.outlook.leader == raft::RunId()) return {};
+  if (env_.clock.now() >= stranger->second + own.wait_for_news) return {};
+  SOMETIMES(env_.marks, "node: made a stranger wait");
+  return Error{ErrorCode::unavailable,
+               to_string(peer.peer) + " has never met this data directory, and must wait a moment"};
+}
+
+Result<void> Timeline::check_stranger(const raft::Session& peer) {
+  if (is_refused_stranger(peer)) return refuse(peer);
+  return {};
+}
+
+// A stranger stays one although it now gets this node's marks: they are all of this timeline.
+bool Timeline::is_refused_stranger(const raft::Session& peer) {
+  const bool may_have_data = !peer.outlook || peer.outlook->last_stamp > 0;
+  if (hears_a_leader(peer)) {
+    strangers_.erase(peer.incarnation);
+  } else if (may_have_data && peer.recalled.synced == 0) {
+    strangers_.try_emplace(peer.incarnation, env_.clock.now());
+    accepted_.erase(peer.incarnation);
+  }
+  if (!strangers_.contains(peer.incarnation)) return false;
+  if (std::ranges::count(stored_.refused_by_any, peer.incarnation) == 0) return false;
+  // After a restart it may recall this directory, and would be no stranger.
+  if (add_directory(stored_.refused, peer.incarnation)) store_soon();
+  return true;
+}
+
+Error Timeline::refuse(const raft::Session& peer) {
+  accepted_.erase(peer.incarnation);
+  if (!hears_a_leader(peer) && add_directory(stored_.refused_by_any, peer.incarnation)) {
+    store_soon();
+  }
   refused_at_[peer.peer] = env_.clock.now();
   SOMETIMES(env_.marks, "node: refused a peer of another timeline");
   return Error{ErrorCode::invalid_argument,
@@ -97,11 +152,30 @@ bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own&
   }
   if (std::ranges::count(stored_.refused, peer.incarnation) > 0) return true;
   if (!is_witness || own.committed <= last_at_start_) return false;
-  if (!has_leader && stored_.refused.size() < kRefusedDirectoriesMax) {
-    stored_.refused.push_back(peer.incarnation);
-    store_soon();
-  }
+  if (!has_leader && add_directory(stored_.refused, peer.incarnation)) store_soon();
   return true;
+}
+
+bool Timeline::hear(BytesView news) {
+  const auto told = protobuf::decode_record<StoredTimeline>(news, "timeline");
+  if (!told) return false;
+  bool has_changed = told->resumed.epoch > stored_.resumed.epoch;
+  if (has_changed) stored_.resumed = told->resumed;
+  bool concerns_a_stranger = has_changed && !strangers_.empty();
+  for (const Incarnation directory : told->refused_by_any) {
+    if (accepted_.contains(directory) || !add_directory(stored_.refused_by_any, directory))
+      continue;
+    has_changed = true;
+    concerns_a_stranger = concerns_a_stranger || strangers_.contains(directory);
+  }
+  if (has_changed) store_soon();
+  return concerns_a_stranger;
+}
+
+void Timeline::refresh_news() {
+  const bool is_empty = stored_.refused_by_any.empty() && stored_.resumed.epoch == raft::Epoch();
+  const StoredTimeline told{.resumed = stored_.resumed, .refused_by_any = stored_.refused_by_any};
+  news_ = is_empty ? Bytes() : protobuf::encode_record(told);
 }
 
 std::vector<NodeId> Timeline::refused_peers() const {
@@ -129,6 +203,7 @@ void Timeline::store_soon() {
 }
 
 Result<void> Timeline::store() {
+  refresh_news();
   const FairLock::Hold hold(file_lock_);
   return timeline_file().write(env_.disk, protobuf::encode_record(stored_), Deadline::never());
 }

@@ -6,12 +6,17 @@
 // have parted, and whichever side yields loses writes. So the node keeps its votes, and refuses the
 // witness, which keeps its data. An operator decides by emptying one of them.
 //
+// A stranger is a peer that has data, hears no leader, and recalls nothing of this directory. It
+// cannot be a witness here, for example because this disk was replaced. So the nodes tell each
+// other whom they refuse and to which point they have recovered, and judge a stranger by that.
+//
 // The file TIMELINE keeps what a restart must not forget of this. Without it, the node relies on
 // the marks alone, and starts no recovery by itself.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/recovery/images.h"
@@ -29,6 +34,7 @@ struct StoredTimeline {
   // The last recovery that this node has heard of, and its own mark at that moment.
   raft::Epoch sealed_in = {};
   raft::LogMark sealed_at = {};
+  std::vector<Incarnation> refused_by_any = {};  // This node or a peer has refused these.
 };
 
 class Timeline {
@@ -38,6 +44,7 @@ class Timeline {
     raft::Outlook outlook;
     raft::RunId run;
     raft::LogIndex committed;  // In the default group.
+    Duration wait_for_news;    // A stranger waits so long, in which the others may refuse it.
   };
 
   // `env` outlives this object.
@@ -49,8 +56,17 @@ class Timeline {
   void note_start(raft::LogIndex last) { last_at_start_ = last; }
   void note_seal(raft::Epoch epoch, const raft::LogMark& own);
 
-  // Errors: invalid_argument (the peer is of another timeline). Never suspends.
+  raft::Epoch sealed_in() const { return stored_.sealed_in; }
+
+  // Errors: invalid_argument (the peer is of another timeline), unavailable (it is a stranger, and
+  // must wait). Never suspends.
   Result<void> check(const raft::Session& peer, bool is_witness, const Own& own);
+  // Does what check() can do before the node has its groups.
+  Result<void> check_stranger(const raft::Session& peer);
+  // Returns what the peers must know of the refusals and the last recovery. It is mostly empty.
+  const Bytes& news() const { return news_; }
+  // Returns true if a stranger that check() has accepted must be checked again. Never suspends.
+  bool hear(BytesView news);
   // Returns the peers that check() has refused lately.
   std::vector<NodeId> refused_peers() const;
 
@@ -71,12 +87,18 @@ class Timeline {
   bool would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const;
   bool is_within_point(const raft::Outlook& theirs, const Own& own) const;
   bool has_parted(const raft::Session& peer, bool is_witness, const Own& own);
+  bool is_refused_stranger(const raft::Session& peer);
+  Error refuse(const raft::Session& peer);
+  void refresh_news();
   void store_soon();
   Result<void> store();
 
   Env& env_;
   StoredTimeline stored_;
+  Bytes news_;
   raft::LogIndex last_at_start_;
+  std::map<Incarnation, Instant> strangers_;  // Each has the time of its first handshake.
+  std::set<Incarnation> accepted_;            // This node could judge these itself.
   std::map<NodeId, Instant> refused_at_;
   std::optional<Instant> namesake_at_;
   FairLock file_lock_;  // Two writers would share the temporary file.

@@ -12,6 +12,7 @@
 //             | request:    request_id:u64 bytes        (a call)
 //             | reply:      request_id:u64 bytes
 //             | ping:       nothing, or synced:u64 wall_ms:u64   (peer_marks.h, majority_clock.h)
+//                           [news:bytes]                (core/node/timeline.h)
 //             | recall:     run:u64 synced:u64          (the reader's own mark)
 //                           [leader:u64 epoch:u64 last_stamp:u64]   (the writer's Outlook)
 //             | part:       see parts.h

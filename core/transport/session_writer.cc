@@ -11,6 +11,7 @@ void Transport::write_loop(Peer& peer, Session& session) {
   const bool tells = options_.marks != nullptr && session.run != RunId();
   Deadline ping_at = Deadline::in(env_.clock, tells ? Duration::zero() : options_.ping_interval);
   std::uint64_t told = 0;
+  Bytes news_told;
   Bytes sending;
   while (true) {
     const bool is_due = env_.clock.now() >= ping_at.at;
@@ -23,8 +24,10 @@ void Transport::write_loop(Peer& peer, Session& session) {
     if (is_due || (synced != told && peer.outgoing.has_control())) {
       const std::int64_t wall_ms = tells ? options_.clock->machine().wall_ms() : 0;
       const FixedInts body(synced, static_cast<std::uint64_t>(wall_ms));
-      append_frame(sending, FrameKind::ping, {}, tells ? body.view() : BytesView(),
-                   session.sending.get());
+      const bool has_news = tells && handler_.timeline_news() != news_told;
+      if (has_news) news_told = handler_.timeline_news();
+      append_frame(sending, FrameKind::ping, tells ? body.view() : BytesView(),
+                   has_news ? BytesView(news_told) : BytesView(), session.sending.get());
       told = synced;
       ping_at = Deadline::in(env_.clock, options_.ping_interval);
     }
@@ -42,6 +45,7 @@ void Transport::on_ping(const Session& session, BytesView body) {
   if (options_.marks == nullptr || !take_packed(body, mark.synced, wall_ms)) return;
   options_.marks->note_peer(session.incarnation, mark);
   options_.clock->note_reading(session.peer, wall_ms);
+  if (!body.empty()) handler_.on_timeline_news(body);
 }
 
 }  // namespace keelson::raft

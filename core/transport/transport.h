@@ -94,6 +94,10 @@ class TransportHandler {
   // An error refuses the peer. Otherwise a witness, which recalls batches that this node's log
   // lacks, causes on_rolled_back(). Must not suspend.
   virtual Result<void> check_timeline(const Session&, bool /*is_witness*/) { return {}; }
+  // Each session tells the peer this at its beginning, and whenever it has changed. Only a peer
+  // that was accepted hears it. Neither must suspend.
+  virtual BytesView timeline_news() const { return {}; }
+  virtual void on_timeline_news(BytesView) {}
 };
 
 class Transport : public MessageSender {

@@ -15,6 +15,7 @@ raft::Outlook Node::outlook() const {
   if (const auto leader = raft_->core(GroupId(0)).leader()) {
     own.leader = leader == config_.node_id ? marks().own().run : transport_->run_of(*leader);
   }
+  own.epoch = directory_->timeline().sealed_in();  // This node may have no recovered group.
   for (const GroupId group : raft_->groups()) {
     const raft::Raft& core = raft_->core(group);
     const auto last = recovery::last_command_of(core, directory_->state().memory(group));
@@ -25,12 +26,22 @@ raft::Outlook Node::outlook() const {
 }
 
 Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
-  if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return {};
+  Timeline& timeline = directory_->timeline();
+  if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return timeline.check_stranger(peer);
   // A machine that was restored with its memory has served before, and that proves nothing.
   if (is_witness && peer.recalled.run == marks().own().run) return {};
   const raft::Outlook own = outlook();
-  Result<void> checked = directory_->timeline().check(
-      peer, is_witness, {own, marks().own().run, raft_->core(GroupId(0)).commit_index()});
+  // A founder's directory is as old as any, so a machine from before a restore would recall it.
+  const storage::Identity& identity = directory_->identity();
+  const auto founder = identity.founders.find(config_.node_id);
+  const bool is_founder =
+      founder != identity.founders.end() && founder->second == identity.incarnation;
+  Result<void> checked =
+      timeline.check(peer, is_witness,
+                     {.outlook = own,
+                      .run = marks().own().run,
+                      .committed = raft_->core(GroupId(0)).commit_index(),
+                      .wait_for_news = is_founder ? Duration() : 2 * config_.election_timeout});
   // The older side may be the original of a copy, so it must go on. Then this side must not draw
   // clients too.
   const bool has_rival = !checked && peer.outlook && peer.outlook->epoch < own.epoch &&
@@ -43,6 +54,14 @@ Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
     coordinator_->begin_drain();
   }
   return checked;
+}
+
+BytesView Node::timeline_news() const {
+  return directory_->timeline().news();
+}
+
+void Node::on_timeline_news(BytesView news) {
+  if (directory_->timeline().hear(news)) transport_->renew_sessions();
 }
 
 // A part that has not started yet will take the incarnation from the directory.

@@ -94,6 +94,22 @@ class Site {
     stop(numbers);
     for (const std::size_t number : numbers) put_disk(10 + number, number);
   }
+  void replace_disk(std::size_t number) {
+    put_disk(15, number);
+    start({number});
+  }
+  // Restarts each other leader, until this node is elected.
+  bool make_leader(std::size_t number) {
+    for (int election = 0; election < 20; ++election) {
+      const auto leader = node(number).raft().core(GroupId(0)).leader();
+      if (leader == NodeId(number)) return true;
+      if (leader) stop({leader->value});
+      run_for(1s);
+      if (leader) start({leader->value});
+      run_for(1s);
+    }
+    return false;
+  }
   // Each image has a write that the earlier ones lack.
   void copy_in_turn(const Ids& numbers) {
     for (const std::size_t number : numbers) {
@@ -368,6 +384,44 @@ TEST(ImagesTest, AMachineFromBeforeTheRestoreTakesNoVoteAlsoAfterARestart) {
       EXPECT_FALSE(site.is_recovered(4));
     }
   }
+}
+
+TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInThroughAReplacedDisk) {
+  for (const bool are_of_one_moment : {true, false}) {
+    for (const std::string n4 : {"runs", "starts with it", "starts last", "waits for all"}) {
+      SCOPED_TRACE(fmt::format("one moment: {}, n4 {}", are_of_one_moment, n4));
+      Site site;
+      restore_without_n4(site, are_of_one_moment);
+      if (n4 == "runs" || n4 == "waits for all") site.start({4});
+      site.run_for(2s);
+      if (n4 != "runs") site.stop({4});
+      for (const std::size_t number : n4 == "waits for all" ? Ids{3, 2, 1} : Ids{1}) {
+        site.replace_disk(number);
+        if (n4 == "starts with it") site.start({4});
+        ASSERT_TRUE(site.are_ready({1, 2, 3}));
+      }
+      ASSERT_TRUE(site.make_leader(1));
+      const auto log_of_n4 = [&] { return site.node(4).raft().core(GroupId(0)).last_log_term(); };
+      if (n4 == "starts last" || n4 == "waits for all") site.start({4});
+      EXPECT_TRUE(site.are_ready({1, 2, 3}));
+      EXPECT_TRUE(site.has(2, "since"));
+      EXPECT_FALSE(site.node(4).raft().core(GroupId(0)).leader());
+      EXPECT_LT(log_of_n4(), site.node(1).raft().core(GroupId(0)).last_log_term());
+      EXPECT_EQ(site.is_recovered(2), !are_of_one_moment);
+      EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(4)});
+    }
+  }
+}
+
+TEST(ImagesTest, ANodeThatWasDownWhileADiskWasReplacedRejoins) {
+  Site site(5);
+  site.stop({5});
+  site.replace_disk(1);
+  ASSERT_TRUE(site.are_ready({1, 2, 3, 4}));
+  ASSERT_TRUE(site.make_leader(1));
+  site.start({5});
+  EXPECT_TRUE(site.are_ready({1, 2, 3, 4, 5}));
+  EXPECT_TRUE(site.node(1).parted_peers().empty());
 }
 
 TEST(ImagesTest, NoRecoveryChoosesBetweenTwoTimelines) {

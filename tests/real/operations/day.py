@@ -135,9 +135,11 @@ class Day:
             shutil.copytree(self.image(node), self.cluster.data_directory(node))
         self.start(*nodes)
 
-    def start_copies(self, *nodes):
-        """Starts these images as a second cluster, with the same name and secret but other addresses."""
+    def start_copies(self, *nodes, secret=None):
+        """Starts these images as a second cluster with the same name, other addresses, and by default the same secret."""
         spare = Cluster(self.children, self.program, new_nodes(3), self.cluster.arguments, name="copy")
+        if secret:
+            self.children.write(spare.secret_file(), secret)
         for node, copy in zip(self.cluster.nodes, spare.nodes):
             copy.bootstraps = False
             if node in nodes:

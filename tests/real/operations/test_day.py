@@ -15,7 +15,7 @@ import time
 
 import pytest
 
-from tests.real.operations.day import PATIENCE, Day, new_nodes
+from tests.real.operations.day import PATIENCE, Day, has, new_nodes
 from tests.support.cluster import ELECTION_MS, peer_tls
 from tests.support.commands import run
 from tests.support.processes import Children, wait_until
@@ -88,6 +88,17 @@ def copy_one_after_a_machine_was_added(day):
     day.cluster.nodes.append(day.add_machine())
     day.take_images(n2)
     rehearse(day, n2)
+
+
+def rehearse_as_the_runbook_says(day):
+    """The copies have another secret and new addresses, and their images are of different ages."""
+    nodes = day.begin()
+    promised = snapshot(day, nodes)
+    day.write()
+    spare = day.start_copies(*nodes, secret="the secret of the rehearsal, which is long enough\n")
+    spare.ctl("overview", "--wait", "--timeout", str(PATIENCE))
+    assert all(has(spare.nodes[0], path) for path in promised)
+    spare.kill(*spare.nodes)
 
 
 def copy_all_with_two_cores(day):
@@ -188,6 +199,7 @@ def restore_one_image(day):
 
 
 def restore_images_beside_a_newer_machine(day):
+    """Afterwards a disk is replaced, whose node has never met that machine."""
     nodes = day.begin()
     day.take_images(*nodes)
     promised = list(day.written)
@@ -201,6 +213,15 @@ def restore_images_beside_a_newer_machine(day):
     day.wait_well()
     day.start(n4)
     time.sleep(2 * ELECTION)
+    n1, n2, _ = nodes
+    day.empty(n1)
+    day.start(n1)
+    day.wait_well()
+    day.cluster.ctl("transfer-leader", "--to", "n1")
+    time.sleep(3 * ELECTION)
+    for node in day.cluster.nodes:
+        assert "was rolled back" not in day.children.log_of(node.name)
+    assert json.loads(day.cluster.ctl("overview", "--json", node=n2).stdout)["diverged"] == ["n4"]
 
 
 def restore_a_backup(day):
@@ -249,7 +270,6 @@ def upgrade(day):
         day.restart_in_turn()
 
 
-# The longest come first.
 def move_with_only_a_retired_peer(day):
     _, _, n3 = day.begin()
     n4, moved = new_nodes(4)[3], new_nodes(4)[3]
@@ -301,10 +321,12 @@ def return_after_a_recovery_from_an_image(day):
     day.start(n1)
 
 
-ROWS = [return_after_a_recovery_from_an_image, move_with_only_a_retired_peer, add_a_machine_after_all_have_moved,
+# The longest come first.
+ROWS = [restore_images_beside_a_newer_machine, return_after_a_recovery_from_an_image, move_with_only_a_retired_peer,
+        rehearse_as_the_runbook_says, add_a_machine_after_all_have_moved,
         copy_all_with_two_cores, snapshot_with_placement_and_two_cores, snapshot_under_writes_with_a_late_voter,
         suspend_while_certificates_are_renewed, snapshot_idle, snapshot_two_voters, copy_one,
-        copy_one_after_a_machine_was_added, restore_images_beside_a_newer_machine, restart, upgrade, suspend, move_one,
+        copy_one_after_a_machine_was_added, restart, upgrade, suspend, move_one,
         move_all, restore_one_image, restore_a_backup, replace_a_disk, replace_a_machine, rotate_secrets]
 
 
