@@ -101,7 +101,9 @@ class Coordinator : public Store, public Leadership {
   Result<std::map<GroupId, Timestamp>> begin_across(const std::vector<GroupId>& groups,
                                                     Timestamp& at, Deadline deadline);
   Result<ScanReply> scan_all(const ScanRequest& request, Deadline deadline);
-  Result<BatchOutcome> execute_across(const Batch& batch, Deadline deadline);
+  Result<BatchOutcome> execute_across(const Batch& batch, Deadline deadline,
+                                      std::optional<GroupId> home = {});
+  Result<BatchOutcome> execute_across_once(const Batch& batch, Deadline deadline);
   Result<std::vector<std::optional<VersionedValue>>> get_across(const std::vector<Bytes>& keys,
                                                                 Deadline deadline);
 

@@ -102,7 +102,8 @@ std::optional<GroupId> Coordinator::only_group_of(const std::vector<Bytes>& keys
 
 // A transaction that has read nothing: its conditions are the batch's. One that was in the way of
 // another is begun anew, under another name, since nothing of it is left.
-Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline deadline) {
+Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline deadline,
+                                                 std::optional<GroupId> /*home*/) {
   SOMETIMES(env_.marks, "kv: a batch over several groups");
   while (true) {
     GroupCommit commit = begin_commit(new_identifier());

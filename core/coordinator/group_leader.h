@@ -45,6 +45,8 @@ class GroupLeader {
   Result<Answer> work_on(GroupId group, const CeilingRequest& request, Deadline deadline);
   Result<Bytes> propose_stamped(GroupId group, Bytes entry, Timestamp at_least, Deadline deadline,
                                 raft::RaftNode::Room room = raft::RaftNode::Room::free);
+  Result<std::optional<BatchOutcome>> find_token_row(GroupId group, const Batch& batch,
+                                                     Deadline deadline);
   Result<Answer> read(GroupId group, const ReadRequest& request, Deadline deadline);
   Result<ReadRequest> begin_read(GroupId group, ReadRequest request, Deadline deadline);
   Result<void> get_past(GroupId group, const Lock& lock, Deadline deadline);

@@ -5,7 +5,8 @@
 // if nothing is decided and the lock's time is over, it is decided to roll back. That is asked by
 // whoever meets a lock, and, for what nobody meets, by the leader of each group from time to time:
 // it resolves locks that have expired, tells the groups of decided transactions what was decided,
-// forgets the decisions that no group can ask for any more, and drops old versions.
+// forgets the decisions that no group can ask for any more, and drops old versions and the
+// rows of old tokens.
 #pragma once
 
 #include <map>
@@ -59,6 +60,7 @@ class Resolver {
   void look_after_locks(GroupId group);
   void look_after_records(GroupId group);
   void collect_garbage(GroupId group);
+  void collect_token_rows(GroupId group);
 
   Env& env_;
   const CoordinatorOptions& options_;
@@ -70,6 +72,11 @@ class Resolver {
   RareRows records_;
   RareRows old_versions_;
   std::map<GroupId, Bytes> collected_to_;
+  struct TokenSweep {
+    Bytes next;  // Empty between two sweeps.
+    Timestamp due;
+  };
+  std::map<GroupId, TokenSweep> token_sweeps_;
   TaskGroup finishing_;
   TaskGroup fibers_;
 };

@@ -24,7 +24,7 @@ class GroupMachine {
   // The arguments outlive this object.
   GroupMachine(Rows& rows, GroupMemory& group, Marks& marks)
       : rows_(rows), clock_(group.clock), locks_(group.locks), ownership_(group.ownership),
-        shards_(group.shards), marks_(marks) {}
+        shards_(group.shards), token_rows_(group.token_rows), marks_(marks) {}
 
   // Takes note of a command's stamp: before it is applied, or answered from memory. False when it
   // is not after the last one: the command is rejected, and nothing has changed. RaiseCeiling has
@@ -66,6 +66,7 @@ class GroupMachine {
   LockTable& locks_;
   Ownership& ownership_;
   ShardMap& shards_;
+  TokenFilter& token_rows_;
   Marks& marks_;
 };
 

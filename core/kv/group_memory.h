@@ -6,6 +6,7 @@
 #include "core/kv/ownership.h"
 #include "core/kv/rows.h"
 #include "core/kv/shard_map.h"
+#include "core/kv/token_filter.h"
 
 namespace keelson::kv {
 
@@ -14,6 +15,7 @@ struct GroupMemory {
   LockTable locks;
   Ownership ownership;
   ShardMap shards;  // Of the default group; version 0 elsewhere.
+  TokenFilter token_rows = {};
 
   // Makes it anew from the rows. May suspend. Errors: io_error, corrupt.
   static Result<GroupMemory> load(Rows& rows);

@@ -14,8 +14,10 @@
 //   0 "p" transaction             a Prepare that was not decided here yet; its version is when
 //   0 "r" transaction             in its primary, a transaction's Record; its version is when
 //   0 "s"                         only during a recovery: core/state/set_aside_state.h
+//   0 "t" token ...               the outcome of a batch: core/coordinator/token_rows.h
 #pragma once
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <vector>
@@ -42,6 +44,7 @@ struct ChangedKeys {
   GroupId group;
   KeyRange range;
   std::set<Bytes> keys = {};
+  std::set<Bytes> token_rows = {};  // All rows of kTokenRows that the group has written.
 };
 
 class Rows {
@@ -59,6 +62,14 @@ class Rows {
                                               std::size_t value_bytes) {
     KEELSON_TRY(std::vector<Row> rows, scan(from, to, limit));
     for (Row& row : rows) row.value.value = row.value.value.substr(0, value_bytes);
+    return rows;
+  }
+  // Does what scan_heads() does, but finds the last rows, and returns the last one first.
+  virtual Result<std::vector<Row>> scan_backwards(BytesView from, BytesView to, std::size_t limit,
+                                                  std::size_t value_bytes) {
+    KEELSON_TRY(std::vector<Row> rows, scan_heads(from, to, SIZE_MAX, value_bytes));
+    std::reverse(rows.begin(), rows.end());
+    rows.resize(std::min(rows.size(), limit));
     return rows;
   }
   // Finds the same rows as scan(). A store need not read large values for it.
@@ -100,6 +111,7 @@ inline constexpr BytesView kShardMapRow{"\0m", 2};
 inline constexpr BytesView kOwnershipRow{"\0o", 2};
 inline constexpr BytesView kPreparedRows{"\0p", 2};
 inline constexpr BytesView kRecordRows{"\0r", 2};
+inline constexpr BytesView kTokenRows{"\0t", 2};
 
 // The row kClockRow.
 struct GroupClock {

@@ -70,6 +70,10 @@ struct Batch {
   Bytes token = {};
   std::vector<Condition> conditions = {};
   std::vector<Mutation> mutations = {};
+  // Set if another call may bring the same token. It is then recognized even if the keys are in
+  // several groups (core/coordinator/token_rows.h). REQUIRES: each such batch begins with a
+  // condition on the same key.
+  bool may_be_repeated = false;
 };
 
 struct BatchOutcome {
@@ -102,6 +106,8 @@ struct ScanRequest {
   // So much of each value from its beginning. All rows together should be less than some MiB.
   std::size_t value_octets = SIZE_MAX;
   std::optional<Folding> folding = {};
+  // Asks for the last rows of the range, the last one first. REQUIRES: no folding.
+  bool is_backward = false;
 };
 
 struct ScannedRow {
@@ -113,6 +119,9 @@ struct ScannedRow {
 struct ScanReply {
   std::vector<ScannedRow> rows;  // All there are of the range up to `covered_to`.
   Bytes covered_to;  // Where to go on from; the end of the range if there is nothing more.
+  // If it is set, the rows descend from the end of the range down to `covered_to`, inclusive. If a
+  // backward request gets a reply without it, the store cannot scan backwards: ignore that reply.
+  bool is_backward = false;
 };
 
 // Hears of what the replicas of this node apply, in the order of each group's log. Neither call may

@@ -171,7 +171,7 @@ class SnapshotReader {
 }  // namespace
 
 Result<ReadOutcome> read(Rows& rows, const GroupMemory& group, const ReadRequest& request) {
-  const auto& [clock, locks, ownership, shards] = group;
+  const auto& [clock, locks, ownership, shards, token_rows] = group;
   for (const Bytes& key : request.keys) {
     if (!ownership.serves(key)) return ReadOutcome{};
   }

@@ -27,6 +27,8 @@ struct ReadRequest {
   // A version after `at` and up to here may be of somebody who was done before the reader began; 0:
   // the reader has not asked this group before, and is told with the reply.
   Timestamp uncertain_until = {};
+  bool is_backward = false;  // The range is read as ScanRequest says.
+  Bytes token = {};          // Asks for the outcome that the group's ring has for this token.
 };
 
 struct ReadReply {
@@ -38,6 +40,9 @@ struct ReadReply {
   // The snapshot that was read, and until when it was uncertain: for the next one of the reader's.
   Timestamp at;
   Timestamp uncertain_until;
+  // A leader of an earlier release ignores the last two members of the request, and sets neither.
+  bool is_backward = false;
+  std::optional<BatchOutcome> outcome = {};
 };
 
 // The reply, or the lock that must be resolved before there is one; or neither: something of it is

@@ -92,6 +92,10 @@ class StateMachine {
   // what a restart will find at least. May suspend. Errors: no_space, io_error, corrupt.
   virtual Result<std::vector<std::pair<GroupId, LogStart>>> make_durable() = 0;
 
+  // Counts the applied entries that may have changed data, and that make_durable() has not covered
+  // yet. Entries that an idle group keeps writing do not count. Never suspends.
+  virtual std::uint64_t unsaved_changes() const { return 0; }
+
   // What the state has of the disk and does not need: it will be used again before more is taken.
   // As of the last make_durable(). Never suspends.
   virtual std::uint64_t reusable_bytes() const { return 0; }

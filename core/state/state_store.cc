@@ -64,6 +64,7 @@ class StateStore::Application {
       SOMETIMES(parts_.env.marks, "kv: an entry that is no command");
       result = encode(CommandResult{});
     } else {
+      if (!std::holds_alternative<RaiseCeiling>(stamped->command)) ++parts_.applied.changes;
       EntryValues values(id, group.label.index, data);
       StoreRows rows(parts_.reader, group.store, &values);
       GroupMachine machine(rows, group.memory, parts_.env.marks);
@@ -141,6 +142,7 @@ Result<std::vector<Bytes>> StateStore::apply(const std::vector<raft::Committed>&
 
 Result<std::vector<std::pair<GroupId, raft::LogStart>>> StateStore::make_durable() {
   parts_->applied.has_removed = false;
+  const std::uint64_t changes = parts_->applied.changes;
   if (is_short_of_space(parts_->env.disk)) {
     // The -wal file has room itself, once the database file has what is in it.
     const FiberLock::Hold one_at_a_time(parts_->durability.lock);
@@ -168,7 +170,12 @@ Result<std::vector<std::pair<GroupId, raft::LogStart>>> StateStore::make_durable
   TRY(parts_->bodies.give_back_unneeded([this] { return parts_->durability.sync(); },
                                         parts_->open_snapshots));
   TRY(parts_->shorten_files());
+  parts_->applied.durable_changes = std::max(parts_->applied.durable_changes, changes);
   return labels;
+}
+
+std::uint64_t StateStore::unsaved_changes() const {
+  return parts_->applied.changes - parts_->applied.durable_changes;
 }
 
 bool StateStore::frees_space(BytesView command) const {
@@ -254,11 +261,36 @@ auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, con
 }
 
 Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) {
-  return parts_->read_rows(group, request.range.has_value(), false, [&](StoreRows& rows) {
+  const auto read_once = [&](StoreRows& rows) -> Result<ReadOutcome> {
     auto outcome = kv::read(rows, memory(group), request);
     parts_->saver.after_scan();
+    if (request.token.empty() || !outcome || !outcome->reply) return outcome;
+    std::optional<BatchOutcome>& known = outcome->reply->outcome;
+    for (const auto number : parts_->group(group).tokens.find(TokenIndex::hash_of(request.token))) {
+      if (known) break;
+      TRY(known, rows.find_outcome(number, request.token));
+    }
     return outcome;
-  });
+  };
+  return parts_->read_rows(group, request.range.has_value(), false, read_once);
+}
+
+Result<std::vector<RememberedToken>> StateStore::tokens(GroupId group, std::uint64_t first,
+                                                        std::size_t limit) {
+  const auto read_once = [&](StoreRows& rows) -> Result<std::vector<RememberedToken>> {
+    const TokenIndex& ring = parts_->group(group).tokens;
+    std::vector<RememberedToken> found;
+    for (std::uint64_t number = std::max(first, ring.next() - ring.count());
+         number < ring.next() && found.size() < limit; ++number) {
+      parts_->pacer.yield_if_due();
+      TRY(UnsavedRows::Token token, rows.token(number));
+      const std::optional<BatchOutcome> outcome = decode_batch_result(token.outcome).outcome;
+      CHECK(outcome.has_value());  // The ring takes no other result.
+      found.push_back({number, std::move(token.token), *outcome});
+    }
+    return found;
+  };
+  return parts_->read_rows(group, false, false, read_once);
 }
 
 Result<std::vector<Row>> StateStore::scan(GroupId group, BytesView from, BytesView to,

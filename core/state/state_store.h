@@ -94,6 +94,13 @@ struct SliceDigest {
   bool operator==(const SliceDigest&) const = default;
 };
 
+// A token of a group's ring. Tokens are numbered in the order of the log.
+struct RememberedToken {
+  std::uint64_t number = 0;
+  Bytes token;
+  BatchOutcome outcome;
+};
+
 // All groups of a node at one moment between two calls of StateStore::apply(). The store outlives
 // it. It counts as one open snapshot.
 class StateMoment {
@@ -136,6 +143,7 @@ class StateStore final : public raft::StateMachine {
   // -wal file stays as long as it is.
   Result<std::vector<std::pair<GroupId, raft::LogStart>>> make_durable() override;
 
+  std::uint64_t unsaved_changes() const override;
   bool frees_space(BytesView command) const override;
   std::uint64_t reusable_bytes() const override;
   bool may_give_back() const override;
@@ -183,6 +191,9 @@ class StateStore final : public raft::StateMachine {
                                           std::size_t limit);
   Result<std::vector<RowSize>> scan_sizes(GroupId group, BytesView from, BytesView to,
                                           std::size_t limit);
+  // Returns the oldest tokens of the ring from the number `first` on. May suspend.
+  Result<std::vector<RememberedToken>> tokens(GroupId group, std::uint64_t first,
+                                              std::size_t limit);
 
   // As of the last entry applied, and valid until the caller suspends.
   const GroupMemory& memory(GroupId group) const;

@@ -117,6 +117,8 @@ struct AppliedState {
   // First the rows on their way to the database, or kept because it had no space, then newer ones.
   Unsaved saving, unsaved;
   bool has_removed = false;  // Whether rows were removed since the last make_durable().
+  std::uint64_t changes = 0;          // Counts as StateMachine::unsaved_changes() does, ever.
+  std::uint64_t durable_changes = 0;  // So many of them are durable.
   // Scans have passed over this many unsaved removals since the last save began.
   std::uint64_t removals_passed = 0;
   WriteListener* listener = nullptr;
