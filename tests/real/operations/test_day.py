@@ -199,7 +199,6 @@ def restore_one_image(day):
 
 
 def restore_images_beside_a_newer_machine(day):
-    """Afterwards a disk is replaced, whose node has never met that machine."""
     nodes = day.begin()
     day.take_images(*nodes)
     promised = list(day.written)
@@ -213,15 +212,30 @@ def restore_images_beside_a_newer_machine(day):
     day.wait_well()
     day.start(n4)
     time.sleep(2 * ELECTION)
-    n1, n2, _ = nodes
+
+
+def replace_a_disk_beside_a_refused_learner(day):
+    nodes = n1, _, _ = day.begin()
+    n4 = day.add_machine()
+    day.take_images(*nodes)
+    promised = list(day.written)
+    day.write(count=40)
+    time.sleep(AGE)
+    day.stop(n4)
+    day.written = promised
+    day.start_from_images(*nodes)
+    for node in nodes:  # A node that has not served since its start would give up its vote.
+        day.write(node)
+    time.sleep(ELECTION)
+    day.start(n4)
     day.empty(n1)
     day.start(n1)
-    day.wait_well()
-    day.cluster.ctl("transfer-leader", "--to", "n1")
-    time.sleep(3 * ELECTION)
-    for node in day.cluster.nodes:
-        assert "was rolled back" not in day.children.log_of(node.name)
-    assert json.loads(day.cluster.ctl("overview", "--json", node=n2).stdout)["diverged"] == ["n4"]
+    wait_until("n1 leads", lambda: day.cluster.ctl("transfer-leader", "--to", "n1", expect=None).returncode == 0, PATIENCE)
+    time.sleep(4 * ELECTION)
+    assert not any("was rolled back" in day.children.log_of(node.name) for node in nodes)
+    assert n4.request("s3", "GET", day.written[-1], timeout=2 * ELECTION).status != 200, "n4 has got in"
+    day.empty(n4)
+    day.start(n4)
 
 
 def restore_a_backup(day):
@@ -322,11 +336,11 @@ def return_after_a_recovery_from_an_image(day):
 
 
 # The longest come first.
-ROWS = [restore_images_beside_a_newer_machine, return_after_a_recovery_from_an_image, move_with_only_a_retired_peer,
+ROWS = [replace_a_disk_beside_a_refused_learner, return_after_a_recovery_from_an_image, move_with_only_a_retired_peer,
         rehearse_as_the_runbook_says, add_a_machine_after_all_have_moved,
         copy_all_with_two_cores, snapshot_with_placement_and_two_cores, snapshot_under_writes_with_a_late_voter,
         suspend_while_certificates_are_renewed, snapshot_idle, snapshot_two_voters, copy_one,
-        copy_one_after_a_machine_was_added, restart, upgrade, suspend, move_one,
+        copy_one_after_a_machine_was_added, restore_images_beside_a_newer_machine, restart, upgrade, suspend, move_one,
         move_all, restore_one_image, restore_a_backup, replace_a_disk, replace_a_machine, rotate_secrets]
 
 
