@@ -136,7 +136,7 @@ class Day:
         self.start(*nodes)
 
     def start_copies(self, *nodes, secret=None):
-        """Starts these images as a second cluster with the same name, other addresses, and by default the same secret."""
+        """Starts these images as a second cluster with other addresses, the same name, and by default its secret."""
         spare = Cluster(self.children, self.program, new_nodes(3), self.cluster.arguments, name="copy")
         if secret:
             self.children.write(spare.secret_file(), secret)

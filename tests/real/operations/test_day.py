@@ -230,7 +230,8 @@ def replace_a_disk_beside_a_refused_learner(day):
     day.start(n4)
     day.empty(n1)
     day.start(n1)
-    wait_until("n1 leads", lambda: day.cluster.ctl("transfer-leader", "--to", "n1", expect=None).returncode == 0, PATIENCE)
+    wait_until("n1 leads", lambda: day.cluster.ctl("transfer-leader", "--to", "n1", expect=None).returncode == 0,
+               PATIENCE)
     time.sleep(4 * ELECTION)
     assert not any("was rolled back" in day.children.log_of(node.name) for node in nodes)
     assert n4.request("s3", "GET", day.written[-1], timeout=2 * ELECTION).status != 200, "n4 has got in"
