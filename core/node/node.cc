@@ -5,10 +5,11 @@
 
 #include "core/http/request_memory.h"
 #include "core/http/spool.h"
+#include "core/node/assembly/node_calls.h"
+#include "core/node/assembly/node_directory.h"
 #include "core/node/assembly/node_repairs.h"
 #include "core/node/assembly/node_secrets.h"
 #include "core/node/assembly/node_services.h"
-#include "core/node/assembly/node_starter.h"
 #include "core/node/cluster_shape.h"
 #include "core/node/job_wakeups.h"
 #include "core/node/joining.h"
@@ -49,10 +50,6 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
 }
 
 Node::~Node() = default;
-
-Result<bool> Node::start(const std::function<void()>& on_waiting) {
-  return Starter(*this).run(on_waiting);
-}
 
 std::vector<Error> Node::reload(const NodeConfig& renewed) {
   return secrets_->reload(renewed);

@@ -175,8 +175,23 @@ class Node : private raft::TransportHandler {
   std::size_t connections() const;
 
  private:
-  class Starter;
   class Stopper;
+
+  // The steps of start(), in their order.
+  Result<void> open_parts();
+  Result<void> count_groups(const Shape& stored);
+  void build_transport(const Shape& stored);
+  void build_membership(Shape stored);
+  Result<void> listen_to_peers();
+  Result<bool> find_cluster();
+  void adopt_shape();
+  void build_groups();
+  void route_calls_of_groups();
+  void start_groups();
+  void enforce_key_requirement();
+  void start_placement();
+  Result<void> open_listeners();
+  void start_jobs();
 
   void on_message(NodeId from, Incarnation incarnation, GroupId group,
                   const raft::Message& message) override;

@@ -4,16 +4,18 @@
 
 #include <algorithm>
 
-#include "core/node/assembly/node_starter.h"
+#include "core/node/assembly/node_calls.h"
+#include "core/node/assembly/node_directory.h"
 #include "core/node/cluster_shape.h"
+#include "core/node/node.h"
 #include "core/node/small_files.h"
 
 namespace keelson {
 
 // Whatever the data directory says about the number of groups counts before --groups.
-Result<void> Node::Starter::count_groups(const Shape& stored) {
-  const std::vector<placement::NewGroup>& added = directory_.group_file().groups();
-  const auto& logs = directory_.wal().recovered();
+Result<void> Node::count_groups(const Shape& stored) {
+  const std::vector<placement::NewGroup>& added = directory_->group_file().groups();
+  const auto& logs = directory_->wal().recovered();
   const std::uint64_t in_log = logs.empty() ? 0 : logs.rbegin()->first.value + 1;
   if (!added.empty()) {
     config_.group_count = added.front().id.value;
@@ -28,9 +30,9 @@ Result<void> Node::Starter::count_groups(const Shape& stored) {
       fmt::format("the data directory has a log of g{}, which its file GROUPS lacks", in_log - 1)};
 }
 
-void Node::Starter::adopt_shape() {
-  const Shape& shape = node_.shape_->shape();
-  if (shape.groups != 0 && directory_.group_file().groups().empty())
+void Node::adopt_shape() {
+  const Shape& shape = shape_->shape();
+  if (shape.groups != 0 && directory_->group_file().groups().empty())
     config_.group_count = shape.groups;
   config_.peers.insert(shape.addresses.begin(), shape.addresses.end());
   env_.log.event("node", fmt::format("groups at the bootstrap: {}; known nodes: {}",
@@ -55,15 +57,15 @@ raft::MajorityClock::Cluster Node::cluster_for_clock() const {
 }
 
 // False when the node was asked to stop while it waited.
-Result<bool> Node::Starter::found() {
-  if (!directory_.identity().founders.empty()) return true;
+Result<bool> Node::find_cluster() {
+  if (!directory_->identity().founders.empty()) return true;
   std::vector<NodeId> others;
   for (const auto& [id, address] : config_.peers) {
     if (id != config_.node_id) others.push_back(id);
   }
   const auto heard = [this] {
     std::vector<NodeId> members;
-    for (const auto& [id, its_cluster] : node_.transport_->clusters_heard()) members.push_back(id);
+    for (const auto& [id, its_cluster] : transport_->clusters_heard()) members.push_back(id);
     return members;
   };
   const auto soon = [this] { return Deadline::in(env_.clock, config_.start_timeout); };
@@ -75,22 +77,22 @@ Result<bool> Node::Starter::found() {
   };
   // The shape is stored first, so that no restart finds the cluster without it.
   for (bool has_shape = false; !has_shape;) {
-    auto founders = node_.founding_->agree(others, config_.bootstrap,
-                                           {config_.bootstrap_wait, heard}, is_requested);
+    auto founders =
+        founding_->agree(others, config_.bootstrap, {config_.bootstrap_wait, heard}, is_requested);
     if (!founders) return false;
     const ClusterIdentity its_identity = storage::identity_of_cluster(*founders);
-    if (node_.founding_->informants().empty()) {
-      TRY(node_.shape_->create(its_identity, soon()));
+    if (founding_->informants().empty()) {
+      TRY(shape_->create(its_identity, soon()));
       has_shape = true;
     } else {
-      TRY(has_shape, node_.shape_->learn(its_identity, node_.founding_->informants(), soon()));
+      TRY(has_shape, shape_->learn(its_identity, founding_->informants(), soon()));
     }
-    if (has_shape) directory_.identity().founders = *std::move(founders);
+    if (has_shape) directory_->identity().founders = *std::move(founders);
   }
-  TRY(storage::write_identity(env_.disk, directory_.identity(), soon()));
+  TRY(storage::write_identity(env_.disk, directory_->identity(), soon()));
   TRY(copy_small_files(env_.disk, soon()));
-  node_.founding_->set_founders(directory_.identity().founders);
-  node_.transport_->enter_cluster(node_.cluster(), node_.shape_->shape().bootstrapped_ms);
+  founding_->set_founders(directory_->identity().founders);
+  transport_->enter_cluster(cluster(), shape_->shape().bootstrapped_ms);
   return true;
 }
 
