@@ -48,7 +48,7 @@ class DiskSyncs {
   // Begins; never suspends.
   virtual void begin(std::shared_ptr<SyncOperation> operation) = 0;
 
-  // True if logs are to bypass the page cache (net/direct_appender.h).
+  // True if logs are to bypass the page cache (net/posix_disk.cc).
   virtual bool writes_directly() const { return false; }
 
   // "io_uring", "2 sync threads".

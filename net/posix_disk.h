@@ -3,7 +3,7 @@
 // Reads and writes happen on the loop, in the page cache; fdatasync and fsync are waited for
 // elsewhere (net/disk_syncs.h), and the fiber is woken when they end. A sync fails if the file,
 // or another one in use, is no longer in the data directory (net/file_watch.h).
-// With io_uring, the appends to a log bypass the page cache (net/direct_appender.h).
+// With io_uring, the appends to a log bypass the page cache (net/posix_disk.cc).
 #pragma once
 
 #include "core/runtime/disk.h"

@@ -15,7 +15,7 @@
 #include "net/reactor.h"
 #include "net/socket_network.h"
 #include "net/stderr_log.h"
-#include "net/worker_threads.h"
+#include "net/thread_pool.h"
 
 namespace keelson {
 

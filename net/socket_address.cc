@@ -1,9 +1,10 @@
-// Tested by tests/net/socket_address_test.cc.
+// Tested by tests/net/socket_address_test.cc and tests/net/listen_places_test.cc.
 #include "net/socket_address.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 
@@ -16,6 +17,16 @@ namespace {
 
 Error bad_address(const Address& address, const char* why) {
   return {ErrorCode::invalid_argument, "\"" + address + "\" is not an address: " + why};
+}
+
+bool is_domain_added(std::string_view name, std::string_view longer) {
+  return longer.size() > name.size() && longer.starts_with(name) && longer[name.size()] == '.';
+}
+
+bool is_reached_by_others(const SocketAddress& address) {
+  const auto parts = split_address(print_address(address));
+  CHECK(parts.has_value());
+  return !is_loopback(*parts);
 }
 
 }  // namespace
@@ -91,6 +102,17 @@ SocketAddress local_address(int descriptor) {
   SocketAddress address;
   CHECK(getsockname(descriptor, address.get(), &address.size) == 0);
   return address;
+}
+
+std::vector<SocketAddress> places_to_listen(std::string_view host, std::string_view own_name,
+                                            std::vector<SocketAddress> found) {
+  const auto loopback = std::stable_partition(found.begin(), found.end(), is_reached_by_others);
+  const bool is_own_name =
+      host == own_name || is_domain_added(host, own_name) || is_domain_added(own_name, host);
+  if (loopback == found.begin() && !found.empty() && is_own_name) {
+    return {any_address(found.front().port())};
+  }
+  return found;
 }
 
 }  // namespace keelson

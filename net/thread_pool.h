@@ -1,12 +1,17 @@
-// ThreadPool: a few threads for what would keep the loop: waiting for the disk, and pure work.
+// A few threads for what would keep the loop. ThreadPool waits for the disk, and does the pure work
+// of WorkerThreads.
 #pragma once
 
 #include <condition_variable>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <thread>
 #include <vector>
+
+#include "core/runtime/workers.h"
+#include "net/reactor.h"
 
 namespace keelson {
 
@@ -30,6 +35,22 @@ class ThreadPool {
   std::deque<std::function<void()>> tasks_;  // Guarded by mutex_, as is is_closing_.
   bool is_closing_ = false;
   std::vector<std::thread> threads_;
+};
+
+// WorkerThreads: Workers as threads, for as many processors as the loop leaves.
+class WorkerThreads final : public Workers {
+ public:
+  // Without any thread the work is done in place.
+  WorkerThreads(Reactor& reactor, Scheduler& scheduler, int threads_count);
+  // What a machine with so many processors is best given.
+  static int threads_for(unsigned processors);
+
+  std::unique_ptr<Work> run(std::unique_ptr<Work> work) override;
+
+ private:
+  Reactor& reactor_;
+  Scheduler& scheduler_;
+  std::unique_ptr<ThreadPool> pool_;  // Null without threads.
 };
 
 }  // namespace keelson

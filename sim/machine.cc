@@ -17,7 +17,6 @@
 #include "sim/heap.h"
 #include "sim/network/sim_network.h"
 #include "sim/sim_random.h"
-#include "sim/sim_workers.h"
 #include "sim/stream_table.h"
 #include "sim/trace_events.h"
 #include "sim/world.h"

@@ -20,6 +20,9 @@
 #include <string_view>
 
 #include "core/base/event_log.h"
+#include "core/runtime/scheduler.h"
+#include "core/runtime/workers.h"
+#include "sim/choices.h"
 #include "sim/event_queue.h"
 #include "sim/sim_clock.h"
 
@@ -161,6 +164,25 @@ class Machine : public EventTarget {
   std::optional<Instant> timer_event_for_;
   std::uint64_t run_event_ = 0;    // Will let a slow machine run.
   bool run_is_due_ = false;
+};
+
+// SimWorkers: pure work, done in place; it takes as long as the run's choices say.
+class SimWorkers final : public Workers {
+ public:
+  SimWorkers(Choices& choices, const std::string& machine, Scheduler& scheduler)
+      : spans_(choices.stream("workers/" + machine)), scheduler_(scheduler) {}
+
+  std::unique_ptr<Work> run(std::unique_ptr<Work> work) override {
+    constexpr Duration kSpans[] = {std::chrono::microseconds(1), std::chrono::microseconds(100),
+                                   std::chrono::milliseconds(20)};
+    scheduler_.sleep_for(kSpans[spans_.choose(std::size(kSpans))]);
+    work->run();
+    return work;
+  }
+
+ private:
+  ChoiceStream& spans_;
+  Scheduler& scheduler_;
 };
 
 }  // namespace keelson::sim

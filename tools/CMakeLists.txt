@@ -63,7 +63,7 @@ if(TARGET linux_guests)
 endif()
 keelson_proto(keelson_load_proto load/etcd.proto)
 keelson_tool(keelson-bench load keelson_load keelson_command_line keelson_aws keelson_net keelson_load_proto nghttp2 boost_json)
-add_executable(keelson-check check/main.cc check/history_file.cc)
+add_executable(keelson-check check/main.cc)
 target_link_libraries(keelson-check PRIVATE keelson_checker keelson_command_line z)
 keelson_program(keelson-check)
 

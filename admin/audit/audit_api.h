@@ -9,7 +9,7 @@
 //
 // ?who is a whole name, ?operation a part of "METHOD PATH"; ?after and ?before are times as `at`
 // has them; ?limit is 100, at most 1000. The nodes that did not answer are `silent`.
-// ?name is a part of `target` (audit_target.h); the case of ASCII letters does not matter.
+// ?name is a part of `target` (audit_trail.h); the case of ASCII letters does not matter.
 #pragma once
 
 #include <string>

@@ -4,9 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 
-#include "admin/audit/audit_target.h"
-#include "admin/login/session_token.h"
+#include "admin/login/sessions.h"
+#include "admin/requests/base64url.h"
+#include "admin/requests/data_request.h"
+#include "admin/requests/json_body.h"
+#include "core/http/json.h"
 
 namespace keelson::admin {
 
@@ -61,6 +65,76 @@ void AuditTrail::add(const api::HttpRequest& request, const Caller& caller, int 
        .forwarded_from = caller.forwarded_from,
        .request_id = caller.request_id,
        .target = audit_target(request)});
+}
+
+namespace json = boost::json;
+
+namespace {
+
+constexpr std::size_t kListedBytesMax = 1000;
+constexpr std::size_t kTargetBytesMax = 4096;
+
+std::string item_key_text(const json::object& key) {
+  std::string text;
+  for (const auto& attribute : key) {
+    const json::object* const value = attribute.value().if_object();
+    if (value == nullptr) continue;
+    if (!text.empty()) text += ", ";
+    for (const char* const type : {"S", "N", "B"}) text += text_in(*value, type);
+  }
+  return text;
+}
+
+std::string listed_keys(const json::array& objects) {
+  std::string text;
+  std::size_t left = objects.size();
+  for (const json::value& each : objects) {
+    if (text.size() > kListedBytesMax) return text + " and " + std::to_string(left) + " more";
+    if (!text.empty()) text += ", ";
+    if (each.is_object()) text += text_in(each.get_object(), "key");
+    --left;
+  }
+  return text;
+}
+
+std::string name_in_body(const api::HttpRequest& request) {
+  if (request.method != "POST") return {};
+  const json::object body = parse_object(request.body).value_or(json::object());
+  for (const char* const field :
+       {"bucket_name", "table_name", "queue_name", "user_name", "index_name", "name"}) {
+    if (body.contains(field)) return text_in(body, field);
+  }
+  const json::value* const objects = body.if_contains("objects");
+  return objects != nullptr && objects->is_array() ? listed_keys(objects->get_array()) : "";
+}
+
+// `rest` is "", "/NAME", "/NAME/PART" or "/NAME/PART/ID".
+std::string target_below(const api::HttpRequest& request, std::string_view rest) {
+  const std::vector<std::string> path = segments_of(rest);
+  if (path.size() == 1) return name_in_body(request);
+  if (path.size() == 2 || path[2] == "messages" || path[2] == "receipts") return path[1];
+  const std::string& part = path[2];
+  std::string inner = path.size() == 3 ? name_in_body(request) : path[3];
+  if (path.size() > 3 && part != "indexes" && part != "keys" && part != "policies") {
+    inner = base64url_decode(inner).value_or(inner);
+  }
+  if (part == "items") inner = item_key_text(parse_object(inner).value_or(json::object()));
+  return inner.empty() ? path[1] : path[1] + '/' + inner;
+}
+
+}  // namespace
+
+std::string audit_target(const api::HttpRequest& request) {
+  const std::string path = request.path().value_or("");
+  for (const char* const list : {"s3/buckets", "dynamo/tables", "sqs/queues", "users"}) {
+    const std::string root = std::string("/admin/api/v1/") + list;
+    if (!path.starts_with(root)) continue;
+    const std::string target =
+        target_below(request, path.substr(root.size())).substr(0, kTargetBytesMax);
+    const bool is_text = api::parse_json(json::serialize(json::string(target))).has_value();
+    return is_text ? target : api::percent_encode(target, /*keep_slash=*/true);
+  }
+  return {};
 }
 
 }  // namespace keelson::admin

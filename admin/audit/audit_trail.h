@@ -24,7 +24,7 @@ struct AuditRecord {
   Duration took{};
   std::string forwarded_from = {};  // "n2", or empty.
   std::string request_id = {};      // The same in the records that several nodes have of it.
-  std::string target = {};          // See audit_target.h.
+  std::string target = {};          // See below.
 };
 
 class AuditTrail {
@@ -48,5 +48,12 @@ class AuditTrail {
   EventLog& log_;
   std::deque<AuditRecord> records_;
 };
+
+// The readable name of what an admin request changes. Paths hide it: keys are in base64url, and the
+// name of a new bucket, table, queue or user is in the body.
+// Returns "photos", "photos/2026/cat.jpg" or "orders/ann, 17". A long list of objects is cut after
+// about 1,000 bytes. The result is valid UTF-8, and empty if the request is not about data or
+// users.
+std::string audit_target(const api::HttpRequest& request);
 
 }  // namespace keelson::admin

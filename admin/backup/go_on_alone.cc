@@ -15,7 +15,7 @@
 #include "core/recovery/repairs.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
-#include "core/storage/outline_files.h"
+#include "core/storage/wal_outline.h"
 #include "core/transport/peer_marks.h"
 
 namespace keelson::admin {

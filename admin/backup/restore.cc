@@ -1,4 +1,5 @@
-// Tested by tests/core/node/backup_test.cc and tests/real/operations/operator_test.py.
+// Tested by tests/core/node/backup_test.cc, tests/real/operations/operator_test.py,
+// tests/real/operations/test_recovery.py and tests/real/access/test_required_keys.py.
 #include "admin/backup/restore.h"
 
 #include <fmt/format.h>
@@ -6,12 +7,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "admin/backup/restore_layout.h"
-#include "core/node/key_requirement_file.h"
+#include "core/access/users.h"
+#include "core/base/check.h"
+#include "core/node/key_requirement.h"
+#include "core/placement/directory.h"
 #include "core/placement/messages.h"
 #include "core/raft/messages.h"
 #include "core/recovery/repairs.h"
 #include "core/state/snapshot_content.h"
+#include "core/state/snapshot_format.h"
 #include "core/storage/wal.h"
 
 namespace keelson::admin {
@@ -160,6 +164,58 @@ Result<void> Restore::begin_log(const backup::Summary& summary) {
   TRY(state_->make_durable());
   TRY(wal->write_and_sync(Deadline::never()));
   return storage::write_identity(env_.disk, identity_, Deadline::never());
+}
+
+storage::Identity derive_identity(storage::Identity identity, const backup::Header& header,
+                                  std::size_t replicas) {
+  std::string seed =
+      fmt::format("{} {} {} {}", header.cluster_id, header.wall_ms, identity.cluster_id, replicas);
+  for (const auto& [node, incarnation] : identity.founders) seed += " " + to_string(node);
+  for (auto& [node, incarnation] : identity.founders) {
+    incarnation = Incarnation(std::max<std::uint64_t>(1, hash64(seed, node.value)));
+  }
+  identity.incarnation = identity.founders.at(identity.node_id);
+  return identity;
+}
+
+std::map<NodeId, raft::Member> members_of(GroupId group,
+                                          const std::map<NodeId, Incarnation>& founders,
+                                          std::size_t replicas) {
+  const placement::Directory settings{.replicas = static_cast<std::uint32_t>(replicas)};
+  const std::size_t count = founders.size();
+  const std::size_t first = group.value * replicas % count;
+  std::map<NodeId, raft::Member> members;
+  std::size_t position = 0;
+  for (const auto& [node, incarnation] : founders) {
+    const bool votes = (position++ + count - first) % count < settings.voters_wanted(group);
+    if (votes || group == placement::kDefaultGroup) {
+      members[node] = {.incarnation = incarnation, .is_voter = votes};
+    }
+  }
+  return members;
+}
+
+// A record that cannot be read does not stop the restore.
+Result<void> RestoredAccess::add(BytesView records, std::int64_t now_ms) {
+  const Bytes user_rows = access::user_row({}), session_rows = access::session_row({});
+  std::uint64_t checksum = 0;
+  while (!records.empty()) {
+    TRY(const auto record, kv::snapshot::take(records, checksum));
+    CHECK(record.has_value());
+    const auto* const row = std::get_if<kv::snapshot::Key>(&*record);
+    if (row == nullptr || row->is_lost) continue;
+    if (row->key.starts_with(session_rows)) {
+      const auto session = access::SessionRecord::decode(row->value);
+      if (session && session->ends_ms > now_ms) ++sessions;
+    } else if (row->key.starts_with(user_rows)) {
+      const auto stored = access::UserRecord::decode(row->value);
+      if (!stored) continue;
+      User user{stored->name, stored->is_disabled};
+      for (const access::AccessKey& key : stored->keys) user.access_keys.push_back(key.id);
+      users.push_back(std::move(user));
+    }
+  }
+  return {};
 }
 
 }  // namespace keelson::admin

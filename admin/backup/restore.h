@@ -4,22 +4,43 @@
 // A group that the backup lacks begins empty.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "admin/backup/backup_format.h"
-#include "admin/backup/restored_access.h"
+#include "core/base/bytes.h"
+#include "core/base/result.h"
 #include "core/runtime/env.h"
 #include "core/state/state_store.h"
 #include "core/storage/data_directory.h"
 
 namespace keelson::admin {
 
+// RestoredAccess: who can sign requests after a restore. A key that was removed since the backup
+// works again, so the operator must see them all.
+struct RestoredAccess {
+  struct User {
+    std::string name;
+    bool is_disabled = false;
+    std::vector<std::string> access_keys = {};
+  };
+
+  // Takes whole records of a snapshot. Errors: invalid_argument, corrupt.
+  Result<void> add(BytesView records, std::int64_t now_ms);
+
+  std::vector<User> users;
+  std::size_t sessions = 0;  // This counts the temporary credentials that have not expired.
+};
+
 class Restore : private backup::Visitor {
  public:
   // `env` outlives this object; its Disk is the directory. REQUIRES: that is empty. With
   // `replicas`, the cluster starts with placement on, and the directory gets only its share of the
-  // groups (admin/backup/restore_layout.h).
+  // groups (admin/backup/restore.h).
   Restore(Env& env, storage::Identity identity, std::optional<std::size_t> replicas = {});
   ~Restore() override;
 
@@ -59,5 +80,20 @@ class Restore : private backup::Visitor {
   std::optional<Bytes> piece_;  // The last one: whether it is the end is known afterwards.
   std::uint64_t next_chunk_ = 0;
 };
+
+// The layout of a cluster that is restored with placement. Each machine restores its own directory
+// from the same backup, and all must agree without talking. So the layout, and the identity of each
+// directory, are functions of the backup's header and the operator's flags.
+
+// Returns `identity` with derived incarnations for all its founders. Machines that were given
+// another backup or other flags get another cluster identity, and refuse each other.
+storage::Identity derive_identity(storage::Identity identity, const backup::Header& header,
+                                  std::size_t replicas);
+
+// Deals the groups out to the founders in turn. Every founder is a member of the default group.
+// REQUIRES: 0 < replicas <= the number of founders.
+std::map<NodeId, raft::Member> members_of(GroupId group,
+                                          const std::map<NodeId, Incarnation>& founders,
+                                          std::size_t replicas);
 
 }  // namespace keelson::admin

@@ -5,7 +5,7 @@
 #include <boost/json.hpp>
 
 #include "admin/requests/answers.h"
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson::admin {

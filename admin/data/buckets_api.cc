@@ -2,15 +2,17 @@
 #include "admin/data/buckets_api.h"
 
 #include <boost/json.hpp>
+#include <functional>
 
-#include "admin/data/bucket_settings.h"
-#include "admin/data/object_actions.h"
-#include "admin/data/object_links.h"
+#include "admin/requests/base64url.h"
 #include "admin/requests/catalogue.h"
 #include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
+#include "core/aws/sigv4.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
+#include "core/runtime/task_group.h"
+#include "core/s3/buckets/lifecycle.h"
 #include "core/s3/store/records.h"
 
 namespace keelson::admin {
@@ -172,6 +174,391 @@ api::HttpResponse BucketsApi::object(const api::HttpRequest& request, const std:
   if (!is_read(request)) return no_content();
   make_harmless(answer, key);
   return answer;
+}
+
+namespace {
+
+constexpr int kSettingDaysMax = 36'500;
+
+// Returns an empty document if the setting was never made.
+OrRefusal<api::XmlElement> read_setting(const BucketCall& call, const char* query) {
+  auto answer =
+      ask_s3(call.s3, call.request, {"GET", target_of(call.bucket) + query}, call.deadline);
+  if (answer) return std::move(answer->document);
+  if (answer.error().status == 404) return api::XmlElement();
+  return std::move(answer).error();
+}
+
+api::HttpResponse write_setting(const BucketCall& call, const char* query, api::XmlWriter& xml) {
+  TRY(ask_s3(call.s3, call.request, {"PUT", target_of(call.bucket) + query, {}, xml.finish()},
+             call.deadline));
+  return no_content();
+}
+
+void write_children(const api::XmlElement& parent, api::XmlWriter& xml) {
+  for (const api::XmlElement& child : parent.children) {
+    xml.begin(child.name);
+    if (child.children.empty()) xml.set_text(child.text);
+    write_children(child, xml);
+    xml.end();
+  }
+}
+
+// Reads a new lifecycle rule from the body of the request.
+OrRefusal<api::XmlElement> rule_in(const api::HttpRequest& request) {
+  struct Action {
+    const char *field, *element, *days;
+  };
+  static constexpr Action kActions[] = {
+      {"days", "Expiration", "Days"},
+      {"noncurrent_days", "NoncurrentVersionExpiration", "NoncurrentDays"},
+      {"upload_days", "AbortIncompleteMultipartUpload", "DaysAfterInitiation"}};
+  TRY(const JsonBody body,
+      JsonBody::of(request, {"name", "prefix", "days", "noncurrent_days", "upload_days"}));
+  TRY(const std::string name, body.text("name"));
+  TRY(const std::string prefix, body.text_or("prefix", ""));
+  api::XmlElement rule{"Rule", "", {}};
+  rule.children.push_back({"ID", name, {}});
+  rule.children.push_back({"Status", "Enabled", {}});
+  rule.children.push_back({"Filter", "", {{"Prefix", prefix, {}}}});
+  for (const Action& action : kActions) {
+    TRY(const int days, body.count(action.field, kSettingDaysMax));
+    if (days == 0) continue;
+    rule.children.push_back({action.element, "", {{action.days, std::to_string(days), {}}}});
+  }
+  return rule;
+}
+
+using RulesEdit = std::function<OrRefusal<void>(std::vector<api::XmlElement>& rules)>;
+
+// S3 replaces all rules as one document. This writes it only over the version that was read, and
+// starts again if somebody else was faster.
+api::HttpResponse edit_rules(const BucketCall& call, const RulesEdit& edit) {
+  constexpr int kAttemptsMax = 8;
+  const std::string target = target_of(call.bucket) + "?lifecycle";
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    auto read = ask_s3(call.s3, call.request, {"GET", target}, call.deadline);
+    if (!read && read.error().status != 404) return std::move(read).error();
+    api::XmlElement document = read ? std::move(read->document) : api::XmlElement();
+    TRY(edit(document.children));
+    S3Request write{document.children.empty() ? "DELETE" : "PUT", target};
+    write.headers.add(api::s3::kRulesVersionHeader,
+                      read ? std::string(read->headers.get(api::s3::kRulesVersionHeader)) : "0");
+    if (!document.children.empty()) {
+      api::XmlWriter xml("LifecycleConfiguration");
+      write_children(document, xml);
+      write.body = xml.finish();
+    }
+    auto written = ask_s3(call.s3, call.request, std::move(write), call.deadline);
+    if (written) return no_content();
+    if (written.error().status != 412) return std::move(written).error();
+  }
+  return api::json_error(409, "conflict", "another client is changing these rules: try again");
+}
+
+json::object rule_entry(const api::s3::LifecycleRule& rule) {
+  json::object tags;
+  for (const auto& tag : rule.tags) tags[tag.name] = tag.value;
+  json::object entry{{"name", rule.id},
+                     {"enabled", rule.is_enabled},
+                     {"prefix", rule.prefix},
+                     {"tags", std::move(tags)},
+                     {"days", rule.days},
+                     {"noncurrent_days", rule.noncurrent_days},
+                     {"versions_kept", rule.newer_versions_kept},
+                     {"upload_days", rule.upload_days},
+                     {"removes_markers", rule.removes_lone_markers}};
+  if (rule.size_over) entry["size_over"] = *rule.size_over;
+  if (rule.size_under) entry["size_under"] = *rule.size_under;
+  if (rule.date_ms) entry["date"] = api::iso_date(*rule.date_ms);
+  return entry;
+}
+
+json::object lock_entry(const api::XmlElement& configuration) {
+  const api::XmlElement* const rule = configuration.find("Rule");
+  const api::XmlElement* const found = rule == nullptr ? nullptr : rule->find("DefaultRetention");
+  const api::XmlElement retention = found == nullptr ? api::XmlElement() : *found;
+  return {{"mode", retention.get("Mode")},
+          {"days", xml_number(retention.get("Days"))},
+          {"years", xml_number(retention.get("Years"))}};
+}
+
+}  // namespace
+
+api::HttpResponse describe_settings(const BucketCall& call) {
+  TRY(expect_method(call.request, {"GET", "HEAD"}));
+  TRY(const S3Answer versioning,
+      ask_s3(call.s3, call.request, {"GET", target_of(call.bucket) + "?versioning"},
+             call.deadline));
+  TRY(const api::XmlElement lock, read_setting(call, "?object-lock"));
+  TRY(const api::XmlElement lifecycle, read_setting(call, "?lifecycle"));
+  const std::string_view status = versioning.document.get("Status");
+  json::object answer{{"versioning", status.empty() ? "off" : api::to_lower(status)}};
+  if (!lock.children.empty()) answer["lock"] = lock_entry(lock);
+  json::array& entries = answer["rules"].emplace_array();
+  if (const auto rules = api::s3::parse_lifecycle(lifecycle)) {
+    for (const auto& rule : *rules) entries.push_back(rule_entry(rule));
+  }
+  return json_answer(200, answer);
+}
+
+api::HttpResponse set_versioning(const BucketCall& call) {
+  TRY(expect_method(call.request, {"PUT"}));
+  TRY(const JsonBody body, JsonBody::of(call.request, {"enabled"}));
+  TRY(const bool is_enabled, body.flag("enabled"));
+  api::XmlWriter xml("VersioningConfiguration");
+  xml.add("Status", is_enabled ? "Enabled" : "Suspended");
+  return write_setting(call, "?versioning", xml);
+}
+
+api::HttpResponse set_default_lock(const BucketCall& call) {
+  TRY(expect_method(call.request, {"PUT"}));
+  TRY(const JsonBody body, JsonBody::of(call.request, {"mode", "days"}));
+  TRY(const int days, body.count("days", kSettingDaysMax));
+  api::XmlWriter xml("ObjectLockConfiguration");
+  xml.add("ObjectLockEnabled", "Enabled");
+  if (days > 0 || body.find("mode") != nullptr) {
+    TRY(const std::string mode, lock_mode_of(body));
+    if (days == 0) return bad_field("days", "is missing");
+    xml.begin("Rule");
+    xml.begin("DefaultRetention");
+    xml.add("Mode", mode);
+    xml.add("Days", std::to_string(days));
+    xml.end();
+    xml.end();
+  }
+  return write_setting(call, "?object-lock", xml);
+}
+
+api::HttpResponse add_rule(const BucketCall& call) {
+  TRY(expect_method(call.request, {"POST"}));
+  TRY(const api::XmlElement rule, rule_in(call.request));
+  return edit_rules(call, [&](std::vector<api::XmlElement>& rules) -> OrRefusal<void> {
+    for (const api::XmlElement& other : rules) {
+      if (other.get("ID") != rule.get("ID")) continue;
+      return api::json_error(409, "already_exists", "a rule of this name already exists");
+    }
+    rules.push_back(rule);
+    return {};
+  });
+}
+
+api::HttpResponse remove_rule(const BucketCall& call, std::string_view id) {
+  TRY(expect_method(call.request, {"DELETE"}));
+  const auto is_meant = [&](const api::XmlElement& rule) {
+    return base64url_encode(rule.get("ID")) == id;
+  };
+  return edit_rules(call, [&](std::vector<api::XmlElement>& rules) -> OrRefusal<void> {
+    if (std::erase_if(rules, is_meant) > 0) return {};
+    return api::json_error(404, "not_found", "there is no rule of this name");
+  });
+}
+
+namespace {
+
+constexpr std::size_t kVersionsOnPage = 100;
+constexpr std::size_t kObjectsInRequestMax = 1000;
+constexpr std::size_t kDeletionsAtOnce = 32;
+
+struct Deletion {
+  std::string key;
+  S3Request request;
+};
+
+OrRefusal<std::vector<Deletion>> parse_deletions(const BucketCall& call) {
+  TRY(const JsonBody body, JsonBody::of(call.request, {"objects"}));
+  const json::value* const list = body.find("objects");
+  if (list == nullptr || !list->is_array() || list->get_array().size() > kObjectsInRequestMax) {
+    return bad_field("objects", "must be a list of at most 1000 objects");
+  }
+  std::vector<Deletion> deletions;
+  for (const json::value& each : list->get_array()) {
+    TRY(const JsonBody object, JsonBody::parse(json::serialize(each), {"key", "etag", "version"}));
+    TRY(std::string key, object.text("key"));
+    TRY(const std::string etag, object.text_or("etag", ""));
+    TRY(const std::string version, object.text_or("version", ""));
+    S3Request request{"DELETE", with_version(target_of(call.bucket, key), version)};
+    if (!etag.empty()) request.headers.add("If-Match", '"' + etag + '"');
+    deletions.push_back({std::move(key), std::move(request)});
+  }
+  return deletions;
+}
+
+std::string why_kept(const api::HttpResponse& refused) {
+  if (refused.status == 412) return "It was replaced after it was listed.";
+  return text_in(parse_object(refused.body).value_or(json::object()), "message");
+}
+
+OrRefusal<S3Request> parse_lock_change(const api::HttpRequest& request, const std::string& target) {
+  TRY(const JsonBody body, JsonBody::of(request, {"hold", "mode", "until"}));
+  if (body.find("mode") == nullptr && body.find("until") == nullptr) {
+    TRY(const bool is_held, body.flag("hold"));
+    api::XmlWriter xml("LegalHold");
+    xml.add("Status", is_held ? "ON" : "OFF");
+    return S3Request{"PUT", target + "?legal-hold", {}, xml.finish()};
+  }
+  if (body.find("hold") != nullptr) return bad_field("hold", "needs a request of its own");
+  TRY(const std::string mode, lock_mode_of(body));
+  TRY(const std::string until, body.text("until"));
+  if (!api::parse_iso_date(until)) return bad_field("until", "must look like 2030-01-31T00:00:00Z");
+  api::XmlWriter xml("Retention");
+  xml.add("Mode", mode);
+  xml.add("RetainUntilDate", until);
+  return S3Request{"PUT", target + "?retention", {}, xml.finish()};
+}
+
+}  // namespace
+
+// DeleteObjects takes no conditions, so each object gets a DELETE of its own.
+api::HttpResponse delete_many(const BucketCall& call) {
+  TRY(expect_method(call.request, {"POST"}));
+  TRY(const std::vector<Deletion> deletions, parse_deletions(call));
+  TRY(ask_s3(call.s3, call.request, {"GET", target_of(call.bucket) + "?location"}, call.deadline));
+  std::size_t next = 0;
+  bool is_interrupted = false;
+  json::array kept;
+  const auto work = [&] {
+    while (next < deletions.size() && !is_interrupted) {
+      const Deletion& deletion = deletions[next++];
+      const auto answer = ask_s3(call.s3, call.request, deletion.request, call.deadline);
+      if (answer || answer.error().status == 404) continue;
+      if (answer.error().status >= 500) is_interrupted = true;
+      kept.push_back(json::object{{"key", deletion.key}, {"message", why_kept(answer.error())}});
+    }
+  };
+  TaskGroup workers(call.s3.context().scheduler);
+  for (std::size_t i = 0; i < kDeletionsAtOnce && i < deletions.size(); ++i) {
+    workers.spawn("delete many objects", work);
+  }
+  (void)workers.join(Deadline::never());  // Each request ends by the call's deadline.
+  if (is_interrupted) return leader_unavailable("the deletion was interrupted", true);
+  return json_answer(200,
+                     json::object{{"deleted", deletions.size() - kept.size()}, {"kept", kept}});
+}
+
+// The token of a page is "VERSION KEY"; the version is empty behind a folder.
+api::HttpResponse list_versions(const BucketCall& call) {
+  TRY(expect_method(call.request, {"GET", "HEAD"}));
+  TRY(const PageRequest page, PageRequest::of(call.request, kVersionsOnPage, kObjectsInRequestMax));
+  std::string target = target_of(call.bucket) + "?versions&encoding-type=url";
+  const auto add = [&](const std::string& name, const std::string& value) {
+    if (!value.empty()) target += '&' + name + '=' + api::percent_encode(value);
+  };
+  add("max-keys", std::to_string(page.limit));
+  add("prefix", page.prefix);
+  add("delimiter", query_value(call.request, "delimiter"));
+  const std::size_t blank = page.next_token.find(' ');
+  add("version-id-marker", page.next_token.substr(0, blank));
+  add("key-marker", page.next_token.substr(blank + 1));
+  TRY(const S3Answer listed, ask_s3(call.s3, call.request, {"GET", target}, call.deadline));
+  json::object answer = listing_of(listed.document);
+  if (listed.document.get("IsTruncated") == "true") {
+    answer["next_token"] = std::string(listed.document.get("NextVersionIdMarker")) + ' ' +
+                           listed_name(listed.document.get("NextKeyMarker"));
+  }
+  return json_answer(200, answer);
+}
+
+api::HttpResponse restore_version(const BucketCall& call, const std::string& key) {
+  TRY(expect_method(call.request, {"POST"}));
+  TRY(JsonBody::of(call.request, {}));
+  const std::string version = query_value(call.request, "version");
+  if (version.empty()) return invalid_request("version: is missing");
+  const std::string target = target_of(call.bucket, key);
+  const std::string source = with_version(target, version);
+  TRY(const S3Answer head, ask_s3(call.s3, call.request, {"HEAD", source}, call.deadline));
+  // S3 copies the version "null" onto its own key only if the request names a storage class.
+  const std::string* const storage_class = head.headers.find("x-amz-storage-class");
+  S3Request copy{"PUT", target, {{"x-amz-copy-source", source}}};
+  copy.headers.add("x-amz-storage-class", storage_class == nullptr ? "STANDARD" : *storage_class);
+  TRY(ask_s3(call.s3, call.request, std::move(copy), call.deadline));
+  return no_content();
+}
+
+api::HttpResponse object_lock(const BucketCall& call, const std::string& key) {
+  TRY(expect_method(call.request, {"GET", "HEAD", "PUT"}));
+  S3Request asked{"HEAD", target_of(call.bucket, key)};
+  if (!is_read(call.request)) {
+    TRY(asked, parse_lock_change(call.request, asked.target));
+  }
+  asked.target = with_version(asked.target, query_value(call.request, "version"));
+  TRY(const S3Answer answer, ask_s3(call.s3, call.request, std::move(asked), call.deadline));
+  if (!is_read(call.request)) return no_content();
+  const api::HttpHeaders& headers = answer.headers;
+  return json_answer(200,
+                     json::object{{"mode", headers.get("x-amz-object-lock-mode")},
+                                  {"until", headers.get("x-amz-object-lock-retain-until-date")},
+                                  {"hold", headers.get("x-amz-object-lock-legal-hold") == "ON"}});
+}
+
+namespace {
+
+constexpr int kLinkSeconds = 3600;
+constexpr int kLinkSecondsMax = 7 * 86'400;
+constexpr const char* kLinkUser = "console-links";
+constexpr const char* kLinkPolicy =
+    R"({"Version":"2012-10-17","Statement":[{"Effect":"Allow",)"
+    R"("Action":["s3:GetObject","s3:GetObjectVersion"],"Resource":"arn:aws:s3:::*/*"}]})";
+
+// Each step can be repeated, so the next link completes a setup that was interrupted.
+Result<access::UserRecord> link_user(access::Users& users, Deadline deadline) {
+  TRY(users.create(kLinkUser, deadline));
+  TRY(access::UserRecord user, users.find(kLinkUser, deadline));
+  if (user.is_disabled || !user.keys.empty()) return user;
+  if (user.policies.empty()) TRY(users.put_policy(kLinkUser, {"read", kLinkPolicy}, deadline));
+  TRY(access::AccessKey key, users.add_key(kLinkUser, deadline));
+  user.keys.push_back(std::move(key));
+  return user;
+}
+
+struct LinkOrigin {
+  std::string scheme;  // With "://".
+  std::string host;    // In the form that a browser sends: lower case, no default port.
+};
+
+OrRefusal<LinkOrigin> parse_link_origin(std::string_view endpoint) {
+  const std::string text = api::to_lower(api::trim(endpoint));
+  const bool is_secure = text.starts_with("https://");
+  const std::string scheme = is_secure ? "https://" : "http://";
+  std::string host = text.starts_with(scheme) ? text.substr(scheme.size()) : "";
+  if (host.ends_with('/')) host.pop_back();
+  if (host.ends_with(is_secure ? ":443" : ":80")) host.resize(host.rfind(':'));
+  if (host.empty() ||
+      host.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") != std::string::npos) {
+    return bad_field("endpoint", "must look like https://HOST or http://HOST:PORT");
+  }
+  return LinkOrigin{scheme, std::move(host)};
+}
+
+}  // namespace
+
+api::HttpResponse make_link(const BucketCall& call, const std::string& key, access::Users* users) {
+  TRY(expect_method(call.request, {"POST"}));
+  TRY(const JsonBody body, JsonBody::of(call.request, {"endpoint", "seconds"}));
+  TRY(const std::string endpoint, body.text("endpoint"));
+  TRY(const LinkOrigin origin, parse_link_origin(endpoint));
+  TRY(int seconds, body.count("seconds", kLinkSecondsMax));
+  if (seconds == 0) seconds = kLinkSeconds;
+  api::HttpRequest link;
+  link.method = "GET";
+  link.set_target(with_version(target_of(call.bucket, key), query_value(call.request, "version")));
+  link.headers.add("Host", origin.host);
+  TRY(ask_s3(call.s3, call.request, {"HEAD", link.target}, call.deadline));
+  json::object answer;
+  if (users != nullptr) {
+    const auto user = link_user(*users, call.deadline);
+    if (!user) return leader_unavailable("no link was made: " + user.error().message, false);
+    if (user->is_disabled) {
+      return api::json_error(409, "conflict", "enable the user console-links to make links");
+    }
+    const api::s3::Context& context = call.s3.context();
+    const std::int64_t now_ms = context.clock.wall_ms();
+    const access::AccessKey& signer = user->keys.back();
+    api::presign_request(link, {signer.id, signer.secret, context.options.region}, now_ms, seconds);
+    answer["expires_at"] = api::iso_date((now_ms / 1000 + seconds) * 1000);
+  }
+  answer["url"] = origin.scheme + origin.host + link.target;
+  return json_answer(201, answer);
 }
 
 }  // namespace keelson::admin

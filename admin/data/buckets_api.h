@@ -14,13 +14,15 @@
 //   DELETE /{b}/objects/{id}         204
 //
 // An object's id is its key in base64url, which has no slash; ?version names one of its versions.
-// More routes are in bucket_settings.h, object_actions.h and object_links.h.
+// More routes follow below.
 #pragma once
 
 #include <memory>
 #include <string_view>
 
+#include "admin/data/s3_calls.h"
 #include "admin/requests/answers.h"
+#include "core/access/users.h"
 #include "core/s3/s3_adapter.h"
 
 namespace keelson::admin {
@@ -66,5 +68,55 @@ class BucketsApi {
   const bool checks_signatures_;
   std::unique_ptr<api::S3Adapter> s3_;  // Made when somebody asks for the first time.
 };
+
+// Versioning, object lock and lifecycle rules of a bucket, below /admin/api/v1/s3/buckets/{b}.
+//
+//   GET    /settings     {versioning: "off", "enabled" or "suspended", lock?, rules:[rule]}
+//   PUT    /versioning   {enabled} -> 204
+//   PUT    /lock         {mode?, days?} -> 204: turns object lock on; both set a default retention
+//   POST   /rules        {name, prefix?, days?, noncurrent_days?, upload_days?} -> 204;
+//                        409 already_exists
+//   DELETE /rules/{id}   204; the id is the rule's name in base64url
+//
+//   lock = {mode, days, years}; the mode is empty without a default retention
+//   rule = {name, enabled, prefix, tags, size_over?, size_under?, days, date?, noncurrent_days,
+//          versions_kept, upload_days, removes_markers}; 0 days means no such action
+//
+// A change of one rule keeps all others, also those that somebody writes at the same time.
+
+api::HttpResponse describe_settings(const BucketCall& call);
+api::HttpResponse set_versioning(const BucketCall& call);
+api::HttpResponse set_default_lock(const BucketCall& call);
+api::HttpResponse add_rule(const BucketCall& call);
+api::HttpResponse remove_rule(const BucketCall& call, std::string_view id);
+
+// Deletion of many objects, versions, and locks, below /admin/api/v1/s3/buckets/{b}.
+//
+//   POST /deletions               {objects:[{key, etag?, version?}]}, at most 1000
+//                                 -> {deleted, kept:[{key, message}]}. An object is kept if it is
+//                                 locked, or its ETag is no longer `etag`.
+//   GET  /versions                {objects:[{key, id, size, modified_at, etag, version, is_latest,
+//                                 is_marker}], prefixes, next_token?}; ?prefix, ?delimiter, ?limit
+//   POST /versions/{id}?version   {} -> 204: copies that version on top of the others
+//   GET  /locks/{id}?version      {mode, until, hold}; the texts are empty without a retention
+//   PUT  /locks/{id}?version      {hold} or {mode, until} -> 204. A retention can only be extended.
+
+api::HttpResponse delete_many(const BucketCall& call);
+api::HttpResponse list_versions(const BucketCall& call);
+api::HttpResponse restore_version(const BucketCall& call, const std::string& key);
+api::HttpResponse object_lock(const BucketCall& call, const std::string& key);
+
+// Expiring links to objects: presigned URLs of the S3 listener.
+//
+//   POST /admin/api/v1/s3/buckets/{b}/links/{id}?version   {endpoint, seconds?}
+//                                                          -> 201 {url, expires_at?}
+//
+// `endpoint` is the address at which the recipient reaches S3: "https://s3.example.com". A link
+// lasts an hour by default, and at most a week.
+//
+// The user "console-links" signs all links. It is created with the first one and may only read
+// objects. Deleting its key ends all links; disabling it also refuses new ones (409 conflict).
+// `users` is null if S3 checks no signatures. The link is a plain URL then, without `expires_at`.
+api::HttpResponse make_link(const BucketCall& call, const std::string& key, access::Users* users);
 
 }  // namespace keelson::admin

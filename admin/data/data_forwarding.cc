@@ -8,7 +8,7 @@
 
 #include "admin/data/buckets_api.h"
 #include "admin/requests/data_request.h"
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson::admin {

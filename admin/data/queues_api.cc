@@ -15,8 +15,8 @@
 #include "core/sqs/operations/receipts.h"
 #include "core/sqs/operations/receives.h"
 #include "core/sqs/operations/sends.h"
-#include "core/sqs/store/queue_counts.h"
 #include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/queue_metrics.h"
 
 namespace keelson::admin {
 

@@ -8,8 +8,6 @@
 #include "admin/requests/catalogue.h"
 #include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
-#include "admin/requests/json_members.h"
-#include "admin/requests/precondition.h"
 #include "core/dynamodb/store/item_writer.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/dynamodb/values/attribute_json.h"

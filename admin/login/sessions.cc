@@ -1,15 +1,31 @@
-// Tested by tests/admin/sessions_test.cc.
+// Tested by tests/admin/sessions_test.cc and tests/admin/session_token_test.cc.
 #include "admin/login/sessions.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 
+#include "admin/requests/base64url.h"
 #include "admin/requests/json_body.h"
 #include "core/digest/digest.h"
 #include "core/http/date.h"
+#include "core/kv/key_range.h"
+#include "core/kv/spread.h"
 
 namespace keelson::admin {
+
+namespace {
+
+constexpr std::string_view kRows = "sessions/revoked/";
+constexpr std::size_t kSeenMax = 1024;
+constexpr std::size_t kExpiredAtOnce = 100;
+
+Bytes row_key(std::string_view id) {
+  return kv::spread("sessions/revoked") + Bytes(kRows) + Bytes(id);
+}
+
+}  // namespace
 
 namespace json = boost::json;
 
@@ -162,6 +178,128 @@ Result<Caller, api::HttpResponse> Sessions::recognise(std::string_view token, bo
   return Caller{.name = claims->access_key,
                 .role = found->second.role,
                 .authorization = "Session " + std::string(token)};
+}
+
+SessionState RevokedSessions::look_up(const std::string& id, Deadline deadline) {
+  const auto seen = seen_.find(id);
+  if (seen != seen_.end()) {
+    const bool is_fresh = clock_.now() < seen->second.at + kLookInterval;
+    const SessionState state = seen->second.state;
+    if (state == SessionState::revoked || (state == SessionState::valid && is_fresh)) return state;
+  }
+  const Instant begun = clock_.now();
+  const auto rows = store_.get({row_key(id)}, deadline);
+  const SessionState state = !rows           ? SessionState::unknown
+                             : rows->front() ? SessionState::revoked
+                                             : SessionState::valid;
+  if (seen_.size() >= kSeenMax) seen_.clear();
+  Seen& now = seen_[id];
+  // Somebody may have logged out here while this call was waiting.
+  if (now.state != SessionState::revoked) now = {begun, state};
+  return now.state;
+}
+
+Result<void> RevokedSessions::revoke(const std::string& id, std::int64_t expires_at,
+                                     Deadline deadline) {
+  Bytes value;
+  append_u64(value, static_cast<std::uint64_t>(expires_at));
+  kv::Batch batch{.token = random_.identifier()};
+  batch.mutations.push_back({row_key(id), std::move(value)});
+  const Bytes first = row_key("");
+  const auto rows =
+      store_.scan({.from = first, .to = kv::end_of(first), .rows_limit = kExpiredAtOnce}, deadline);
+  for (const kv::ScannedRow& row : rows ? rows->rows : std::vector<kv::ScannedRow>()) {
+    const bool is_ours = row.key != row_key(id) && row.value.value.size() == sizeof(std::uint64_t);
+    const auto now = static_cast<std::uint64_t>(clock_.wall_ms() / 1000);
+    // A day more, in case a clock goes wrong.
+    if (is_ours && read_u64(row.value.value) + 86'400 < now) {
+      batch.mutations.push_back({row.key, std::nullopt});
+    }
+  }
+  const auto done = store_.execute(std::move(batch), deadline);
+  if (!done) return done.error();
+  if (seen_.size() >= kSeenMax) seen_.clear();
+  seen_[id] = {clock_.now(), SessionState::revoked};
+  return {};
+}
+
+namespace {
+
+constexpr std::string_view kHeader = R"({"alg":"HS256","typ":"JWT"})";
+constexpr std::size_t kSessionBytesMax = 2048;
+
+std::optional<SessionClaims> parse_claims(BytesView text) {
+  const auto object = parse_object(text, 2);
+  if (!object) return std::nullopt;
+  SessionClaims claims{.access_key = text_in(*object, "sub"),
+                       .role = text_in(*object, "role") == name_of(AdminRole::full)
+                                   ? AdminRole::full
+                                   : AdminRole::read_only,
+                       .issued_at = static_cast<std::int64_t>(number_in(*object, "iat")),
+                       .expires_at = static_cast<std::int64_t>(number_in(*object, "exp")),
+                       .id = text_in(*object, "jti"),
+                       .secret_mark = text_in(*object, "sec")};
+  if (claims.access_key.empty() || claims.id.empty()) return std::nullopt;
+  return claims;
+}
+
+bool is_signed_with(std::string_view signed_text, BytesView signature, BytesView key) {
+  return !key.empty() && equal_in_constant_time(hmac_sha256(key, signed_text), signature);
+}
+
+}  // namespace
+
+std::string_view name_of(AdminRole role) {
+  return role == AdminRole::full ? "full" : "read_only";
+}
+
+std::string sign_session(const SessionClaims& claims, BytesView key) {
+  CHECK(key.size() == kSessionKeyBytes);
+  json::object members{{"sub", claims.access_key},
+                       {"role", name_of(claims.role)},
+                       {"iat", claims.issued_at},
+                       {"exp", claims.expires_at},
+                       {"jti", claims.id}};
+  if (!claims.secret_mark.empty()) members["sec"] = claims.secret_mark;
+  const std::string text = json::serialize(members);
+  const std::string token = base64url_encode(kHeader) + '.' + base64url_encode(text);
+  return token + '.' + base64url_encode(hmac_sha256(key, token));
+}
+
+std::optional<SessionClaims> verify_session(std::string_view token, const AdminKeys& keys,
+                                            std::int64_t now_seconds) {
+  const std::size_t first = token.find('.');
+  const std::size_t last = token.rfind('.');
+  if (token.size() > kSessionBytesMax || first == std::string_view::npos || first == last) {
+    return std::nullopt;
+  }
+  if (token.substr(0, first) != base64url_encode(kHeader)) return std::nullopt;
+  const std::string_view signed_text = token.substr(0, last);
+  const auto signature = base64url_decode(token.substr(last + 1));
+  if (!signature || !(is_signed_with(signed_text, *signature, keys.session_key) ||
+                      is_signed_with(signed_text, *signature, keys.previous_session_key))) {
+    return std::nullopt;
+  }
+  const auto text = base64url_decode(token.substr(first + 1, last - first - 1));
+  auto claims = text ? parse_claims(*text) : std::nullopt;
+  if (!claims || now_seconds >= claims->expires_at) return std::nullopt;
+  return claims;
+}
+
+std::string mark_of_secret(std::string_view session_id, std::string_view secret, BytesView key) {
+  return base64url_encode(hmac_sha256(key, "secret " + sha256(secret) + std::string(session_id)));
+}
+
+bool was_begun_with(const SessionClaims& claims, std::string_view secret, const AdminKeys& keys) {
+  const auto fits = [&](const Bytes& key) {
+    return !key.empty() &&
+           equal_in_constant_time(claims.secret_mark, mark_of_secret(claims.id, secret, key));
+  };
+  return claims.secret_mark.empty() || fits(keys.session_key) || fits(keys.previous_session_key);
+}
+
+std::string csrf_token(std::string_view session_id, BytesView key) {
+  return base64url_encode(hmac_sha256(key, "csrf " + std::string(session_id)));
 }
 
 }  // namespace keelson::admin

@@ -1,21 +1,102 @@
 // Sessions: people log in with an access key and its secret, and get two cookies.
 //
-//   admin_session   the signed token (admin/login/session_token.h); pages cannot read it
+//   admin_session   the signed token; pages cannot read it
 //   admin_csrf      what a page must repeat in X-Admin-CSRF when it writes
 //
 // No node keeps a session: each checks the signature, looks up the role in its configuration, and
-// asks the store whether somebody has logged out (admin/login/revoked_sessions.h).
+// asks the store whether somebody has logged out.
 #pragma once
 
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "admin/login/login_limits.h"
-#include "admin/login/revoked_sessions.h"
-#include "admin/login/session_token.h"
 #include "admin/requests/caller.h"
 #include "core/http/http.h"
+#include "core/kv/store.h"
+#include "core/node/admin_keys.h"
+#include "core/runtime/random.h"
 
 namespace keelson::admin {
+
+// SessionToken: a JSON Web Token (RFC 7519) signed with HMAC-SHA256, which says who has logged in
+// to the admin listener, and until when.
+//
+//   token   = base64url(header) "." base64url(claims) "." base64url(signature)
+//   header  = {"alg":"HS256","typ":"JWT"}, and no other: a token cannot choose how it is checked
+//   claims  = {"sub":ACCESS_KEY,"role":"full"|"read_only","iat":SECONDS,"exp":SECONDS,"jti":ID,
+//              "sec":MARK}
+//
+// The role is for clients to read. What a session may do is looked up anew with every request.
+
+struct SessionClaims {
+  std::string access_key;
+  AdminRole role = AdminRole::read_only;
+  std::int64_t issued_at = 0;    // Seconds since 1970-01-01 UTC, and so is the next.
+  std::int64_t expires_at = 0;   // Not valid from then on.
+  std::string id;                // Letters and digits; no other session has it.
+  std::string secret_mark = {};  // Empty in a token that an earlier release has issued.
+};
+
+std::string sign_session(const SessionClaims& claims, BytesView key);
+
+// The claims, if one of the keys has signed them and they hold at that time.
+std::optional<SessionClaims> verify_session(std::string_view token, const AdminKeys& keys,
+                                            std::int64_t now_seconds);
+
+// What a page must repeat in X-Admin-CSRF when it writes in the name of that session. Made of the
+// session, so that a value planted in somebody's browser is worth nothing.
+std::string csrf_token(std::string_view session_id, BytesView key);
+
+// Ties a session to the secret that began it. Without `key` the mark says nothing about the secret.
+std::string mark_of_secret(std::string_view session_id, std::string_view secret, BytesView key);
+// Returns false if the session was begun with another secret.
+bool was_begun_with(const SessionClaims& claims, std::string_view secret, const AdminKeys& keys);
+
+// "full" or "read_only".
+std::string_view name_of(AdminRole role);
+
+enum class SessionState {
+  valid,
+  revoked,
+  unknown,  // The store cannot be read now, and this node has not heard of a logout.
+};
+
+// RevokedSessions: which sessions were ended by a logout, on all nodes of the cluster.
+//
+//   key   = spread("sessions/revoked") "sessions/revoked/" id
+//   value = u64: the second since 1970 when it expires
+//
+// The row is there until the session would have expired anyway. Nodes remember what they read: a
+// session that was ended elsewhere is refused within kLookInterval.
+class RevokedSessions {
+ public:
+  static constexpr Duration kLookInterval = std::chrono::seconds(1);
+
+  // The references outlive this object.
+  RevokedSessions(const Clock& clock, RandomSource& random, kv::Store& store)
+      : clock_(clock), random_(random), store_(store) {}
+
+  SessionState look_up(const std::string& id, Deadline deadline);
+
+  // Takes rows of expired sessions away, too. Errors: unavailable (the session goes on), timed_out
+  // (nobody knows).
+  Result<void> revoke(const std::string& id, std::int64_t expires_at, Deadline deadline);
+
+ private:
+  struct Seen {
+    Instant at;
+    SessionState state = SessionState::valid;
+  };
+
+  const Clock& clock_;
+  RandomSource& random_;
+  kv::Store& store_;
+  std::map<std::string, Seen> seen_;  // Bounded; a revoked session stays revoked.
+};
 
 class Sessions {
  public:

@@ -4,8 +4,8 @@
 #include <boost/json.hpp>
 
 #include "admin/requests/catalogue.h"
+#include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
-#include "admin/requests/precondition.h"
 #include "core/http/date.h"
 
 namespace keelson::admin {

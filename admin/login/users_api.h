@@ -12,7 +12,7 @@
 //   PUT    /{u}/policies/{p}    the document -> 204
 //   DELETE /{u}/policies/{p}    204
 //
-// Writes of a policy take "If-Match" and "If-None-Match" (admin/requests/precondition.h).
+// Writes of a policy take "If-Match" and "If-None-Match" (admin/requests/data_request.h).
 // A change binds every request that starts after its answer, on every node.
 #pragma once
 

@@ -5,7 +5,7 @@
 #include <boost/json.hpp>
 
 #include "admin/requests/answers.h"
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 #include "admin/requests/key_text.h"
 #include "core/http/date.h"
 

@@ -3,7 +3,7 @@
 
 #include "admin/cluster/operator_request.h"
 #include "admin/operations/overview.h"
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 
 namespace keelson::admin {
 

@@ -15,7 +15,7 @@
 #include "admin/cluster/cluster_json.h"
 #include "admin/cluster/peer_questions.h"
 #include "admin/requests/data_request.h"
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 
 namespace keelson::admin {
 

@@ -1,11 +1,13 @@
-// JsonBody: the JSON object in a request's body, field by field, and what is answered when it is
-// wrong: 400 invalid_body, naming the field. A field that nobody asks for is refused, so that a
-// misspelt one is never passed over.
+// Reads JSON objects field by field. JsonBody is the object in a request's body. It answers 400
+// invalid_body and names the field that is wrong. A field that nobody asks for is refused, so that
+// a misspelt one is never passed over.
 #pragma once
 
 #include <boost/json/fwd.hpp>
+#include <cstdint>
 #include <initializer_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -44,5 +46,17 @@ class JsonBody {
 
   std::unique_ptr<boost::json::object> object_;
 };
+
+// Members of a JSON object that came from another node or program. What is missing, or of another
+// type, reads as empty or 0.
+
+// Nothing when the text is no JSON, or no object.
+std::optional<boost::json::object> parse_object(std::string_view text,
+                                                std::size_t depth_limit = 32);
+
+std::string text_in(const boost::json::object& object, std::string_view name);
+// A negative number reads as 0.
+std::uint64_t number_in(const boost::json::object& object, std::string_view name);
+bool flag_in(const boost::json::object& object, std::string_view name);
 
 }  // namespace keelson::admin

@@ -1,5 +1,5 @@
 // Callers: who signed a request. Keys of the credentials file are root's; all others are looked up
-// in the store, where users and sessions are (records.h).
+// in the store, where users and sessions are (users.h).
 //
 // A node trusts what it has found for half a second. The admin API waits that out before it answers
 // a change, so the change binds every later request. While the store cannot be read, root goes on.
@@ -11,7 +11,7 @@
 #include <variant>
 
 #include "core/access/decision.h"
-#include "core/access/records.h"
+#include "core/access/users.h"
 #include "core/aws/credentials.h"
 #include "core/aws/service_store.h"
 #include "core/aws/sigv4.h"

@@ -6,7 +6,7 @@
 //      A session with a policy is not exempt.
 //   2. A session with a policy of its own may do only what that allows.
 //   3. One Allow is enough: a policy of the user, that of the bucket or queue, or an ACL. Root
-//      needs none. An Allow for the account grants nothing to its users (statement.cc).
+//      needs none. An Allow for the account grants nothing to its users (policy.cc).
 #pragma once
 
 #include <string>

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 
 namespace keelson::access {
 

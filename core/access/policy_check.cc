@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/access/records.h"
+#include "core/access/users.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
 

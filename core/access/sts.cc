@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 #include "core/access/majority_time.h"
 #include "core/access/policy_check.h"
 #include "core/access/users.h"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 
 namespace keelson::access {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/access/records.h"
+#include "core/access/users.h"
 
 namespace keelson::access {
 

@@ -1,6 +1,6 @@
 // Pages in a browser may use the listener, whatever site they come from (Cross-Origin Resource
 // Sharing), as those of AWS allow. For services without rules of their own: a bucket of S3 has
-// some. A node without keys refuses foreign pages before this (core/node/keyless_guard.h).
+// some. A node without keys refuses foreign pages before this (core/node/key_requirement.h).
 #pragma once
 
 #include <optional>

@@ -1,8 +1,8 @@
 // AWS Signature Version 4: verifying what clients signed, in the header or in a presigned query,
 // and signing as a client does. The signature covers method, path, query, the client's
-// SignedHeaders, and a hash of the payload. What differs between services is sigv4_rules.h: what S3
-// clients say of the payload is verified by the head alone, before the body is read, and that the
-// body is what they said is core/s3/wire/body.h.
+// SignedHeaders, and a hash of the payload. What differs between services is sigv4_canonical.h:
+// what S3 clients say of the payload is verified by the head alone, before the body is read, and
+// that the body is what they said is core/s3/wire/body.h.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@
 #include <variant>
 
 #include "core/aws/credentials.h"
-#include "core/aws/sigv4_rules.h"
+#include "core/aws/sigv4_canonical.h"
 #include "core/digest/digest.h"
 #include "core/http/http.h"
 #include "core/runtime/clock.h"
@@ -98,7 +98,7 @@ class SigV4Verifier {
  public:
   struct Options {
     std::string region = "us-east-1";  // Empty: whatever region the client signs for.
-    std::string service = "s3";        // Selects the row of sigv4_rules.h.
+    std::string service = "s3";        // Selects the row of sigv4_canonical.h.
   };
 
   // The references outlive this object; credentials may change between calls.

@@ -9,7 +9,7 @@
 #include "core/base/number.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
-#include "core/s3/buckets/resource_tags.h"
+#include "core/s3/buckets/tags.h"
 #include "core/s3/wire/api_table.h"
 #include "core/sqs/wire/protocols.h"
 

@@ -3,16 +3,152 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <optional>
+#include <set>
 
-#include "core/aws_faults/lagging_counts.h"
-#include "core/aws_faults/message_batches.h"
+#include "core/aws_faults/exchange.h"
 #include "core/aws_faults/replies.h"
 #include "core/aws_faults/resource_lists.h"
+#include "core/aws_faults/upstream.h"
 #include "core/base/check.h"
+#include "core/http/xml.h"
 
 namespace keelson::aws_faults {
 
+namespace {
+
 namespace json = boost::json;
+
+// Returns the ids of the entries that fail. A batch that the node will refuse has none.
+std::set<std::string> draw_failed_ids(Exchange& exchange, const std::vector<std::string>& ids) {
+  constexpr std::size_t kEntriesMax = 10;
+  const std::set<std::string> distinct(ids.begin(), ids.end());
+  const bool is_valid = !ids.empty() && ids.size() <= kEntriesMax &&
+                        distinct.size() == ids.size() && !distinct.contains("");
+  auto dice = is_valid ? exchange.draw(Fault::partial_batch) : std::nullopt;
+  if (!dice) return {};
+  const std::vector<bool> fails = dice->pick(ids.size(), ids.size(), exchange.call.is_on_fifo());
+  std::set<std::string> failed;
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (fails[i]) failed.insert(ids[i]);
+  }
+  return failed;
+}
+
+void strike_batch(Exchange& exchange, std::size_t failed, std::size_t count) {
+  CHECK(failed > 0 && failed <= count);
+  exchange.strike(Fault::partial_batch, say_share(failed, count) +
+                                            " entries were not done; the reply is a 200 that "
+                                            "lists them as Failed");
+}
+
+std::optional<api::HttpResponse> do_part_for_queue(Exchange& exchange, const Upstream& node) {
+  const Call& call = exchange.call;
+  json::object request = object_of(call.document);
+  const json::array entries = array_in(request, "Entries");
+  std::vector<std::string> ids;
+  for (const json::value& entry : entries) ids.push_back(text_in(entry, "Id"));
+  const std::set<std::string> failed_ids = draw_failed_ids(exchange, ids);
+  if (failed_ids.empty()) return std::nullopt;
+  json::array& rest = request["Entries"].emplace_array();
+  for (const json::value& entry : entries) {
+    if (!failed_ids.contains(text_in(entry, "Id"))) rest.push_back(entry);
+  }
+  // A batch for a queue that does not exist fails as a whole.
+  api::HttpResponse reply = rest.empty()
+                                ? node.ask(call, "GetQueueUrl", {{"QueueName", call.resource}})
+                                : node.ask(call, call.operation, request);
+  if (reply.status != 200) return in_protocol_of(call, std::move(reply));
+  json::object result = rest.empty() ? json::object() : object_of(reply.body);
+  json::array failed = array_in(result, "Failed");
+  for (const std::string& id : failed_ids) {
+    failed.push_back(json::object{{"Id", id},
+                                  {"SenderFault", false},
+                                  {"Code", "InternalError"},
+                                  {"Message", std::string(kTryAgainMessage)}});
+  }
+  result["Failed"] = std::move(failed);
+  strike_batch(exchange, failed_ids.size(), ids.size());
+  return result_reply(call, result);
+}
+
+std::string publish_batch_result(const std::string& node_reply,
+                                 const std::set<std::string>& failed_ids) {
+  api::XmlWriter xml("PublishBatchResponse", kSnsNamespace);
+  xml.begin("PublishBatchResult");
+  xml.begin("Successful");
+  const auto parsed = api::parse_xml(node_reply);
+  const api::XmlElement* const result = parsed ? parsed->find("PublishBatchResult") : nullptr;
+  if (const auto* const successful = result != nullptr ? result->find("Successful") : nullptr) {
+    for (const api::XmlElement& member : successful->children) {
+      xml.begin("member");
+      for (const api::XmlElement& field : member.children) xml.add(field.name, field.text);
+      xml.end();
+    }
+  }
+  xml.end();
+  xml.begin("Failed");
+  for (const std::string& id : failed_ids) {
+    xml.begin("member");
+    xml.add("Id", id);
+    xml.add("Code", "InternalError");
+    xml.add("Message", kTryAgainMessage);
+    xml.add("SenderFault", "false");
+    xml.end();
+  }
+  xml.end();
+  xml.end();
+  xml.begin("ResponseMetadata");
+  xml.add("RequestId", kRequestId);
+  xml.end();
+  return xml.finish();
+}
+
+// An entry is all parameters that begin with "PublishBatchRequestEntries.member.N.".
+std::optional<api::HttpResponse> do_part_for_topic(Exchange& exchange, const Upstream& node) {
+  const Call& call = exchange.call;
+  const auto prefix_of = [](std::size_t i) {
+    return "PublishBatchRequestEntries.member." + std::to_string(i + 1) + ".";
+  };
+  std::vector<std::string> ids;
+  while (!call.parameter(prefix_of(ids.size()) + "Id").empty()) {
+    ids.emplace_back(call.parameter(prefix_of(ids.size()) + "Id"));
+  }
+  const std::set<std::string> failed_ids = draw_failed_ids(exchange, ids);
+  if (failed_ids.empty()) return std::nullopt;
+  std::vector<api::QueryParameter> rest = call.parameters;
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    if (!failed_ids.contains(ids[i])) continue;
+    std::erase_if(rest, [&](const auto& each) { return each.name.starts_with(prefix_of(i)); });
+  }
+  // A batch for a topic that does not exist fails as a whole.
+  for (api::QueryParameter& each : rest) {
+    if (each.name == "Action" && failed_ids.size() == ids.size()) each.value = "GetTopicAttributes";
+  }
+  api::HttpRequest request = call.http;
+  request.method = "POST";
+  request.query.clear();
+  request.body = encode_parameters(rest);
+  remove_headers(request, {"content-"});
+  request.headers.add("Content-Type", "application/x-www-form-urlencoded");
+  api::HttpResponse reply = node.send(request);
+  if (reply.status != 200) return reply;
+  reply.body = publish_batch_result(reply.body, failed_ids);
+  strike_batch(exchange, failed_ids.size(), ids.size());
+  return reply;
+}
+
+// Fails some entries of a batch of SQS or SNS. In a FIFO batch they are the last ones, so that no
+// message overtakes another.
+// Returns nothing, and has done nothing, if the call is no batch or the fault spares it. Suspends.
+std::optional<api::HttpResponse> do_part_of_message_batch(Exchange& exchange,
+                                                          const Upstream& node) {
+  if (!exchange.call.operation.ends_with("Batch")) return std::nullopt;
+  return exchange.call.service == Service::sns ? do_part_for_topic(exchange, node)
+                                               : do_part_for_queue(exchange, node);
+}
+
+}  // namespace
 
 namespace {
 
@@ -213,6 +349,106 @@ std::optional<api::HttpResponse> QueueFaults::delay_message(Exchange& exchange) 
                                         " s late, so later ones overtake it");
   }
   return in_protocol_of(call, std::move(reply));
+}
+
+// Tested by the scenario aws_referee.
+
+namespace {
+
+// The reference of GetQueueAttributes gives the counts a minute to settle.
+constexpr std::chrono::milliseconds kCountsSettleWithin = std::chrono::seconds(60);
+// The node looks at every message to count them.
+constexpr Duration kPauseBetweenSamples = std::chrono::seconds(5);
+
+api::HttpResponse ask_attribute(const Upstream& node, const Call& call, const char* name) {
+  json::object request;
+  request["QueueUrl"] = call.resource;
+  request["AttributeNames"].emplace_array().emplace_back(name);
+  return node.ask(call, "GetQueueAttributes", request);
+}
+
+}  // namespace
+
+void LaggingCounts::remember(const Call& call) {
+  const Instant now = clock_.now();
+  const std::deque<Sample>& samples = recent_history(call.resource).samples;
+  if (!samples.empty() && now - samples.back().at < kPauseBetweenSamples) return;
+  Counts counts = counts_in(ask_attribute(node_, call, "All"));
+  if (!counts.empty()) queues_[call.resource].samples.push_back({now, std::move(counts)});
+}
+
+api::HttpResponse LaggingCounts::get_attributes(Exchange& exchange) {
+  const Call& call = exchange.call;
+  api::HttpResponse reply = node_.ask(call, call.operation, object_of(call.document));
+  const Counts current = counts_in(reply);
+  if (current.empty()) return in_protocol_of(call, std::move(reply));
+  History& history = recent_history(call.resource);
+  // A program that polls must not fill the history.
+  std::erase_if(history.samples, [&](const Sample& each) { return each.counts == current; });
+  history.samples.push_back({clock_.now(), current});
+  Counts shown = current;
+  for (auto& [name, count] : shown) count = history.reported.try_emplace(name, "0").first->second;
+  const bool lags = shown != current && exchange.draw(Fault::old_read);
+  shown = lags ? recent_counts_like(call, shown) : draw_sample(exchange, current);
+  if (shown == current || shown.empty()) {
+    for (const auto& [name, count] : current) queues_[call.resource].reported[name] = count;
+    return in_protocol_of(call, std::move(reply));
+  }
+  json::object result = object_of(reply.body);
+  for (const auto& [name, count] : shown) result["Attributes"].as_object()[name] = count;
+  exchange.strike(Fault::old_read, "the numbers of messages are those of an earlier moment");
+  return result_reply(call, result);
+}
+
+LaggingCounts::Counts LaggingCounts::counts_in(const api::HttpResponse& reply) {
+  const json::value result = object_of(reply.body);
+  Counts counts;
+  for (const auto& attribute : object_in(result, "Attributes")) {
+    if (!attribute.key().starts_with("ApproximateNumberOf")) continue;
+    counts[attribute.key_c_str()] = std::string(attribute.value().as_string());
+  }
+  return counts;
+}
+
+LaggingCounts::History& LaggingCounts::recent_history(const std::string& queue) {
+  History& history = queues_[queue];
+  while (!history.samples.empty() &&
+         clock_.now() - history.samples.front().at >= kCountsSettleWithin) {
+    history.samples.pop_front();
+  }
+  return history;
+}
+
+LaggingCounts::Counts LaggingCounts::draw_sample(Exchange& exchange, const Counts& current) {
+  std::vector<Counts> others;
+  for (Sample sample : recent_history(exchange.call.resource).samples) {
+    std::erase_if(sample.counts, [&](const auto& each) { return !current.contains(each.first); });
+    if (sample.counts.size() == current.size() && sample.counts != current)
+      others.push_back(std::move(sample.counts));
+  }
+  auto dice = others.empty() ? std::nullopt : exchange.draw(Fault::old_read, "-sample");
+  return dice ? others[dice->roll(others.size())] : current;
+}
+
+LaggingCounts::Counts LaggingCounts::recent_counts_like(const Call& call, Counts wanted) {
+  const std::int64_t created_ms = 1000 * attribute_of_queue(node_, call, "CreatedTimestamp");
+  // Every count that was ever reported of a new queue is recent, and so is 0.
+  if (clock_.wall_ms() - created_ms < kCountsSettleWithin.count()) return wanted;
+  const std::deque<Sample>& samples = recent_history(call.resource).samples;
+  for (auto& [name, count] : wanted) {
+    std::vector<std::string> recent;
+    for (const Sample& sample : samples) {
+      if (sample.counts.contains(name)) recent.push_back(sample.counts.at(name));
+    }
+    if (recent.empty()) return {};  // The queue has just been deleted.
+    if (std::ranges::count(recent, count) == 0) count = recent.front();
+  }
+  return wanted;
+}
+
+std::int64_t attribute_of_queue(const Upstream& node, const Call& call, const char* name) {
+  const api::HttpResponse reply = ask_attribute(node, call, name);
+  return number_in(object_in(object_of(reply.body), "Attributes"), name, -1);
 }
 
 }  // namespace keelson::aws_faults

@@ -5,7 +5,6 @@
 #include <map>
 
 #include "core/aws_faults/item_history.h"
-#include "core/aws_faults/lagging_counts.h"
 #include "core/aws_faults/queue_faults.h"
 #include "core/aws_faults/transitions.h"
 

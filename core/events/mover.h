@@ -12,6 +12,8 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <string>
+#include <string_view>
 
 #include "core/aws/job_health.h"
 #include "core/http/metrics.h"
@@ -77,5 +79,10 @@ class Mover : public kv::WriteListener {
   JobHealth health_;
   TaskGroup fibers_;
 };
+
+// The JSON message that programs receive for an event, in the format of AWS.
+// `version` is that of the event's row, which is also that of the change.
+std::string event_message(std::string_view region, std::string_view bucket,
+                          const s3::EventRecord& event, kv::Timestamp version);
 
 }  // namespace keelson::api::events

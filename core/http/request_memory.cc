@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/http/spool.h"
+#include "core/http/client_buffer.h"
 
 namespace keelson::api {
 

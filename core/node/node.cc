@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "core/http/client_buffer.h"
 #include "core/http/request_memory.h"
-#include "core/http/spool.h"
 #include "core/node/assembly/node_calls.h"
 #include "core/node/assembly/node_directory.h"
 #include "core/node/assembly/node_repairs.h"

@@ -6,7 +6,7 @@
 #include "core/placement/checked_file.h"
 #include "core/runtime/bad_sectors.h"
 #include "core/storage/data_directory.h"
-#include "core/storage/outline_files.h"
+#include "core/storage/wal_outline.h"
 
 namespace keelson {
 

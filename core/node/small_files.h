@@ -1,5 +1,5 @@
 // Second copies of the small files without which a node does not start: IDENTITY, GROUPS and SHAPE.
-// They lie in the folder of core/storage/outline_files.h.
+// They lie in the folder of core/storage/wal_outline.h.
 //
 // A file that is whole always counts, because releases up to 0.7.0 change it without its copy.
 #pragma once

@@ -6,14 +6,14 @@
 //   3   joint configurations, and TimeoutNow: what a peer of an older one could not read.
 //   4   commands that change the shard map and move shards (core/kv/shard_map.h).
 //   5   frames between nodes that share a secret are sealed by GMAC (core/transport/frame.h); the
-//       blobs of S3 may have several owners (core/s3/store/sharing.h).
+//       blobs of S3 may have several owners (core/s3/store/blobs.h).
 //   6   buckets of S3 may have settings that every node must heed: versions, locks, rules, policies
 //       (core/s3/store/versions.h).
 //   7   tables may have streams, buckets may send events, and queues may have policies; each group
 //       has its own ceiling, shards are copied while they are served, and a planner places groups.
 //   8   a body that is too large for one frame travels in parts (core/transport/parts.h).
 //   9   a shard that moves may have rows whose values are lost (core/kv/lost_value.h).
-//   10  each change of a bucket's policy rewrites its record (core/s3/access/rule_guard.h).
+//   10  each change of a bucket's policy rewrites its record (core/s3/cached_rules.cc).
 //   11  nodes tell each other how far their logs have come (core/transport/peer_marks.h), and
 //       what their clocks say (core/transport/majority_clock.h).
 //

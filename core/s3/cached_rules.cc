@@ -1,13 +1,74 @@
 // The adapter's path for requests that are judged by cached rules. No refusal rests on the cache
 // alone: the rules are read for it, or confirmed. Tested by tests/core/s3/cached_rules_test.cc.
+#include <optional>
+#include <string_view>
 #include <utility>
+#include <vector>
 
-#include "core/s3/access/rule_guard.h"
+#include "core/aws/service_store.h"
+#include "core/kv/store.h"
 #include "core/s3/s3_adapter.h"
+#include "core/s3/store/bucket_keys.h"
 
 namespace keelson::api::s3 {
 
+// RuleGuard: the store for one request that was judged by cached rules.
+//
+// Every change of a bucket's rules gives its record a new version. So the guard compares that
+// version when the request reads the record. Until it has held once, it is a condition of each
+// write. So the rules need no quorum round of their own. If the version is another, the call fails
+// and changes nothing, and the adapter judges the request again.
+class RuleGuard : public kv::Store {
+ public:
+  using Values = std::vector<std::optional<kv::VersionedValue>>;
+
+  // `store` outlives this object.
+  RuleGuard(kv::Store& store, std::string_view bucket, std::uint64_t version);
+
+  // Guards the bucket that a copy reads from, too.
+  void add_source(std::string_view bucket, std::uint64_t version);
+  // Keeps the rows that are read together with the bucket's record, for kept_rows().
+  void keep_rows() { keeps_rows_ = true; }
+  const Values& kept_rows() const { return kept_rows_; }
+
+  // True if nothing was written, and the answer rests on rules that are outdated or were never
+  // compared. A failure of the store is an answer by itself.
+  bool must_judge_again() const { return !may_have_written_ && (is_outdated_ || !is_settled_); }
+  bool is_confirmed() const { return is_confirmed_; }
+
+  Result<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) override;
+  Result<Values> get(std::vector<Bytes> keys, Deadline deadline) override;
+  Result<kv::ScanReply> scan(kv::ScanRequest request, Deadline deadline) override {
+    return store_.scan(std::move(request), deadline);
+  }
+  kv::Timestamp now() override { return store_.now(); }
+  void set_write_listener(kv::WriteListener* listener) override {
+    store_.set_write_listener(listener);
+  }
+  bool hears_of(BytesView key) const override { return store_.hears_of(key); }
+
+ private:
+  struct Record {
+    Bytes key;
+    std::uint64_t version = 0;
+  };
+
+  Error outdated();
+
+  kv::Store& store_;
+  const Record own_;
+  Record source_;  // Its key is empty unless the request is a copy.
+  bool keeps_rows_ = false;
+  Values kept_rows_;
+  bool is_confirmed_ = false;  // The own record had its version at a moment of this request.
+  bool is_settled_ = false;    // It was compared, or the store has failed.
+  bool is_outdated_ = false;
+  bool may_have_written_ = false;
+};
+
 namespace {
+
+// Tested by tests/core/s3/cached_rules_test.cc, and by the storm's part s3_permissions.
 
 // These operations read the object's rows together with the bucket's record, and change nothing.
 bool reads_object(Operation operation) {
@@ -33,6 +94,58 @@ bool reads_object(Operation operation) {
 }
 
 }  // namespace
+
+RuleGuard::RuleGuard(kv::Store& store, std::string_view bucket, std::uint64_t version)
+    : store_(store), own_{bucket_record_key(bucket), version} {}
+
+void RuleGuard::add_source(std::string_view bucket, std::uint64_t version) {
+  source_ = {bucket_record_key(bucket), version};
+}
+
+Error RuleGuard::outdated() {
+  is_outdated_ = true;
+  return {ErrorCode::unavailable, "the bucket's settings have changed just now"};
+}
+
+// An operation that reads a bucket's record asks for it first.
+Result<RuleGuard::Values> RuleGuard::get(std::vector<Bytes> keys, Deadline deadline) {
+  const bool is_own = !keys.empty() && keys.front() == own_.key;
+  const bool is_source = !keys.empty() && keys.front() == source_.key;
+  Result<Values> found = store_.get(std::move(keys), deadline);
+  // A damaged row would show that its object exists, so that failure settles nothing.
+  if (!found && failure_of(StoreCall::read, found.error()).kind != StoreFailure::Kind::damaged) {
+    is_settled_ = true;
+  }
+  if (!found || (!is_own && !is_source) || (is_confirmed_ && may_have_written_)) return found;
+  const std::uint64_t version = found->front() ? found->front()->version : 0;
+  if (is_source && version != source_.version) return outdated();
+  if (!is_own) return found;
+  if (version != own_.version) return outdated();
+  is_confirmed_ = is_settled_ = true;
+  if (keeps_rows_ && found->size() > 1) kept_rows_.assign(found->begin() + 1, found->end());
+  return found;
+}
+
+Result<kv::BatchOutcome> RuleGuard::execute(kv::Batch batch, Deadline deadline) {
+  std::vector<kv::Condition>& conditions = batch.conditions;
+  const bool is_guarded = !is_confirmed_;
+  // A plain put has this very condition already.
+  const bool has_it = !conditions.empty() && conditions[0].key == own_.key &&
+                      conditions[0].kind == kv::Condition::Kind::version_is &&
+                      conditions[0].version == own_.version;
+  const bool adds = is_guarded && !has_it;
+  if (adds) conditions.insert(conditions.begin(), version_is(own_.key, own_.version));
+  Result<kv::BatchOutcome> outcome = store_.execute(std::move(batch), deadline);
+  is_settled_ = true;
+  if (!outcome || outcome->applied) {
+    may_have_written_ = true;
+    is_confirmed_ = is_confirmed_ || outcome.has_value();
+    return outcome;
+  }
+  if (is_guarded && outcome->failed_condition == 0) return outdated();
+  if (adds) --outcome->failed_condition;
+  return outcome;
+}
 
 // Guarded has the operations of one request. A streamed answer still uses them, so it owns them.
 struct S3Adapter::Guarded : BodySource {

@@ -3,12 +3,12 @@
 #pragma once
 
 #include "core/s3/jobs/janitor.h"
-#include "core/s3/objects/attributes.h"
 #include "core/s3/objects/deletes.h"
 #include "core/s3/objects/form_post.h"
 #include "core/s3/objects/long_answer.h"
+#include "core/s3/objects/objects.h"
 #include "core/s3/s3_adapter.h"
-#include "core/s3/store/sharing.h"
+#include "core/s3/store/blobs.h"
 #include "core/s3/wire/body.h"
 #include "core/s3/wire/form.h"
 #include "core/s3/wire/page.h"

@@ -30,7 +30,7 @@ Answer set_subscription_attributes(const Context& context, const Call& call);
 Answer publish(const Context& context, const Call& call);
 Answer publish_batch(const Context& context, const Call& call);
 
-// permissions.cc
+// The permissions, in topics.cc
 Answer add_permission(const Context& context, const Call& call);
 Answer remove_permission(const Context& context, const Call& call);
 

@@ -8,8 +8,7 @@
 #include "core/http/http.h"
 #include "core/http/json.h"
 #include "core/sqs/store/queue_policy.h"
-#include "core/sqs/wire/documents.h"
-#include "core/sqs/wire/values.h"
+#include "core/sqs/wire/members.h"
 
 namespace keelson::api::sns {
 

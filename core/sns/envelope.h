@@ -1,4 +1,5 @@
-// A publication, and the JSON envelope in which a queue gets each of its messages.
+// A publication: how a request states it, and the JSON envelope in which a queue gets each of its
+// messages.
 #pragma once
 
 #include <string>
@@ -30,5 +31,15 @@ Publication new_publication(const Context& context, Topic topic);
 // parsers that require it, and proves nothing.
 std::string envelope_of(const Publication& publication, const Notification& notification,
                         const std::string& subscription_id);
+
+// Reads and checks one message of Publish or PublishBatch.
+
+// `path` names the entry in error messages, and is empty for Publish. The message gets no id yet.
+// Errors: InvalidParameter, ParameterValueInvalid, ValidationError.
+Outcome<Notification> parse_notification(const Topic& topic, const sqs::Members& entry,
+                                         const std::string& path);
+
+// Returns the bytes that count towards the topic's MaximumMessageSize.
+std::size_t published_bytes(const sqs::Members& entry, const Notification& notification);
 
 }  // namespace keelson::api::sns

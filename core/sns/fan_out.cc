@@ -8,7 +8,7 @@
 #include "core/runtime/knob.h"
 #include "core/sqs/store/delivery.h"
 #include "core/sqs/store/queue_keys.h"
-#include "core/sqs/store/rights.h"
+#include "core/sqs/store/queue_policy.h"
 
 namespace keelson::api::sns {
 

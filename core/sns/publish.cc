@@ -13,12 +13,12 @@
 #include "core/digest/digest.h"
 #include "core/sns/actions.h"
 #include "core/sns/attributes.h"
+#include "core/sns/envelope.h"
 #include "core/sns/fan_out.h"
-#include "core/sns/notification.h"
 #include "core/sqs/operations/sends.h"
 #include "core/sqs/store/delivery.h"
 #include "core/sqs/store/queue_keys.h"
-#include "core/sqs/wire/values.h"
+#include "core/sqs/wire/members.h"
 
 namespace keelson::api::sns {
 

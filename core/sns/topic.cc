@@ -10,8 +10,8 @@
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
 #include "core/sqs/store/queue_keys.h"
-#include "core/sqs/store/rights.h"
-#include "core/sqs/wire/documents.h"
+#include "core/sqs/store/queue_policy.h"
+#include "core/sqs/wire/members.h"
 
 namespace keelson::api::sns {
 

@@ -5,7 +5,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 #include "core/aws/content_encoding.h"
 #include "core/aws/page_access.h"
 #include "core/aws/service_of_request.h"
@@ -13,7 +13,7 @@
 #include "core/http/xml.h"
 #include "core/sqs/operations/actions.h"
 #include "core/sqs/operations/receives.h"
-#include "core/sqs/store/rights.h"
+#include "core/sqs/store/queue_policy.h"
 #include "core/sqs/wire/accounts.h"
 #include "core/sqs/wire/protocols.h"
 

@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/storage/outline_files.h"
 #include "core/storage/wal_format.h"
+#include "core/storage/wal_outline.h"
 #include "core/storage/wal_recovery.h"
 #include "core/storage/wal_turn.h"
 

@@ -247,7 +247,7 @@ class Wal {
   Result<void> preallocate();
   Result<void> preallocate_in_turn();
 
-  // --- the scrub (wal_scrub.cc) ---
+  // --- the scrub (wal_upkeep.cc) ---
   Result<std::uint64_t> check_some(EntryPlace from, std::uint64_t end);
 
   Env& env_;

@@ -7,8 +7,8 @@
 #include <optional>
 #include <set>
 
-#include "core/storage/outline_files.h"
 #include "core/storage/wal.h"
+#include "core/storage/wal_outline.h"
 
 namespace keelson::storage {
 

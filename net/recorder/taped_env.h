@@ -1,11 +1,47 @@
-// TapedEnv: the Env of a node whose calls are on a tape, whether they are recorded or replayed.
+// TapedEnv: the Env of a node whose calls are on a tape, whether they are recorded or replayed. Its
+// disk and its network are here too.
 #pragma once
 
+#include "core/runtime/disk.h"
 #include "core/runtime/env.h"
-#include "net/recorder/taped_disk.h"
-#include "net/recorder/taped_network.h"
+#include "core/runtime/network.h"
+#include "net/recorder/tape.h"
 
 namespace keelson::recorder {
+
+// The seam's network on a tape: asked of the world, or answered by a recording.
+class TapedNetwork final : public Network {
+ public:
+  // `real` is null while a recording is played. Both outlive this object and all that comes of it.
+  TapedNetwork(Tape& tape, Network* real) : tape_(tape), real_(real) {}
+
+  Result<std::unique_ptr<Listener>> listen(const Address& address) override;
+  Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline) override;
+
+ private:
+  Tape& tape_;
+  Network* const real_;
+};
+
+// The seam's disk on a tape: asked of the world, or answered by a recording.
+class TapedDisk final : public Disk {
+ public:
+  // `real` is null while a recording is played. Both outlive this object and its files.
+  TapedDisk(Tape& tape, Disk* real) : tape_(tape), real_(real) {}
+
+  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode,
+                                     Deadline deadline) override;
+  Result<void> rename(const std::string& from, const std::string& to, Deadline deadline) override;
+  Result<void> remove(const std::string& path, Deadline deadline) override;
+  Result<void> create_directory(const std::string& path, Deadline deadline) override;
+  Result<std::vector<std::string>> list(const std::string& path, Deadline deadline) override;
+  Result<void> sync_directory(const std::string& path, Deadline deadline) override;
+  Result<std::uint64_t> free_bytes() override;
+
+ private:
+  Tape& tape_;
+  Disk* const real_;
+};
 
 // What is behind the tape.
 struct Behind {

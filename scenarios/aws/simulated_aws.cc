@@ -1,15 +1,26 @@
 // Tested by tests/scenarios/aws and the scenario aws_promises.
+// Tested by tests/scenarios/aws/test_reaching_it.py.
 #include "scenarios/aws/simulated_aws.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <map>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "core/aws/region.h"
+#include "core/aws_faults/upstream.h"
 #include "core/base/check.h"
-#include "scenarios/aws/memory_network.h"
-#include "scenarios/aws/region_nodes.h"
+#include "core/node/node.h"
+#include "core/runtime/env.h"
+#include "core/runtime/network.h"
+#include "core/runtime/scheduler.h"
+#include "core/runtime/sync.h"
+#include "core/runtime/task_group.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
 #include "sim/stream_table.h"
@@ -47,6 +58,246 @@ std::uint64_t bound_without_delay(aws_faults::Fault fault, std::uint64_t bound) 
   using aws_faults::Fault;
   if (fault == Fault::unconfirmed) return 1 + aws_faults::Dice::kFirstWithoutReply;
   return fault == Fault::slow || fault == Fault::stalled_body ? 1 : bound;
+}
+
+// MemoryNetwork: streams between the fibers of one process. They have no delay and no limit, and
+// are not in the trace, so no fault of the world's network reaches them.
+// It outlives its listeners. Port 0 is a port like any other.
+class MemoryNetwork : public Network {
+ public:
+  explicit MemoryNetwork(Scheduler& scheduler) : scheduler_(scheduler) {}
+
+  Result<std::unique_ptr<Listener>> listen(const Address& address) override;
+  Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline) override;
+
+ private:
+  class Port;
+
+  Scheduler& scheduler_;
+  std::map<Address, Port*> ports_;
+};
+
+// Tested by every run with a simulated AWS.
+
+// One direction of a stream.
+struct MemoryPipe {
+  explicit MemoryPipe(Scheduler& scheduler) : changed(scheduler) {}
+
+  void close() {
+    is_closed = true;
+    changed.notify_all();
+  }
+
+  Bytes bytes;
+  std::size_t read = 0;
+  bool is_closed = false;
+  WaitQueue changed;
+};
+
+// A reset looks like the end of the stream.
+class MemoryConnection : public Connection {
+ public:
+  MemoryConnection(std::shared_ptr<MemoryPipe> in, std::shared_ptr<MemoryPipe> out)
+      : in_(std::move(in)), out_(std::move(out)) {}
+  ~MemoryConnection() override {
+    in_->close();
+    out_->close();
+  }
+
+  Result<std::size_t> read(std::span<char> into, Deadline deadline) override {
+    while (in_->read == in_->bytes.size() && !in_->is_closed) {
+      if (!in_->changed.wait(deadline)) return Error{ErrorCode::timed_out, "nothing was sent"};
+    }
+    const std::size_t count = in_->bytes.copy(into.data(), into.size(), in_->read);
+    in_->read += count;
+    return count;
+  }
+  Result<void> write(BytesView bytes, Deadline) override {
+    if (out_->is_closed) return Error{ErrorCode::connection_lost, "the stream is closed"};
+    out_->bytes += bytes;
+    out_->changed.notify_all();
+    return {};
+  }
+  void shutdown_write() override { out_->close(); }
+  void reset() override {
+    in_->close();
+    out_->close();
+  }
+  void set_on_break(std::function<void()>) override {}
+  Address peer() const override { return "127.0.0.1:1"; }
+
+ private:
+  const std::shared_ptr<MemoryPipe> in_;
+  const std::shared_ptr<MemoryPipe> out_;
+};
+
+class MemoryNetwork::Port : public Listener {
+ public:
+  Port(MemoryNetwork& network, Address address)
+      : waiting(network.scheduler_, SIZE_MAX), network_(network), address_(std::move(address)) {
+    network_.ports_[address_] = this;
+  }
+  ~Port() override { network_.ports_.erase(address_); }
+
+  Result<std::unique_ptr<Connection>> accept(Deadline deadline) override {
+    auto connection = waiting.pop(deadline);
+    if (!connection) return Error{ErrorCode::timed_out, "no client has connected"};
+    return *std::move(connection);
+  }
+  Address address() const override { return address_; }
+
+  Queue<std::unique_ptr<Connection>> waiting;
+
+ private:
+  MemoryNetwork& network_;
+  const Address address_;
+};
+
+Result<std::unique_ptr<Listener>> MemoryNetwork::listen(const Address& address) {
+  if (ports_.contains(address)) return Error{ErrorCode::unavailable, address + " is in use"};
+  return std::unique_ptr<Listener>(std::make_unique<Port>(*this, address));
+}
+
+Result<std::unique_ptr<Connection>> MemoryNetwork::connect(const Address& address, Deadline) {
+  const auto port = ports_.find(address);
+  if (port == ports_.end()) return Error{ErrorCode::unavailable, "nothing listens at " + address};
+  const auto there = std::make_shared<MemoryPipe>(scheduler_);
+  const auto back = std::make_shared<MemoryPipe>(scheduler_);
+  const bool is_queued =
+      port->second->waiting.try_push(std::make_unique<MemoryConnection>(there, back));
+  CHECK(is_queued);
+  return std::unique_ptr<Connection>(std::make_unique<MemoryConnection>(back, there));
+}
+
+// RegionNodes: the nodes behind the fault layer. Each is a cluster of its own.
+class RegionNodes {
+ public:
+  struct Options {
+    std::vector<std::string> s3_domains;
+    std::size_t s3_part_bytes_min;
+    raft::RaftObserver* observer;  // It watches the first node, and may be null.
+  };
+
+  // `env` outlives this object.
+  RegionNodes(Env& env, Options options)
+      : env_(env), options_(std::move(options)), fibers_(env.scheduler) {}
+
+  // Starts the region's node unless it runs, and suspends until it serves. The first node's region
+  // is the empty text. A node that cannot start ends the process.
+  Address address_of(const std::string& region);
+
+ private:
+  struct Started {
+    explicit Started(Scheduler& scheduler) : serves(scheduler) {}
+
+    Address address;
+    Event serves;
+  };
+
+  void run_node(const std::string& region, std::size_t number);
+
+  Env& env_;
+  const Options options_;
+  std::map<std::string, Started> nodes_;
+  TaskGroup fibers_;
+};
+
+// One folder of a disk.
+class FolderDisk : public Disk {
+ public:
+  FolderDisk(Disk& disk, std::string folder) : disk_(disk), folder_(std::move(folder)) {}
+
+  Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode,
+                                     Deadline deadline) override {
+    return disk_.open(whole(path), mode, deadline);
+  }
+  Result<void> rename(const std::string& from, const std::string& to, Deadline deadline) override {
+    return disk_.rename(whole(from), whole(to), deadline);
+  }
+  Result<void> remove(const std::string& path, Deadline deadline) override {
+    return disk_.remove(whole(path), deadline);
+  }
+  Result<void> create_directory(const std::string& path, Deadline deadline) override {
+    return disk_.create_directory(whole(path), deadline);
+  }
+  Result<std::vector<std::string>> list(const std::string& path, Deadline deadline) override {
+    return disk_.list(whole(path), deadline);
+  }
+  Result<void> sync_directory(const std::string& path, Deadline deadline) override {
+    return disk_.sync_directory(whole(path), deadline);
+  }
+  Result<std::uint64_t> free_bytes() override { return disk_.free_bytes(); }
+
+ private:
+  std::string whole(const std::string& path) const {
+    return path.empty() ? folder_ : folder_ + "/" + path;
+  }
+
+  Disk& disk_;
+  const std::string folder_;
+};
+
+NodeConfig lone_node_config(const RegionNodes::Options& options, const std::string& host) {
+  NodeConfig config;
+  config.node_id = NodeId(1);
+  config.cluster_id = "aws";
+  config.bootstrap = true;
+  config.bootstrap_wait = Duration::zero();
+  config.raft_listen = host + ":7000";
+  config.peers = {{config.node_id, config.raft_listen}};
+  config.s3_listen = host + ":9000";
+  config.dynamodb_listen = host + ":9001";
+  config.sqs_listen = host + ":9002";
+  config.shared_listen = host + ":4566";
+  config.allowed_origins = {"*"};  // AWS serves every page, and sandboxes none.
+  config.sandboxing = Sandboxing::nowhere;
+  config.region = api::kAnyRegion;
+  config.s3_domains = options.s3_domains;
+  config.s3_part_bytes_min = options.s3_part_bytes_min;
+  config.encrypted_at_rest = true;  // Clients may then ask for server-side encryption.
+  config.connections_max = 1 << 16;
+  config.scrub_interval = Duration::zero();
+  config.wal_preallocate_bytes = 4 << 10;
+  // A lone node has no peer to notice, and rare ticks make idle time cheap.
+  config.heartbeat_interval = 500ms;
+  config.election_timeout = 1s;
+  return config;
+}
+
+void wait_until_it_serves(Env& env, const Address& address) {
+  const aws_faults::Upstream node(env.network, address);
+  api::HttpRequest list_buckets;
+  list_buckets.method = "GET";
+  list_buckets.set_target("/");
+  list_buckets.headers.add("Host", address);
+  while (node.send(list_buckets).status != 200) env.scheduler.sleep_for(10ms);
+}
+
+Address RegionNodes::address_of(const std::string& region) {
+  const auto [node, is_new] = nodes_.try_emplace(region, env_.scheduler);
+  // The caller's fiber is killed if its client gives up, so the node has another one.
+  if (is_new)
+    fibers_.spawn("node", [this, region, number = nodes_.size()] { run_node(region, number); });
+  (void)node->second.serves.wait(Deadline::never());
+  return node->second.address;
+}
+
+void RegionNodes::run_node(const std::string& region, std::size_t number) {
+  FolderDisk folder(env_.disk, fmt::format("region-{}", number));
+  if (!region.empty()) CHECK(folder.create_directory("", Deadline::never()).has_value());
+  Env env{env_.clock,   env_.network,        region.empty() ? env_.disk : folder,
+          env_.random,  env_.scheduler,      env_.workers,
+          env_.process, env_.stop_requested, env_.log,
+          env_.marks};
+  Node node(env, lone_node_config(options_, fmt::format("127.0.{}.{}", number / 256, number % 256)),
+            region.empty() ? options_.observer : nullptr);
+  if (const Result<bool> started = node.start(); !started)
+    env.process.fail_stop(started.error().message);
+  Started& entry = nodes_.at(region);
+  entry.address = node.config().shared_listen;
+  wait_until_it_serves(env, entry.address);
+  entry.serves.set();
+  (void)env.stop_requested.wait(Deadline::never());
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <boost/json.hpp>
 
 #include "scenarios/checker/anomaly_list.h"
-#include "scenarios/checker/model_checker.h"
+#include "scenarios/checker/history_checker.h"
 
 namespace keelson::checker {
 

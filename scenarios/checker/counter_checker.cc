@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "scenarios/checker/anomaly_list.h"
-#include "scenarios/checker/model_checker.h"
+#include "scenarios/checker/history_checker.h"
 
 namespace keelson::checker {
 

@@ -6,15 +6,128 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
+#include <cstddef>
+#include <cstdint>
 #include <map>
+#include <string>
+#include <vector>
 
 #include "scenarios/checker/anomaly_list.h"
-#include "scenarios/checker/model_checker.h"
-#include "scenarios/checker/set_history.h"
+#include "scenarios/checker/history_checker.h"
+#include "scenarios/checker/reading/event_reader.h"
+#include "scenarios/checker/reading/value_numbers.h"
 
 namespace keelson::checker {
 
 namespace {
+
+// An event, by its position and its line.
+struct Moment {
+  std::size_t position = kNone;  // kNone if it never happened.
+  std::size_t line = 0;
+};
+
+struct SetElement {
+  Moment added;         // The first invocation of an add that did not fail.
+  Moment acknowledged;  // The first completion of an add that succeeded.
+  Moment read;          // The first completion of a read that returned it.
+  std::size_t failed_line = 0;
+};
+
+struct SetRead {
+  std::size_t invoked = 0;  // A position.
+  Moment completed;
+  std::vector<std::uint32_t> elements;  // Sorted.
+  bool is_called_final = false;         // The operation is "final-read".
+  std::size_t final_phase = 0;          // As in Event.
+  std::string replica;                  // As in Event.
+
+  bool has(std::uint32_t element) const;
+};
+
+// SetHistory: the adds and reads of a set that only grows, with its elements numbered.
+class SetHistory {
+ public:
+  Result<void> invoke(const Event& event);
+  Result<void> complete(const Event& event);
+
+  const std::vector<SetElement>& elements() const { return elements_; }
+  // Returns the reads that succeeded, in the order of their completions.
+  const std::vector<SetRead>& reads() const { return reads_; }
+  // Returns the last position at which an add was invoked or acknowledged.
+  std::size_t last_add() const { return last_add_; }
+  std::string text(std::uint32_t element) const { return numbers_.text(element); }
+
+ private:
+  std::uint32_t number_of(const boost::json::value& value);
+  Result<void> complete_read(const Event& event);
+
+  ValueNumbers numbers_;
+  std::vector<SetElement> elements_;
+  std::vector<SetRead> reads_;
+  std::size_t last_add_ = 0;
+};
+
+void keep_first(Moment& first, std::size_t position, std::size_t line) {
+  if (position < first.position) first = {.position = position, .line = line};
+}
+
+bool SetRead::has(std::uint32_t element) const {
+  return std::binary_search(elements.begin(), elements.end(), element);
+}
+
+Result<void> SetHistory::invoke(const Event& event) {
+  if (event.op == "read" || event.op == "final-read") return {};
+  if (event.op != "add") return unknown_operation(event, "add, read");
+  if (event.value.is_null()) return bad_record("add needs a \"value\" other than null");
+  last_add_ = event.position;
+  return {};
+}
+
+Result<void> SetHistory::complete(const Event& event) {
+  if (event.op != "add")
+    return event.outcome == Outcome::ok ? complete_read(event) : Result<void>();
+  const std::uint32_t number = number_of(event.argument);
+  SetElement& element = elements_[number];
+  if (event.outcome == Outcome::fail) {
+    element.failed_line = event.line;
+    return {};
+  }
+  keep_first(element.added, event.invoked_position, event.invoked_line);
+  if (event.outcome == Outcome::ok) {
+    keep_first(element.acknowledged, event.position, event.line);
+    last_add_ = event.position;
+  }
+  return {};
+}
+
+std::uint32_t SetHistory::number_of(const boost::json::value& value) {
+  const std::uint32_t number = numbers_.number_of(value);
+  elements_.resize(numbers_.size());
+  return number;
+}
+
+Result<void> SetHistory::complete_read(const Event& event) {
+  const bool is_empty = event.value.is_null() && event.is_jepsen;
+  if (!is_empty && !event.value.is_array()) {
+    return bad_record("a read of a set should return a list, not " + short_text_of(event.value));
+  }
+  reads_.push_back({.invoked = event.invoked_position,
+                    .completed = {.position = event.position, .line = event.line},
+                    .elements = {},
+                    .is_called_final = event.op == "final-read",
+                    .final_phase = event.final_phase,
+                    .replica = std::string(event.replica)});
+  if (is_empty) return {};
+  std::vector<std::uint32_t>& returned = reads_.back().elements;
+  for (const boost::json::value& value : event.value.get_array()) {
+    returned.push_back(number_of(value));
+    keep_first(elements_[returned.back()].read, event.position, event.line);
+  }
+  std::sort(returned.begin(), returned.end());
+  return {};
+}
 
 class SetChecker : public ModelChecker {
  public:

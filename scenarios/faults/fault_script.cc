@@ -1,4 +1,4 @@
-// Tested by tests/scenarios/programs/test_scripts.py.
+// Tested by tests/scenarios/programs/test_scripts.py and tests/tools/test_chosen_storm.py.
 #include "scenarios/faults/fault_script.h"
 
 #include <fmt/format.h>
@@ -8,13 +8,13 @@
 #include <cctype>
 #include <cstdint>
 #include <deque>
+#include <set>
 #include <utility>
 
 #include "core/base/number.h"
 #include "core/base/text.h"
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/place_name.h"
-#include "scenarios/faults/unknown_fault.h"
 #include "scenarios/stage/nearest_names.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
@@ -25,6 +25,7 @@ namespace {
 
 using namespace std::chrono_literals;
 using scenarios::FaultRow;
+
 using ScriptWords = std::deque<std::string_view>;
 
 constexpr sim::Duration kLongestScriptTime = 24h * 1000;
@@ -169,6 +170,20 @@ std::string_view misfit_of_details(const ScriptStep& step) {
   return step.fault == kAimedError && step.is_after ? "can only strike before a call" : "";
 }
 
+Result<void> check_role(const std::string& word, std::span<const ScriptStep> earlier) {
+  if (const auto meant = step_meant_by(word, earlier.size())) {
+    if (!earlier[*meant].machines.empty() && earlier[*meant].fault != kAction) return {};
+    return Error{
+        ErrorCode::invalid_argument,
+        fmt::format("'{}' means line {}, which strikes no single machine", word, *meant + 1)};
+  }
+  if (is_role(word)) return {};
+  return Error{ErrorCode::invalid_argument,
+               fmt::format("'{}' is not a machine, nor one of leader, former_leader, follower, "
+                           "last_started, or same or same_as_N after an earlier line",
+                           word)};
+}
+
 }  // namespace
 
 Result<ScriptStep> parse_step(std::string_view line) {
@@ -237,6 +252,36 @@ std::string say_is_no_fault(const std::string& word) {
   if (lower == "heal") help = "a fault ends by itself, as in 'isolate n1 for 2s'";
   if (help.empty()) help = fmt::format("the faults are {}", fmt::join(fault_names(), ", "));
   return fmt::format("'{}' is not a fault; {}", word, help);
+}
+
+Result<void> check_targets(const ScriptStep& step, std::span<const ScriptStep> earlier,
+                           const std::vector<std::string>& targets) {
+  std::set<std::string> seen;
+  for (const std::string& word : step.machines) {
+    if (std::ranges::count(targets, word) == 0) TRY(check_role(word, earlier));
+    if (!seen.insert(word).second && word != kFollower)
+      return Error{ErrorCode::invalid_argument, fmt::format("'{}' is repeated", word)};
+  }
+  const auto kind = nemesis_kind(step.fault);
+  const std::size_t other_side = kind == scenarios::FaultKind::partition ? 1 : 0;
+  const std::size_t needed =
+      std::max(kind ? nodes_needed(*kind) : 1, step.machines.size() + other_side);
+  if (targets.size() >= needed) return {};
+  return Error{ErrorCode::invalid_argument,
+               fmt::format("it needs {} machines that faults may strike", needed)};
+}
+
+Result<ScriptSpan> span_of_script(std::span<const ScriptStep> script, sim::Duration longest_fault) {
+  ScriptSpan span;
+  for (const ScriptStep& step : script) {
+    span.last_line =
+        step.is_relative ? span.last_line + step.time : std::max(span.last_line, step.time);
+    span.end = std::max(span.end, span.last_line + step.length.value_or(longest_fault));
+    if (span.end > std::chrono::days(1))
+      return Error{ErrorCode::invalid_argument, "must end within a day"};
+  }
+  span.end += span.end / 10;
+  return span;
 }
 
 }  // namespace keelson::programs

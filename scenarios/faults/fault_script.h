@@ -12,6 +12,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,5 +57,22 @@ std::optional<scenarios::FaultKind> nemesis_kind(std::string_view fault);
 bool is_aimed_fault(std::string_view fault);
 // True for what holds throughout a run, such as "bad_network". A script cannot have these.
 bool is_condition(std::string_view fault);
+
+// Checks a script (fault_script.h) against the machines and the length of a storm.
+
+// Faults may strike the machines in `targets`. Errors: invalid_argument.
+Result<void> check_targets(const ScriptStep& step, std::span<const ScriptStep> earlier,
+                           const std::vector<std::string>& targets);
+
+struct ScriptSpan {
+  sim::Duration last_line = {};
+  sim::Duration end = {};  // All faults are over by then, however a seed delays them.
+};
+// A line without a length lasts up to `longest_fault`. Errors: invalid_argument.
+Result<ScriptSpan> span_of_script(std::span<const ScriptStep> script, sim::Duration longest_fault);
+
+// This is the message for a word that names no fault. fault_script.cc defines it.
+// Returns a sentence that also says what may be meant.
+std::string say_is_no_fault(const std::string& word);
 
 }  // namespace keelson::programs

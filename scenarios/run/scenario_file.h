@@ -12,7 +12,7 @@ namespace keelson::programs {
 
 struct System;
 
-// `name` is the file's path, perhaps with a suffix (scenarios/stage/scenario_name.h). Errors:
+// `name` is the file's path, perhaps with a suffix (scenarios/stage/fault_selection.h). Errors:
 // invalid_argument, if the file is wrong; unsupported, if this computer cannot run packaged
 // programs.
 Result<scenarios::Scenario> read_scenario(const std::string& name);

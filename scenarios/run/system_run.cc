@@ -10,10 +10,9 @@
 #include <sstream>
 
 #include "scenarios/run/clients/clients.h"
-#include "scenarios/run/clients/leader_watch.h"
-#include "scenarios/run/coverage_watcher.h"
+#include "scenarios/run/clients/leader_promise.h"
+#include "scenarios/run/covered_program.h"
 #include "scenarios/run/deployment/extension.h"
-#include "scenarios/run/deployment/file_system_note.h"
 #include "scenarios/run/deployment/liveness.h"
 #include "scenarios/run/deployment/machine_notes.h"
 #include "scenarios/run/deployment/output/printed.h"

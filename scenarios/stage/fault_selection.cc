@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/scenario_name.h"
 
 namespace keelson::scenarios {
 

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,12 +14,13 @@
 #include <string_view>
 #include <vector>
 
+#include "core/runtime/clock.h"
 #include "scenarios/faults/fault_names.h"
+#include "scenarios/faults/fault_plan.h"
 #include "scenarios/faults/fault_script.h"
-#include "scenarios/system/antithesis_settings.h"
+#include "scenarios/stage/assertion_counts.h"
 #include "scenarios/system/aws_settings.h"
-#include "scenarios/system/s3_keys.h"
-#include "scenarios/system/storm_faults.h"
+#include "scenarios/system/signing_keys.h"
 #include "scenarios/verdict/allowances.h"
 #include "sim/disk/file_system_type.h"
 #include "sim/kernel/program.h"
@@ -29,6 +31,49 @@ class Search;
 }  // namespace keelson::scenarios
 
 namespace keelson::programs {
+
+// StormFaults: which faults a storm may use, and how likely each is.
+
+// It is both a list of fault_names() and a profile, because programs of different releases use it
+// as the one or the other. A fault strikes only if the list has it.
+struct StormFaults : std::vector<std::string>, scenarios::FaultProfile {
+  StormFaults(std::vector<std::string> names = {}) : vector(std::move(names)) {}
+  StormFaults(std::initializer_list<std::string> names) : vector(names) {}
+  // The profile alone says how likely damage is.
+  StormFaults(const FaultProfile& profile);
+
+  // Also adds the kind to the list.
+  StormFaults& set(scenarios::FaultKind kind, std::uint32_t per_thousand);
+  StormFaults& none();
+};
+
+// Returns the profile for the list, with the shares that the caller has changed.
+scenarios::FaultProfile profile_of(const StormFaults& faults);
+
+// The settings for a harness that follows Antithesis's conventions (docs/testing/antithesis.md).
+
+struct DeclaredAssertion {
+  scenarios::AssertionType type = scenarios::AssertionType::always;
+  std::string message;
+};
+
+struct AntithesisSettings {
+  // Programs get the ANTITHESIS_* variables, and test commands run. The library always works.
+  bool is_on = false;
+  // The storm waits for setup_complete even if there are no test commands.
+  bool waits_for_setup = false;
+  Duration setup_within = std::chrono::minutes(5);
+  // The limit for a first_, eventually_ or finally_ command, and for a singleton after the storm.
+  // Running drivers make the storm longer by at most this.
+  Duration command_within = std::chrono::minutes(10);
+  // The other commands may go on this long after the storm.
+  Duration drivers_within = std::chrono::minutes(1);
+  // Without test commands and `waits_for_setup`, the storm still waits for a likely setup_complete:
+  // if an SDK has announced itself, or `expects_setup` is set. It begins if none comes.
+  bool may_wait_for_setup = true;
+  bool expects_setup = false;                   // The machines' files show that there is a harness.
+  std::vector<DeclaredAssertion> catalog = {};  // Found in the sources, before any run.
+};
 
 class Deployment;
 class Extension;

@@ -1,11 +1,15 @@
-// Two kinds of run use a variant of the described system: controls (scenarios/stage/controls.h),
-// and replays of the .repro files of earlier releases.
+// Variants of a described system: for controls (scenarios/stage/controls.h), for replays of the
+// .repro files of earlier releases, for flags that select faults, and for scripts.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "scenarios/stage/controls.h"
+#include "scenarios/stage/fault_selection.h"
+#include "scenarios/stage/scripted_run.h"
 #include "scenarios/system/system.h"
 
 namespace keelson::programs {
@@ -25,5 +29,26 @@ System with_control(System system, const scenarios::Control& control);
 // Damage was a default fault, clocks stayed wrong, and only containers backed off. Built-in clients
 // had fewer sessions, no cold keys and no final writes, and a workload did not have to finish.
 System with_former_rules(System system);
+
+// Applies --faults, --with and --without to a system, as the same keys of [storm] and [aws] would.
+// Errors: invalid_argument, with the flag.
+Result<void> select_faults(const scenarios::FaultSelection& selection, System& system);
+
+// Puts a script in the place of a system's random faults.
+
+struct ScriptError {
+  std::string key;  // The key of [storm] that is wrong.
+  std::string why;  // It completes a sentence that begins with the key.
+};
+
+// Checks the lines against the system, and prolongs its storm to their end.
+std::optional<ScriptError> set_script(const std::vector<std::string>& lines, System& system);
+// Leaves only the conditions and the faults of the system's script switched on.
+void stop_drawing_faults(System& system);
+
+scenarios::StormBounds bounds_of(const System& system);
+// Returns the system as if its file had this script. Errors: invalid_argument, also if the script
+// has a fault that the file does not allow.
+Result<System> with_script(System system, const sim::Script& script);
 
 }  // namespace keelson::programs

@@ -2,7 +2,7 @@
 //
 // A page that has a block on the disk is overwritten in place, at any time and without the journal.
 // Any other page is "delayed": it gets its block when it is written back, and the block and the new
-// size are durable only with the journal. sim/disk/ext4_survivors.h draws what a power loss leaves.
+// size are durable only with the journal. ext4_file.cc draws what a power loss leaves.
 #pragma once
 
 #include <cstdint>

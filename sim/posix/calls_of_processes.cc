@@ -1,5 +1,6 @@
 // Tested by tests/sim/posix/program_test.cc.
 #include <fmt/format.h>
+#include <linux/futex.h>
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -9,18 +10,70 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <csignal>
 #include <cstdarg>
+#include <cstdint>
 #include <cstring>
+#include <ctime>
 
 #include "sim/posix/calls.h"
-#include "sim/posix/futex.h"
+#include "sim/posix/clocks.h"
+#include "sim/posix/description.h"
 #include "sim/posix/image.h"
+#include "sim/posix/process.h"
 #include "sim/posix/system_calls.h"
 
 namespace keelson::posix {
 
 namespace {
+
+Deadline futex_deadline(Process& process, int operation, const timespec* time) {
+  if (time == nullptr) return Deadline::never();
+  if ((operation & FUTEX_CMD_MASK) == FUTEX_WAIT) {
+    return Deadline::in(process.env.clock, span_of(*time));
+  }
+  const bool is_date = (operation & FUTEX_CLOCK_REALTIME) != 0;
+  return deadline_by(process, is_date ? CLOCK_REALTIME : CLOCK_MONOTONIC, *time);
+}
+
+Outcome wait_at_futex(Process& process, const std::uint32_t* word, std::uint32_t expected,
+                      Deadline deadline) {
+  process.pass_time();  // A loop of waits that end at once must let other threads run.
+  if (*word != expected) return -EAGAIN;
+  const std::shared_ptr<Meeting> futex = process.threads.hold(word);
+  const bool is_woken = futex->waiters.wait(deadline);
+  process.threads.forget_meeting(word);
+  return is_woken ? 0 : -ETIMEDOUT;
+}
+
+Outcome wake_at_futex(Process& process, const std::uint32_t* word, std::uint32_t most) {
+  if (!process.threads.knows_meeting(word)) return 0;
+  WaitQueue& waiters = process.threads.meeting(word).waiters;
+  std::uint32_t woken = 0;
+  for (; woken < most && waiters.has_waiters(); ++woken) waiters.notify_one();
+  return woken;
+}
+
+// The system call futex, on which C++ builds futures, semaphores, latches, barriers, waits for
+// atomics and the guards of local statics.
+// Waits or wakes. Any other operation ends the process, because callers retry without looking at
+// the error. Suspends.
+Outcome call_futex(Process& process, const std::uint32_t* word, int operation, std::uint32_t value,
+                   const timespec* time, std::uint32_t bits) {
+  const int command = operation & FUTEX_CMD_MASK;
+  const bool has_bits = command == FUTEX_WAIT_BITSET || command == FUTEX_WAKE_BITSET;
+  if (has_bits && bits != FUTEX_BITSET_MATCH_ANY) {
+    process.end(127, "futex() with a partial bitset is not supported");
+  }
+  if (command == FUTEX_WAIT || command == FUTEX_WAIT_BITSET) {
+    return wait_at_futex(process, word, value, futex_deadline(process, operation, time));
+  }
+  if (command == FUTEX_WAKE || command == FUTEX_WAKE_BITSET) {
+    return wake_at_futex(process, word, value);
+  }
+  process.end(127, fmt::format("futex() with the operation {} is not supported", command));
+}
 
 constexpr int kProcessors = 2;
 constexpr rlimit kLimit = {.rlim_cur = 1024, .rlim_max = 1024};

@@ -1,4 +1,4 @@
-#include "admin/login/session_token.h"
+#include "admin/login/sessions.h"
 
 #include <gtest/gtest.h>
 

@@ -6,7 +6,6 @@
 #include "core/http/json.h"
 #include "core/http/xml.h"
 #include "core/sqs/store/message.h"
-#include "core/sqs/store/receipt.h"
 #include "core/sqs/wire/protocols.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -1,4 +1,3 @@
-#include "net/connect_race.h"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

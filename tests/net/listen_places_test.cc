@@ -1,4 +1,4 @@
-#include "net/listen_places.h"
+#include "net/socket_address.h"
 
 #include <gtest/gtest.h>
 

@@ -74,7 +74,7 @@ def test_actions():
 
 
 def test_bucket_names():
-    code = initializer("core/aws/unsigned_calls.cc", "kDeletedCollections").replace('"', "")
+    code = initializer("core/aws/service_of_request.cc", "kDeletedCollections").replace('"', "")
     assert spans(section(PERMISSIONS, "Bucket names that need signed deletions")) == code.split()
 
 

@@ -1,27 +1,75 @@
 // keelson-check: checks a history against a model. See --help and docs/testing/checker.md.
+// Tested by tests/tools/test_check_models.py.
 #include <fmt/format.h>
+#include <unistd.h>
+#include <zlib.h>
 
+#include <cerrno>
 #include <chrono>
 #include <cstdint>
+#include <cstring>
+#include <filesystem>
 #include <iostream>
 #include <limits>
+#include <memory>
 #include <string>
 
+#include "core/base/result.h"
+#include "core/base/text.h"
 #include "core/base/version.h"
 #include "scenarios/checker/linearizability/check_history.h"
 #include "scenarios/checker/linearizability/history_reader.h"
-#include "scenarios/checker/linearizability/linearizability_checker.h"
 #include "scenarios/checker/linearizability/report.h"
-#include "scenarios/checker/messages/message_reader.h"
+#include "scenarios/checker/messages/message_history.h"
 #include "scenarios/checker/messages/message_rules.h"
+#include "scenarios/checker/reading/event_reader.h"
 #include "scenarios/checker/reading/records.h"
-#include "scenarios/checker/reading/time_order.h"
-#include "tools/check/history_file.h"
 #include "tools/common/command_line.h"
 #include "tools/common/files.h"
 
 namespace keelson::checker {
+
 namespace {
+
+// With this limit, 32 bits can number the operations and values of any history.
+constexpr std::uintmax_t kHistoryBytesMax = std::uintmax_t{2} << 30;
+
+Error cannot_read(const std::string& path, std::string_view why) {
+  return {ErrorCode::invalid_argument, fmt::format("cannot read '{}': {}", path, why)};
+}
+
+Error too_large(const std::string& path) {
+  return cannot_read(path, "the history is larger than the limit of 2 GiB");
+}
+
+// Reads the file that keelson-check is given.
+// Returns the text in UTF-8, unpacked if it is in gzip format. The path "-" is standard input.
+// Errors: invalid_argument: the file is unreadable, or its text is larger than 2 GiB.
+Result<std::string> read_history_file(const std::string& path) {
+  std::string text;
+  std::error_code no_size;
+  const std::uintmax_t size =
+      std::filesystem::file_size(path == "-" ? "/dev/stdin" : path, no_size);
+  if (!no_size && size > kHistoryBytesMax) return too_large(path);
+  if (!no_size) text.reserve(size);
+  // zlib passes through what is not in gzip format.
+  const std::unique_ptr<gzFile_s, int (*)(gzFile)> file(
+      path == "-" ? gzdopen(STDIN_FILENO, "rb") : gzopen(path.c_str(), "rbe"), &gzclose);
+  if (file == nullptr) return cannot_read(path, std::strerror(errno));
+  std::string part(std::size_t{1} << 16, '\0');
+  for (int got = 0; (got = gzread(file.get(), part.data(), part.size())) > 0;) {
+    if (text.size() + static_cast<std::size_t>(got) > kHistoryBytesMax) return too_large(path);
+    text.append(part, 0, static_cast<std::size_t>(got));
+  }
+  const int system_error = errno;
+  int error = Z_OK;
+  gzerror(file.get(), &error);
+  if (error == Z_ERRNO) return cannot_read(path, std::strerror(system_error));
+  if (error != Z_OK) return cannot_read(path, "the gzip data is corrupt or incomplete");
+  auto plain = plain_text(std::move(text));
+  if (!plain) return Error{ErrorCode::invalid_argument, path + " " + plain.error().message};
+  return plain;
+}
 
 enum ExitCode { kValid = 0, kViolation = 1, kBadUsage = 2, kUndecided = 3, kBadInput = 4 };
 
@@ -255,6 +303,7 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
+
 }  // namespace keelson::checker
 
 int main(int argc, char** argv) { return keelson::checker::run(argc, argv); }

@@ -3,7 +3,7 @@
 
 #include <boost/json.hpp>
 
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 #include "core/http/http.h"
 #include "tools/ctl/operator.h"
 

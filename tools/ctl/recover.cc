@@ -7,7 +7,7 @@
 #include <boost/json.hpp>
 #include <map>
 
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 #include "tools/ctl/operator.h"
 
 namespace keelson::ctl {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "tools/server/browser_options.h"
+#include "tools/server/serve_options.h"
 
 namespace keelson::server {
 
@@ -21,7 +21,7 @@ struct DevOptions {
   std::uint16_t first_port = 0;
   std::string listen;  // S3, DynamoDB and SQS on one address, at n1; empty: none.
   bool json = false;
-  bool aws_faults = false;                // See dev_faults.h.
+  bool aws_faults = false;                // See dev.cc.
   std::optional<std::uint64_t> aws_seed;  // Empty: a random one.
   std::vector<std::string> aws_only;      // Names of faults. Empty: all.
   BrowserOptions browsers;

@@ -10,10 +10,8 @@
 #include "tools/common/command_line.h"
 #include "tools/common/huge_pages.h"
 #include "tools/server/dev.h"
-#include "tools/server/environment.h"
 #include "tools/server/serve.h"
 #include "tools/server/serve_options.h"
-#include "tools/server/service_manager.h"
 #include "tools/server/settings.h"
 #include "tools/server/start_failure.h"
 

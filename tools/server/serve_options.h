@@ -2,15 +2,29 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "core/node/node.h"
+#include "core/node/node_config.h"
 #include "net/disk_syncs.h"
 #include "net/stderr_log.h"
+#include "tools/common/command_line.h"
 #include "tools/server/admin_options.h"
-#include "tools/server/browser_options.h"
 #include "tools/server/file_flag.h"
 
 namespace keelson::server {
+
+// The flags about browsers, which `keelson serve` and `keelson dev` share.
+
+struct BrowserOptions {
+  std::vector<std::string> allowed_origins;
+  std::string sandboxing = "shared";
+};
+
+// The options outlive the app.
+void add_browser_flags(cli::Command& app, BrowserOptions& options);
+
+void apply_browser_options(const BrowserOptions& options, NodeConfig& config);
 
 // The flags as a person writes them; to_config() makes sense of them. A flag that sets a field of
 // the node's configuration as it is has no member here: it writes into `config`.

@@ -3,13 +3,16 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cctype>
 #include <optional>
 #include <set>
+#include <string_view>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/runtime/address.h"
 #include "tools/server/config_file.h"
-#include "tools/server/environment.h"
 
 namespace keelson::server {
 
@@ -69,6 +72,86 @@ bool names_other_machines(const std::vector<std::string>& arguments) {
   return false;
 }
 
+constexpr std::string_view kPrefix = "KEELSON_";
+constexpr std::string_view kDefaultPrefix = "KEELSON_DEFAULT_";
+
+// Turns "s3-listen" into "S3_LISTEN".
+std::string in_capitals(std::string name) {
+  for (char& letter : name) {
+    const auto upper = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
+    letter = letter == '-' ? '_' : upper;
+  }
+  return name;
+}
+
+bool has_part(std::string_view name, std::initializer_list<std::string_view> parts) {
+  return std::ranges::any_of(parts, [name](auto part) { return name.find(part) != name.npos; });
+}
+
+// Kubernetes and Docker's links make these for a service whose name begins with "keelson".
+bool describes_a_service(const std::string& variable, std::string_view value) {
+  if (variable.ends_with("_PORT")) {
+    for (const char* scheme : {"tcp://", "udp://", "sctp://"}) {
+      if (value.starts_with(scheme)) return true;
+    }
+  }
+  const std::string words = variable + "_";
+  return has_part(words, {"_SERVICE_HOST_", "_SERVICE_PORT_", "_ENV_KEELSON_"}) ||
+         (has_part(words, {"_PORT_"}) && has_part(words, {"_TCP_", "_UDP_", "_SCTP_"}));
+}
+
+// keelsonctl, keelson-sim and the balancers' configurations read these.
+bool is_for_another_program(const std::string& variable) {
+  constexpr std::string_view kNode = "KEELSON_S3_N";
+  if (variable.starts_with(kNode) && variable.size() == kNode.size() + 1) return true;
+  for (const char* name : {"ADMIN", "ADMIN_CA_FILE", "PROBE", "S3_NAME", "SIM_WORKER"}) {
+    if (variable == std::string(kPrefix) + name) return true;
+  }
+  return false;
+}
+
+// Returns the one of `names` that was probably meant, or an empty string.
+std::string similar_name(const std::string& name, const std::vector<std::string>& names) {
+  if (std::string meant = nearest(name, names); !meant.empty()) return meant;
+  // Some flags that name a file end in "-file" and some do not, so people guess.
+  std::string stem = name;
+  for (const std::string_view ending : {"_FILE", "_PATH"}) {
+    if (stem.ends_with(ending)) stem.resize(stem.size() - ending.size());
+  }
+  for (const std::string& guess : {stem, stem + "_FILE"}) {
+    if (std::ranges::find(names, guess) != names.end()) return guess;
+  }
+  return nearest(stem, names);
+}
+
+// Returns the warning about a variable that sets no flag, or an error if ignoring it is unsafe.
+Result<std::string> warn_of_unknown(const std::string& variable, std::string_view prefix,
+                                    const std::vector<std::string>& names) {
+  const std::string name = in_capitals(variable.substr(prefix.size()));
+  if (const std::string meant = similar_name(name, names); !meant.empty()) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("unknown environment variable {}; did you mean {}{}?", variable,
+                             prefix, meant)};
+  }
+  if (has_part(name,
+               {"CRED", "SECRET", "PASSWORD", "TOKEN", "KEY", "AUTH", "TLS", "SSL", "CERT"})) {
+    return Error{ErrorCode::invalid_argument,
+                 fmt::format("unknown environment variable {}: it would not protect this node. "
+                             "Unset it, and see `keelson serve --help` for credentials and TLS",
+                             variable)};
+  }
+  return fmt::format("ignoring unknown environment variable {}; see `keelson serve --help`",
+                     variable);
+}
+
+Setting setting_of(const cli::Flag& flag, const std::string& variable, std::string_view value) {
+  // Files of variables often have CRLF line ends. A directory keeps its exact name: under another
+  // name the node would not find its data.
+  if (flag.value_name != "DIR") value = without_margins(value);
+  if (value.empty()) return {.origin = variable};
+  return {.origin = variable, .arguments = {fmt::format("{}={}", flag.name, value)}};
+}
+
 }  // namespace
 
 std::string CombinedSettings::with_origin(const std::string& message) const {
@@ -107,6 +190,44 @@ Result<CombinedSettings> combine_settings(const std::vector<std::string>& argume
     }
   }
   return combined;
+}
+
+Result<Environment> read_environment(const std::vector<std::string>& lines,
+                                     const std::vector<cli::Flag>& flags) {
+  std::vector<std::string> names;
+  for (const cli::Flag& flag : flags) names.push_back(in_capitals(flag.name.substr(2)));
+  Environment environment;
+  for (const std::string& line : lines) {
+    const std::size_t equals = line.find('=');
+    const std::string variable = line.substr(0, equals);
+    if (equals == std::string::npos || !in_capitals(variable).starts_with(kPrefix)) continue;
+    const std::string value = line.substr(equals + 1);
+    const bool is_default = variable.starts_with(kDefaultPrefix);
+    const std::string_view prefix = is_default ? kDefaultPrefix : kPrefix;
+    const auto found = std::ranges::find(names, variable.substr(prefix.size()));
+    if (variable.starts_with(prefix) && found != names.end()) {
+      const cli::Flag& flag = flags[static_cast<std::size_t>(found - names.begin())];
+      Settings& settings = is_default ? environment.defaults : environment.settings;
+      settings[flag.name] = setting_of(flag, variable, value);
+    } else if (!value.empty() && !describes_a_service(variable, value) &&
+               !is_for_another_program(variable)) {
+      TRY(std::string warning, warn_of_unknown(variable, prefix, names));
+      environment.warnings.push_back(std::move(warning));
+    }
+  }
+  return environment;
+}
+
+std::vector<std::string> variables_of_serve(const std::vector<std::string>& lines) {
+  std::vector<std::string> variables;
+  for (const std::string& line : lines) {
+    const std::string variable = line.substr(0, line.find('='));
+    if (!variable.starts_with(kPrefix) || variable.starts_with(kDefaultPrefix)) continue;
+    const std::string value = line.substr(std::min(line.size(), variable.size() + 1));
+    if (value.empty() || describes_a_service(variable, value)) continue;
+    if (!is_for_another_program(variable)) variables.push_back(variable);
+  }
+  return variables;
 }
 
 }  // namespace keelson::server

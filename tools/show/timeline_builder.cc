@@ -1,9 +1,11 @@
-// Tested by tests/tools/show/timeline_builder_test.cc.
+// Tested by tests/tools/show/timeline_builder_test.cc and tests/tools/show/round_durations_test.cc.
 #include "tools/show/timeline_builder.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
+#include <cstdint>
 
 #include "core/base/check.h"
 #include "scenarios/faults/fault_names.h"
@@ -14,11 +16,12 @@
 #include "sim/machine.h"
 #include "sim/trace_events.h"
 #include "tools/show/own_calls.h"
-#include "tools/show/round_durations.h"
 
 namespace keelson::show {
 
 namespace {
+
+using namespace std::chrono_literals;
 
 // Of operations.
 constexpr std::string_view kPending = "pending";
@@ -65,6 +68,12 @@ void add_lanes_of_threads(Timeline& timeline) {
     if (race.ran) add(*race.ran, "runs");
   }
 }
+
+struct TimeUnit {
+  std::string_view name;
+  std::chrono::nanoseconds size;
+};
+constexpr TimeUnit kUnits[] = {{"s", 1s}, {"ms", 1ms}, {"us", 1us}, {"ns", 1ns}};
 
 }  // namespace
 
@@ -484,6 +493,23 @@ void TimelineBuilder::look_at_links() {
                                   .clogged_by = is_cut ? 0 : clogged_by});
     }
   }
+}
+
+std::string round_duration(std::chrono::nanoseconds span) {
+  for (const auto& [unit, size] : kUnits) {
+    if (std::chrono::abs(span) < size) continue;
+    const double number = static_cast<double>(span.count()) / static_cast<double>(size.count());
+    return std::abs(number) < 100 ? fmt::format("{:.3g} {}", number, unit)
+                                  : fmt::format("{:.0f} {}", number, unit);
+  }
+  return "0 s";
+}
+
+std::string with_round_duration(const sim::TimedEffect& effect) {
+  const std::chrono::nanoseconds unit = effect.is_in_ms ? 1ms : 1ns;
+  // A wall clock can be off by more than nanoseconds can count.
+  if (std::abs(effect.amount) > std::chrono::nanoseconds::max() / unit) return sentence_of(effect);
+  return effect.words + " " + round_duration(effect.amount * unit);
 }
 
 }  // namespace keelson::show

@@ -9,11 +9,13 @@
 //   Timeline timeline = builder.take();
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -22,6 +24,7 @@
 #include "scenarios/stage/narrator.h"
 #include "scenarios/stage/run.h"
 #include "scenarios/stage/watcher.h"
+#include "sim/trace_events.h"
 #include "tools/show/timeline.h"
 
 namespace keelson::show {
@@ -101,5 +104,13 @@ class TimelineBuilder : public scenarios::Watcher {
   bool links_may_differ_ = false;
   std::int64_t links_differ_since_ = 0;
 };
+
+// Rounds durations for pages and timelines. Traces keep them exact.
+
+// Returns "12.5 ms".
+std::string round_duration(std::chrono::nanoseconds span);
+
+// Returns "slower by 110 ms".
+std::string with_round_duration(const sim::TimedEffect& effect);
 
 }  // namespace keelson::show

@@ -15,7 +15,6 @@
 #include "scenarios/stage/scenario.h"
 #include "tools/common/command_line.h"
 #include "tools/simulate/crashes/watchdog.h"
-#include "tools/simulate/process_debugger.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"

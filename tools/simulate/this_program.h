@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,9 +14,21 @@
 
 #include "core/base/result.h"
 #include "scenarios/stage/scenario.h"
-#include "tools/simulate/process_debugger.h"
 
 namespace keelson::simulate {
+
+// ProcessDebugger: shows the packaged programs of a run that has been stopped.
+struct ProcessDebugger {
+  virtual ~ProcessDebugger() = default;
+  // Tells what all programs are at, and gives gdb one of this machine (by default the one that
+  // acted last). May end the process. False: no packaged program runs.
+  virtual bool stop(const std::string& machine) = 0;
+  // Does the same as soon as a program crashes.
+  virtual void stop_at_crash() = 0;
+};
+
+// Made before a run begins. Without gdb the run ends where it is stopped.
+using MakeProcessDebugger = std::unique_ptr<ProcessDebugger> (*)(bool with_gdb);
 
 // Digests by names such as "image redis:7".
 using InputDigests = std::map<std::string, std::string>;

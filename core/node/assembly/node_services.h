@@ -10,7 +10,7 @@
 #include "core/events/destinations.h"
 #include "core/events/mover.h"
 #include "core/node/collector_contexts.h"
-#include "core/node/keyless_guard.h"
+#include "core/node/key_requirement.h"
 #include "core/node/peer_versions.h"
 #include "core/node/shared_handler.h"
 #include "core/recovery/gap_guard.h"

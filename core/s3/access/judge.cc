@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/access/condition_keys.h"
-#include "core/access/facts.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/access/request_facts.h"

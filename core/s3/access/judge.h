@@ -3,7 +3,7 @@
 //
 // A PUT of a policy, an ACL or another setting binds every request that begins after its answer, on
 // any node. So what is decided on is read after the request began, or comes from a cache and is
-// confirmed by the request's own read or write (rule_guard.h).
+// confirmed by the request's own read or write (cached_rules.cc).
 #pragma once
 
 #include <functional>

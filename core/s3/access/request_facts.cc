@@ -2,7 +2,6 @@
 #include "core/s3/access/request_facts.h"
 
 #include "core/access/condition_keys.h"
-#include "core/access/facts.h"
 #include "core/http/date.h"
 #include "core/s3/buckets/encryption.h"
 #include "core/s3/buckets/lifecycle.h"

@@ -80,4 +80,10 @@ Answer get_lifecycle(const Context& context, const Call& call);
 Answer put_lifecycle(const Context& context, const Call& call);
 Answer delete_lifecycle(const Context& context, const Call& call);
 
+// Checks of a lifecycle configuration that a client sends. Stored configurations are not checked
+// again, because earlier releases accepted more.
+// Refuses what S3 refuses, and unknown elements that might narrow a rule. `rules` are those of
+// `configuration`. Errors: MalformedXML, InvalidArgument, InvalidRequest, NotImplemented.
+Outcome<void> check_new_lifecycle(const XmlElement& configuration, const LifecycleRules& rules);
+
 }  // namespace keelson::api::s3

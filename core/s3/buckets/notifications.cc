@@ -6,7 +6,7 @@
 
 #include "core/base/text.h"
 #include "core/s3/buckets/versioning.h"
-#include "core/s3/wire/headers.h"
+#include "core/s3/wire/api_table.h"
 #include "core/s3/wire/xml.h"
 
 namespace keelson::api::s3 {

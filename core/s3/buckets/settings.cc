@@ -10,7 +10,7 @@
 #include "core/base/check.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/buckets.h"
-#include "core/s3/wire/headers.h"
+#include "core/s3/wire/api_table.h"
 #include "core/s3/wire/xml.h"
 
 namespace keelson::api::s3 {

@@ -5,7 +5,7 @@
 
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/settings.h"
-#include "core/s3/wire/headers.h"
+#include "core/s3/wire/api_table.h"
 #include "core/s3/wire/xml.h"
 
 namespace keelson::api::s3 {

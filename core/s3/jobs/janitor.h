@@ -4,7 +4,7 @@
 //
 // It marks and sweeps. A blob to which none of its owners refers, a version of an object or a part
 // of an open upload, is condemned; nothing can come to refer to it from then on (blobs.h,
-// sharing.h). Its chunks are removed with the next pass, `reader_grace` later, unless a client
+// blobs.h). Its chunks are removed with the next pass, `reader_grace` later, unless a client
 // still reads the object that was deleted: the reader says so in the record (BlobSource). Only a
 // blob that nobody has referred to yet waits for `writer_grace`, because its upload may be under
 // way; a writer that knows that it has failed condemns its blob itself (give_up()).

@@ -1,5 +1,5 @@
 // CopyObject and UploadPartCopy: bodies that are in the store already. A copy refers to the octets
-// of its source where it can (sharing.h), and reads them only for digests that nobody knows yet;
+// of its source where it can (blobs.h), and reads them only for digests that nobody knows yet;
 // a part does if it is a range of one piece. The source is read at one moment and the copy
 // committed at a later one; what was read is what is written, whatever becomes of it meanwhile.
 #pragma once
@@ -8,8 +8,8 @@
 
 #include "core/s3/objects/multipart.h"
 #include "core/s3/objects/objects.h"
+#include "core/s3/store/blobs.h"
 #include "core/s3/store/call.h"
-#include "core/s3/store/sharing.h"
 
 namespace keelson::api::s3 {
 

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <utility>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 #include "core/http/date.h"
 #include "core/http/json.h"
 #include "core/s3/access/judge.h"

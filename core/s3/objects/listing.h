@@ -26,4 +26,9 @@ class Listing {
   Context context_;
 };
 
+// ListObjectVersions: all versions and delete markers of a bucket, by keys, the newest first.
+// A page goes on behind its marker, whether or not that version is still there. Suspends, on the
+// store only. Errors of the store apart: NoSuchBucket, InvalidBucketName, InvalidArgument.
+Answer list_object_versions(const Context& context, const Call& call);
+
 }  // namespace keelson::api::s3

@@ -1,4 +1,5 @@
-// The operations on one object: PutObject, GetObject, HeadObject, DeleteObject.
+// The operations on one object: PutObject, GetObject, HeadObject, DeleteObject and
+// GetObjectAttributes.
 #pragma once
 
 #include <functional>
@@ -74,5 +75,9 @@ Outcome<bool> commit_body(const Context& context, const Call& call, const WriteC
 
 // The headers that are kept with an object and sent back with it. Errors: MetadataTooLarge.
 Outcome<HttpHeaders> kept_headers(const HttpHeaders& sent);
+
+// GetObjectAttributes: what is known of an object, without its content.
+// Suspends. Errors: NoSuchBucket, NoSuchKey, InvalidArgument; those of the store.
+Answer get_object_attributes(const Context& context, const Call& call);
 
 }  // namespace keelson::api::s3

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/s3/wire/crc_combine.h"
+#include "core/s3/wire/checksum.h"
 
 namespace keelson::api::s3 {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 #include "core/aws/characters.h"
 #include "core/aws/keys.h"
 #include "core/base/packed.h"

@@ -209,7 +209,7 @@ struct BlobOwner {
   friend bool operator==(const BlobOwner&, const BlobOwner&) = default;
 };
 
-// A blob is written once, chunk by chunk. Copies refer to it as well (sharing.h).
+// A blob is written once, chunk by chunk. Copies refer to it as well (blobs.h).
 struct BlobRecord {
   enum class State : std::uint32_t {
     unfinished,  // Nobody refers to it, or will, unless it is finished.

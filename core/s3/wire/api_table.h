@@ -8,6 +8,8 @@
 #include <span>
 #include <string_view>
 
+#include "core/http/http.h"
+#include "core/s3/wire/refusal.h"
 #include "core/s3/wire/request.h"
 
 namespace keelson::api::s3 {
@@ -59,5 +61,15 @@ const OperationRow& row_of(const Request& request);
 
 // Returns nullptr for an unknown header. The case of `name` does not matter.
 const HeaderRow* find_header_row(std::string_view name);
+
+// Checks the headers of a request against api_table.h. A write whose headers ask for something that
+// Keelson would not carry out, or state a condition that it would not check, is refused.
+
+// Errors: NotImplemented, which names the header; InvalidArgument, InvalidStorageClass,
+// InvalidBucketOwnerAWSAccountID; AccessDenied if the client expects another owner.
+Outcome<void> check_headers(const HttpHeaders& headers, const OperationRow& row);
+
+// NotImplemented: "The parameter torrent implies functionality that is not implemented. ..."
+Refusal not_supported(std::string_view kind, std::string_view name);
 
 }  // namespace keelson::api::s3

@@ -1,8 +1,11 @@
-// The checksums of objects as S3 names them: headers, trailing fields, and algorithms.
+// The checksums of objects as S3 names them: headers, trailing fields and algorithms. It also
+// combines the CRCs of pieces.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "core/digest/checksums.h"
 #include "core/http/http.h"
@@ -47,5 +50,18 @@ inline constexpr ChecksumChoice kDefaultChecksum{DigestKind::crc64nvme, Checksum
 
 // From base64, if it has the size that it must have.
 std::optional<Bytes> parse_digest(DigestKind kind, std::string_view text);
+
+// The CRC of octets whose pieces' CRCs are known: nothing is read again.
+
+struct CrcOfRun {
+  Bytes crc;  // As Digests give it: big-endian.
+  std::uint64_t bytes = 0;
+};
+
+// Whether the digest of a whole follows from those of its pieces and their lengths.
+bool can_combine(DigestKind kind);
+
+// Of all runs, one behind the other. REQUIRES: can_combine(kind), CRCs of that kind.
+Bytes combine_crcs(DigestKind kind, const std::vector<CrcOfRun>& runs);
 
 }  // namespace keelson::api::s3

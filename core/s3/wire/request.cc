@@ -4,10 +4,9 @@
 #include <algorithm>
 #include <charconv>
 
-#include "core/s3/buckets/resource_tags.h"
+#include "core/s3/buckets/tags.h"
 #include "core/s3/store/versions.h"
 #include "core/s3/wire/api_table.h"
-#include "core/s3/wire/headers.h"
 #include "core/s3/wire/query.h"
 
 namespace keelson::api::s3 {

@@ -35,7 +35,7 @@ enum class Operation {
   get_bucket_tagging,
   put_bucket_tagging,
   delete_bucket_tagging,
-  list_tags_for_resource,  // Of S3 Control, as the next two: see resource_tags.h.
+  list_tags_for_resource,  // Of S3 Control, as the next two: see tags.h.
   tag_resource,
   untag_resource,
   get_bucket_versioning,

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/s3/wire/headers.h"
+#include "core/s3/wire/api_table.h"
 
 namespace keelson::api::s3 {
 

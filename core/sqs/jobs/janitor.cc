@@ -7,7 +7,7 @@
 #include "core/aws/bulk_removal.h"
 #include "core/runtime/knob.h"
 #include "core/sqs/operations/sends.h"
-#include "core/sqs/receiving/receive_attempts.h"
+#include "core/sqs/receiving/fifo_receiver.h"
 #include "core/sqs/store/catalogue_watch.h"
 #include "core/sqs/store/message.h"
 #include "core/sqs/store/message_moves.h"

@@ -10,9 +10,9 @@
 #include "core/http/json.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/message_rows.h"
-#include "core/sqs/store/queue_counts.h"
 #include "core/sqs/store/queue_keys.h"
-#include "core/sqs/store/rights.h"
+#include "core/sqs/store/queue_metrics.h"
+#include "core/sqs/store/queue_policy.h"
 
 namespace keelson::api::sqs {
 

@@ -7,11 +7,10 @@
 
 #include "core/access/gate.h"
 #include "core/digest/checksums.h"
-#include "core/sqs/store/queue_counts.h"
 #include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/queue_metrics.h"
 #include "core/sqs/store/queue_policy.h"
-#include "core/sqs/store/rights.h"
-#include "core/sqs/wire/values.h"
+#include "core/sqs/wire/members.h"
 
 namespace keelson::api::sqs {
 

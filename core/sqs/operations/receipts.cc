@@ -13,8 +13,7 @@
 #include "core/sqs/store/message.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_metrics.h"
-#include "core/sqs/store/receipt.h"
-#include "core/sqs/store/rights.h"
+#include "core/sqs/store/queue_policy.h"
 
 namespace keelson::api::sqs {
 

@@ -5,12 +5,12 @@
 #include <boost/json.hpp>
 
 #include "core/digest/checksums.h"
-#include "core/sqs/receiving/receive_attempts.h"
+#include "core/sqs/receiving/fifo_receiver.h"
 #include "core/sqs/receiving/receivers.h"
+#include "core/sqs/store/message.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_metrics.h"
-#include "core/sqs/store/receipt.h"
-#include "core/sqs/store/rights.h"
+#include "core/sqs/store/queue_policy.h"
 
 namespace keelson::api::sqs {
 

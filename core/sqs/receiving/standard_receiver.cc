@@ -5,9 +5,9 @@
 
 #include "core/base/check.h"
 #include "core/runtime/knob.h"
+#include "core/sqs/store/message.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/queue_keys.h"
-#include "core/sqs/store/receipt.h"
 
 namespace keelson::api::sqs {
 

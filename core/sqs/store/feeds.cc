@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/access/callers.h"
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 
 namespace keelson::api::sqs {
 

@@ -14,7 +14,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/sqs/store/rights.h"
+#include "core/sqs/store/queue_policy.h"
 
 namespace keelson::api::sqs {
 

@@ -6,11 +6,11 @@
 
 #include "core/aws/characters.h"
 #include "core/base/check.h"
+#include "core/digest/checksums.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
-#include "core/sqs/wire/documents.h"
+#include "core/sqs/wire/members.h"
 #include "core/sqs/wire/settings.h"
-#include "core/sqs/wire/values.h"
 
 namespace keelson::api::sqs {
 
@@ -167,6 +167,42 @@ Outcome<void> check_further_attribute(const std::string& name, std::string_view 
   return Refusal{ErrorType::invalid_attribute_name, "Unknown Attribute " + name + "."};
 }
 
+constexpr std::int64_t kRecordVersion = 1;
+
+json::object record_of_map(const Attributes& map) {
+  json::object record;
+  for (const auto& [name, value] : map) record.emplace(name, value);
+  return record;
+}
+
+Outcome<Attributes> map_of_record(const Members& record, std::string_view name) {
+  TRY(const auto map, record.text_map(name));
+  return Attributes(map.begin(), map.end());
+}
+
+Outcome<Queue> read_record(const json::value& parsed) {
+  TRY(const Members record, Members::of(parsed, "The record"));
+  TRY(const auto version, record.integer("RecordVersion"));
+  if (version != kRecordVersion) return internal_failure("another version");
+  Queue queue;
+  TRY(queue.name, record.required_text("QueueName"));
+  TRY(const std::string id, record.required_text("QueueId"));
+  TRY(const std::string content, record.required_text("Content"));
+  queue.id = base64_decode(id).value_or("");
+  queue.content = base64_decode(content).value_or("");
+  if (queue.id.size() != 16 || queue.content.size() != 8) return internal_failure("no ids");
+  TRY(const auto created, record.integer("Created"));
+  TRY(const auto modified, record.integer("Modified"));
+  TRY(const auto purged, record.integer("Purged"));
+  queue.created_ms = created.value_or(0);
+  queue.modified_ms = modified.value_or(0);
+  queue.purged_ms = purged.value_or(0);
+  TRY(queue.attributes, map_of_record(record, "Attributes"));
+  TRY(queue.tags, map_of_record(record, "Tags"));
+  queue.enforces_policy = record.has("EnforcesPolicy");
+  return queue;
+}
+
 }  // namespace
 
 std::string Queue::attribute(std::string_view which) const {
@@ -277,6 +313,30 @@ Outcome<void> set_tags(Attributes& kept, const std::map<std::string, std::string
   if (changed.size() > kTagsMax) return invalid_parameter("Too many tags: at most 50.");
   kept = std::move(changed);
   return {};
+}
+
+// Queue's record in the store.
+
+Bytes Queue::encode() const {
+  json::object record{{"RecordVersion", kRecordVersion},
+                      {"QueueName", name},
+                      {"QueueId", base64_encode(id)},
+                      {"Content", base64_encode(content)},
+                      {"Created", created_ms},
+                      {"Modified", modified_ms},
+                      {"Purged", purged_ms},
+                      {"Attributes", record_of_map(attributes)},
+                      {"Tags", record_of_map(tags)}};
+  if (enforces_policy) record["EnforcesPolicy"] = true;
+  return json::serialize(record);
+}
+
+Result<Queue> Queue::decode(BytesView record, std::uint64_t version) {
+  TRY(const json::value parsed, parse_json(record));
+  auto queue = read_record(parsed);
+  if (!queue) return Error{ErrorCode::corrupt, "a queue's record: " + queue.error().message};
+  queue->version = version;
+  return *std::move(queue);
 }
 
 }  // namespace keelson::api::sqs

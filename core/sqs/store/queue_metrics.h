@@ -1,6 +1,6 @@
-// What operators see of queues: counters of what this node has done, and the age of each queue's
-// oldest message, which the janitor finds on the node that it works on. For the first 1,000 queues;
-// all others are one.
+// What operators see of queues: their numbers of messages, counters of what this node has done, and
+// the age of each queue's oldest message, which the janitor finds on the node that it works on. The
+// metrics name the first 1,000 queues; all others are one.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/http/metrics.h"
+#include "core/sqs/store/call.h"
 
 namespace keelson::api::sqs {
 
@@ -41,5 +42,11 @@ class QueueMetrics {
   Metrics& metrics_;
   std::map<std::string, Counters, std::less<>> counters_;
 };
+
+// How many messages a queue has, counted when somebody asks.
+// Reads the first thousand messages and the last ones, and of the others only the pages that have
+// changed (counted_pages.h). It is exact if nothing changes meanwhile, and this node's replica is
+// current. A node without a replica may use pages that are ten seconds old.
+Outcome<QueueCounts> count_messages(const Context& context, const Queue& queue, Deadline deadline);
 
 }  // namespace keelson::api::sqs

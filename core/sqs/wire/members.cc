@@ -1,9 +1,12 @@
-// Tested by tests/core/sqs/protocols_test.cc.
+// Tested by tests/core/sqs/protocols_test.cc, tests/core/sqs/settings_test.cc and
+// tests/core/sqs/queues_test.cc.
 #include "core/sqs/wire/members.h"
 
+#include <boost/json.hpp>
+
 #include "core/aws/json_members_impl.h"
+#include "core/base/number.h"
 #include "core/http/http.h"
-#include "core/sqs/wire/values.h"
 
 namespace keelson::api {
 
@@ -71,6 +74,37 @@ Outcome<std::int64_t> Members::number(std::string_view name, std::int64_t least,
                            std::string(name) + " is invalid. Reason: Must be between " +
                            std::to_string(least) + " and " + std::to_string(most) +
                            ", if provided.");
+}
+
+std::optional<std::int64_t> parse_whole_number(std::string_view text) {
+  return parse_number<std::int64_t>(trim(text));
+}
+
+std::optional<bool> parse_flag(std::string_view text) {
+  text = trim(text);
+  if (equal_without_case(text, "true")) return true;
+  if (equal_without_case(text, "false")) return false;
+  return std::nullopt;
+}
+
+const boost::json::value* member_of(const boost::json::object& object, std::string_view name) {
+  return object.if_contains(boost::json::string_view(name.data(), name.size()));
+}
+
+std::string text_member(const boost::json::object& object, std::string_view name) {
+  const boost::json::value* const found = member_of(object, name);
+  return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
+}
+
+std::optional<std::int64_t> number_member(const boost::json::object& object,
+                                          std::string_view name) {
+  const boost::json::value* const found = member_of(object, name);
+  if (found == nullptr) return std::nullopt;
+  if (found->is_string()) return parse_whole_number(std::string_view(found->get_string()));
+  boost::system::error_code error;
+  const auto number = found->to_number<std::int64_t>(error);
+  if (error) return std::nullopt;
+  return number;
 }
 
 }  // namespace keelson::api::sqs

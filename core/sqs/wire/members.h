@@ -1,7 +1,8 @@
-// Members: the members of a request, or of a part of it. Requests of both protocols have this one
-// form (protocols.h).
+// The members of a request, or of a part of it, and their values. Requests of both protocols have
+// this one form (protocols.h).
 #pragma once
 
+#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -33,5 +34,22 @@ class Members : public JsonMembers<Members, Refusal> {
   // MalformedInput.
   static Refusal wrong_type(std::string_view name, std::string_view wanted);
 };
+
+// Values as clients write them: Python's str(True), a number with a blank behind it.
+
+// Returns the whole number, which may have blanks around it; nothing for any other text.
+std::optional<std::int64_t> parse_whole_number(std::string_view text);
+
+// "true" and "false" in any letter case, with blanks around them; nothing for anything else.
+std::optional<bool> parse_flag(std::string_view text);
+
+// JSON documents that are values of attributes: a queue's policies.
+
+// nullptr if there is none of that name.
+const boost::json::value* member_of(const boost::json::object& object, std::string_view name);
+// Empty if there is none, or it is no text.
+std::string text_member(const boost::json::object& object, std::string_view name);
+// A number, or one that is written as a text.
+std::optional<std::int64_t> number_member(const boost::json::object& object, std::string_view name);
 
 }  // namespace keelson::api::sqs

@@ -1,22 +1,276 @@
-// Tested by tests/scenarios/aws/test_scenario_files.py.
+// Tested by tests/scenarios/aws/test_scenario_files.py and tests/scenarios/aws/test_reaching_it.py.
 #include "scenarios/aws/extension/with_aws.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
+#include <string_view>
 #include <utility>
+#include <vector>
 
-#include "scenarios/aws/extension/initialization.h"
-#include "scenarios/aws/extension/local_ports.h"
-#include "scenarios/aws/extension/resources.h"
+#include "core/aws/account.h"
+#include "core/http/http.h"
+#include "core/http/json.h"
 #include "scenarios/aws/simulated_aws.h"
 #include "scenarios/run/deployment/deployment.h"
 #include "scenarios/run/deployment/extension.h"
+#include "scenarios/stage/report.h"
 #include "scenarios/stage/search.h"
+#include "scenarios/system/aws_settings.h"
+#include "scenarios/system/system.h"
+#include "sim/kernel/port_forwarding.h"
+#include "sim/world.h"
 
 namespace keelson::programs {
 
 namespace {
+
+// The node checks no signature, but takes the service and the region from its scope.
+api::HttpRequest request_for(const AwsSettings& aws, std::string_view service, const char* method,
+                             const std::string& target) {
+  api::HttpRequest request;
+  request.method = method;
+  request.set_target(target);
+  request.headers.add("Host", kAwsAddress);
+  request.headers.add("Authorization",
+                      fmt::format("AWS4-HMAC-SHA256 Credential=keelson/20260101/{}/{}/aws4_request",
+                                  aws.region, service));
+  return request;
+}
+
+api::HttpRequest form_for(const AwsSettings& aws, std::string_view service, std::string form) {
+  api::HttpRequest request = request_for(aws, service, "POST", "/");
+  request.headers.add("Content-Type", "application/x-www-form-urlencoded");
+  request.body = std::move(form);
+  return request;
+}
+
+api::HttpRequest create_table(const AwsSettings& aws, const AwsSettings::Table& table) {
+  std::string schema;
+  std::string types;
+  for (const AwsSettings::Key* const key : {&table.partition_key, &table.sort_key}) {
+    if (key->name.empty()) continue;
+    const bool is_first = schema.empty();
+    const std::string start =
+        fmt::format(R"({}{{"AttributeName":{})", is_first ? "" : ",", api::json_quote(key->name));
+    schema += fmt::format(R"({},"KeyType":"{}"}})", start, is_first ? "HASH" : "RANGE");
+    types += fmt::format(R"({},"AttributeType":"{}"}})", start, key->type);
+  }
+  api::HttpRequest request = request_for(aws, "dynamodb", "POST", "/");
+  request.headers.add("X-Amz-Target", "DynamoDB_20120810.CreateTable");
+  request.body = fmt::format(R"({{"TableName":"{}","BillingMode":"PAY_PER_REQUEST",)"
+                             R"("KeySchema":[{}],"AttributeDefinitions":[{}]}})",
+                             table.name, schema, types);
+  return request;
+}
+
+api::HttpRequest create_queue(const AwsSettings& aws, const std::string& name) {
+  std::string form = "Action=CreateQueue&QueueName=" + name;
+  if (name.ends_with(".fifo")) {
+    form +=
+        "&Attribute.1.Name=FifoQueue&Attribute.1.Value=true"
+        "&Attribute.2.Name=ContentBasedDeduplication&Attribute.2.Value=true";
+  }
+  return form_for(aws, "sqs", std::move(form));
+}
+
+void add_topic(const AwsSettings& aws, const AwsSettings::Topic& topic,
+               std::vector<api::HttpRequest>& requests) {
+  std::string form = "Version=2010-03-31&Action=CreateTopic&Name=" + topic.name;
+  if (topic.name.ends_with(".fifo")) {
+    form +=
+        "&Attributes.entry.1.key=FifoTopic&Attributes.entry.1.value=true"
+        "&Attributes.entry.2.key=ContentBasedDeduplication&Attributes.entry.2.value=true";
+  }
+  requests.push_back(form_for(aws, "sns", std::move(form)));
+  for (const std::string& queue : topic.queues) {
+    requests.push_back(
+        form_for(aws, "sns",
+                 fmt::format("Version=2010-03-31&Action=Subscribe&Protocol=sqs&"
+                             "TopicArn=arn:aws:sns:{0}:{1}:{2}&Endpoint=arn:aws:sqs:{0}:{1}:{3}",
+                             aws.region, api::kOwnAccount, topic.name, queue)));
+  }
+}
+
+// The requests that create the buckets, tables, queues and topics of a description.
+std::vector<api::HttpRequest> requests_that_create(const AwsSettings& aws) {
+  std::vector<api::HttpRequest> requests;
+  for (const std::string& name : aws.buckets) {
+    requests.push_back(request_for(aws, "s3", "PUT", "/" + name));
+  }
+  for (const AwsSettings::Table& table : aws.tables) requests.push_back(create_table(aws, table));
+  for (const std::string& name : aws.queues) requests.push_back(create_queue(aws, name));
+  for (const AwsSettings::Topic& topic : aws.topics) add_topic(aws, topic, requests);
+  return requests;
+}
+
+// LocalPorts: decides which ports of one machine's localhost lead to the simulated AWS.
+//
+// A test may start a server of its own on such a port, and try to connect until it listens. So the
+// baseline of a search is first refused there. Only if no program comes to listen is the port
+// forwarded, and the baseline repeated. What the baseline has learnt holds for all runs.
+class LocalPorts final : public packaged::PortForwarding {
+ public:
+  LocalPorts(const AwsSettings& aws, const Host& host);
+
+  const std::set<std::uint16_t>& candidates() const { return candidates_; }
+
+  // Ports are forwarded only during a run. The arguments last until end_run(). `learnt` is
+  // Search::forwarded_ports(), or null without a search.
+  void begin_run(const sim::World& world, bool is_baseline, std::map<std::uint16_t, bool>* learnt);
+  void end_run() { world_ = nullptr; }
+  // Forwards the ports that the baseline has been refused at for so long. True if there are any.
+  bool forward_awaited_ports(Duration patience);
+
+  std::optional<std::string> machine_for(std::uint16_t port) override;
+  void on_listen(std::uint16_t port) override;
+
+ private:
+  std::set<std::uint16_t> candidates_;
+
+  // These belong to the present run.
+  const sim::World* world_ = nullptr;
+  bool is_baseline_ = false;
+  std::map<std::uint16_t, bool>* is_forwarded_ = nullptr;
+  std::set<std::uint16_t> taken_;  // A program has listened on these.
+  std::map<std::uint16_t, sim::TrueTime> first_refusals_;
+};
+
+// LocalStack's, those that it once had for each service, ElasticMQ's and GoAWS's.
+constexpr std::uint16_t kPortsOfEmulators[] = {4566, 4569, 4570, 4572, 4575, 4576, 9324, 4100};
+// Other servers, too, like the ports of moto, DynamoDB Local, MinIO and S3Mock.
+constexpr std::uint16_t kPopularPorts[] = {5000, 8000, 9000, 9090};
+
+bool is_checked_at(const Service& service, std::uint16_t port) {
+  const auto names_port = [&](const std::string& word) {
+    return word.find(std::to_string(port)) != std::string::npos;
+  };
+  return service.check && (service.check->port == port ||
+                           std::ranges::any_of(service.check->command.arguments, names_port));
+}
+
+// AWS must not pass the health check of a server that does not listen yet.
+LocalPorts::LocalPorts(const AwsSettings& aws, const Host& host) {
+  if (aws.local_ports) {
+    candidates_ = *aws.local_ports;
+    return;
+  }
+  const auto is_server = [](const Service& each) { return each.check || each.is_server; };
+  if (!host.program.container && std::ranges::none_of(host.services, is_server)) {
+    candidates_ = aws.published_ports;
+    candidates_.insert(aws.ports.begin(), aws.ports.end());
+    candidates_.insert(std::begin(kPopularPorts), std::end(kPopularPorts));
+  }
+  for (const std::uint16_t port : kPortsOfEmulators) {
+    const auto is_checked = [&](const Service& each) { return is_checked_at(each, port); };
+    if (std::ranges::none_of(host.services, is_checked)) candidates_.insert(port);
+  }
+}
+
+void LocalPorts::begin_run(const sim::World& world, bool is_baseline,
+                           std::map<std::uint16_t, bool>* learnt) {
+  is_forwarded_ = learnt;
+  world_ = &world;
+  is_baseline_ = is_baseline;
+  taken_.clear();
+  first_refusals_.clear();
+}
+
+bool LocalPorts::forward_awaited_ports(Duration patience) {
+  bool has_learnt = false;
+  for (const auto& [port, since] : first_refusals_) {
+    if (since + patience <= world_->now())
+      has_learnt |= is_forwarded_->try_emplace(port, true).second;
+  }
+  return has_learnt;
+}
+
+std::optional<std::string> LocalPorts::machine_for(std::uint16_t port) {
+  if (world_ == nullptr || !candidates_.contains(port) || taken_.contains(port))
+    return std::nullopt;
+  if (is_forwarded_ == nullptr) return kAwsMachine;
+  const auto known = is_forwarded_->find(port);
+  if (known != is_forwarded_->end() ? known->second : !is_baseline_) return kAwsMachine;
+  first_refusals_.try_emplace(port, world_->now());
+  return std::nullopt;
+}
+
+void LocalPorts::on_listen(std::uint16_t port) {
+  if (world_ == nullptr) return;
+  taken_.insert(port);
+  if (is_baseline_) is_forwarded_->try_emplace(port, false);
+}
+
+// Runs the initialization scripts of a replaced LocalStack, with the programs of this computer.
+
+constexpr const char* kToolsFolder = "/opt/keelson-aws";
+// Older versions of the CLI do not read the variable.
+constexpr const char* kAwslocal =
+    "#!/bin/sh\nexec aws --endpoint-url \"$AWS_ENDPOINT_URL\" \"$@\"\n";
+// Only its warnings go to standard error.
+constexpr const char* kRunScripts = R"sh(
+PATH=$0:$PATH:/usr/local/bin:/usr/bin:/bin
+for script; do
+  case $script in *.py) python3 "$script" ;; *) "$script" ;; esac >$0/output 2>&1
+  code=$?
+  cat $0/output
+  last=$(tail -n 1 $0/output)
+  [ $code = 0 ] || last="exited with code $code${last:+: $last}"
+  [ $code = 0 ] || echo "the initialization script $script $last" >&2
+done
+if ! command -v aws >/dev/null && grep -qE 'aws(local)? ' "$@"; then
+  echo "the initialization scripts need the program aws in PATH" >&2
+fi
+)sh";
+
+std::map<std::string, std::string> variables_of_scripts(const AwsSettings& aws) {
+  std::map<std::string, std::string> variables = aws.initialization.environment;
+  std::string region = aws.region;
+  for (const char* const name : {"DEFAULT_REGION", "AWS_REGION", "AWS_DEFAULT_REGION"}) {
+    if (variables.contains(name) && !variables[name].empty()) region = variables[name];
+  }
+  variables["AWS_REGION"] = variables["AWS_DEFAULT_REGION"] = region;
+  // The user's own profiles and keys stay out of the run.
+  variables.try_emplace("AWS_CONFIG_FILE", std::string(kToolsFolder) + "/config");
+  variables.try_emplace("AWS_SHARED_CREDENTIALS_FILE", std::string(kToolsFolder) + "/credentials");
+  return variables;
+}
+
+// Adds a machine that runs the scripts once, and lets all services wait for it.
+void add_initialization(const AwsSettings& aws, System& system) {
+  const std::vector<std::string>& scripts = aws.initialization.scripts;
+  if (scripts.empty()) return;
+  Host host{.name = kAwsInitMachine, .address = kAwsInitAddress, .has_faults = false};
+  host.program.environment = variables_of_scripts(aws);
+  host.program.files = aws.initialization.files;
+  host.program.files[std::string(kToolsFolder) + "/awslocal"] = kAwslocal;
+  for (const auto& [path, content] : host.program.files) host.program.modes[path] = 0755;
+  std::vector<std::string> words = {"/bin/bash", "-c", kRunScripts, kToolsFolder};
+  words.insert(words.end(), scripts.begin(), scripts.end());
+  Service& runner = host.services.emplace_back();
+  runner.program = command_on(host, words);
+  runner.restart = Restart::never;
+  runner.once = true;
+  for (Host& other : system.machines) {
+    for (Service& service : other.services) {
+      service.after.push_back(
+          {.machine = host.name, .condition = Dependency::Condition::completed});
+    }
+  }
+  system.machines.push_back(std::move(host));
+  system.start_within += std::chrono::minutes(5);  // Scripts sleep, and wait for tables.
+}
+
+// LocalStack goes on after a script has failed, so that is only a warning. `report` outlives the
+// program, which is that of the added machine.
+void warn_of_failed_scripts(scenarios::Report& report, packaged::Program& program) {
+  program.on_output = [&report, also = program.on_output](int descriptor, BytesView bytes) {
+    if (descriptor == 2) report.warn(std::string(bytes.substr(0, bytes.find('\n'))));
+    if (also) also(descriptor, bytes);
+  };
+}
 
 constexpr const char* kAuthorityFile = "/etc/keelson-aws-ca.pem";
 constexpr const char* kSystemAuthoritiesFile = "/etc/ssl/certs/ca-certificates.crt";

@@ -3,9 +3,7 @@
 
 #include <deque>
 
-#include "scenarios/aws/referee/bucket_model.h"
-#include "scenarios/aws/referee/queue_model.h"
-#include "scenarios/aws/referee/table_model.h"
+#include "scenarios/aws/referee/models.h"
 #include "scenarios/aws/simulated_aws.h"
 #include "sim/stream_table.h"
 

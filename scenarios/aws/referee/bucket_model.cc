@@ -1,12 +1,12 @@
 // Tested by tests/scenarios/aws/test_referee.py.
-#include "scenarios/aws/referee/bucket_model.h"
-
 #include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/digest/checksums.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"
+#include "scenarios/aws/referee/models.h"
 #include "scenarios/aws/referee/register.h"
 
 namespace keelson::scenarios::referee {

@@ -1,15 +1,15 @@
 // The body of each message is a number of its own.
 // Tested by tests/scenarios/aws/test_referee.py.
-#include "scenarios/aws/referee/queue_model.h"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
 #include <set>
 
 #include "core/base/number.h"
+#include "scenarios/aws/referee/models.h"
 
 namespace keelson::scenarios::referee {
 

@@ -3,10 +3,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "scenarios/checker/history_checker.h"
 #include "scenarios/checker/linearizability/history.h"
+#include "scenarios/checker/linearizability/history_reader.h"
 #include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::checker {
@@ -48,5 +51,31 @@ struct HistoryResult {
 // Checks each object of `history`, until one is refuted. The budget is for each object.
 HistoryResult check_history(const History& history, ModelKind model, const Budget& budget,
                             const Describe& describe);
+
+// Returns nothing if the model is not checked by that search.
+std::optional<HistoryModel> searched_model_of(std::string_view name);
+
+// LinearizabilityChecker: the models that are checked by a search for a linearization. It
+// translates events into lines of Keelson's format.
+class LinearizabilityChecker : public ModelChecker {
+ public:
+  // REQUIRES: searched_model_of() knows the model.
+  explicit LinearizabilityChecker(const CheckOptions& options);
+
+  Result<void> invoke(const Event& event) override;
+  Result<void> complete(const Event& event) override;
+  Conclusion check() override;
+
+  // Instead of check(), for a caller that runs the search itself.
+  History take_history() { return reader_.take_history(); }
+  // Knossos's cas-register takes a read of nil for one whose result is unknown.
+  std::size_t ignored_reads() const { return ignored_reads_; }
+
+ private:
+  const CheckOptions options_;
+  const HistoryModel model_;
+  HistoryReader reader_;
+  std::size_t ignored_reads_ = 0;
+};
 
 }  // namespace keelson::checker

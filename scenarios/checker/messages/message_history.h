@@ -12,8 +12,10 @@
 #include <limits>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "core/base/result.h"
 #include "scenarios/checker/linearizability/history.h"
 
 namespace keelson::checker {
@@ -75,5 +77,15 @@ struct MessageHistory {
 
 // "process w1 received \"a\", \"b\" from orders (lines 7 to 9)".
 std::string describe(const MessageOperation& operation);
+
+// Reads histories of message queues from JSON lines; the format is in docs/testing/checker.md.
+
+// Whether the first operation in the text is one of message queues, and not of a plain queue.
+bool speaks_of_messages(std::string_view text);
+
+// `clock_error_ms`: by how much more than the file's clock the queue's may have gone on between any
+// two lines. Errors: invalid_argument, with "FILE:LINE: what is wrong".
+Result<MessageHistory> read_messages(std::string_view text, std::int64_t clock_error_ms,
+                                     const std::string& file);
 
 }  // namespace keelson::checker

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -82,5 +84,23 @@ inline Error bad_record(std::string what) {
 
 // The error for an operation that the model lacks. `known` lists those that it has.
 Error unknown_operation(const Event& event, std::string_view known);
+
+// TimeOrder: notices when the times of records contradict the order of their lines, as in two logs
+// that were joined. Only the order of lines counts, so the verdict may then be wrong either way.
+class TimeOrder {
+ public:
+  // A record without an integer "time" is ignored.
+  void take(const boost::json::value& record, std::size_t line);
+  // Names the first contradiction. It is empty if there is none.
+  const std::string& warning() const { return warning_; }
+
+ private:
+  std::optional<std::int64_t> latest_;
+  std::size_t latest_line_ = 0;
+  std::string warning_;
+};
+
+// Returns the warning for the records of a text, as far as they are well-formed.
+std::string warning_about_times(std::string_view text);
 
 }  // namespace keelson::checker

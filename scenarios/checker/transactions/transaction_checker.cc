@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "scenarios/checker/model_checker.h"
+#include "scenarios/checker/history_checker.h"
 #include "scenarios/checker/transactions/dependencies.h"
 #include "scenarios/checker/transactions/read_anomalies.h"
 #include "scenarios/checker/transactions/write_order_check.h"

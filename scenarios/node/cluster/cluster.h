@@ -11,7 +11,6 @@
 #include "core/node/node.h"
 #include "core/raft/replica_observer.h"
 #include "core/runtime/task_group.h"
-#include "scenarios/system/s3_keys.h"
 #include "scenarios/system/signing_keys.h"
 #include "sim/machine.h"
 #include "sim/world.h"

@@ -9,7 +9,7 @@
 #include <boost/json.hpp>
 
 #include "admin/backup/backup_format.h"
-#include "admin/requests/json_members.h"
+#include "admin/requests/json_body.h"
 #include "core/kv/spread.h"
 #include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/probe_protocol.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "scenarios/protocols/http/http_response.h"
-#include "scenarios/system/s3_keys.h"
+#include "scenarios/system/signing_keys.h"
 
 namespace keelson::scenarios::tours {
 

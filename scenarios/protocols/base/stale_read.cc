@@ -1,4 +1,5 @@
-// Tested by tests/scenarios/protocols/stale_read_test.cc.
+// Tested by tests/scenarios/protocols/stale_read_test.cc and
+// tests/scenarios/protocols/contradiction_test.cc.
 #include "scenarios/protocols/base/stale_read.h"
 
 #include <fmt/format.h>
@@ -6,7 +7,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "scenarios/protocols/base/operation_label.h"
+#include "core/base/check.h"
 #include "scenarios/stage/contradiction.h"
 
 namespace keelson::programs {
@@ -44,6 +45,23 @@ std::string time_of_answer(const Operation& operation) {
   return scenarios::say_rounded(sim::TrueTime{operation.returned_at.value_or(0)});
 }
 
+std::string request_in_words(const checker::Operation& operation) {
+  const std::string value = operation.value.value_or("");
+  switch (operation.kind) {
+    case checker::Kind::read:
+      return fmt::format("a read of `{}`", operation.key);
+    case checker::Kind::write:
+      return fmt::format("`{} = {}`", operation.key, value);
+    case checker::Kind::remove:
+      return fmt::format("the deletion of `{}`", operation.key);
+    case checker::Kind::enqueue:
+      return fmt::format("adding {} to `{}`", value, operation.key);
+    case checker::Kind::dequeue:
+      return fmt::format("taking from `{}`", operation.key);
+  }
+  check_failed("known kind of operation", __FILE__, __LINE__);
+}
+
 }  // namespace
 
 std::optional<StaleRead> find_stale_read(const checker::History& history, const std::string& key) {
@@ -70,6 +88,23 @@ std::string describe_stale_read(const checker::History& history, const std::stri
                      label_of(*stale->missed, server_of(*stale->missed)),
                      time_of_answer(*stale->missed), time_of_answer(read), server_of(read),
                      read.value ? "the older value " + *read.value : "nothing");
+}
+
+std::string label_of(const checker::Operation& operation, const std::string& server) {
+  const std::string request = request_in_words(operation);
+  if (operation.outcome != checker::Outcome::ok) {
+    const bool has_failed = operation.outcome == checker::Outcome::fail;
+    return fmt::format("{} at {} {}", request, server,
+                       has_failed ? "failed" : "had an unknown outcome");
+  }
+  const std::string found = operation.value.value_or("nothing");
+  if (operation.kind == checker::Kind::read) {
+    return fmt::format("a read from {} found {}", server, found);
+  }
+  if (operation.kind == checker::Kind::dequeue) {
+    return fmt::format("{} took {} from `{}`", server, found, operation.key);
+  }
+  return fmt::format("{} acknowledged {}", server, request);
 }
 
 }  // namespace keelson::programs

@@ -1,5 +1,5 @@
-// Says the commonest violation of linearizability in plain words: a read that misses a change which
-// was acknowledged before the read began.
+// Says in plain words what a store did with an operation, and explains the commonest violation of
+// linearizability: a read that misses a change which was acknowledged before the read began.
 #pragma once
 
 #include <functional>
@@ -25,5 +25,10 @@ std::optional<StaleRead> find_stale_read(const checker::History& history, const 
 // REQUIRES: the operations are unconditional, and have their times.
 std::string describe_stale_read(const checker::History& history, const std::string& key,
                                 const ServerOf& server_of);
+
+// Says in plain words what a store did with an operation.
+// Returns a clause such as "n1 acknowledged `x = 17`" or "a read from n2 found nothing".
+// REQUIRES: the operation is unconditional.
+std::string label_of(const checker::Operation& operation, const std::string& server);
 
 }  // namespace keelson::programs

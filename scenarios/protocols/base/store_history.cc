@@ -7,7 +7,6 @@
 
 #include "core/base/check.h"
 #include "scenarios/checker/linearizability/smallest.h"
-#include "scenarios/protocols/base/operation_label.h"
 #include "scenarios/protocols/base/stale_read.h"
 #include "scenarios/stage/client_trace.h"
 #include "scenarios/stage/promise_table.h"

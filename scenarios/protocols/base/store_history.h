@@ -9,7 +9,6 @@
 
 #include "scenarios/checker/linearizability/check_history.h"
 #include "scenarios/protocols/base/store.h"
-#include "scenarios/protocols/base/store_plan.h"
 #include "scenarios/stage/contradiction.h"
 #include "scenarios/stage/scenario.h"
 #include "sim/machine.h"

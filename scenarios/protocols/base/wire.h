@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/runtime/env.h"
-#include "scenarios/protocols/base/trouble.h"
+#include "scenarios/protocols/base/store.h"
 
 namespace keelson::programs {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "core/runtime/env.h"
-#include "scenarios/protocols/base/trouble.h"
+#include "scenarios/protocols/base/store.h"
 
 namespace keelson::programs {
 

@@ -8,7 +8,6 @@
 #include "core/runtime/env.h"
 #include "scenarios/protocols/http/http_client.h"
 #include "scenarios/stage/history.h"
-#include "scenarios/system/s3_keys.h"
 #include "scenarios/system/signing_keys.h"
 
 namespace keelson::scenarios {

@@ -5,7 +5,6 @@
 #include <string>
 
 #include "scenarios/protocols/http/http_client.h"
-#include "scenarios/system/s3_keys.h"
 #include "scenarios/system/signing_keys.h"
 
 namespace keelson::scenarios {

@@ -1,3 +1,4 @@
+// Tested by tests/scenarios/programs/test_final_phase.py.
 #include "scenarios/run/clients/clients.h"
 
 #include <fmt/format.h>
@@ -5,9 +6,10 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/runtime/env.h"
+#include "scenarios/protocols/base/wire.h"
 #include "scenarios/protocols/protocols.h"
 #include "scenarios/run/clients/leader_promise.h"
-#include "scenarios/run/clients/probe_pace.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/words.h"
@@ -30,6 +32,8 @@ std::optional<std::int64_t> number_in(const std::string& text) {
   const auto [end, error] = std::from_chars(text.data() + begin, text.data() + text.size(), number);
   return error == std::errc() ? std::optional(number) : std::nullopt;
 }
+
+constexpr Duration kFinalStepRetry = std::chrono::milliseconds(200);
 
 }  // namespace
 
@@ -284,6 +288,87 @@ bool Clients::read_all(const std::string& away, Duration within) {
 
 void Clients::check() {
   for (const auto& workload : workloads_) workload->check();
+}
+
+void FinalSteps::take(Env& env, GeneratedWorkload::Session& session, Progress& progress) {
+  while (!progress.is_done) {
+    const FinalStep step = session.finish();
+    if (step.trouble.empty()) {
+      progress.at = context_.world.now();
+      progress.is_done = step.is_last;
+    } else {
+      progress.trouble = step.trouble;
+      env.scheduler.sleep_for(kFinalStepRetry);
+    }
+  }
+  while (true) env.scheduler.park();  // The client's machine would end with its first fiber.
+}
+
+const FinalSteps::Progress* FinalSteps::wait(Duration within, Duration lag) {
+  have_begun_ = true;
+  // A session begins when its present pause is over.
+  for (Progress& each : sessions_) each.at = context_.world.now() + each.client.every;
+  const auto are_done = [this] { return std::ranges::all_of(sessions_, &Progress::is_done); };
+  while (!are_done() && !context_.report.failed()) {
+    for (const Progress& each : sessions_) {
+      const Duration limit = each.trouble.may_be_lag ? std::max(within, lag) : within;
+      if (!each.is_done && context_.world.now() > each.at + limit) return &each;
+    }
+    (void)context_.run_until(are_done, context_.world.now() + kFinalStepRetry);
+  }
+  return nullptr;
+}
+
+RequestClient::RequestClient(Env& env, const Request& request)
+    : env_(env),
+      request_(request),
+      wire_(env, request.to),
+      http_(env.network, env.scheduler, request.to, scenarios::HttpClient::Replies::any_valid) {}
+
+Trouble RequestClient::ask() {
+  reply_.clear();
+  const Deadline deadline = Deadline::in(env_.clock, kPatience);
+  const Trouble trouble = request_.get.empty() ? Trouble(ask_tcp(deadline)) : ask_http(deadline);
+  is_reply_wrong_ = trouble.empty() && reply_.find(request_.expect) == std::string::npos;
+  return is_reply_wrong_ ? unexpected_reply(request_.to, reply_) : trouble;
+}
+
+Trouble RequestClient::ask_http(Deadline deadline) {
+  const scenarios::CallResult result = http_.call({.target = request_.get}, deadline);
+  if (result.end != scenarios::CallResult::End::answered) return request_.to + ": " + result.why;
+  reply_ = result.response.body;
+  headers_ = result.response.headers;
+  constexpr int kOk = 200;
+  return result.response.status == kOk
+             ? ""
+             : unexpected_status(request_.to, result.response.status, reply_);
+}
+
+std::string RequestClient::ask_tcp(Deadline deadline) {
+  const bool was_connected = wire_.is_connected();
+  std::string trouble = exchange(deadline);
+  // Many servers close the connection after a reply, or when it is idle.
+  const bool was_closed = was_connected && !trouble.empty() && reply_.empty();
+  return was_closed && env_.clock.now() < deadline.at ? exchange(deadline) : trouble;
+}
+
+std::string RequestClient::exchange(Deadline deadline) {
+  if (std::string trouble = wire_.connect(deadline); !trouble.empty()) return trouble;
+  if (request_.send.empty()) {
+    wire_.close();
+    return "";
+  }
+  const auto has = [this](const std::string& text) {
+    return wire_.reply().find(text) != std::string::npos;
+  };
+  const auto is_whole = [&](const std::string& reply) {
+    return reply.ends_with(request_.until) || (has(request_.until) && has(request_.expect));
+  };
+  const std::string trouble = wire_.exchange(request_.send, is_whole, deadline);
+  reply_ = wire_.reply();
+  // The rest of this reply must not be taken for the next one.
+  if (!reply_.ends_with(request_.until)) wire_.close();
+  return has(request_.until) ? "" : trouble;
 }
 
 }  // namespace keelson::programs

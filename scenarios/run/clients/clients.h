@@ -8,13 +8,74 @@
 #include <string>
 #include <vector>
 
+#include "core/runtime/env.h"
 #include "scenarios/protocols/base/generated_workload.h"
-#include "scenarios/run/clients/final_steps.h"
-#include "scenarios/run/clients/request_client.h"
+#include "scenarios/protocols/base/wire.h"
+#include "scenarios/protocols/http/http_client.h"
 #include "scenarios/run/deployment/runner.h"
 #include "scenarios/stage/contradiction.h"
+#include "scenarios/system/system.h"
 
 namespace keelson::programs {
+
+// RequestClient: sends a client's request, and says what is wrong with the reply.
+class RequestClient {
+ public:
+  // The arguments outlive this object.
+  RequestClient(Env& env, const Request& request);
+
+  // Suspends, for two seconds at most. Returns why there is no such reply as is expected; empty:
+  // there is one. The connection is kept for the next request.
+  Trouble ask();
+  // The reply to the last request, as far as it came.
+  const std::string& reply() const { return reply_; }
+  // True if it was whole and had no status of an error, but lacks what is expected.
+  bool is_reply_wrong() const { return is_reply_wrong_; }
+  // Its HTTP headers.
+  const std::vector<scenarios::HttpField>& headers() const { return headers_; }
+
+ private:
+  Trouble ask_http(Deadline deadline);
+  std::string ask_tcp(Deadline deadline);
+  std::string exchange(Deadline deadline);
+
+  Env& env_;
+  const Request& request_;
+  Wire wire_;
+  scenarios::HttpClient http_;
+  std::string reply_;
+  bool is_reply_wrong_ = false;
+  std::vector<scenarios::HttpField> headers_;
+};
+
+// FinalSteps: lets the sessions of generated workloads finish, after their final reads. The time
+// limit holds for each step, so a slow server is not blamed for the number of keys.
+class FinalSteps {
+ public:
+  struct Progress {
+    const Client& client;
+    sim::TrueTime at = {};  // When the session's last step succeeded.
+    Trouble trouble = "no reply came";
+    bool is_done = false;
+    std::string server = {};  // The machine that it asks first.
+  };
+
+  // The arguments outlive this object.
+  explicit FinalSteps(scenarios::RunContext& context) : context_(context) {}
+  Progress& add_session(const Client& client) { return sessions_.emplace_back(Progress{client}); }
+
+  bool have_begun() const { return have_begun_; }
+  // Takes the steps of a session on its fiber, and never returns.
+  void take(Env& env, GeneratedWorkload::Session& session, Progress& progress);
+
+  // Lets the world run. Returns a session that is stuck, or null. A replica may lag for `lag`.
+  const Progress* wait(Duration within, Duration lag);
+
+ private:
+  scenarios::RunContext& context_;
+  std::deque<Progress> sessions_;  // Fibers refer to the elements.
+  bool have_begun_ = false;
+};
 
 class LeaderPromise;
 

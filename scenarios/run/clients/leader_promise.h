@@ -9,13 +9,20 @@
 // if one answers a probe that lies wholly within the other's reign.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/runtime/env.h"
+#include "scenarios/protocols/protocols.h"
+#include "scenarios/run/deployment/deployment.h"
+#include "scenarios/run/deployment/roles.h"
 #include "scenarios/stage/contradiction.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/scenario.h"
@@ -69,6 +76,58 @@ class LeaderPromise {
   std::vector<Reign> reigns_;
   std::map<std::string, std::size_t> open_reigns_;  // By candidate: a position in `reigns_`.
   std::optional<Duration> longest_overlap_;
+};
+
+// How often leaders must be probed to tell an overlap from two changes of leader.
+
+// Leadership does not go to another machine and back within this time.
+constexpr Duration kShortestReigns = std::chrono::seconds(1);
+constexpr Duration kContestedPause = kShortestReigns / 10;
+// Slower replies may not show an overlap, because that takes three of them in a row.
+constexpr Duration kSlowestProbe = kShortestReigns / 4;
+
+// Sleeps for `every`, but ends early while two machines claim to lead.
+inline void pause_between_probes(Env& env, Duration every,
+                                 const std::function<bool()>& is_contested) {
+  do {
+    env.scheduler.sleep_for(std::min(every, kContestedPause));
+    every -= kContestedPause;
+  } while (every > Duration::zero() && !is_contested());
+}
+
+// LeaderWatch: finds out which machine leads, and tells Roles. It uses the file's [leader], or else
+// asks the servers of a built-in client. If [leader] makes a promise, LeaderPromise gets the
+// replies.
+class LeaderWatch {
+ public:
+  // The arguments outlive this object, and it outlives the machines' fibers.
+  LeaderWatch(Deployment& deployment, Runner& runner, Roles& roles);
+
+  // Call it before each program starts, so that its lines are watched.
+  void prepare(const sim::Machine& machine, packaged::Program& program);
+  // Begins to probe, once the clients have started. A built-in client adds requests that the file
+  // has not asked for, so it probes only if the run `needs_roles`.
+  void start(bool needs_roles);
+  // Call it now and then during the storm.
+  void look();
+  // Ends the probes that run on the machines, and warns if [leader] has never matched.
+  void stop();
+
+ private:
+  void probe_machines();
+  void probe_from_outside();
+  void probe_and_pause(Env& env, sim::Machine& machine, const std::string& client);
+  // Returns the reply if the machine answers as the leader.
+  std::optional<std::string> ask(Env& env, sim::Machine& machine);
+  void probe_server(const Client& client, const Protocol& protocol, const std::string& server);
+
+  Deployment& deployment_;
+  const System& system_;
+  Runner& runner_;
+  Roles& roles_;
+  std::map<std::string, std::uint64_t> probed_in_;  // By machine: the incarnation with a probe.
+  std::optional<LeaderPromise> promise_;
+  bool is_stopped_ = false;
 };
 
 }  // namespace keelson::programs

@@ -9,7 +9,7 @@
 #include "scenarios/run/command/hang_watch.h"
 #include "scenarios/run/command/stored_preemptions.h"
 #include "scenarios/run/command/verdict.h"
-#include "scenarios/run/deployment/crash.h"
+#include "scenarios/run/deployment/exits.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"

@@ -1,4 +1,5 @@
-// Tested by tests/scenarios/programs/test_alive.py.
+// Tested by tests/scenarios/programs/test_alive.py and
+// tests/scenarios/programs/test_known_failures.py.
 #include "scenarios/run/deployment/exits.h"
 
 #include <fmt/format.h>
@@ -9,12 +10,15 @@
 #include <vector>
 
 #include "scenarios/run/deployment/recording.h"
+#include "scenarios/run/deployment/threads/hang_report.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {
 
 namespace {
+
+using namespace std::chrono_literals;
 
 constexpr Duration kLastWordsSpan = std::chrono::seconds(2);
 constexpr std::size_t kMaxLastWordsBytes = std::size_t{256} << 10;
@@ -123,6 +127,10 @@ bool admits_bug(const scenarios::StatedReason& reason) {
   return has_any(scenarios::in_lower_case(reason.words), kBugMarks);
 }
 
+std::string base_name(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
 }  // namespace
 
 void LastWords::add(BytesView output, sim::TrueTime now) {
@@ -214,6 +222,36 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
              !exit.follows_fault) {
     context.report.warn(fmt::format("{}{}. It was restarted.", what, gist));
   }
+}
+
+std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed) {
+  std::string reason = scenarios::stated_reason(printed.within(1s));
+  // A program that calls abort() has just said why, or says nothing. An older line is unrelated.
+  if (reason.empty() && crash.signal == "SIGABRT") {
+    return scenarios::last_line_of(printed.within(10ms));
+  }
+  return reason;
+}
+
+std::string kind_of(const packaged::ProcessCrash& crash, const std::string& reason) {
+  std::string kind = fmt::format("ended by {}: {}", crash.signal, base_name(crash.executable));
+  for (const std::string& part : {crash.instruction, scenarios::gist_of(reason)}) {
+    if (!part.empty()) kind += ": " + part;
+  }
+  return kind;
+}
+
+void add_facts_of(const packaged::ProcessCrash& crash, scenarios::FailureFacts& facts) {
+  facts.program = crash.executable;
+  facts.signal = crash.signal;
+  if (crash.unwind) {
+    for (const packaged::SourceLine& frame : telling_frames(crash.unwind())) {
+      facts.stack.push_back(frame_as_text(frame));
+      const bool is_own_line = frame.author == packaged::Author::user && frame.number > 0;
+      if (is_own_line && facts.place.empty()) facts.place = frame.brief();
+    }
+  }
+  if (facts.place.empty()) facts.place = crash.instruction;
 }
 
 }  // namespace keelson::programs

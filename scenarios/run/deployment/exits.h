@@ -1,5 +1,6 @@
 // Reads the last words of a program that exits with an error. Most languages crash that way, and
-// not by a signal. But some correct programs exit when they lose a peer or their disk fails.
+// not by a signal. But some correct programs exit when they lose a peer or their disk fails. This
+// file also tells one crash from another.
 #pragma once
 
 #include <deque>
@@ -7,10 +8,12 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/stage/failure.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/system/system.h"
 #include "scenarios/verdict/finding.h"
+#include "sim/kernel/process_crash.h"
 
 namespace keelson::programs {
 
@@ -47,5 +50,16 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code = 0);
 
 // Records the exit. If it is excused for a restart that no lost peer explains, it adds a warning.
 void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const System& system = {});
+
+// Tells one crash from another.
+
+// Returns what the program said about the crash, such as a failed assertion, or an empty string.
+std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed);
+
+// Returns the kind of the failure. It has the signal, the program, and the instruction or `reason`.
+std::string kind_of(const packaged::ProcessCrash& crash, const std::string& reason);
+
+// Sets the program, the signal, the stack and the place. Call it while the crash is reported.
+void add_facts_of(const packaged::ProcessCrash& crash, scenarios::FailureFacts& facts);
 
 }  // namespace keelson::programs

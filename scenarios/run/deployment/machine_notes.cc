@@ -1,4 +1,6 @@
-// Tested by tests/scenarios/programs/test_fair_faults.py.
+// Tested by tests/scenarios/programs/test_fair_faults.py,
+// tests/scenarios/programs/test_causes_in_reports.py and
+// tests/scenarios/programs/test_file_system.py.
 #include "scenarios/run/deployment/machine_notes.h"
 
 #include <fmt/format.h>
@@ -14,10 +16,14 @@
 #include "scenarios/run/deployment/supervisor.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/machine.h"
 
 namespace keelson::programs {
 
 namespace {
+
+using scenarios::PromiseRow;
 
 // "n1" is not in "n10", and "db" is not in "db-2".
 bool has_name(std::string_view line, std::string_view name) {
@@ -39,8 +45,6 @@ bool is_failure_about(const scenarios::Report& report, std::string_view machine)
   return std::ranges::count(failure->facts.machines, machine) > 0 ||
          has_name(failure->facts.reason, machine);
 }
-
-using scenarios::PromiseRow;
 
 bool has_broken(const scenarios::Report& report, unsigned traits) {
   const std::optional<scenarios::Failure>& failure = report.failure();
@@ -153,6 +157,46 @@ void note_unfinished_stop(scenarios::Report& report, const std::string& machine)
       fmt::format("\n  the storm had told {} to stop, and it has not exited yet; with a "
                   "'stop_grace_period' it would be killed, as Docker and systemd do",
                   machine));
+}
+
+void LostFiles::on_loss(const std::string& path, const std::string& fate) {
+  if (path.find("/__pycache__") == path.npos) losses_[path] = {fate};
+}
+
+void LostFiles::on_write(const sim::Machine& machine, const std::string& path, std::uint64_t offset,
+                         BytesView bytes) {
+  LogFiles::on_write(machine, path, offset, bytes);
+  const auto lost = losses_.empty() ? losses_.end() : losses_.find("/" + path);
+  if (lost != losses_.end()) lost->second.is_rewritten = true;
+}
+
+// A file that was written since, such as a log, is the less likely cause.
+std::string LostFiles::as_text(const std::string& machine) const {
+  constexpr std::size_t kShownFiles = 8;
+  if (losses_.empty()) return "";
+  std::string text =
+      fmt::format("\n  {} lost its power before it had synced these files:", machine);
+  std::size_t count = 0;
+  for (const bool is_rewritten : {false, true}) {
+    for (const auto& [path, loss] : losses_) {
+      if (loss.is_rewritten == is_rewritten && ++count <= kShownFiles)
+        text += fmt::format("\n    {} {}", path, loss.fate);
+    }
+  }
+  return count <= kShownFiles ? text
+                              : fmt::format("{}\n    and {} more", text, count - kShownFiles);
+}
+
+void note_losses_beyond_ext4(scenarios::RunContext& context, const System& system) {
+  const bool is_posix = system.file_system == sim::FileSystemType::posix;
+  for (const auto& machine : context.world.machines()) {
+    const auto& loss = machine->disk().beyond_ext4();
+    if (!loss) continue;
+    context.report.add_to_failure(fmt::format(
+        "; a power loss of {} needed {}, since ext4 does not do this: {}", machine->name(),
+        is_posix ? "file_system = \"posix\"" : "lose_names = true", *loss));
+    return;
+  }
 }
 
 }  // namespace keelson::programs

@@ -3,13 +3,39 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "scenarios/run/deployment/lost_files.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/stage/report.h"
+#include "scenarios/stage/scenario.h"
+#include "scenarios/system/system.h"
 
 namespace keelson::programs {
+
+// LostFiles: remembers what power losses have done to the files of one machine. A server that
+// cannot start seldom names the file that it misses.
+// A disk has one tap, so this one also watches the logs.
+class LostFiles final : public LogFiles {
+ public:
+  using LogFiles::LogFiles;
+
+  bool watches_losses() const override { return true; }
+  void on_loss(const std::string& path, const std::string& fate) override;
+  void on_write(const sim::Machine& machine, const std::string& path, std::uint64_t offset,
+                BytesView bytes) override;
+
+  // Each line begins with a line end. The text is empty if nothing was lost.
+  std::string as_text(const std::string& machine) const;
+
+ private:
+  struct Loss {
+    std::string fate;
+    bool is_rewritten = false;
+  };
+  std::map<std::string, Loss> losses_;  // By absolute path.
+};
 
 class Supervisor;
 
@@ -36,5 +62,9 @@ void note_unfinished_stop(scenarios::Report& report, const std::string& machine)
 bool has_dead_service(const Supervisor& node);
 // Names the files that the machine has lost, if it may be down because of them.
 void note_lost_files(scenarios::Report& report, const Supervisor& node, const LostFiles& files);
+
+// Tells the reader of a failure that the scenario's file system has done what ext4 does not.
+// Adds to the run's failure, if it has one and a power loss has gone beyond ext4.
+void note_losses_beyond_ext4(scenarios::RunContext& context, const System& system);
 
 }  // namespace keelson::programs

@@ -1,18 +1,21 @@
 // Tested by tests/scenarios/programs/test_deployment.py and test_alive.py.
+// Tested by tests/scenarios/compose/test_processes.py.
 #include "scenarios/run/deployment/supervisor.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "core/runtime/task_group.h"
 #include "scenarios/run/deployment/command.h"
-#include "scenarios/run/deployment/post_start.h"
 #include "scenarios/run/deployment/recording.h"
+#include "scenarios/run/deployment/runner.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/dependencies.h"
+#include "sim/kernel/container.h"
 #include "sim/kernel/inspection.h"
 
 namespace keelson::programs {
@@ -45,6 +48,65 @@ bool has_fault_had_effect(sim::World& world, std::string_view except = "") {
   return std::ranges::any_of(world.ledger().counts(), [&](const auto& each) {
     return each.second.effective > 0 && each.first != "clock.origin" && each.first != except;
   });
+}
+
+// PostStart: runs the `post_start` hooks of a container, one after another.
+
+// The processes that the hooks leave in the background end with this object.
+class PostStart {
+ public:
+  // The arguments outlive this object.
+  PostStart(Runner& runner, Env& env, sim::Machine& machine, const Host& host)
+      : runner_(runner), env_(env), machine_(machine), host_(host), fibers_(env.scheduler) {}
+
+  // Suspends until all hooks have ended. Says how the first of them failed, or returns "".
+  std::string run(const packaged::Program& entrypoint);
+
+ private:
+  std::string run_hook(packaged::Program program);
+
+  Runner& runner_;
+  Env& env_;
+  sim::Machine& machine_;
+  const Host& host_;
+  TaskGroup fibers_;
+};
+
+std::string PostStart::run(const packaged::Program& entrypoint) {
+  // An engine needs about this long for an exec, and hooks rely on the entrypoint's head start.
+  env_.scheduler.sleep_for(std::chrono::milliseconds(100));
+  std::string first_failure;
+  for (const packaged::Hook& hook : entrypoint.container->post_start) {
+    std::string failure = run_hook(program_of_hook(entrypoint, hook, packaged::Role::post_start));
+    if (first_failure.empty()) first_failure = std::move(failure);
+  }
+  return first_failure;
+}
+
+// The hook's fiber lasts as long as its background processes do, so it may outlive this call.
+std::string PostStart::run_hook(packaged::Program program) {
+  struct Progress {
+    explicit Progress(Scheduler& scheduler) : is_over(scheduler) {}
+    Event is_over;
+    std::string failure;
+  };
+  const auto progress = std::make_shared<Progress>(env_.scheduler);
+  program.on_background = [progress] { progress->is_over.set(); };
+  fibers_.spawn("post_start hook", [this, progress, program = std::move(program)] {
+    const Runner::End end = runner_.run(env_, machine_, host_, program);
+    if (end.exit_code != 0) {
+      progress->failure =
+          fmt::format("its post_start hook {} exited with code {}; it printed last: {}",
+                      program.path, end.exit_code, end.last_line);
+    }
+    progress->is_over.set();
+  });
+  (void)progress->is_over.wait(Deadline::never());
+  return progress->failure;
+}
+
+bool has_post_start(const packaged::Program& program) {
+  return program.container && !program.container->post_start.empty();
 }
 
 }  // namespace

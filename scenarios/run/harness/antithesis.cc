@@ -10,7 +10,7 @@
 
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/program_channel.h"
-#include "scenarios/run/harness/test_schedule.h"
+#include "scenarios/run/harness/test_commands.h"
 #include "scenarios/stage/promise_table.h"
 
 namespace keelson::programs {

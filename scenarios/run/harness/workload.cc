@@ -1,28 +1,182 @@
-// Tested by tests/scenarios/programs/test_workloads.py.
+// Tested by tests/scenarios/programs/test_workloads.py and
+// tests/scenarios/programs/test_final_phase.py.
 #include "scenarios/run/harness/workload.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "scenarios/checker/history_checker.h"
 #include "scenarios/protocols/base/timed_operations.h"
 #include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
-#include "scenarios/run/harness/early_check.h"
-#include "scenarios/run/harness/history_progress.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
 #include "sim/kernel/channel.h"
 #include "sim/network/sim_network.h"
+#include "sim/true_time.h"
 
 namespace keelson::programs {
 
 namespace {
 
 using scenarios::AssertionType;
+
+// HistoryProgress: tells what the lines of a workload's history achieve, whatever its model.
+class HistoryProgress {
+ public:
+  enum class Step : std::uint8_t { none, read, wrote, failed_to_read };
+
+  // Takes a line in either format. Each `writer` has its own processes.
+  Step add(std::string_view line, std::string_view writer, sim::TrueTime now = {});
+  // If the last line has acknowledged a value, this is when that write was invoked.
+  std::optional<sim::TrueTime> stored_since() const { return stored_since_; }
+
+  // True once a key was read after a write to it was acknowledged. Until then, a store that keeps
+  // nothing would give the same history.
+  bool has_read_back() const { return has_read_back_; }
+
+ private:
+  struct Request {
+    std::string op;
+    std::string key;
+    std::optional<sim::TrueTime> invoked_at = {};
+  };
+
+  Step succeed(const Request& request);
+
+  std::map<std::string, Request> open_;  // By process.
+  std::set<std::string> written_keys_;
+  std::optional<sim::TrueTime> stored_since_;
+  bool has_read_back_ = false;
+};
+
+// Jepsen's words may begin with a colon.
+std::string plain_word(const boost::json::value& value) {
+  if (!value.is_string()) return boost::json::serialize(value);
+  const std::string_view word = value.get_string();
+  return std::string(word.substr(word.starts_with(':') ? 1 : 0));
+}
+
+std::string word_of_field(const boost::json::object& record, const char* name,
+                          const char* jepsens_name = "") {
+  const boost::json::value* value = record.if_contains(name);
+  if (value == nullptr) value = record.if_contains(jepsens_name);
+  return value == nullptr || value->is_null() ? "" : plain_word(*value);
+}
+
+bool is_reading(std::string_view op) {
+  constexpr std::string_view kReads[] = {"read",  "final-read", "get", "dequeue",
+                                         "drain", "receive",    "r"};
+  return std::ranges::count(kReads, op) > 0;
+}
+
+bool is_transaction(const boost::json::value* value) {
+  const auto is_step = [](const boost::json::value& step) {
+    if (!step.is_array() || step.get_array().size() != 3) return false;
+    const std::string op = plain_word(step.at(0));
+    return is_reading(op) || op == "append" || op == "w" || op == "write";
+  };
+  return value != nullptr && value->is_array() && !value->get_array().empty() &&
+         std::ranges::all_of(value->get_array(), is_step);
+}
+
+HistoryProgress::Step HistoryProgress::add(std::string_view line, std::string_view writer,
+                                           sim::TrueTime now) {
+  stored_since_.reset();
+  boost::system::error_code failed;
+  const boost::json::value parsed = boost::json::parse(line, failed);
+  if (failed || !parsed.is_object()) return Step::none;
+  const boost::json::object& record = parsed.get_object();
+  const std::string event = word_of_field(record, "event", "type");
+  const std::string process = std::string(writer) + " " + word_of_field(record, "process");
+  Request request{word_of_field(record, "op", "f"), word_of_field(record, "key")};
+  if (event == "invoke") {
+    request.invoked_at = now;
+    open_[process] = request;
+    return Step::none;
+  }
+  if (const auto invoked = open_.extract(process)) request = invoked.mapped();
+  if (event != "ok") return is_reading(request.op) ? Step::failed_to_read : Step::none;
+  if (!is_transaction(record.if_contains("value"))) return succeed(request);
+  Step result = Step::read;
+  for (const boost::json::value& step : record.at("value").get_array()) {
+    const Request part{plain_word(step.at(0)), plain_word(step.at(1)), request.invoked_at};
+    result = std::max(result, succeed(part));
+  }
+  return result;
+}
+
+HistoryProgress::Step HistoryProgress::succeed(const Request& request) {
+  const bool is_read = is_reading(request.op);
+  if (is_read || request.op == "cas") has_read_back_ |= written_keys_.contains(request.key);
+  if (is_read) return Step::read;
+  if (request.op == "delete") return Step::wrote;  // Its key may not have been there.
+  stored_since_ = request.invoked_at;
+  if (!has_read_back_) written_keys_.insert(request.key);
+  return Step::wrote;
+}
+
+// EarlyCheck: checks a history while it grows, so that a run can stop soon after it has failed. A
+// checker works only once, so each check starts afresh.
+class EarlyCheck {
+ public:
+  // `options` outlive this object.
+  explicit EarlyCheck(const std::optional<checker::CheckOptions>& options);
+
+  // Takes a line that a checker has accepted, or no line if the client has ended.
+  void add(std::string client, std::optional<std::string> line);
+  // This is true ever less often, which bounds the cost of the checks.
+  bool is_due() const { return entries_.size() > checked_ + checked_ / 2; }
+  // Returns a conclusion only if no later line can make the history valid.
+  std::optional<checker::Conclusion> find_anomaly();
+
+ private:
+  struct Entry {
+    std::string client;
+    std::optional<std::string> line;
+  };
+
+  const checker::CheckOptions* const options_;  // Null: there are no early checks.
+  std::vector<Entry> entries_;
+  std::size_t checked_ = 0;
+};
+
+// The models of sets take the last read as final, which in a storm it is not.
+EarlyCheck::EarlyCheck(const std::optional<checker::CheckOptions>& options)
+    : options_(options && options->model.find("set") == std::string::npos ? &*options : nullptr) {}
+
+void EarlyCheck::add(std::string client, std::optional<std::string> line) {
+  if (options_ != nullptr) entries_.push_back({std::move(client), std::move(line)});
+}
+
+std::optional<checker::Conclusion> EarlyCheck::find_anomaly() {
+  if (options_ == nullptr) return std::nullopt;
+  checked_ = entries_.size();
+  checker::HistoryChecker fresh(*options_);
+  for (const auto& [client, line] : entries_) {
+    if (!line) fresh.end_client(client);
+    if (line && !fresh.add_line(*line, client)) return std::nullopt;
+  }
+  checker::Conclusion conclusion = fresh.check();
+  // A transaction may be recorded only when it ends, after another has read what it wrote.
+  const auto may_pass = [](const checker::Anomaly& each) { return each.name == "garbage read"; };
+  if (conclusion.kind != checker::Conclusion::Kind::invalid ||
+      std::ranges::any_of(conclusion.anomalies, may_pass)) {
+    return std::nullopt;
+  }
+  return conclusion;
+}
 
 // Replicas may lag, so final reads that have begun to succeed get at least this long.
 constexpr Duration kFinalReadsWithin = std::chrono::seconds(60);

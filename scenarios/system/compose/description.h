@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 
+#include "scenarios/system/compose/project.h"
 #include "scenarios/system/compose/variables.h"
 #include "scenarios/system/system.h"
 
@@ -27,5 +28,10 @@ Result<std::filesystem::path> cache_folder(const Variables& environment);
 
 // `environment` is this process's. Errors: invalid_argument.
 Result<Description> read_description(const std::string& path, const Variables& environment);
+
+// The section `x-keelson` at the top of a Compose file, which takes the keys of a .toml file.
+// Adds what the section says to the system, and the defaults for what it does not say. An error has
+// the line of the Compose file.
+Result<void> apply_own_section(const Project& project, programs::System& system);
 
 }  // namespace keelson::compose

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "scenarios/system/compose/variables.h"
+#include "scenarios/system/compose/yaml.h"
 
 namespace keelson::compose {
 
@@ -29,5 +30,14 @@ Result<std::vector<std::string>> with_override_files(const std::string& file,
 
 // Later files override earlier ones. REQUIRES: there is a file. Errors: invalid_argument.
 Result<Project> read_project(const std::vector<std::string>& files, const Variables& environment);
+
+// Combines Compose files, or a service with the one that it extends.
+
+// Mappings are merged key by key. Commands are replaced, mounts are replaced by their target, and
+// other lists are joined. Both trees are in their long forms.
+void merge(Node& base, const Node& later);
+
+// Removes the keys that are marked !reset.
+void drop_resets(Node& tree);
 
 }  // namespace keelson::compose

@@ -1,25 +1,33 @@
-// Tested by tests/scenarios/compose/test_containers.py.
+// Tested by tests/scenarios/compose/test_containers.py, tests/scenarios/compose/test_privileges.py
+// and tests/scenarios/compose/test_resource_keys.py.
 #include "scenarios/system/compose/translation.h"
 
 #include <fmt/format.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <memory>
 #include <set>
 #include <utility>
 
+#include "core/base/number.h"
 #include "scenarios/faults/fault_table.h"
 #include "scenarios/system/compose/addresses.h"
-#include "scenarios/system/compose/privileges.h"
-#include "scenarios/system/compose/resource_keys.h"
+#include "scenarios/system/compose/replica.h"
 #include "scenarios/system/compose/service_keys.h"
 #include "scenarios/system/compose/supervision.h"
 #include "scenarios/system/compose/values.h"
+#include "scenarios/system/compose/yaml.h"
 #include "scenarios/system/dependencies.h"
+#include "scenarios/system/sizes.h"
+#include "sim/kernel/resources.h"
 
 namespace keelson::compose {
 
 namespace {
+
+using packaged::kMaxProcessors;
+using packaged::Resources;
 
 constexpr std::size_t kMaxContainers = 200;
 
@@ -219,6 +227,181 @@ programs::Host finished_host(const Replica& replica) {
   service.program.container = std::make_shared<const packaged::Container>(std::move(entered));
   if (service.check) service.check->command.container = host.program.container;
   return host;
+}
+
+// In the order of their numbers.
+constexpr std::string_view kCapabilityNames =
+    "chown dac_override dac_read_search fowner fsetid kill setgid setuid setpcap linux_immutable "
+    "net_bind_service net_broadcast net_admin net_raw ipc_lock ipc_owner sys_module sys_rawio "
+    "sys_chroot sys_ptrace sys_pacct sys_admin sys_boot sys_nice sys_resource sys_time "
+    "sys_tty_config mknod lease audit_write audit_control setfcap mac_override mac_admin syslog "
+    "wake_alarm block_suspend audit_read perfmon bpf checkpoint_restore";
+
+// Docker gives a container these 14.
+constexpr std::uint64_t kDefaultCapabilities = 0xa80425fb;
+
+struct CapabilityList {
+  std::uint64_t named = 0;
+  bool has_all = false;
+};
+
+Result<CapabilityList> as_capabilities(const Node& list) {
+  const Words names = split_at(kCapabilityNames, ' ');
+  CapabilityList found;
+  for (const Node& item : list.items) {
+    std::string name = in_lower_case(item.text);
+    if (name.starts_with("cap_")) name.erase(0, 4);
+    const auto known = std::ranges::find(names, name);
+    if (name == "all") {
+      found.has_all = true;
+    } else if (known != names.end()) {
+      found.named |= std::uint64_t{1} << (known - names.begin());
+    } else {
+      return refusal(item, fmt::format("has '{}', which is no capability", item.text));
+    }
+  }
+  return found;
+}
+
+Result<void> set_sysctl(const Node& setting, packaged::Container& container) {
+  std::string path = setting.key;
+  std::ranges::replace(path, '.', '/');
+  std::string value = setting.text;
+  std::ranges::replace(value, ' ', '\t');
+  Words numbers = split_at(value, '\t');
+  std::erase(numbers, "");
+  // The kernel reads those that have a default.
+  if (const auto known = container.sysctls.find(path); known != container.sysctls.end()) {
+    const auto is_number = [](const std::string& text) {
+      return parse_number<std::uint32_t>(text).has_value();
+    };
+    if (numbers.size() != split_at(known->second, '\t').size() ||
+        !std::ranges::all_of(numbers, is_number)) {
+      return refusal(setting, fmt::format("must be like '{}'", known->second));
+    }
+  }
+  container.sysctls[path] = value;
+  return {};
+}
+
+// What the processes of a container may do: `cap_add`, `cap_drop`, `privileged`, `security_opt`
+// and `sysctls`.
+Result<void> set_privileges(Replica& replica) {
+  const Node& service = replica.service;
+  packaged::Container& container = replica.container;
+  TRY(const CapabilityList added, as_capabilities(service["cap_add"]));
+  TRY(const CapabilityList dropped, as_capabilities(service["cap_drop"]));
+  const std::uint64_t base = added.has_all     ? UINT64_MAX
+                             : dropped.has_all ? 0
+                                               : kDefaultCapabilities;
+  container.capabilities = (base & ~dropped.named) | (added.has_all ? 0 : added.named);
+  if (service["privileged"].text == "true") container.capabilities = UINT64_MAX;
+  for (const Node& option : service["security_opt"].items) {
+    container.gains_no_privileges |=
+        option.text.starts_with("no-new-privileges") && !option.text.ends_with("false");
+  }
+  for (const Node& setting : service["sysctls"].items) TRY(set_sysctl(setting, container));
+  return {};
+}
+
+// Returns the key below deploy.resources.limits, or else the service's older key.
+const Node& limit_of(const Node& service, std::string_view key, std::string_view older_key) {
+  const Node& limit = service["deploy"]["resources"]["limits"][key];
+  return limit.is_null() ? service[older_key] : limit;
+}
+
+// Docker takes 0 and -1 for no limit.
+bool sets_limit(const Node& node) {
+  return !node.is_null() && node.text != "-1" && programs::parse_size(node.text) != 0;
+}
+
+// Returns thousandths of a processor, or 0 for no limit.
+Result<std::uint64_t> read_quota(const Node& service) {
+  if (const Node& cpus = limit_of(service, "cpus", "cpus"); !cpus.is_null()) {
+    const auto thousandths = programs::parse_thousandths(cpus.text);
+    if (!thousandths) return refusal(cpus, "must be a number of processors such as 2 or 0.5");
+    return *thousandths;
+  }
+  // A quota in any other form than microseconds has no effect.
+  constexpr std::uint32_t kDefaultPeriod = 100'000;
+  const std::uint64_t quota = parse_number<std::uint32_t>(service["cpu_quota"].text).value_or(0);
+  const std::uint32_t period = parse_number<std::uint32_t>(service["cpu_period"].text).value_or(0);
+  return quota * 1000 / (period != 0 ? period : kDefaultPeriod);
+}
+
+Result<void> read_cpuset(const Node& node, Resources& resources) {
+  if (node.is_null() || (node.is_scalar() && node.text.empty())) return {};
+  for (const std::string& range : split_at(node.text, ',')) {
+    const Words ends = split_at(range, '-');
+    const auto first = parse_number<std::uint32_t>(ends.front());
+    const auto last = parse_number<std::uint32_t>(ends.back());
+    if (ends.size() > 2 || !first || !last || *first > *last || *last >= kMaxProcessors) {
+      return refusal(node, "must list processors below 1024, such as 0-3 or 0,2");
+    }
+    for (std::uint32_t each = *first; each <= *last; ++each) resources.cpuset.set(each);
+    resources.processors = std::max(resources.processors, *last + 1);
+  }
+  return {};
+}
+
+// The machine gets the processors that it takes to use the quota and the set.
+Result<void> read_processors(const Node& service, Resources& resources) {
+  TRY(const std::uint64_t wanted, read_quota(service));
+  if (wanted > 0) {
+    const auto quota = std::min(wanted, std::uint64_t{kMaxProcessors} * 1000);
+    resources.processor_quota = static_cast<std::uint32_t>(quota);
+    resources.processors = (*resources.processor_quota + 999) / 1000;
+  }
+  return read_cpuset(service["cpuset"], resources);
+}
+
+Result<std::uint64_t> as_ulimit(const Node& node) {
+  const auto number = node.text == "-1" ? UINT64_MAX : parse_number(node.text);
+  if (!number) return refusal(node, "must be a whole number, or -1 for no limit");
+  return *number;
+}
+
+Result<void> read_ulimits(const Node& ulimits, Resources& resources) {
+  // They are in the order of their numbers, from RLIMIT_CPU on.
+  constexpr std::string_view kNames =
+      "cpu fsize data stack core rss nproc nofile memlock as locks sigpending msgqueue nice rtprio "
+      "rttime";
+  TRY(check_keys(ulimits, kNames));
+  const Words names = split_at(kNames, ' ');
+  for (const Node& node : ulimits.items) {
+    if (node.key.starts_with("x-")) continue;
+    if (node.is_map() && (node["soft"].is_null() || node["hard"].is_null())) {
+      return refusal(node, "needs both 'soft' and 'hard'");
+    }
+    TRY(const std::uint64_t soft, as_ulimit(node.is_map() ? node["soft"] : node));
+    TRY(std::uint64_t hard, as_ulimit(node.is_map() ? node["hard"] : node));
+    if (soft > hard) return refusal(node, "has a soft limit above its hard limit");
+    const auto resource = static_cast<int>(std::ranges::find(names, node.key) - names.begin());
+    constexpr std::uint64_t kMaxFiles = 1 << 20;  // It is /proc/sys/fs/nr_open.
+    if (resource == RLIMIT_NOFILE && soft < 3) {
+      return refusal(node, "must allow the three standard streams");
+    }
+    if (resource == RLIMIT_NOFILE) hard = std::min(hard, kMaxFiles);
+    resources.limits[resource] = {std::min(soft, hard), hard};
+  }
+  return {};
+}
+
+// The keys of a service that give its container processors, memory and limits.
+Result<Resources> read_resources(const Node& service) {
+  Resources resources;
+  TRY(read_processors(service, resources));
+  if (const Node& memory = limit_of(service, "memory", "mem_limit"); sets_limit(memory)) {
+    resources.memory = programs::parse_size(memory.text);
+    if (resources.memory.value_or(0) < programs::kLeastMemory) {
+      return refusal(memory, "must be a size of at least 6m, such as 512m or 2g");
+    }
+  }
+  if (const Node& threads = limit_of(service, "pids", "pids_limit"); sets_limit(threads)) {
+    TRY(resources.max_threads, as_count(threads));
+  }
+  TRY(read_ulimits(service["ulimits"], resources));
+  return resources;
 }
 
 }  // namespace

@@ -8,14 +8,69 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
+#include <string_view>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "core/base/number.h"
-#include "scenarios/system/compose/anchor_names.h"
 
 namespace keelson::compose {
 
 namespace {
+
+// AnchorNames: YAML and Compose allow most signs in the name of an anchor, as in "&defaults.v2".
+// libyaml allows only letters, digits, "-" and "_". So the signs are hidden from it, in every word
+// that begins with "&" or "*". Such a word may also be part of a string, which gets them back.
+class AnchorNames {
+ public:
+  explicit AnchorNames(std::string_view text);
+
+  // The text for libyaml. It has the same lines.
+  const std::string& text() const { return text_; }
+  // Returns a name or a string that libyaml has found, as the file has it.
+  std::string restore(std::string_view found) const;
+
+ private:
+  std::string marker_;  // It stands for a sign, with two hex digits. The file does not contain it.
+  std::string text_;
+};
+
+// None of these means anything in the middle of a word. Quotes, backslashes and colons do.
+constexpr std::string_view kHiddenSigns = "!#$%&()*+./;<=>?@^`|~";
+constexpr std::string_view kWordEnds = " \t\r\n[]{},:\"'\\";
+constexpr std::string_view kBeforeAnchor = " \t\r\n[{,:";
+
+bool is_among(char letter, std::string_view letters) {
+  return letters.find(letter) != std::string_view::npos;
+}
+
+AnchorNames::AnchorNames(std::string_view text) : marker_(fmt::format("Z{:x}_", hash64(text))) {
+  bool is_in_name = false;
+  char previous = '\n';
+  for (const char letter : text) {
+    is_in_name &= !is_among(letter, kWordEnds);
+    if (is_in_name && is_among(letter, kHiddenSigns)) {
+      text_ += fmt::format("{}{:02x}", marker_, static_cast<int>(letter));
+    } else {
+      text_ += letter;
+    }
+    is_in_name |= is_among(letter, "&*") && is_among(previous, kBeforeAnchor);
+    previous = letter;
+  }
+}
+
+std::string AnchorNames::restore(std::string_view found) const {
+  std::string restored;
+  for (std::size_t at = found.find(marker_); at != found.npos; at = found.find(marker_)) {
+    restored += found.substr(0, at);
+    found.remove_prefix(at + marker_.size());
+    const std::string_view digits = found.substr(0, 2);
+    restored += parse_number<char>(digits, 16).value_or('?');
+    found.remove_prefix(digits.size());
+  }
+  return restored.append(found);
+}
 
 constexpr std::size_t kMaxNesting = 64;
 // Each use of an alias counts again, so a small file cannot expand without end.

@@ -1,17 +1,34 @@
-// The JSON files that describe images: indexes, manifests and configurations.
+// What describes an image: its name, and its JSON files, which are indexes, manifests and
+// configurations.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/runtime/clock.h"
 #include "scenarios/system/images/bundle.h"
-#include "scenarios/system/images/reference.h"
 
 namespace keelson::images {
+
+// The name of an image, such as "postgres:15" or "example.org/team/web@sha256:...".
+struct Reference {
+  std::string repository;  // Without the prefixes that engines add to a short name.
+  std::string tag;         // "latest" if neither a tag nor a digest was given.
+  std::string digest;      // May be empty.
+
+  // Nothing: the text is no name of an image.
+  static std::optional<Reference> parse(std::string_view text);
+
+  bool has_name_of(const Reference& other) const {
+    return repository == other.repository && tag == other.tag;
+  }
+  // Returns a name for a file that holds this image, without an ending: "team_web_1.2".
+  std::string file_stem() const;
+};
 
 using Words = std::vector<std::string>;
 

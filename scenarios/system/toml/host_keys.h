@@ -6,6 +6,7 @@
 
 #include "scenarios/system/system.h"
 #include "scenarios/system/toml/toml_keys.h"
+#include "sim/kernel/program.h"
 
 namespace keelson::programs {
 
@@ -28,5 +29,13 @@ bool is_name(std::string_view text);
 
 // Returns true if the name matches a shell pattern.
 bool matches_pattern(const std::string& pattern, const std::string& name);
+
+// Reads the key `files` of a machine: texts, and copies of this computer's files.
+
+// Sets the `files` and `modes` of `settings`. Relative paths of this computer start at `beside`.
+void read_files(const Keys& keys, const std::filesystem::path& beside, packaged::Program& settings);
+
+// Returns true if the path is absolute and plain, like /etc/my.conf.
+bool is_machine_path(const std::string& path);
 
 }  // namespace keelson::programs

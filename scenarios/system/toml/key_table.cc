@@ -17,6 +17,7 @@
 #include "scenarios/run/harness/workload.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/system/system.h"
+#include "scenarios/system/toml/cluster_keys.h"
 #include "scenarios/system/toml/toml_keys.h"
 #include "scenarios/system/toml/variables.h"
 #include "scenarios/system/variants.h"
@@ -557,10 +558,35 @@ const KeyTable& top_table() {
 
 }  // namespace row
 
+void collect_tables(const KeyTable& table, std::vector<const KeyTable*>& into) {
+  if (std::ranges::count(into, &table) > 0) return;
+  into.push_back(&table);
+  for (const KeyTable* shared : table.shares) collect_tables(*shared, into);
+  for (const Key& key : table.keys) {
+    if (key.table != nullptr) collect_tables(*key.table, into);
+  }
+}
+
 }  // namespace
 
 const KeyTable& top_level_keys() {
   return row::top_table();
+}
+
+// Finds the tables among the rows of key_table.cc and cluster_keys.cc.
+
+std::vector<const KeyTable*> all_key_tables() {
+  std::vector<const KeyTable*> all;
+  collect_tables(top_level_keys(), all);
+  collect_tables(cluster_file_keys(), all);
+  return all;
+}
+
+const KeyTable& key_table(std::string_view id) {
+  const std::vector<const KeyTable*> all = all_key_tables();
+  const auto found = std::ranges::find(all, id, &KeyTable::id);
+  CHECK(found != all.end());
+  return **found;
 }
 
 }  // namespace keelson::programs

@@ -1,4 +1,5 @@
-// Reads the keys that say how a program starts, and refuses what could not start.
+// Reads the keys that say how a program starts, finds the program, and refuses what could not
+// start.
 #pragma once
 
 #include <string>
@@ -6,6 +7,7 @@
 
 #include "scenarios/system/system.h"
 #include "scenarios/system/toml/toml_keys.h"
+#include "sim/kernel/program.h"
 
 namespace keelson::programs {
 
@@ -20,5 +22,12 @@ void check_program(const Keys& keys, const packaged::Program& program, const Hos
 // computer lacks it.
 void check_executable(const Keys& keys, std::string_view key, const std::string& path,
                       const packaged::Program& settings);
+
+// Finds the programs that a scenario file names by a relative path or by their name alone.
+// Returns the absolute path of the program, or `name` if it is not found. A path with a slash
+// starts at the scenario file's folder. A bare name is looked for there, then in the PATH of
+// `settings`, then in that of this process. A container's kernel does its own search.
+std::string find_program(const Keys& keys, const std::string& name,
+                         const packaged::Program& settings);
 
 }  // namespace keelson::programs

@@ -1,4 +1,5 @@
 // Tested by tests/scenarios/programs/test_operator_faults.py and test_scenario_errors.py.
+// Tested by tests/scenarios/programs/test_scripts.py.
 #include "scenarios/system/toml/storm_keys.h"
 
 #include <fmt/format.h>
@@ -6,8 +7,10 @@
 #include <algorithm>
 
 #include "scenarios/faults/fault_families.h"
+#include "scenarios/system/system.h"
 #include "scenarios/system/toml/host_keys.h"
-#include "scenarios/system/toml/script_keys.h"
+#include "scenarios/system/toml/toml_keys.h"
+#include "scenarios/system/variants.h"
 
 namespace keelson::programs {
 
@@ -142,6 +145,22 @@ Action read_action(const Keys& keys, std::string name, const System& system) {
   if (!is_name(action.name)) keys.refuse("name", "must have letters, digits, '-' and '_' alone");
   action.timeout = keys.time("timeout", action.timeout);
   return action;
+}
+
+// Reads the key `script` of [storm].
+// Puts the script's faults in the place of the random ones. REQUIRES: the machines, the actions and
+// the other keys of `storm` have been read.
+void read_script(const Keys& storm, System& system) {
+  if (storm.has("script")) {
+    const Texts lines = storm.texts("script");
+    if (lines.empty()) storm.refuse("script", "is empty; for no faults, write faults = []");
+    if (const auto wrong = set_script(lines, system)) storm.refuse(wrong->key, wrong->why);
+  } else if (!system.script.empty() && storm.has("machines")) {
+    storm.refuse("machines", "must be in the same file as 'script'");
+  }
+  if (system.script.empty()) return;
+  if (storm.has("every")) storm.refuse("every", "means nothing to a storm with a 'script'");
+  stop_drawing_faults(system);
 }
 
 }  // namespace

@@ -1,4 +1,6 @@
-// Tested by tests/scenarios/programs/programs_test.py.
+// Tested by tests/scenarios/programs/programs_test.py,
+// tests/scenarios/programs/test_known_failures.py, tests/scenarios/programs/test_roles.py and
+// tests/scenarios/aws/test_scenario_files.py.
 #include "scenarios/system/toml/system_file.h"
 
 #include <fmt/format.h>
@@ -8,18 +10,21 @@
 #include <fstream>
 #include <map>
 #include <sstream>
+#include <utility>
 
+#include "core/aws_faults/fault.h"
 #include "core/base/text.h"
-#include "scenarios/system/toml/aws_keys.h"
+#include "scenarios/stage/printed_text.h"
+#include "scenarios/system/system.h"
 #include "scenarios/system/toml/client_keys.h"
 #include "scenarios/system/toml/harness_keys.h"
 #include "scenarios/system/toml/host_keys.h"
-#include "scenarios/system/toml/known_failure_keys.h"
-#include "scenarios/system/toml/leader_keys.h"
 #include "scenarios/system/toml/machine_keys.h"
 #include "scenarios/system/toml/storm_keys.h"
 #include "scenarios/system/toml/test_keys.h"
+#include "scenarios/system/toml/toml_keys.h"
 #include "scenarios/system/toml/variables.h"
+#include "scenarios/system/variants.h"
 
 namespace keelson::programs {
 
@@ -104,6 +109,267 @@ std::string hint_for(const std::string& text, std::uint32_t line) {
   const std::string meant = nearest(value, {"true", "false"});
   if (!meant.empty()) return fmt::format("; is '{}' meant, in small letters?", meant);
   return is_name(value) || value.starts_with('/') ? "; a text needs quotes" : "";
+}
+
+Texts crash_signals() {
+  return {"SIGABRT", "SIGBUS", "SIGFPE", "SIGILL", "SIGKILL", "SIGSEGV", "SIGTRAP"};
+}
+
+bool is_crash_signal(const std::string& text) {
+  return std::ranges::count(crash_signals(), scenarios::in_lower_case(text),
+                            scenarios::in_lower_case) > 0;
+}
+
+// The forms are "postgres", "SIGABRT" and "postgres:SIGABRT".
+AllowedCrash read_allowed_crash(const Keys& keys, const std::string& text) {
+  const std::size_t colon = text.rfind(':');
+  AllowedCrash allowed;
+  if (colon != std::string::npos) {
+    allowed = {.program = text.substr(0, colon), .signal = text.substr(colon + 1)};
+  } else if (text.starts_with("SIG") || is_crash_signal(text)) {
+    allowed.signal = text;
+  } else {
+    allowed.program = text;
+  }
+  const bool has_signal = colon != std::string::npos || !allowed.signal.empty();
+  if (has_signal) allowed.signal = keys.one_of("may_crash", allowed.signal, crash_signals());
+  if (allowed.program.empty()) keys.refuse("may_crash", "has an entry with an empty program");
+  return allowed;
+}
+
+void read_may_crash(const Keys& promises, System& system) {
+  const toml::node* const node = promises.node("may_crash");
+  if (node == nullptr) return;
+  if (!node->is_array()) {
+    system.may_crash = promises.flag("may_crash", system.may_crash);
+    return;
+  }
+  system.may_crash = false;
+  for (const std::string& text : promises.texts("may_crash")) {
+    system.allowed_crashes.push_back(read_allowed_crash(promises, text));
+  }
+}
+
+AcceptedFailure read_accepted(const Keys& keys) {
+  bool is_limited = false;
+  for (const std::string_view key :
+       {"test", "machine", "program", "signal", "place", "text", "reason"}) {
+    if (keys.has(key) && without_margins(keys.text(key)).empty()) keys.refuse(key, "is empty");
+    is_limited |= keys.has(key) && key != "reason";
+  }
+  AcceptedFailure entry{.promise = keys.word("promise"),
+                        .text = is_limited ? keys.text("text") : keys.needed_text("text"),
+                        .reason = keys.text("reason"),
+                        .test = keys.text("test"),
+                        .machine = keys.text("machine"),
+                        .program = keys.text("program"),
+                        .place = keys.text("place")};
+  if (keys.has("signal"))
+    entry.signal = keys.one_of("signal", keys.text("signal"), crash_signals());
+  if (entry.reason == kReasonOfFlag && entry.text.ends_with(kAfterNameOfTest) &&
+      entry.text != kAfterNameOfTest) {
+    entry.test = std::exchange(entry.text, "");
+    entry.test.erase(entry.test.rfind(kAfterNameOfTest));
+  }
+  return entry;
+}
+
+BlindSpot read_blind_spot(const Keys& keys, const System& system) {
+  BlindSpot spot{.controls = keys.words("controls"),
+                 .machines = read_machine_names(keys, "on", system),
+                 .reason = keys.text("reason")};
+  if (keys.has("controls") && keys.texts("controls").empty()) keys.refuse("controls", "is empty");
+  if (keys.has("reason") && without_margins(spot.reason).empty()) keys.refuse("reason", "is empty");
+  if (keys.has("on") && spot.controls != Texts{kDeadServer}) {
+    keys.refuse("on", "is only for the control dead_server, as the others strike all machines");
+  }
+  return spot;
+}
+
+// Reads the keys by which a file says what is no news: `may_crash`, [[accept]] and [[blind_spot]].
+// `file` has the keys of the top level.
+void read_known_failures(const Keys& file, System& system) {
+  read_may_crash(file.one("promises"), system);
+  for (const Keys& keys : file.each("blind_spot")) {
+    system.blind_spots.push_back(read_blind_spot(keys, system));
+  }
+  for (const Keys& keys : file.each("accept")) {
+    system.accepted.push_back(read_accepted(keys));
+  }
+}
+
+void check_leader_keys(const Keys& file, const Keys& keys, const LeaderSign& sign) {
+  if (keys.has("command") + keys.has("get") + keys.has("printed") != 1) {
+    return file.refuse("leader", "needs one of 'command', 'get' and 'printed'");
+  }
+  if (keys.has("get") && !sign.get.starts_with('/')) keys.refuse("get", "must begin with /");
+  if (keys.has("port") && !keys.has("get")) keys.refuse("port", "is only for 'get'");
+  if (!keys.has("printed")) return;
+  if (sign.printed.empty()) keys.refuse("printed", "must not be empty");
+  for (const char* const key : {"expect", "every", "only_one", "term", "overlap"}) {
+    if (keys.has(key)) keys.refuse(key, "means nothing with 'printed'");
+  }
+}
+
+void read_leader_promise(const Keys& keys, const System& system, LeaderSign& sign) {
+  const bool is_implied = keys.has("term") || keys.has("overlap");
+  sign.only_one = keys.flag("only_one", is_implied);
+  sign.term = keys.text("term");
+  sign.overlap = keys.time("overlap", sign.overlap);
+  if (is_implied && !sign.only_one)
+    keys.refuse("only_one", "must be true with 'term' or 'overlap'");
+  if (keys.has("term") && sign.term.empty()) keys.refuse("term", "must not be empty");
+  if (!sign.only_one) return;
+  if (sign.machines.size() == 1) keys.refuse("only_one", "needs two machines that can lead");
+  const auto is_taken = [](const Host& host) { return host.name == kLeaderProbeMachine; };
+  if (std::ranges::any_of(system.machines, is_taken) ||
+      std::ranges::any_of(system.clients, is_taken, &Client::host)) {
+    keys.refuse("only_one", std::string("needs the name '") + kLeaderProbeMachine + "' for itself");
+  }
+  if (keys.has("get")) sign.every = std::chrono::milliseconds(100);
+}
+
+// Reads [leader], which says how to tell the machine that leads.
+// REQUIRES: the machines have been read.
+void read_leader(const Keys& file, System& system) {
+  if (!file.has("leader")) return;
+  const Keys keys = file.one("leader");
+  LeaderSign sign{.machines = read_machine_names(keys, "on", system),
+                  .get = keys.text("get"),
+                  .expect = keys.text("expect"),
+                  .printed = keys.text("printed")};
+  sign.port = static_cast<std::uint16_t>(keys.number("port", sign.port));
+  read_leader_promise(keys, system, sign);
+  sign.every = keys.time("every", sign.every);
+  check_leader_keys(file, keys, sign);
+  for (Host& host : system.machines) {
+    if (!keys.has("command") || std::ranges::count(sign.machines, host.name) == 0) continue;
+    sign.command = read_command(keys, "command", host);
+    host.commands.push_back(command_on(host, sign.command));
+  }
+  system.leader = std::move(sign);
+}
+
+constexpr std::string_view kFifoSuffix = ".fifo";
+
+bool is_dns_label_text(std::string_view text, std::string_view more = "") {
+  return std::ranges::all_of(text, [more](char each) {
+    return (each >= 'a' && each <= 'z') || (each >= '0' && each <= '9') || each == '-' ||
+           more.find(each) != std::string_view::npos;
+  });
+}
+
+void check_queue_or_topic_name(const Keys& keys, std::string_view key, std::string_view name) {
+  const std::size_t suffix = name.ends_with(kFifoSuffix) ? kFifoSuffix.size() : 0;
+  if (name.size() <= 80 && is_name(name.substr(0, name.size() - suffix))) return;
+  keys.refuse(key, fmt::format("has '{}': use up to 80 letters, digits, '-' and '_', and end a "
+                               "FIFO name in .fifo",
+                               name));
+}
+
+void read_buckets_and_queues(const Keys& keys, AwsSettings& aws) {
+  for (const std::string& name : keys.texts("buckets")) {
+    if (name.size() < 3 || name.size() > 63 || !is_dns_label_text(name, ".")) {
+      keys.refuse("buckets",
+                  fmt::format("has '{}': use 3 to 63 small letters, digits, '-' and '.'", name));
+    }
+    if (std::ranges::count(aws.buckets, name) == 0) aws.buckets.push_back(name);
+  }
+  for (const std::string& name : keys.texts("queues")) {
+    check_queue_or_topic_name(keys, "queues", name);
+    aws.queues.push_back(name);
+  }
+}
+
+AwsSettings::Key read_table_key(const Keys& keys, std::string_view key) {
+  const std::string text = keys.text(key);
+  const std::size_t colon = text.rfind(':');
+  AwsSettings::Key read{.name = text.substr(0, colon)};
+  if (colon != std::string::npos) read.type = text.substr(colon + 1);
+  const bool has_type = read.type == "S" || read.type == "N" || read.type == "B";
+  if (keys.has(key) && (read.name.empty() || !has_type)) {
+    keys.refuse(key,
+                R"(must be a name such as "id", or a name and a type: "id:S", "id:N", "id:B")");
+  }
+  return read;
+}
+
+void read_aws_table(const Keys& keys, AwsSettings& aws) {
+  AwsSettings::Table table{.name = keys.text("name"),
+                           .partition_key = read_table_key(keys, "partition_key"),
+                           .sort_key = read_table_key(keys, "sort_key")};
+  std::string plain = table.name;
+  std::ranges::replace(plain, '.', '-');
+  if (plain.size() < 3 || plain.size() > 255 || !is_name(plain)) {
+    keys.refuse("name", "must have 3 to 255 letters, digits, '-', '_' and '.'");
+  } else if (std::ranges::count(aws.tables, table.name, &AwsSettings::Table::name) > 0) {
+    keys.refuse("name", "is that of another table");
+  } else if (keys.has("sort_key") && table.sort_key.name == table.partition_key.name) {
+    keys.refuse("sort_key", "must differ from 'partition_key'");
+  }
+  aws.tables.push_back(std::move(table));
+}
+
+void read_aws_topic(const Keys& keys, AwsSettings& aws) {
+  AwsSettings::Topic topic{.name = keys.text("name"), .queues = keys.texts("queues")};
+  check_queue_or_topic_name(keys, "name", topic.name);
+  for (const std::string& queue : topic.queues) {
+    if (std::ranges::count(aws.queues, queue) == 0) {
+      keys.refuse("queues",
+                  fmt::format("has '{}', which is not among the 'queues' of [aws]", queue));
+    } else if (queue.ends_with(kFifoSuffix) && !topic.name.ends_with(kFifoSuffix)) {
+      keys.refuse("queues",
+                  fmt::format("has the FIFO queue '{}', which needs a FIFO topic", queue));
+    }
+  }
+  aws.topics.push_back(std::move(topic));
+}
+
+std::set<std::uint16_t> read_local_ports(const Keys& keys) {
+  std::set<std::uint16_t> ports;
+  const toml::array* const list = keys.node("local_ports")->as_array();
+  for (std::size_t i = 0; list != nullptr && i < list->size(); ++i) {
+    const std::int64_t port = (*list)[i].value_exact<std::int64_t>().value_or(0);
+    ports.insert(port > 0 && port <= UINT16_MAX ? static_cast<std::uint16_t>(port) : 0);
+  }
+  if (list == nullptr || ports.contains(0))
+    keys.refuse("local_ports", "must be a list of ports, such as [4566]");
+  return ports;
+}
+
+void refuse_names_of_aws(const Keys& file, const Host& host) {
+  if (host.name != kAwsMachine && host.address != kAwsAddress &&
+      std::ranges::count(host.aliases, std::string(kAwsMachine)) == 0) {
+    return;
+  }
+  file.refuse("aws", fmt::format("needs the name '{}' and the address {}, but '{}' has one of them",
+                                 kAwsMachine, kAwsAddress, host.name));
+}
+
+// Reads [aws]: the resources and faults of the simulated AWS.
+// Does nothing if the file has no such table. Call it after the last machine was added.
+void read_aws(const Keys& file, System& system) {
+  if (!file.has("aws")) return;
+  const Keys keys = file.one("aws");
+  if (!system.aws) system.aws = AwsSettings{.faults = aws_faults::all_fault_names()};
+  AwsSettings& aws = *system.aws;
+  aws.region = keys.text("region", aws.region);
+  if (std::ranges::count(aws.region, '-') < 2 || !is_dns_label_text(aws.region)) {
+    keys.refuse("region", "must be a region such as \"eu-west-1\"");
+  }
+  read_buckets_and_queues(keys, aws);
+  for (const Keys& table : keys.each("table")) read_aws_table(table, aws);
+  for (const Keys& topic : keys.each("topic")) read_aws_topic(topic, aws);
+  aws.faults = keys.words("faults", aws.faults);
+  for (const std::string& name : keys.words("without")) std::erase(aws.faults, name);
+  aws.longest_delay = keys.time("longest_delay", aws.longest_delay);
+  aws.spares_resources = keys.flag("spare_resources", aws.spares_resources);
+  if (keys.has("local_ports")) aws.local_ports = read_local_ports(keys);
+  if (!keys.texts("replace").empty() && aws.aliases.empty()) {
+    keys.refuse("replace", "names services of a Compose file, but there is none");
+  }
+  for (const Host& host : system.machines) refuse_names_of_aws(file, host);
+  for (const Client& client : system.clients) refuse_names_of_aws(file, client.host);
 }
 
 }  // namespace

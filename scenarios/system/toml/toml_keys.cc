@@ -1,4 +1,4 @@
-// Tested by tests/scenarios/programs/programs_test.py.
+// Tested by tests/scenarios/programs/programs_test.py and tests/scenarios/programs/test_keys.py.
 #include "scenarios/system/toml/toml_keys.h"
 
 #include <fmt/format.h>
@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"
+#include "scenarios/system/toml/key_table.h"
 
 namespace keelson::programs {
 
@@ -342,6 +343,30 @@ const toml::table& Keys::table(std::string_view key) const {
   if (node->is_table()) return *node->as_table();
   refuse(key, fmt::format("must be one table: [{}]", key));
   return kEmpty;
+}
+
+// Finds the keys of a table.
+
+std::vector<const Key*> KeyTable::all_keys() const {
+  std::vector<const Key*> all;
+  for (const KeyTable* shared : shares) {
+    for (const Key* key : shared->all_keys()) all.push_back(key);
+  }
+  for (const Key& key : keys) all.push_back(&key);
+  return all;
+}
+
+const Key* KeyTable::find(std::string_view name) const {
+  for (const Key* key : all_keys()) {
+    if (key->name == name) return key;
+  }
+  return nullptr;
+}
+
+std::vector<std::string> KeyTable::names() const {
+  std::vector<std::string> all;
+  for (const Key* key : all_keys()) all.push_back(key->name);
+  return all;
 }
 
 }  // namespace keelson::programs

@@ -1,26 +1,142 @@
-// Tested by tests/sim/kernel/program_test.cc.
+// Tested by tests/sim/kernel/program_test.cc, tests/sim/kernel/both/resource_checks.py and
+// tests/tools/test_power_losses.py.
 #include "sim/kernel/calls/dispatch.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
 #include <array>
+#include <optional>
 
+#include "core/base/check.h"
 #include "sim/disk/sim_disk.h"
-#include "sim/kernel/calls/accounting.h"
+#include "sim/kernel/caller.h"
 #include "sim/kernel/calls/call_text.h"
-#include "sim/kernel/calls/file_effects.h"
 #include "sim/kernel/calls/sites.h"
 #include "sim/kernel/calls/table.h"
+#include "sim/kernel/core/calls.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
+#include "sim/kernel/core/memory_use.h"
+#include "sim/kernel/files/walk.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
 
 namespace {
+
+using Effect = FileCall::Effect;
+
+constexpr int kNoArgument = -1;
+
+// The positions of the arguments that name a file. With a path, the descriptor is its directory.
+struct FileArguments {
+  int descriptor = kNoArgument;
+  int path = kNoArgument;
+};
+
+struct FileCallForm {
+  long number;
+  Effect effect;
+  FileArguments file = {};
+  FileArguments old_file = {};
+};
+
+constexpr FileCallForm kFileCallForms[] = {{SYS_write, Effect::writes, {0}},
+                                           {SYS_writev, Effect::writes, {0}},
+                                           {SYS_pwrite64, Effect::writes, {0}},
+                                           {SYS_pwritev, Effect::writes, {0}},
+                                           {SYS_pwritev2, Effect::writes, {0}},
+                                           {SYS_sendfile, Effect::writes, {0}},
+                                           {SYS_copy_file_range, Effect::writes, {2}},
+                                           {SYS_splice, Effect::writes, {2}},
+                                           {SYS_fallocate, Effect::writes, {0}},
+                                           {SYS_io_submit, Effect::writes},
+                                           {SYS_ftruncate, Effect::truncates, {0}},
+                                           {SYS_truncate, Effect::truncates, {.path = 0}},
+                                           {SYS_fsync, Effect::syncs, {0}},
+                                           {SYS_fdatasync, Effect::syncs, {0}},
+                                           {SYS_msync, Effect::syncs},
+                                           {SYS_sync, Effect::syncs},
+                                           {SYS_syncfs, Effect::syncs},
+                                           {SYS_sync_file_range, Effect::other, {0}},
+                                           {SYS_flock, Effect::other, {0}},
+                                           {SYS_open, Effect::creates, {.path = 0}},
+                                           {SYS_openat, Effect::creates, {0, 1}},
+                                           {SYS_creat, Effect::creates, {.path = 0}},
+                                           {SYS_mkdir, Effect::creates, {.path = 0}},
+                                           {SYS_mkdirat, Effect::creates, {0, 1}},
+                                           {SYS_symlink, Effect::creates, {.path = 1}},
+                                           {SYS_symlinkat, Effect::creates, {1, 2}},
+                                           {SYS_link, Effect::creates, {.path = 1}, {.path = 0}},
+                                           {SYS_linkat, Effect::creates, {2, 3}, {0, 1}},
+                                           {SYS_rename, Effect::renames, {.path = 1}, {.path = 0}},
+                                           {SYS_renameat, Effect::renames, {2, 3}, {0, 1}},
+                                           {SYS_renameat2, Effect::renames, {2, 3}, {0, 1}},
+                                           {SYS_unlink, Effect::removes, {.path = 0}},
+                                           {SYS_unlinkat, Effect::removes, {0, 1}},
+                                           {SYS_rmdir, Effect::removes, {.path = 0}}};
+
+struct NamedFile {
+  std::string path;
+  bool exists = false;
+  bool appends = false;
+};
+
+NamedFile file_in(Thread& thread, const Arguments& call, FileArguments where, LastLink last) {
+  const int descriptor = where.descriptor == kNoArgument ? AT_FDCWD : call.as_int(where.descriptor);
+  if (where.path == kNoArgument) {
+    const auto file = descriptor < 0 ? nullptr : thread.process.descriptors.find(descriptor);
+    if (!file || file->can_be_polled()) return {};
+    return {file->name(), true, (file->flags & O_APPEND) != 0};
+  }
+  Place place;
+  if (locate(thread, descriptor, call[where.path], last, place) < 0) return {};
+  if (place.link) return {place.link->path(), true};
+  CHECK(place.directory != nullptr);
+  const std::string directory = place.directory->path();
+  return {(directory == "/" ? "" : directory) + "/" + place.name, false};
+}
+
+std::optional<int> flags_of_open(const Arguments& call) {
+  if (call.number == SYS_creat) return O_CREAT | O_TRUNC;
+  if (call.number != SYS_open && call.number != SYS_openat) return std::nullopt;
+  return call.as_int(call.number == SYS_open ? 1 : 2);
+}
+
+// Says what a system call is about to do to which file.
+// Returns nothing unless the call changes or syncs a file. Call it before the call's handler.
+std::optional<FileCall> file_call_of(Thread& thread, const Arguments& call) {
+  const auto* const form = std::ranges::find(kFileCallForms, call.number, &FileCallForm::number);
+  if (form == std::end(kFileCallForms)) return std::nullopt;
+  const std::optional<int> flags = flags_of_open(call);
+  if (flags && (*flags & (O_CREAT | O_TRUNC)) == 0) return std::nullopt;
+  const bool follows = flags || form->effect == Effect::truncates;
+  const NamedFile file =
+      file_in(thread, call, form->file, follows ? LastLink::follow_to_create : LastLink::create);
+  const bool names_file = form->file.descriptor != kNoArgument || form->file.path != kNoArgument;
+  if (names_file && (!file.path.starts_with('/') || is_kernel_file(file.path))) return std::nullopt;
+
+  const Process& process = thread.process;
+  const std::optional<Site> site = site_of(thread, call);
+  const std::string name = name_of_call(call.number);
+  FileCall found{
+      .process = {process.id, process.parent, process.executable, process.loaded.command_line},
+      .name = name,
+      .site = site ? site->name : name,
+      .effect = form->effect,
+      .path = file.path,
+      .old_path = file_in(thread, call, form->old_file, LastLink::create).path,
+      .appends = file.appends};
+  if (flags && file.exists) {
+    found.effect = (*flags & O_TRUNC) != 0 ? Effect::truncates : Effect::other;
+  }
+  return found;
+}
 
 Outcome refuse_call(Thread& thread, const Arguments& call) {
   // Programs probe for calls that are newer than Linux 6.1, and do without them.
@@ -100,6 +216,79 @@ void record(Thread& thread, const Arguments& call, Outcome outcome,
         text_before.empty() ? text_of_call(thread.tracee(), call, outcome) : text_before,
         text_of_outcome(outcome));
   });
+}
+
+// Counts what a process uses, from the calls that it makes.
+
+void note_memory_call(MemoryUse& memory, const Arguments& call) {
+  // Programs pass any size, and sums of these must not overflow.
+  constexpr std::uint64_t kAllAddresses = std::uint64_t{1} << 47;
+  const std::uint64_t size = std::min(call[1], kAllAddresses);
+  switch (call.number) {
+    case SYS_brk:
+      return memory.before_break(std::min(call[0], kAllAddresses));
+    case SYS_mmap:
+    case SYS_mprotect:
+      if ((call[2] & PROT_WRITE) != 0) return memory.before_growth(size);
+      // Java gives memory back by mapping over it.
+      if (call.number == SYS_mmap && (call[3] & MAP_FIXED) != 0) memory.before_release(size);
+      return;
+    case SYS_mremap:
+      if (call[2] < size) return memory.before_release(size - call[2]);
+      return memory.before_growth(std::min(call[2], kAllAddresses) - size);
+    case SYS_munmap:
+      memory.locked.remove({call[0], call[0] + size});
+      return memory.before_release(size);
+    case SYS_madvise:
+      if (call.as_int(2) == MADV_DONTNEED) memory.before_release(size);
+      return;
+    default:
+      return;
+  }
+}
+
+// Does not return if the process is killed because the machine is out of memory.
+void account_before(Thread& thread, const Arguments& call) {
+  Process& process = thread.process;
+  const bool exits = call.number == SYS_exit_group;
+  if (thread.kernel.resources.memory && (process.memory->is_check_due() || exits)) {
+    enforce_memory_limit(process);
+    process.wait_until_it_may_run();
+  }
+  if (const Process* const parent = exits ? thread.kernel.find_process(process.parent) : nullptr) {
+    if (parent != &process) process.memory->before_exit(*parent->memory);
+  }
+  note_memory_call(*process.memory, call);
+}
+
+void account_after(Thread& thread, const Arguments& call, Outcome outcome) {
+  IoCounts& io = thread.process.io;
+  const auto bytes = static_cast<std::uint64_t>(std::max<Outcome>(outcome, 0));
+  switch (call.number) {
+    case SYS_read:
+    case SYS_readv:
+    case SYS_pread64:
+    case SYS_preadv:
+    case SYS_preadv2:
+      ++io.reads;
+      io.read_bytes += bytes;
+      return;
+    case SYS_sendfile:
+    case SYS_copy_file_range:
+      ++io.reads;
+      io.read_bytes += bytes;
+      [[fallthrough]];
+    case SYS_write:
+    case SYS_writev:
+    case SYS_pwrite64:
+    case SYS_pwritev:
+    case SYS_pwritev2:
+      ++io.writes;
+      io.written_bytes += bytes;
+      return;
+    default:
+      return;
+  }
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "sim/kernel/core/calls.h"
-#include "sim/kernel/site.h"
+#include "sim/kernel/observer.h"
 
 namespace keelson::packaged {
 

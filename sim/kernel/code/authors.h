@@ -1,4 +1,5 @@
-// Guesses who wrote a piece of code, from its names. A wrong guess only makes a search slower.
+// Reads the names of code: who wrote it, and how people spell it. A wrong guess at the author only
+// makes a search slower.
 #pragma once
 
 #include <string>
@@ -18,5 +19,9 @@ Author author_of_go(std::string_view function, std::string_view path, std::strin
 
 // True if `path` is `wanted`, or ends with it after a slash.
 bool is_same_source(std::string_view path, std::string_view wanted);
+
+// Makes the symbols of C++ and Rust readable.
+// Returns a name like "shop::Till::sell", without any types. Other symbols stay as they are.
+std::string readable_name(std::string_view symbol);
 
 }  // namespace keelson::packaged

@@ -16,7 +16,6 @@
 #include "sim/kernel/code/dwarf_lines.h"
 #include "sim/kernel/code/go_lines.h"
 #include "sim/kernel/code/instructions.h"
-#include "sim/kernel/code/symbol_names.h"
 
 namespace keelson::packaged {
 

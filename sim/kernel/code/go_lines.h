@@ -8,8 +8,10 @@
 //   values   = { zigzag-varint(change of value) varint(bytes of code) } 0
 #pragma once
 
+#include <cstdint>
 #include <memory>
 
+#include "sim/kernel/code/code_file.h"
 #include "sim/kernel/code/elf_image.h"
 #include "sim/kernel/code/line_table.h"
 
@@ -51,5 +53,9 @@ class GoLines final : public LineTable {
   std::vector<std::uint64_t> records_;  // The fields after each function's entry begin here.
   std::string_view root_;
 };
+
+// Finds the code with which Go starts goroutines. No system call shows that.
+// REQUIRES: the file has this place.
+bool is_go_statement(CodeFile& file, std::uint64_t place);
 
 }  // namespace keelson::packaged

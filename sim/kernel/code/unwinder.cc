@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/code/authors.h"
 #include "sim/kernel/code/code_file.h"
-#include "sim/kernel/code/symbol_names.h"
 
 namespace keelson::packaged {
 

@@ -5,12 +5,13 @@
 // the thread would still be computing for that long, so whatever ends the loop within that span of
 // virtual time counts: a call, the end of its process, or the end of the run.
 //
-// Tested by tests/scenarios/programs/test_computing.py.
+// Tested by tests/scenarios/programs/test_computing.py and tests/tools/test_self_timing.py.
 #include "sim/kernel/core/busy_waits.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ctime>
 #include <functional>
 #include <iterator>
 #include <set>
@@ -21,6 +22,7 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/tracing/spins.h"
 #include "sim/machine.h"
+#include "sim/tripwire/tripwire.h"
 #include "sim/world.h"
 
 namespace keelson::packaged {
@@ -279,6 +281,41 @@ void BusyWaits::pause(Duration span) {
   thread_.processor_time += span;
   thread_.process.processor_time += span;
   thread_.kernel.env.scheduler.sleep_until(thread_.kernel.clocks.in(span).at);
+}
+
+Duration real_processor_time(pid_t process) {
+  const sim::TripwireLifted lifted;
+  clockid_t clock = 0;
+  timespec time = {};
+  if (clock_getcpuclockid(process, &clock) == 0) (void)clock_gettime(clock, &time);
+  return std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec);
+}
+
+Duration GrowingWork::on_look(Duration total, Instant now) {
+  using namespace std::chrono_literals;
+  constexpr Duration kLongestBetweenLooks = 400ms;
+  const Duration used =
+      std::clamp<Duration>(total - std::exchange(total_, total), 0s, kLongestBetweenLooks);
+  if (now - began_ > 200ms) {
+    began_ = now;
+    computed_ = round_ = longest_round_ = {};
+    rounds_ = records_ = 0;
+  }
+  if (std::exchange(has_read_clock_, false)) {
+    ++rounds_;
+    if (round_ > longest_round_) ++records_;
+    longest_round_ = std::max(longest_round_, std::exchange(round_, 0s));
+  }
+  round_ += used;
+  computed_ += used;
+  return rounds_ > 0 ? used : 0s;
+}
+
+bool GrowingWork::seems_endless() const {
+  using namespace std::chrono_literals;
+  constexpr int kLeastRecords = 6;
+  return computed_ >= 20s && records_ >= kLeastRecords &&
+         round_ > std::max<Duration>(longest_round_, 1s);
 }
 
 }  // namespace keelson::packaged

@@ -5,8 +5,14 @@
 // time then is ahead of the machine's, and a thread that is too far ahead sleeps.
 #pragma once
 
-#include <ctime>
+#include <sys/time.h>
 
+#include <cstdint>
+#include <ctime>
+#include <functional>
+#include <optional>
+
+#include "core/runtime/clock.h"
 #include "core/runtime/env.h"
 #include "sim/kernel/vdso/clock_page.h"
 
@@ -45,5 +51,37 @@ class Clocks {
   int file_ = -1;
   ClockPage* page_ = nullptr;
 };
+
+class Thread;
+
+// The clocks that count the processor time of one thread or process.
+
+// Returns the time that has been used, or nothing once the thread or process is gone.
+using ProcessorClock = std::function<std::optional<Duration>()>;
+
+// Returns null if `clock` counts no processor time. A negative number names a process or a thread.
+ProcessorClock processor_clock(const Thread& caller, clockid_t clock);
+
+// Times as system calls pass them.
+
+constexpr std::int64_t kNsPerSecond = 1'000'000'000;
+
+inline bool is_valid(const timespec& time) {
+  return time.tv_sec >= 0 && time.tv_nsec >= 0 && time.tv_nsec < kNsPerSecond;
+}
+
+// A time of more than 290 years becomes the longest Duration. REQUIRES: is_valid(time).
+inline Duration span_of(const timespec& time) {
+  if (time.tv_sec >= INT64_MAX / kNsPerSecond) return Duration::max();
+  return Duration(time.tv_sec * kNsPerSecond + time.tv_nsec);
+}
+
+inline timespec as_timespec(Duration span) {
+  return {.tv_sec = span.count() / kNsPerSecond, .tv_nsec = span.count() % kNsPerSecond};
+}
+
+inline timeval as_timeval(Duration span) {
+  return {.tv_sec = span.count() / kNsPerSecond, .tv_usec = span.count() % kNsPerSecond / 1000};
+}
 
 }  // namespace keelson::packaged

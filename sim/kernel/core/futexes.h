@@ -31,7 +31,7 @@ class Futexes {
   // True while a waiter has been woken and has not run yet.
   bool is_waking(Key key) const;
 
-  // --- locks (futex_locks.cc): the futexes that Linux uses for priority inheritance ---
+  // --- locks: the futexes that Linux uses for priority inheritance ---
   //
   // The word holds the id of its owner, and an unlock hands it to the waiter with the highest
   // priority. The calls that wait return kInterrupted if they have to be made again.

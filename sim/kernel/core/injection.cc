@@ -18,9 +18,8 @@
 #include "core/base/check.h"
 #include "sim/kernel/code/code_file.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/tracing/address_space.h"
 #include "sim/kernel/tracing/call_listener.h"
-#include "sim/kernel/tracing/cpuid.h"
+#include "sim/kernel/tracing/memory.h"
 #include "sim/kernel/tracing/time_instructions.h"
 #include "sim/tripwire/tripwire.h"
 

@@ -10,7 +10,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/container.h"
-#include "sim/kernel/core/debug_hooks.h"
+#include "sim/kernel/core/hooks.h"
 #include "sim/kernel/core/job.h"
 #include "sim/machine.h"
 #include "sim/stream_table.h"

@@ -15,7 +15,7 @@
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/process_crash.h"
-#include "sim/kernel/tracing/address_space.h"
+#include "sim/kernel/tracing/memory.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace keelson::packaged {

@@ -19,7 +19,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/caller.h"
-#include "sim/kernel/core/debug_hooks.h"
+#include "sim/kernel/core/hooks.h"
 #include "sim/kernel/core/injection.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"

@@ -14,7 +14,7 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/core/memory_use.h"
 #include "sim/kernel/process_crash.h"
-#include "sim/kernel/tracing/address_space.h"
+#include "sim/kernel/tracing/memory.h"
 
 namespace keelson::packaged {
 

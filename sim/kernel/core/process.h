@@ -10,9 +10,9 @@
 #include <string>
 
 #include "core/runtime/task_group.h"
+#include "sim/kernel/core/busy_waits.h"
 #include "sim/kernel/core/credentials.h"
 #include "sim/kernel/core/descriptor_table.h"
-#include "sim/kernel/core/growing_work.h"
 #include "sim/kernel/core/path_context.h"
 #include "sim/kernel/core/signal_timers.h"
 #include "sim/kernel/core/thread.h"

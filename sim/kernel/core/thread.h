@@ -13,9 +13,9 @@
 #include "core/runtime/sync.h"
 #include "sim/kernel/core/busy_waits.h"
 #include "sim/kernel/core/calls.h"
+#include "sim/kernel/core/hooks.h"
 #include "sim/kernel/core/preemption.h"
 #include "sim/kernel/core/signals.h"
-#include "sim/kernel/core/thread_hooks.h"
 #include "sim/kernel/resources.h"
 #include "sim/kernel/tracing/tracee.h"
 
@@ -64,7 +64,7 @@ class Thread {
   // Ends the present wait. The thread then makes the same call again.
   void repeat_call();
 
-  // --- signals (thread_signals.cc) ---
+  // --- signals ---
 
   // Blocks the signals of the mask at this address while the present call waits, as ppoll() and its
   // like ask. 0 changes nothing. False: EFAULT.

@@ -5,13 +5,24 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/kernel/core/calls.h"
-#include "sim/kernel/core/mapped_place.h"
 #include "sim/kernel/source_line.h"
 
 namespace keelson::packaged {
+
+// Identifies an inode among all mounted file systems: its device and number.
+using FileId = std::pair<std::uint64_t, std::uint64_t>;
+
+// MappedPlace: the file that an address of a program shows.
+struct MappedPlace {
+  FileId file;
+  std::uint64_t offset = 0;  // Of that address in the file.
+  std::string path;          // As the program knows it.
+  bool is_shared = false;
+};
 
 class Process;
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/kernel/core/debug_hooks.h"
+#include "sim/kernel/core/hooks.h"
 #include "sim/kernel/debugger/gdb_server.h"
 
 namespace keelson::packaged {

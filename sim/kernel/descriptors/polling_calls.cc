@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/descriptors/call_lists.h"
 #include "sim/kernel/descriptors/epoll.h"
 #include "sim/kernel/tracing/memory.h"

@@ -10,7 +10,6 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/descriptors/call_lists.h"
 #include "sim/kernel/descriptors/pipe.h"
-#include "sim/kernel/descriptors/pipe_buffer.h"
 #include "sim/kernel/tracing/memory.h"
 
 namespace keelson::packaged {

@@ -13,7 +13,7 @@
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/names.h"
-#include "sim/kernel/files/terminal_settings.h"
+#include "sim/kernel/files/terminal.h"
 #include "sim/kernel/files/volume.h"
 #include "sim/kernel/tracing/memory.h"
 

@@ -9,7 +9,7 @@
 #include "core/base/check.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/files/names.h"
-#include "sim/kernel/files/open.h"
+#include "sim/kernel/files/open_file.h"
 #include "sim/kernel/files/provided_files.h"
 #include "sim/kernel/files/regular_file.h"
 #include "sim/kernel/program.h"

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "sim/kernel/core/description.h"
-#include "sim/kernel/core/mapped_place.h"
 #include "sim/kernel/core/path_context.h"
+#include "sim/kernel/core/upper_layers.h"
 
 namespace keelson::packaged {
 

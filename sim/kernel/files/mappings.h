@@ -13,7 +13,7 @@
 #include "sim/kernel/core/description.h"
 #include "sim/kernel/core/visit_counters.h"
 #include "sim/kernel/files/file_system.h"
-#include "sim/kernel/tracing/address_space.h"
+#include "sim/kernel/tracing/memory.h"
 
 namespace keelson::packaged {
 

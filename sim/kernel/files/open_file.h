@@ -1,9 +1,11 @@
-// OpenFile: a description that open() has made from a path. By itself it serves O_PATH.
+// Opens files by their paths. OpenFile is a description that open() has made. By itself it serves
+// O_PATH.
 #pragma once
 
 #include <fcntl.h>
 
 #include "sim/kernel/files/inode.h"
+#include "sim/kernel/files/walk.h"
 
 namespace keelson::packaged {
 
@@ -52,5 +54,10 @@ class OpenFile : public Description {
   // locks in a shared volume must go all the same.
   std::set<std::uint64_t> lockers_;
 };
+
+// Opening files by their paths.
+// Works like openat(), without making a descriptor. Suspends.
+Outcome open_path(Thread& thread, int directory, const std::string& path, int flags, mode_t mode,
+                  std::shared_ptr<Description>& opened);
 
 }  // namespace keelson::packaged

@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,5 +65,12 @@ class RootFolder {
   std::map<std::string, std::string> network_files_;  // Contents by path.
   std::shared_ptr<Observer> observer_;                // It may be null.
 };
+
+// The directories in /run that a system makes at boot, such as /run/mysqld. Packages name them in
+// tmpfiles.d, or by RuntimeDirectory= in their systemd units. A simulated machine runs neither
+// systemd nor init scripts, so its kernel provides them.
+// Returns their paths, with those of the directories above them. `root` is a real folder without a
+// "/" at its end. It is read only once.
+const std::set<std::string>& runtime_directories(const std::string& root);
 
 }  // namespace keelson::packaged

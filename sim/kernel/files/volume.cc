@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/files/file_data.h"
 #include "sim/machine.h"
 #include "sim/world.h"

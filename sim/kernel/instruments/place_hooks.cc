@@ -10,7 +10,7 @@
 #include "sim/kernel/channel.h"
 #include "sim/kernel/code/code_file.h"
 #include "sim/kernel/code/instructions.h"
-#include "sim/kernel/core/debug_hooks.h"
+#include "sim/kernel/core/hooks.h"
 #include "sim/kernel/core/injection.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/files/mappings.h"

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/code/authors.h"
 #include "sim/kernel/code/code_file.h"
-#include "sim/kernel/code/symbol_names.h"
 #include "sim/kernel/files/mappings.h"
 #include "sim/kernel/tracing/stops.h"
 

@@ -7,8 +7,8 @@
 #include <cstddef>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/network/ip_address.h"
 #include "sim/kernel/network/socket.h"
 #include "sim/kernel/tracing/memory.h"

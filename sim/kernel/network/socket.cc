@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/network/interfaces.h"
 #include "sim/kernel/network/network_stack.h"
 #include "sim/kernel/tracing/memory.h"

@@ -9,7 +9,7 @@
 #include <climits>
 
 #include "core/base/check.h"
-#include "sim/kernel/core/time_values.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/network/ip_address.h"
 
 namespace keelson::packaged {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "sim/kernel/network/byte_queue.h"
 #include "sim/kernel/network/name_server.h"
 #include "sim/kernel/network/tcp_socket.h"
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/check.h"
 #include "sim/network/sim_connection.h"
 
 namespace keelson::packaged {
@@ -44,5 +45,26 @@ std::unique_ptr<TcpPath> make_name_server_path(TcpSocket& socket, NameServer& se
 // One end of a connection in the simulated network.
 std::unique_ptr<TcpPath> make_wire_path(TcpSocket& socket, Scheduler& scheduler,
                                         std::unique_ptr<sim::SimConnection> connection);
+
+// ByteQueue: bytes that are appended at one end and consumed at the other.
+class ByteQueue {
+ public:
+  BytesView view() const { return BytesView(bytes_).substr(begin_); }
+  std::size_t size() const { return bytes_.size() - begin_; }
+  bool empty() const { return size() == 0; }
+
+  void append(BytesView bytes) { bytes_ += bytes; }
+  void consume(std::size_t count) {
+    KEELSON_CHECK(count <= size());
+    begin_ += count;
+    if (begin_ < size()) return;  // Moving the rest only now keeps the cost linear.
+    bytes_.erase(0, begin_);
+    begin_ = 0;
+  }
+
+ private:
+  Bytes bytes_;
+  std::size_t begin_ = 0;
+};
 
 }  // namespace keelson::packaged

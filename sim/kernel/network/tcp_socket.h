@@ -1,13 +1,11 @@
 // TcpSocket: a socket of TCP. It has the states of Linux, without those that only wait for an
-// acknowledgement. tcp_socket.cc opens and closes connections, tcp_transfers.cc moves bytes, and
-// tcp_timeouts.cc ends connections whose peer is silent.
+// acknowledgement.
 #pragma once
 
 #include <deque>
 #include <memory>
 #include <optional>
 
-#include "sim/kernel/network/byte_queue.h"
 #include "sim/kernel/network/inet_socket.h"
 #include "sim/kernel/network/tcp_path.h"
 

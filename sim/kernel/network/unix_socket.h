@@ -86,7 +86,7 @@ class UnixSocket : public Socket {
   Outcome connect_datagrams(Thread& thread, BytesView name);
   Outcome join(Thread& thread, UnixSocket& listener);
 
-  // In unix_transfers.cc.
+  // Transfers.
   Outcome begin_piece(Thread& thread, const SocketMessage& message, Piece& piece);
   Outcome send_stream(Thread& thread, SocketMessage& message, Piece piece);
   Outcome send_datagram(Thread& thread, SocketMessage& message, Piece piece);

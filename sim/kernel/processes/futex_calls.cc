@@ -2,9 +2,9 @@
 #include <linux/futex.h>
 #include <sys/syscall.h>
 
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/futexes.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/processes/call_lists.h"
 #include "sim/kernel/tracing/call_listener.h"
 #include "sim/kernel/tracing/memory.h"

@@ -9,8 +9,8 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/files/mappings.h"
 #include "sim/kernel/processes/call_lists.h"
 #include "sim/kernel/tracing/memory.h"

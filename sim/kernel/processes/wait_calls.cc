@@ -9,9 +9,9 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/core/memory_use.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/processes/call_lists.h"
 #include "sim/kernel/tracing/memory.h"
 

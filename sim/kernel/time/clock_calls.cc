@@ -4,10 +4,9 @@
 
 #include <algorithm>
 
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/processor_clock.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/time/call_lists.h"
 #include "sim/kernel/tracing/memory.h"
 

@@ -6,8 +6,8 @@
 
 #include <cstring>
 
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/time/call_lists.h"
 #include "sim/kernel/tracing/memory.h"
 

@@ -20,7 +20,7 @@
 #include <memory>
 
 #include "core/base/check.h"
-#include "sim/kernel/tracing/address_space.h"
+#include "sim/kernel/tracing/memory.h"
 
 namespace keelson::packaged {
 

@@ -21,8 +21,8 @@
 #include <cstring>
 
 #include "core/base/check.h"
-#include "sim/kernel/tracing/address_space.h"
 #include "sim/kernel/tracing/call_listener.h"
+#include "sim/kernel/tracing/memory.h"
 #include "sim/kernel/tracing/tracee.h"
 #include "sim/kernel/tracing/watch.h"
 

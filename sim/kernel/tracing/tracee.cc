@@ -1,8 +1,10 @@
-// Tested by tests/sim/kernel/program_test.cc.
+// Tested by tests/sim/kernel/program_test.cc and tests/scenarios/programs/test_hosts.py.
 #include "sim/kernel/tracing/tracee.h"
 
 #include <fcntl.h>
+#include <linux/audit.h>
 #include <sys/ptrace.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,14 +18,28 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/tracing/call_listener.h"
-#include "sim/kernel/tracing/cpuid.h"
 #include "sim/kernel/tracing/stops.h"
+#include "sim/kernel/tracing/time_instructions.h"
 #include "sim/kernel/tracing/watch.h"
 #include "sim/tripwire/tripwire.h"
 
 namespace keelson::packaged {
 
 using namespace stops;
+
+namespace {
+
+void set_register(pid_t thread, std::size_t offset, std::uint64_t value) {
+  CHECK(ptrace(PTRACE_POKEUSER, thread, offset, value) == 0 || errno == ESRCH);
+}
+
+bool makes_32_bit_call(pid_t thread) {
+  __ptrace_syscall_info about = {};
+  return ptrace(PTRACE_GET_SYSCALL_INFO, thread, sizeof about, &about) > 0 &&
+         about.arch != AUDIT_ARCH_X86_64;
+}
+
+}  // namespace
 
 Tracee::Tracee(pid_t id, const Tracee& parent)
     : id_(id), listener_(parent.listener_), stops_early_(parent.stops_early_) {
@@ -292,6 +308,244 @@ bool Tracee::step_once() {
 
 bool Tracee::has_trapped() const {
   return is_stopped_by(kept_status_, SIGTRAP) && !is_at_breakpoint();
+}
+
+// A Tracee's call ends here: by an answer, by the real kernel, or by a signal.
+
+std::array<std::uint64_t, 6> Tracee::call_arguments() const {
+  const user_regs_struct& all = registers_;
+  return {all.rdi, all.rsi, all.rdx, all.r10, all.r8, all.r9};
+}
+
+void Tracee::answer(long result) {
+  registers_.rax = static_cast<std::uint64_t>(result);
+  registers_.orig_rax = kNoCall;
+  if (listened_call_ || has_ended_) return;
+  // Setting two registers is faster than setting all.
+  set_register(id_, offsetof(user_regs_struct, rax), registers_.rax);
+  set_register(id_, offsetof(user_regs_struct, orig_rax), kNoCall);
+}
+
+// The real kernel makes some calls again when somebody interrupts them, as a watch does.
+int Tracee::execute_to_stop() {
+  CHECK(is_at_call_);
+  while (true) {
+    const int status = resume_and_wait(PTRACE_SYSCALL);
+    if (has_ended_ || !is_stopped_by(status, kSystemCallStop)) return status;
+    load_registers();
+    const auto result = static_cast<long>(registers_.rax);
+    if (result != kRestart && result != kRestartAlways) return status;
+    const int again = resume_and_wait(PTRACE_CONT);
+    if (has_ended_) return again;
+    CHECK(event_of(again) == PTRACE_EVENT_SECCOMP);
+  }
+}
+
+void Tracee::finish_call() {
+  CHECK(is_at_call_);
+  const std::uint64_t next = registers().rip;
+  if (has_ended_) return;
+  // The real kernel asks the filter again, and passes the call only at the traced instruction.
+  const std::uint64_t traced = traced_instruction() + kCallInstructionBytes;
+  const bool is_moved = listener_ != nullptr && has_listened_call_to_execute() && next != traced;
+  if (is_moved) set_register(id_, offsetof(user_regs_struct, rip), traced);
+  const int status = execute_to_stop();
+  is_at_call_ = false;
+  CHECK(has_ended_ || is_stopped_by(status, kSystemCallStop));
+  if (!is_moved) return;
+  registers_.rip = next;
+  set_register(id_, offsetof(user_regs_struct, rip), next);
+}
+
+long Tracee::execute() {
+  finish_call();
+  return has_ended_ ? -ESRCH : static_cast<long>(registers_.rax);
+}
+
+long Tracee::execute_clone(long number, const std::array<std::uint64_t, 6>& arguments,
+                           pid_t& created) {
+  CHECK(is_at_call_);
+  const std::array<std::uint64_t, 6> kept = call_arguments();
+  user_regs_struct changed = with_arguments(registers_, arguments);
+  changed.orig_rax = static_cast<std::uint64_t>(number);
+  set_registers(changed);
+  const int status = execute_to_stop();
+  created = 0;
+  if (has_ended_) return -ESRCH;
+  if (event_of(status) != 0) {
+    unsigned long id = 0;
+    CHECK(ptrace(PTRACE_GETEVENTMSG, id_, nullptr, &id) == 0);
+    created = static_cast<pid_t>(id);
+    // The new thread has been stopped by the kernel before its first instruction.
+    int first = 0;
+    while (waitpid(created, &first, __WALL) < 0) CHECK(errno == EINTR);
+    finish_call();
+    if (has_ended_) return -ESRCH;
+  }
+  is_at_call_ = false;
+  load_registers();
+  const long result = static_cast<long>(registers_.rax);
+  // Programs may keep something in the registers of arguments: vfork() its way back.
+  set_registers(with_arguments(registers_, kept));
+  if (created == 0) return result;
+  user_regs_struct its = {};
+  CHECK(ptrace(PTRACE_GETREGS, created, nullptr, &its) == 0);
+  its = with_arguments(its, kept);
+  CHECK(ptrace(PTRACE_SETREGS, created, nullptr, &its) == 0);
+  return 0;
+}
+
+long Tracee::execute_exec() {
+  CHECK(is_at_call_);
+  const int status = execute_to_stop();
+  if (has_ended_) return -ESRCH;
+  if (event_of(status) == PTRACE_EVENT_EXEC) finish_call();
+  is_at_call_ = false;
+  load_registers();
+  return static_cast<long>(registers_.rax);
+}
+
+void Tracee::interrupt(bool may_restart) {
+  CHECK(is_at_call_);
+  user_regs_struct registers = this->registers();
+  const std::uint64_t number = registers.orig_rax;
+  registers.orig_rax = kNoCall;
+  set_registers(registers);
+  finish_call();
+  if (has_ended_) return;
+  registers.orig_rax = number;
+  registers.rax = static_cast<std::uint64_t>(may_restart ? kRestart : -EINTR);
+  set_registers(registers);
+}
+
+long Tracee::call(std::uint64_t instruction, long number,
+                  const std::array<std::uint64_t, 6>& arguments) {
+  const user_regs_struct before = registers();
+  if (!std::exchange(is_at_call_, true)) enter_call(instruction);
+  if (has_ended_) return -ESRCH;
+  user_regs_struct changed = with_arguments(before, arguments);
+  changed.orig_rax = static_cast<std::uint64_t>(number);
+  changed.rip = traced_instruction() + kCallInstructionBytes;
+  set_registers(changed);
+  const long result = execute();
+  if (!has_ended_) set_registers(before);
+  return result;
+}
+
+void Tracee::enter_call(std::uint64_t instruction) {
+  user_regs_struct registers = registers_;
+  registers.rip = instruction;
+  registers.rax = SYS_arch_prctl;  // Any call that is always traced would do.
+  registers.orig_rax = kNoCall;
+  set_registers(registers);
+  // The trap of a single step may come first.
+  for (int status = 0; !has_ended_ && event_of(status) != PTRACE_EVENT_SECCOMP;) {
+    status = resume_and_wait(PTRACE_CONT);
+    CHECK(!is_stopped_by(status, SIGSEGV));
+  }
+}
+
+// A Tracee waits at its listener or at an early stop here, and moves from there into a ptrace stop.
+
+void Tracee::listen_with(std::shared_ptr<CallListener> listener) {
+  listener_ = std::move(listener);
+  stops_early_ = listener_ == nullptr;
+}
+
+int Tracee::run_program(bool is_step) {
+  // A step from inside a call only ends the call, and PTRACE_SYSEMU would not stop there.
+  if (stops_early_ && !(is_step && is_at_call_)) return run_to_early_stop(is_step);
+  resume(is_step ? PTRACE_SINGLESTEP : PTRACE_CONT);
+  return wait_for_call_or_stop();
+}
+
+int Tracee::run_to_early_stop(bool is_step) {
+  resume(is_step ? PTRACE_SYSEMU_SINGLESTEP : PTRACE_SYSEMU);
+  while (true) {
+    const int status = wait_for_stop();
+    if (has_ended_ || !is_stopped_by(status, kSystemCallStop)) return status;
+    if (!makes_32_bit_call(id_)) break;
+    resume(is_step ? PTRACE_SINGLESTEP : PTRACE_SYSEMU);  // It gets ENOSYS, as from our filter.
+  }
+  load_registers();
+  is_at_early_stop_ = true;
+  return 0;
+}
+
+int Tracee::wait_for_call_or_stop() {
+  if (listener_ == nullptr) return wait_for_stop();
+  while (true) {
+    const std::optional<CallListener::Call> call = listener_->receive();
+    if (!call) {
+      if (const int status = take_status(WNOHANG); status != 0 || has_ended_) return status;
+      continue;
+    }
+    // Each waiting thread repeats its call when the host thaws. It will be moved to a ptrace stop.
+    if (call->thread != id_) continue;
+    registers_ = with_arguments(registers_, call->arguments);
+    registers_.orig_rax = call->number;
+    registers_.rax = static_cast<std::uint64_t>(-ENOSYS);
+    registers_.rip = call->next_instruction;
+    listened_call_ = call->id;
+    listener_->waiting[call->id] = this;
+    return 0;
+  }
+}
+
+bool Tracee::leave_listener() {
+  if (!listened_call_) return false;
+  // The real kernel looks through all waiting calls for each call.
+  constexpr std::size_t kMostWaiting = 48;
+  auto& waiting = listener_->waiting;
+  if (waiting.size() > kMostWaiting) waiting.begin()->second->stop_for_ptrace();
+  if (!listened_call_) return false;
+  trap_like_thread();
+  const bool is_answered = registers_.orig_rax == kNoCall;
+  if (!is_answered) blocked_signals_.reset();
+  if (is_answered ? listener_->answer(*listened_call_, static_cast<long>(registers_.rax))
+                  : listener_->let_go(*listened_call_)) {
+    waiting.erase(*std::exchange(listened_call_, std::nullopt));
+    return true;
+  }
+  stop_for_ptrace();
+  return false;
+}
+
+// Callers cannot tell the kinds of stop apart, so this changes nothing that they see.
+void Tracee::stop_for_ptrace() const {
+  if (has_ended_) return;
+  if (listened_call_) const_cast<Tracee*>(this)->move_to_ptrace_stop();
+  if (is_at_early_stop_) const_cast<Tracee*>(this)->enter_call_with(registers_);
+}
+
+// The interruption ends the call. The thread begins a traced one, and gets its registers back.
+void Tracee::move_to_ptrace_stop() {
+  CHECK(listened_call_.has_value());
+  listener_->waiting.erase(*std::exchange(listened_call_, std::nullopt));
+  const user_regs_struct known = registers_;
+  CHECK(ptrace(PTRACE_INTERRUPT, id_, nullptr, nullptr) == 0 || errno == ESRCH);
+  {
+    const Watch watch(id_, 0);  // The process may have been killed meanwhile.
+    wait_for_stop();
+  }
+  if (has_ended_) return;
+  load_registers();
+  user_regs_struct all = registers_;
+  all.rip = known.rip;
+  all.rax = known.rax;
+  all.orig_rax = known.orig_rax;
+  enter_call_with(all);
+}
+
+void Tracee::enter_call_with(user_regs_struct registers) {
+  const std::optional<std::uint64_t> blocked = blocked_signals_;
+  enter_call(traced_instruction());
+  set_registers(registers);
+  blocked_signals_ = blocked;
+}
+
+bool Tracee::has_listened_call_to_execute() const {
+  return is_at_call_ && call_number() >= 0 && !is_always_traced(registers_.orig_rax);
 }
 
 }  // namespace keelson::packaged

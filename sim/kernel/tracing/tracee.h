@@ -142,7 +142,7 @@ class Tracee {
   bool is_at_breakpoint() const;
   void load_registers();
 
-  // --- tracee_calls.cc ---
+  // --- the end of a call ---
 
   int execute_to_stop();
   // Runs on to the end of the call at whose beginning it is.
@@ -150,7 +150,7 @@ class Tracee {
   // Runs the syscall instruction at this address up to the beginning of a call.
   void enter_call(std::uint64_t instruction);
 
-  // --- tracee_listener.cc ---
+  // --- the listener and early stops ---
 
   // Runs the program's own code, or one instruction of it. Returns as wait_for_call_or_stop() does.
   int run_program(bool is_step);

@@ -19,7 +19,7 @@
 
 #include "core/base/check.h"
 #include "sim/kernel/tracing/call_listener.h"
-#include "sim/kernel/tracing/cpuid.h"
+#include "sim/kernel/tracing/time_instructions.h"
 
 namespace keelson::packaged {
 

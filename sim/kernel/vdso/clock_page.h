@@ -33,7 +33,7 @@ inline constexpr std::int64_t kLastQuickRead = 26;
   }
 }
 
-// Where each process has its own vDSO and this page: see tracing/address_space.h.
+// Where each process has its own vDSO and this page: see tracing/memory.h.
 inline constexpr std::uint64_t kVdsoAddress = 0x7ffff7f00000;
 inline constexpr std::uint64_t kClockPageAddress = 0x7ffff7f10000;
 

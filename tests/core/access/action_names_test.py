@@ -1,6 +1,6 @@
 """Checks the table in core/access/actions.cc against the service models of Debian's botocore.
 
-It also checks the paths of other services in core/aws/unsigned_calls.cc.
+It also checks the paths of other services in core/aws/service_of_request.cc.
 """
 
 import gzip
@@ -52,7 +52,7 @@ class ActionNames(unittest.TestCase):
         self.assertEqual(asked - {name.lower() for name in actions_of("s3")}, set())
 
     def test_each_path_that_another_service_deletes_at_is_known(self):
-        known = set(re.findall(r"[\w.-]+", (TABLE.parents[1] / "aws/unsigned_calls.cc").read_text()))
+        known = set(re.findall(r"[\w.-]+", (TABLE.parents[1] / "aws/service_of_request.cc").read_text()))
         route = re.compile(rb'"DELETE",\s*"requestUri":\s*"/([a-z0-9.-]{3,63})["/?]')
         paths = set()
         for service in MODELS.glob("*/"):

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/access/facts.h"
+#include "core/access/condition_keys.h"
 
 namespace keelson::access {
 namespace {

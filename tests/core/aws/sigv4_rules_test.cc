@@ -1,6 +1,6 @@
 // What differs between services in signatures. The signatures here are those of botocore, for the
 // key "key" and the secret "secret".
-#include "core/aws/sigv4_rules.h"
+#include "core/aws/sigv4_canonical.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/aws/unsigned_calls.h"
+#include "core/aws/service_of_request.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // The repair pass on whole nodes: when it runs, what waits for it, and what it reports.
 #include <gtest/gtest.h>
 
-#include "core/access/records.h"
+#include "core/access/users.h"
 #include "core/dynamodb/store/left_behind.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/recovery/recovery.h"

@@ -1,4 +1,4 @@
-#include "core/s3/objects/attributes.h"
+#include "core/s3/objects/objects.h"
 
 #include "core/digest/checksums.h"
 #include "tests/core/s3/s3_fixture.h"

@@ -1,4 +1,4 @@
-#include "core/s3/buckets/bucket_region.h"
+#include "core/s3/buckets/buckets.h"
 
 #include "tests/core/s3/s3_fixture.h"
 

@@ -1,4 +1,4 @@
-#include "core/s3/wire/crc_combine.h"
+#include "core/s3/wire/checksum.h"
 
 #include <gtest/gtest.h>
 

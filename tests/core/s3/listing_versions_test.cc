@@ -1,4 +1,4 @@
-#include "core/s3/objects/listing_versions.h"
+#include "core/s3/objects/listing.h"
 
 #include <gtest/gtest.h>
 

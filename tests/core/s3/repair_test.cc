@@ -3,7 +3,7 @@
 #include "core/http/xml.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/s3/jobs/janitor.h"
-#include "core/s3/store/sharing.h"
+#include "core/s3/store/blobs.h"
 #include "tests/core/aws/repair_fixture.h"
 #include "tests/core/s3/s3_fixture.h"
 

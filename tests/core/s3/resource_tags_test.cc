@@ -1,4 +1,4 @@
-#include "core/s3/buckets/resource_tags.h"
+#include "core/s3/buckets/tags.h"
 
 #include <gtest/gtest.h>
 

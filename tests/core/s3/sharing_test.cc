@@ -1,6 +1,6 @@
 // Copies that refer to the octets of their source, with chunks of a few octets; what the janitor
 // leaves of them.
-#include "core/s3/store/sharing.h"
+#include "core/s3/store/blobs.h"
 
 #include "core/digest/checksums.h"
 #include "core/http/xml.h"

@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "core/sqs/store/receipt.h"
-
 namespace keelson::api::sqs {
 namespace {
 

@@ -2,7 +2,7 @@
 // it has no effect here, refused by name, or ignored as the service does not know it.
 #include "core/sqs/wire/settings.h"
 
-#include "core/sqs/wire/values.h"
+#include "core/sqs/wire/members.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sqs {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "scenarios/checker/model_checker.h"
+#include "scenarios/checker/history_checker.h"
 
 namespace keelson::checker {
 

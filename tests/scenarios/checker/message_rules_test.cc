@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "scenarios/checker/messages/message_reader.h"
+#include "scenarios/checker/messages/message_history.h"
 
 namespace keelson::checker {
 namespace {

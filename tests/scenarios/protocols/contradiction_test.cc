@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "scenarios/protocols/base/operation_label.h"
+#include "scenarios/protocols/base/stale_read.h"
 #include "scenarios/protocols/base/timed_operations.h"
 
 namespace keelson::programs {

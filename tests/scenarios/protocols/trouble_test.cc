@@ -1,4 +1,3 @@
-#include "scenarios/protocols/base/trouble.h"
 
 #include <gtest/gtest.h>
 

@@ -10,8 +10,8 @@
 #include <csignal>
 
 #include "sim/kernel/tracing/abilities.h"
-#include "sim/kernel/tracing/cpuid.h"
 #include "sim/kernel/tracing/one_core.h"
+#include "sim/kernel/tracing/time_instructions.h"
 
 namespace keelson::packaged {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/show/round_durations.h"
+#include "tools/show/timeline_builder.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include <sstream>
 
-#include "tools/simulate/reports/quoted_output.h"
+#include "tools/simulate/reports/wording.h"
 
 #include <gtest/gtest.h>
 

@@ -1,23 +1,229 @@
 // Tested by tests/tools/test_lasting_failures.py and keelson_sim_test.py.
+// Tested by tests/tools/gtest/test_cluster.py.
 #include "tools/simulate/failures/shrinking.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <set>
 #include <utility>
 
+#include "core/base/check.h"
 #include "scenarios/faults/fault_choices.h"
 #include "scenarios/faults/needed_faults.h"
+#include "scenarios/faults/script_variants.h"
 #include "scenarios/stage/promise_table.h"
+#include "scenarios/stage/test_events.h"
+#include "sim/stream_table.h"
 #include "tools/common/files.h"
+#include "tools/simulate/failures/new_runs.h"
 #include "tools/simulate/failures/passing_run.h"
-#include "tools/simulate/failures/script_tuning.h"
-#include "tools/simulate/failures/storm_thinning.h"
+#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/trials.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 
 namespace {
+
+// The shrinker's first passes remove any such pieces as they remove faults: all, and then halves.
+using Piece = std::optional<sim::PartOfFault>;
+
+void remove_pieces(WorkerTrials& trials, const sim::FindFault& piece_of) {
+  const auto family_of = [&](const sim::DrawnChoice& choice) {
+    return piece_of(choice) ? "all" : "";
+  };
+  (void)sim::shrink(trials.smallest().choices, trials, piece_of, family_of, sim::Passes::first);
+}
+
+Piece storm_part_of(const sim::DrawnChoice& choice) {
+  if (!choice.stream.starts_with(scenarios::kPartStreams)) return std::nullopt;
+  return sim::PartOfFault{choice.stream};
+}
+
+Piece kind_of_noise(const sim::DrawnChoice& choice) {
+  if (scenarios::part_of_fault(choice) || storm_part_of(choice)) return std::nullopt;
+  return sim::PartOfFault{std::string(sim::row_of_stream(choice.stream).name)};
+}
+
+// Returns the numbers of drawn parts and of faults.
+std::pair<std::size_t, std::size_t> weight_of(const Outcome& run) {
+  return {sim::faults_among(run.choices, storm_part_of).size(), count_faults(run.choices)};
+}
+
+// Removes them all in one try.
+void remove_all(WorkerTrials& trials, const sim::FindFault& piece_of) {
+  std::vector<sim::DrawnChoice> rest = trials.smallest().choices;
+  if (std::erase_if(rest, piece_of) == 0) return;
+  (void)trials.first_failing([&](std::size_t number) {
+    return number == 0 ? std::optional(sim::by_stream(rest)) : std::nullopt;
+  });
+}
+
+// Returns a redraw of these kinds of streams. The empty name of a scenario's own begins every name,
+// so those are drawn anew, too.
+sim::Choices::Redraw redraw_of(const std::vector<sim::StreamKind>& kinds, std::uint64_t seed) {
+  sim::Choices::Redraw redraw{.from = {}, .seed = seed};
+  for (const sim::StreamRow& row : sim::stream_table()) {
+    if (!row.name.empty() && std::ranges::count(kinds, row.kind) == 0)
+      redraw.kept.emplace_back(row.name);
+  }
+  return redraw;
+}
+
+// A part or a crowd of faults may do what one other fault would do as well, such as lose an answer.
+// No removal finds that, so this tries a plain cluster with new faults.
+bool take_other_faults(WorkerTrials& trials) {
+  using enum sim::StreamKind;
+  constexpr std::uint64_t kTries = 24;
+  std::vector<sim::Choices::Redraw> redraws;
+  for (std::uint64_t seed = 0; seed < kTries; ++seed) {
+    std::vector kinds = {aimed_rate, aimed_fault};
+    if (seed % 3 == 2) kinds.insert(kinds.end(), {swarm, slot});
+    redraws.push_back(redraw_of(kinds, trials.smallest().seed + seed));
+  }
+  return trials.take_redrawn({}, redraws);
+}
+
+// An operation may have been needed only for the timing of a fault, and the other way round.
+void remove_faults_and_operations(WorkerTrials& trials) {
+  do {
+    remove_pieces(trials, scenarios::part_of_fault);
+  } while (trials.drop_elements());
+}
+
+void thin_out_test_of_cluster(WorkerTrials& trials) {
+  remove_pieces(trials, storm_part_of);
+  remove_pieces(trials, kind_of_noise);
+  remove_faults_and_operations(trials);
+  // A part may have been needed only for the timing of what is gone now.
+  remove_pieces(trials, storm_part_of);
+}
+
+// The first passes of shrinking a test, or a storm over a cluster. They drop whole pieces, and so
+// make all later runs cheaper.
+// Drops parts, then a test's faults, and then its operations. Other runs stay as they are.
+void thin_out_storm(WorkerTrials& trials) {
+  constexpr std::pair<std::size_t, std::size_t> kReadable = {0, 2};
+  const auto is_of_storm = [](const sim::DrawnChoice& choice) {
+    return sim::row_of_stream(choice.stream).kind == sim::StreamKind::node_storm;
+  };
+  const Outcome& left = trials.smallest();
+  if (left.call_sites.empty()) {
+    if (std::ranges::none_of(left.choices, is_of_storm)) {
+      if (!left.values.empty()) remove_faults_and_operations(trials);
+      return;
+    }
+    return left.values.empty() ? remove_pieces(trials, storm_part_of)
+                               : thin_out_test_of_cluster(trials);
+  }
+  remove_all(trials, storm_part_of);
+  if (weight_of(left).first > 0) (void)take_other_faults(trials);
+  thin_out_test_of_cluster(trials);
+  if (weight_of(left) <= kReadable) return;
+  Outcome best = left;
+  if (!take_other_faults(trials)) return;
+  thin_out_test_of_cluster(trials);
+  if (weight_of(left) >= weight_of(best)) trials.go_back_to(std::move(best));
+}
+
+// Finds the shortest script that brings a failure back most often.
+//
+// It climbs from the run's own script through the edits of scenarios/faults/script_variants.h. Each
+// variant meets the same few seeds, and is given up as soon as it is unlikely to win.
+
+constexpr std::size_t kLinesOfShortScript = 3;
+
+// bench/shrinking measures it.
+
+// The score of a script is the number of these seeds that fail.
+constexpr std::uint64_t kFirstSeedOfTuning = 500'001;
+constexpr std::uint64_t kSeedsOfTuning = 12;
+constexpr std::uint64_t kGoodScore = 10;
+constexpr std::uint64_t kSureRow = 8;  // So many failures without a pass get the full score.
+constexpr std::uint64_t kLeastTarget =
+    3;  // A variant gets at most four seeds for its first failure.
+constexpr int kRandomVariants = 12;
+
+class ScriptTuner {
+ public:
+  ScriptTuner(OrderedRuns& runs, const NewRuns& new_runs, const scenarios::ScriptRecord& record)
+      : runs_(runs), new_runs_(new_runs), record_(record), best_{record.drafts.front()} {}
+
+  sim::Script tune() {
+    for (const std::vector<std::string>& draft : record_.drafts) (void)improve_by({{draft}});
+    shorten_to(kLinesOfShortScript);
+    while (improve_by(programs::stronger_scripts(best_, record_.bounds)) ||
+           improve_by(programs::scripts_with_other_conditions(best_, record_.bounds)) ||
+           improve_by(random_variants())) {
+    }
+    shorten_to(1);
+    return best_;
+  }
+
+ private:
+  // One more failure among so few seeds is mostly luck.
+  bool improve_by(const std::vector<sim::Script>& variants) {
+    return score_ < kGoodScore && take_first(variants, score_ == 0 ? 1 : score_ + 2);
+  }
+
+  void shorten_to(std::size_t lines) {
+    while (score_ > 0 && best_.lines.size() > lines &&
+           take_first(programs::shorter_scripts(best_), std::min(score_, kSeedsOfTuning - 1))) {
+    }
+  }
+
+  std::vector<sim::Script> random_variants() const {
+    std::vector<sim::Script> variants;
+    for (int i = 0; i < kRandomVariants; ++i) {
+      variants.push_back(programs::with_other_times(best_, record_.bounds, tried_.size() + i));
+    }
+    return variants;
+  }
+
+  bool take_first(const std::vector<sim::Script>& variants, std::uint64_t needed) {
+    runs_.set_activity(fmt::format("a script of {} fails in {} of {} seeds",
+                                   counted(best_.lines.size(), "line"), score_, kSeedsOfTuning));
+    for (const sim::Script& variant : variants) {
+      if (variant.empty() || runs_.is_over() || !tried_.insert(variant).second) continue;
+      const std::uint64_t score = score_of(variant, std::max(needed, kLeastTarget));
+      if (score < needed) continue;
+      best_ = variant;
+      score_ = score;
+      return true;
+    }
+    return false;
+  }
+
+  std::uint64_t score_of(const sim::Script& script, std::uint64_t target) {
+    constexpr sim::Rate kSure = {kSureRow, kSureRow};
+    const auto job = [&](std::size_t number) -> std::optional<Job> {
+      if (number == kSeedsOfTuning) return std::nullopt;
+      return new_runs_.scripted(script, kFirstSeedOfTuning + number);
+    };
+    const sim::Rate rate = new_runs_.measure(runs_, job, [&](sim::Rate so_far) {
+      const bool is_behind = (so_far.failed + 1) * kSeedsOfTuning <= target * so_far.runs;
+      return !is_behind && so_far != kSure;
+    });
+    return rate == kSure ? kSeedsOfTuning : rate.failed;
+  }
+
+  OrderedRuns& runs_;
+  const NewRuns& new_runs_;
+  const scenarios::ScriptRecord& record_;
+  sim::Script best_;
+  std::uint64_t score_ = 0;
+  std::set<sim::Script> tried_;
+};
+
+// Stops when no edit helps, or the budget of `runs` is spent. REQUIRES: the record has a draft.
+sim::Script tune_script(OrderedRuns& runs, const NewRuns& new_runs,
+                        const scenarios::ScriptRecord& record) {
+  CHECK(!record.drafts.empty());
+  return ScriptTuner(runs, new_runs, record).tune();
+}
 
 // A phase ends, at the latest, when this percentage of the budget is spent.
 constexpr std::int64_t kEndOfFirstShrinking = 35;

@@ -13,7 +13,6 @@
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/family_report.h"
 #include "tools/simulate/reports/known_text.h"
-#include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/turns.h"

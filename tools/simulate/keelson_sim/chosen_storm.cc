@@ -9,7 +9,6 @@
 #include "core/base/text.h"
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/faults/fault_script.h"
-#include "scenarios/faults/unknown_fault.h"
 #include "scenarios/node/storms/user/node_settings.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/time_grammar.h"

@@ -1,6 +1,4 @@
 // `keelson-sim doctor`. Tested by tests/tools/test_doctor.py.
-#include "tools/simulate/keelson_sim/doctor_command.h"
-
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +9,7 @@
 
 #include "sim/kernel/tracing/abilities.h"
 #include "tools/common/files.h"
+#include "tools/simulate/keelson_sim/commands.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"

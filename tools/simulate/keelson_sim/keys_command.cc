@@ -1,6 +1,4 @@
 // `keelson-sim keys`. Tested by tests/scenarios/programs/test_keys.py.
-#include "tools/simulate/keelson_sim/keys_command.h"
-
 #include <fmt/format.h>
 
 #include <memory>
@@ -9,6 +7,7 @@
 #include "scenarios/system/toml/key_reference.h"
 #include "scenarios/verdict/excuse_table.h"
 #include "tools/simulate/keelson_sim/cluster_file.h"
+#include "tools/simulate/keelson_sim/commands.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"
 #include "tools/simulate/runs/scenario_flags.h"
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "tools/simulate/process_debugger.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 

@@ -24,7 +24,6 @@
 #include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/workers/inputs.h"
-#include "tools/simulate/workers/sources.h"
 
 namespace keelson::simulate {
 

@@ -8,7 +8,6 @@
 #include <cctype>
 
 #include "tools/simulate/reports/known_text.h"
-#include "tools/simulate/reports/quoted_output.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"

@@ -1,4 +1,4 @@
-// Small pieces of the sentences that reports are made of.
+// Small pieces of the sentences that reports are made of, and their quotations.
 #pragma once
 
 #include <cstdint>
@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/stage/failure.h"
 #include "tools/common/shell_word.h"
 
 namespace keelson::simulate {
@@ -20,5 +21,9 @@ std::string listed(const std::vector<std::string>& parts);
 std::string first_lines(const std::string& text, std::size_t count);
 // Joins the first `count` texts, which end with a line end, and says how many are left out.
 std::string at_most(std::size_t count, const std::vector<std::string>& texts);
+
+// The message of a failure quotes what programs have printed. A log can fill many screens.
+// Cuts each long quotation down to its errors and its last lines. Short ones stay as they are.
+std::string with_short_output(std::string message, const std::vector<scenarios::Quote>& quotes);
 
 }  // namespace keelson::simulate

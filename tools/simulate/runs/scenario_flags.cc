@@ -13,7 +13,6 @@
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
-#include "tools/simulate/specs/test_list.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {

@@ -25,4 +25,15 @@ std::vector<ScenarioSpec> default_scenarios();
 // Returns null unless this is a built-in scenario that combines parts.
 const scenarios::Deck* deck_of(const ScenarioSpec& spec);
 
+// Finds the simulated tests (tools/gtest) of a program without running it. An argument that was
+// meant for after "--" may name any program, which must not run outside the simulator.
+
+// Returns the tests whose names match, sorted. In `pattern`, "*" matches any text.
+// Errors: invalid_argument, also if none does.
+Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
+                                                   const std::string& pattern);
+
+// Returns the one spelling of its path, so that names of tests can be compared.
+std::string usual_path_of(const std::string& program);
+
 }  // namespace keelson::simulate

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "tools/common/files.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
-#include "tools/simulate/specs/test_list.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 

@@ -1,9 +1,12 @@
-// Besides its choices, a run of a scenario file depends on images, programs and their files.
+// Besides its choices, a run of a scenario file depends on images, programs, their files and their
+// sources.
 #pragma once
 
 #include <set>
 #include <string>
+#include <vector>
 
+#include "scenarios/stage/suite_part.h"
 #include "sim/shrinking/repro.h"
 #include "tools/simulate/specs/scenario_spec.h"
 #include "tools/simulate/this_program.h"
@@ -29,5 +32,16 @@ Result<void> use_images(const std::string& folder);
 
 // Returns the real paths of those inputs that are programs of this computer.
 std::set<std::string> programs_of(const ScenarioSpec& scenario);
+
+// The source files in a command's folder, and the lines of them that a change has touched.
+
+bool is_source(const std::string& path);
+
+// Returns sorted, relative paths. It leaves out hidden folders, and those of package managers.
+std::vector<std::string> list_sources(const std::string& folder);
+
+// Compares the folder with `before`. If that is empty, it asks Git for what is not committed, or
+// else for the last commit. Of a large change, it returns a sample.
+scenarios::ChangedLines changed_lines(const std::string& folder, const std::string& before);
 
 }  // namespace keelson::simulate

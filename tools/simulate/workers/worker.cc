@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <cstddef>
 #include <cstdio>
 #include <ctime>
 #include <iostream>
@@ -35,11 +36,9 @@
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/event_trace.h"
-#include "tools/simulate/workers/free_memory.h"
 #include "tools/simulate/workers/inputs.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/run_telling.h"
-#include "tools/simulate/workers/sources.h"
 #include "tools/simulate/workers/struck_faults.h"
 #include "tools/simulate/workers/world_evidence.h"
 
@@ -49,6 +48,13 @@ namespace keelson::packaged {
 }
 namespace keelson::posix {
 [[gnu::weak]] Result<std::map<std::string, std::string>> refused_calls(const std::string& path);
+}
+
+// Of gperftools' malloc_extension_c.h; null in a program that is not linked with tcmalloc, as those
+// with sanitizers are not.
+extern "C" {
+[[gnu::weak]] int MallocExtension_GetNumericProperty(const char* property, std::size_t* value);
+[[gnu::weak]] void MallocExtension_ReleaseFreeMemory();
 }
 
 namespace keelson::simulate {
@@ -357,6 +363,21 @@ Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, cons
   if (const auto* const search = search_of(scenario))
     outcome.files_of_baseline = search->files_of_baseline();
   return outcome;
+}
+
+// This is more than the range of prefer_huge_pages(), whose pages a release would split.
+constexpr std::size_t kKeptMost = 144 << 20;
+
+// What a worker does with memory between two runs.
+// Gives memory that nobody uses back to the system, if it is more than a usual run needs: tcmalloc
+// keeps it, and one run in a few hundred takes several times as much as the others. Does nothing
+// with another allocator.
+void give_back_free_memory() {
+  if (MallocExtension_GetNumericProperty == nullptr) return;
+  std::size_t free = 0;
+  const bool is_known =
+      MallocExtension_GetNumericProperty("tcmalloc.pageheap_free_bytes", &free) != 0;
+  if (is_known && free > kKeptMost) MallocExtension_ReleaseFreeMemory();
 }
 
 }  // namespace

@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "core/base/text.h"
+#include "scenarios/faults/fault_script.h"
 #include "scenarios/faults/fault_table.h"
-#include "scenarios/faults/script_fit.h"
 #include "scenarios/node/storms/user/node_settings.h"
 #include "scenarios/stage/nearest_names.h"
 #include "scenarios/stage/printed_text.h"

@@ -10,12 +10,29 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "scenarios/run/deployment/output/sanitizer_report.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/system/system.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::programs {
+
+// Finds the reports of sanitizers and of Go's race detector in the lines that a program prints.
+
+struct SanitizerReport {
+  std::string summary;  // Such as "AddressSanitizer: heap-use-after-free server.c:41 in reply".
+  std::string text;     // Has its lines with their stacks, each after a line end and an indent.
+};
+
+class SanitizerReader {
+ public:
+  // Returns the report that this line completes.
+  std::optional<SanitizerReport> add(const std::string& printed);
+  // Returns the report that was cut off, if there is one.
+  std::optional<SanitizerReport> end();
+
+ private:
+  std::vector<std::string> lines_;  // Empty outside a report.
+};
 
 // A program's standard output and standard error.
 class Printed {

@@ -15,7 +15,7 @@
 #include "scenarios/run/deployment/deployment.h"
 #include "scenarios/run/deployment/storm/script_writer.h"
 #include "scenarios/run/deployment/supervisor.h"
-#include "sim/kernel/site.h"
+#include "sim/kernel/observer.h"
 
 namespace keelson::programs {
 

@@ -10,16 +10,13 @@
 #include "scenarios/faults/nemesis.h"
 #include "scenarios/run/deployment/storm/aimed_faults.h"
 #include "scenarios/run/deployment/storm/aimed_resets.h"
-#include "scenarios/run/deployment/storm/follow_ups.h"
 #include "scenarios/run/deployment/storm/hearing_order.h"
 #include "scenarios/run/deployment/storm/named_faults.h"
 #include "scenarios/run/deployment/storm/operator_faults.h"
 #include "scenarios/run/deployment/storm/power_budget.h"
-#include "scenarios/run/deployment/storm/rolling_isolation.h"
 #include "scenarios/run/deployment/storm/script_player.h"
 #include "scenarios/run/deployment/storm/script_writer.h"
 #include "scenarios/run/deployment/storm/tactics.h"
-#include "scenarios/run/deployment/storm/targeting.h"
 #include "scenarios/run/deployment/storm/wrong_clocks.h"
 
 namespace keelson::programs {

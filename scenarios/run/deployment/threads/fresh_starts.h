@@ -5,7 +5,7 @@
 //   places/starts/FILE    the nth says whether the file's nth KiB has such places
 //   places/start/PLACE    the first says whether it is one, and three more bytes say at which visit
 //
-// The baseline's list (hot_code.h) only sets their probabilities.
+// The baseline's list (place_survey.h) only sets their probabilities.
 #pragma once
 
 #include <cstdint>

@@ -7,10 +7,21 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/run/deployment/threads/runtime_stacks.h"
+#include "sim/kernel/hangs.h"
 #include "sim/machine.h"
 
 namespace keelson::programs {
+
+// Reads the stacks that Go, Java and Python print of themselves.
+
+struct RuntimeStacks {
+  // The threads that run only the runtime's own code are left out.
+  std::vector<packaged::ThreadState> threads;
+  std::vector<std::string> circle;  // The threads of a deadlock that the runtime has found.
+  std::vector<std::string> tests;   // Go's tests that are under way.
+};
+
+RuntimeStacks read_runtime_stacks(packaged::Runtime runtime, const std::string& dump);
 
 struct ExplainedHang {
   std::string lines = {};               // Each begins with a line end.

@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_places.py.
+// Tested by tests/tools/test_places.py and tests/tools/test_hot_code.py.
 #include "scenarios/run/deployment/threads/place_survey.h"
 
 #include <fmt/format.h>
@@ -6,11 +6,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "scenarios/run/deployment/file_name.h"
+#include "sim/kernel/code/authors.h"
+#include "sim/kernel/code/code_file.h"
 #include "sim/kernel/code/dwarf_lines.h"
-#include "sim/kernel/code/go_statements.h"
+#include "sim/kernel/code/go_lines.h"
 
 namespace keelson::programs {
+
+namespace {
+
+constexpr std::uint64_t kVisitsOfLongBurst = 24;
+constexpr std::size_t kMaxListedBursts = 100'000;
+
+}  // namespace
 
 std::string name_of_place(const packaged::AgentPlace& place) {
   return plain_file_name(fmt::format("{}:{}", place.line.brief(), place.part));
@@ -134,6 +144,101 @@ void PlaceSurvey::count(KnownPlaces::Place& place, packaged::Author author, int 
   place = {known_.count++, author};
   recent_[thread].push_back(&place);
   if (recent_[thread].size() > kMaxRecentPlaces) recent_[thread].pop_front();
+}
+
+std::uint64_t HotCode::add_place(const FreshStart& place, bool is_always_start) {
+  end_bursts();
+  if (std::exchange(has_run_hot_, false) || is_always_start) starts_.push_back(place);
+  places_.push_back(place);
+  return places_.size() - 1;
+}
+
+void HotCode::on_visits(const packaged::WatchedThread& thread, std::uint64_t label,
+                        std::uint64_t visits) {
+  if (std::exchange(lengths_at_, thread.now) != thread.now) lengths_.clear();
+  const Key key(thread.process.id, label);
+  Burst& burst = bursts_[key];
+  if (std::exchange(burst.thread, thread.id) != thread.id) end_burst(key);
+  const std::uint64_t before = std::exchange(burst.last, visits);
+  // A new thread brings a slow place some visits of its own.
+  constexpr std::uint64_t kVisitsOfNewThread = 4;
+  if (thread.id > burst.newest_thread) {
+    burst.newest_thread = thread.id;
+    burst.after = std::min(visits, burst.after + kVisitsOfNewThread);
+  }
+  if (visits >= burst.after + kVisitsOfLongBurst) long_bursts_.insert(key);
+  if (visits >= before + kVisitsOfLongBurst) end_burst(key);
+}
+
+void HotCode::end_bursts() {
+  while (!long_bursts_.empty()) end_burst(*long_bursts_.begin());
+}
+
+// The places of one loop have bursts of the same length, and one of them is enough.
+void HotCode::end_burst(Key key) {
+  if (long_bursts_.erase(key) == 0) return;
+  has_run_hot_ = true;
+  Burst& burst = bursts_.at(key);
+  const std::uint64_t length = burst.last - std::exchange(burst.after, burst.last);
+  if (!lengths_.insert(length).second || starts_.size() >= kMaxListedBursts) return;
+  starts_.emplace_back(places_.at(key.second)).visit = burst.last;
+}
+
+packaged::Offsets EnteredFunctions::places_in(const packaged::MappedCode& code,
+                                              const packaged::Offsets& running) {
+  packaged::CodeFile& file = *code.file;
+  std::set<std::uint64_t>& entered = entries_[file.shape()];
+  for (const std::uint64_t offset : running) {
+    if (const auto* const function = file.function_at(offset)) entered.insert(function->begin);
+  }
+  packaged::Offsets offsets;
+  for (const packaged::CodeFunction& function : file.functions()) {
+    if (entered.contains(function.begin)) {
+      std::ranges::copy(places_of(file, function), std::back_inserter(offsets));
+    } else if (watches_entry(file, function)) {
+      offsets.push_back(function.begin);
+    }
+  }
+  return offsets;
+}
+
+bool EnteredFunctions::on_visit(packaged::Visit& visit) {
+  packaged::CodeFile& file = *visit.code.file;
+  const packaged::CodeFunction* const function = file.function_at(visit.offset);
+  CHECK(function != nullptr);
+  if (function->begin != visit.offset) return true;
+  entries_[file.shape()].insert(visit.offset);
+  const packaged::Offsets places = places_of(file, *function);
+  visit.add_places(places);
+  return !places.empty() && places.front() == visit.offset;
+}
+
+// The author of a function in C++ takes long to find, so that waits until it runs.
+bool EnteredFunctions::watches_entry(packaged::CodeFile& file,
+                                     const packaged::CodeFunction& function) {
+  return !file.is_go() || file.author_of(function) != packaged::Author::runtime;
+}
+
+packaged::Offsets EnteredFunctions::places_of(packaged::CodeFile& file,
+                                              const packaged::CodeFunction& function) {
+  if (file.author_of(function) == packaged::Author::runtime) return {};
+  return file.places_in(function);
+}
+
+packaged::Offsets places_in_block(packaged::CodeFile& file, std::uint64_t begin) {
+  packaged::Offsets offsets;
+  for (const auto& function : file.functions_between(begin, begin + kBytesOfBlock)) {
+    if (file.author_of(function) == packaged::Author::runtime) continue;
+    std::ranges::copy_if(file.places_in(function), std::back_inserter(offsets),
+                         [&](std::uint64_t place) { return place - begin < kBytesOfBlock; });
+  }
+  return offsets;
+}
+
+packaged::Author author_at(const packaged::MappedCode& code, std::uint64_t offset) {
+  const packaged::CodeFunction* const function = code.file->function_at(offset);
+  CHECK(function != nullptr);
+  return std::max(code.file->author_of(*function), packaged::author_of_binary(code.path));
 }
 
 }  // namespace keelson::programs

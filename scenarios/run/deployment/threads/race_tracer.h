@@ -9,14 +9,28 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/run/deployment/threads/entered_functions.h"
 #include "scenarios/run/deployment/threads/place_scope.h"
-#include "scenarios/run/deployment/threads/race_script.h"
+#include "scenarios/run/deployment/threads/place_survey.h"
 #include "scenarios/run/deployment/threads/source_texts.h"
 #include "scenarios/stage/scenario.h"
 #include "scenarios/stage/thread_events.h"
+#include "sim/true_time.h"
 
 namespace keelson::programs {
+
+// Writes the stops of threads at slow places down as scripts.
+
+struct ThreadStop {
+  std::string machine;
+  std::string line;         // "bank.c:14".
+  std::string instruction;  // "bank+0x11c9". In an interpreter, it is the line again.
+  sim::Duration time;       // It counts from the storm's start.
+  sim::Duration length;
+};
+
+// Returns ScriptRecord::drafts. Those with lines and without times come first, since they survive
+// the most edits. REQUIRES: the stops are in the order of their times.
+std::vector<std::vector<std::string>> scripts_of_stops(const std::vector<ThreadStop>& stops);
 
 // A report is of no use with more places than this.
 inline constexpr std::size_t kMaxExplainedPlaces = 4;

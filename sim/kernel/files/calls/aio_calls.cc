@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "sim/kernel/core/clocks.h"
 #include "sim/kernel/core/io_buffer.h"
 #include "sim/kernel/core/kernel.h"
-#include "sim/kernel/core/time_values.h"
 #include "sim/kernel/descriptors/event_counter.h"
 #include "sim/kernel/files/aio_context.h"
 #include "sim/kernel/files/calls/file_calls.h"

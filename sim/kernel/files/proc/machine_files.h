@@ -14,11 +14,11 @@ std::span<const FixedFile> proc_machine_files();
 std::span<const FixedFile> sysctl_files();
 // Those of /proc/1 on a machine where no program is process 1.
 std::span<const FixedFile> init_files();
-// Those of /sys that every machine has (sys_files.cc).
+// Those of /sys that every machine has.
 std::span<const FixedFile> sys_files();
 // Returns the directory /sys, which also has files for each processor.
 Generated sys_directory(const Resources& resources);
-// Those of /sys/fs/cgroup (sys_files.cc). The whole machine is one group, as a container is.
+// Those of /sys/fs/cgroup. The whole machine is one group, as a container is.
 std::span<const FixedFile> cgroup_files();
 
 // Returns a text such as "0-3,8".
