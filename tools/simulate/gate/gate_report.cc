@@ -17,7 +17,7 @@
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/verdict_json.h"
+#include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::simulate {
 
@@ -48,112 +48,66 @@ void add(Summary& sum, const Summary& each) {
   sum.evidence.add(each.evidence);
 }
 
-json::object to_object(const Regression& regression) {
-  json::object object{{"file", regression.file},
-                      {"scenario", regression.scenario},
-                      {"listed", regression.listed},
-                      {"matched", regression.matched},
-                      {"deterministic", regression.is_deterministic},
-                      {"missed_faults", json::value_from(regression.missed_faults)},
-                      {"accepted", regression.is_accepted},
-                      {"struck_in_search", regression.has_struck_in_search},
-                      {"searched_runs", regression.searched_runs},
-                      {"answer", regression.answer},
-                      {"undecided", regression.is_undecided},
-                      {"new_file", regression.new_file},
-                      {"was_run", regression.was_run},
-                      {"out_of_time", regression.is_out_of_time},
-                      {"findings", json::value_from(regression.found)},
-                      {"verdict", verdict(regression)}};
-  if (!regression.failure) return object;
-  object["failure"] = failure_as_json(*regression.failure);
-  return object;
+void list_regression(JsonMembers& members, Regression& regression) {
+  members.required("file", regression.file);
+  members.required("scenario", regression.scenario);
+  members.required("listed", regression.listed);
+  members.required("matched", regression.matched);
+  members.required("deterministic", regression.is_deterministic);
+  members.added("missed_faults", regression.missed_faults);
+  members.added("accepted", regression.is_accepted);
+  members.added("struck_in_search", regression.has_struck_in_search);
+  members.added("searched_runs", regression.searched_runs);
+  members.added("answer", regression.answer);
+  members.added("undecided", regression.is_undecided);
+  members.added("new_file", regression.new_file);
+  members.added("was_run", regression.was_run);
+  members.added("out_of_time", regression.is_out_of_time);
+  members.added("findings", regression.found);
+  members.derived("verdict", [&] { return verdict(regression); });
+  members.if_set("failure", regression.failure, kFailureForm);
 }
 
-Regression regression_from(const json::object& object) {
-  Regression regression{.file = std::string(object.at("file").as_string()),
-                        .scenario = std::string(object.at("scenario").as_string()),
-                        .listed = object.at("listed").to_number<std::uint64_t>(),
-                        .matched = object.at("matched").to_number<std::uint64_t>(),
-                        .is_deterministic = object.at("deterministic").as_bool()};
-  if (const json::value* const missed = object.if_contains("missed_faults")) {
-    regression.missed_faults = json::value_to<std::vector<std::string>>(*missed);
-    regression.is_accepted = object.at("accepted").as_bool();
-  }
-  if (const json::value* const answer = object.if_contains("answer")) {
-    regression.answer = answer->as_string();
-    regression.has_struck_in_search = object.at("struck_in_search").as_bool();
-    regression.searched_runs = object.at("searched_runs").to_number<std::uint64_t>();
-    regression.is_undecided = object.at("undecided").as_bool();
-    regression.new_file = object.at("new_file").as_string();
-  }
-  if (const json::value* const was_run = object.if_contains("was_run")) {
-    regression.was_run = was_run->as_bool();
-    regression.is_out_of_time = object.at("out_of_time").as_bool();
-  }
-  if (const json::value* const failure = object.if_contains("failure")) {
-    regression.failure = failure_in(failure->as_object());
-  }
-  if (const json::value* const found = object.if_contains("findings")) {
-    regression.found = json::value_to<decltype(regression.found)>(*found);
-  }
-  return regression;
+void list_shard(JsonMembers& members, Shard& shard) {
+  members.required("base", shard.base);
+  members.required("shard", shard.index);
+  members.required("shards", shard.count);
+  members.added("scenarios", shard.scenarios);
+  members.added("build", shard.build);
+  members.added("unfinished", shard.is_unfinished);
+  members.added("twice", shard.percent_run_twice);
+  members.added("baseline_ms", shard.baseline_ms);
 }
 
-json::object to_object(const Shard& shard) {
-  return {{"base", shard.base},    {"shard", shard.index},
-          {"shards", shard.count}, {"scenarios", json::value_from(shard.scenarios)},
-          {"build", shard.build},  {"unfinished", shard.is_unfinished},
-          {"twice", shard.percent_run_twice}, {"baseline_ms", shard.baseline_ms}};
-}
+void list_gate(JsonMembers& members, GateReport& report);
 
-Shard shard_from(const json::object& object) {
-  Shard shard{.base = std::string(object.at("base").as_string()),
-              .index = object.at("shard").to_number<std::uint64_t>(),
-              .count = object.at("shards").to_number<std::uint64_t>()};
-  if (const json::value* const scenarios = object.if_contains("scenarios")) {
-    shard.scenarios = json::value_to<std::vector<std::string>>(*scenarios);
-  }
-  if (const json::value* const build = object.if_contains("build")) {
-    shard.build = build->as_string();
-    shard.is_unfinished = object.at("unfinished").as_bool();
-  }
-  if (const json::value* const twice = object.if_contains("twice"))
-    shard.percent_run_twice = twice->to_number<std::uint64_t>();
-  if (const json::value* const baseline = object.if_contains("baseline_ms"))
-    shard.baseline_ms = baseline->to_number<std::int64_t>();
-  return shard;
-}
+constexpr auto kRegressionForm = JsonMembers::form_of<Regression, list_regression>();
+constexpr auto kShardForm = JsonMembers::form_of<Shard, list_shard>();
+constexpr auto kGateForm = JsonMembers::form_of<GateReport, list_gate>();
 
-// Boost.JSON throws if a member is missing or has another type.
-Result<GateReport> report_from(const json::object& object) {
-  GateReport report;
-  for (const json::value& each : object.at("scenarios").as_array()) {
-    TRY(Summary summary, summary_from_json(json::serialize(each)));
-    report.scenarios.push_back(std::move(summary));
+// The object begins with the members of the summary of all scenarios.
+void list_gate(JsonMembers& members, GateReport& report) {
+  const json::object* const in = members.in();
+  if (in == nullptr) members.out() = kSummaryForm.write(judge(report)).as_object();
+  members.required("scenarios", report.scenarios, kArrayForm<Summary, kSummaryForm>);
+  members.required("regressions", report.regressions, kArrayForm<Regression, kRegressionForm>);
+  members.required("artifacts", report.artifacts);
+  members.required("canary", report.canary);
+  members.derived("without_turn", [&] {
+    const MissedTurns missed = missed_turns(report);
+    return json::object{{"scenarios", json::value_from(missed.scenarios)},
+                        {"parts", json::value_from(missed.parts)}};
+  });
+  members.only_if(!report.example_page.empty(), "example_page", report.example_page);
+  if (in != nullptr) report.is_merged = in->contains("merged");
+  if (in != nullptr && in->contains("seeds_of")) report.shards.resize(1);
+  if (report.is_merged) {
+    members.only_if(!report.shards.empty(), "merged", report.shards, kArrayForm<Shard, kShardForm>);
+  } else if (!report.shards.empty()) {
+    members.required("seeds_of", report.shards.front(), kShardForm);
   }
-  for (const json::value& each : object.at("regressions").as_array()) {
-    report.regressions.push_back(regression_from(each.as_object()));
-  }
-  report.artifacts = json::value_to<std::vector<std::string>>(object.at("artifacts"));
-  report.canary = std::string(object.at("canary").as_string());
-  if (const json::value* const page = object.if_contains("example_page"))
-    report.example_page = page->as_string();
-  if (const json::value* const own = object.if_contains("seeds_of")) {
-    report.shards.push_back(shard_from(own->as_object()));
-  } else if (const json::value* const merged = object.if_contains("merged")) {
-    for (const json::value& each : merged->as_array()) {
-      report.shards.push_back(shard_from(each.as_object()));
-    }
-    report.is_merged = true;
-  }
-  if (const json::value* const others = object.if_contains("other_builds")) {
-    for (const json::value& each : others->as_array()) {
-      TRY(GateReport other, report_from(each.as_object()));
-      report.other_builds.push_back(std::move(other));
-    }
-  }
-  return report;
+  members.only_if(!report.other_builds.empty(), "other_builds", report.other_builds,
+                  kArrayForm<GateReport, kGateForm>);
 }
 
 pugi::xml_node add_case(pugi::xml_node suite, const std::string& group, const std::string& name) {
@@ -328,27 +282,7 @@ ExitCode exit_code(const GateReport& report) {
 }
 
 std::string to_json(const GateReport& report) {
-  json::object object = json::parse(to_json(judge(report))).as_object();
-  json::array scenarios;
-  for (const Summary& each : report.scenarios) scenarios.push_back(json::parse(to_json(each)));
-  json::array regressions;
-  for (const Regression& each : report.regressions) regressions.push_back(to_object(each));
-  object["scenarios"] = std::move(scenarios);
-  object["regressions"] = std::move(regressions);
-  object["artifacts"] = json::value_from(report.artifacts);
-  object["canary"] = report.canary;
-  const MissedTurns missed = missed_turns(report);
-  object["without_turn"] = json::object{{"scenarios", json::value_from(missed.scenarios)},
-                                        {"parts", json::value_from(missed.parts)}};
-  if (!report.example_page.empty()) object["example_page"] = report.example_page;
-  json::array shards;
-  for (const Shard& each : report.shards) shards.push_back(to_object(each));
-  if (!shards.empty() && report.is_merged) object["merged"] = shards;
-  if (!shards.empty() && !report.is_merged) object["seeds_of"] = shards.front();
-  json::array others;
-  for (const GateReport& each : report.other_builds) others.push_back(json::parse(to_json(each)));
-  if (!others.empty()) object["other_builds"] = std::move(others);
-  return printable_json(object);
+  return printable_json(kGateForm.write(report));
 }
 
 Result<GateReport> gate_report_from_json(const std::string& text) {
@@ -357,7 +291,7 @@ Result<GateReport> gate_report_from_json(const std::string& text) {
   const Error no_report{ErrorCode::corrupt, "not the output of `gate --json`"};
   if (failed || !value.is_object()) return no_report;
   try {
-    return report_from(value.get_object());
+    return kGateForm.read(value);
   } catch (const std::exception&) {
     return no_report;
   }

@@ -5,7 +5,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "tools/simulate/reports/wording.h"
 
@@ -14,9 +13,6 @@ namespace keelson::simulate {
 namespace {
 
 using ControlKind = ControlResult::Kind;
-
-constexpr const char* kControlKindNames[] = {"noticed", "blind", "intended", "undecided",
-                                             "ignored"};
 
 std::size_t count_of_kind(const ControlResults& results, ControlKind kind) {
   return static_cast<std::size_t>(std::ranges::count(results, kind, &ControlResult::kind));
@@ -66,31 +62,6 @@ std::string say_controls(const ControlResults& results) {
                      count_of_kind(results, ControlKind::noticed), counted(tried, "control"),
                      missed.empty() ? "" : ", but would not notice if ",
                      fmt::join(missed, ", or if "), bug);
-}
-
-boost::json::value controls_as_json(const ControlResults& results) {
-  boost::json::array all;
-  for (const auto& [name, damage, kind, detail] : results) {
-    all.push_back(boost::json::object{{"name", name},
-                                      {"damage", damage},
-                                      {"result", kControlKindNames[static_cast<std::size_t>(kind)]},
-                                      {"detail", detail}});
-  }
-  return all;
-}
-
-ControlResults controls_in(const boost::json::object& owner) {
-  ControlResults results;
-  if (!owner.contains("controls")) return results;
-  for (const boost::json::value& each : owner.at("controls").as_array()) {
-    const auto text = [&](const char* field) { return std::string(each.at(field).as_string()); };
-    results.push_back({.name = text("name"), .damage = text("damage"), .detail = text("detail")});
-    for (std::size_t kind = 0; kind < std::size(kControlKindNames); ++kind) {
-      if (text("result") == kControlKindNames[kind])
-        results.back().kind = static_cast<ControlKind>(kind);
-    }
-  }
-  return results;
 }
 
 }  // namespace keelson::simulate

@@ -1,7 +1,6 @@
 // Says what the controls (scenarios/stage/controls.h) have shown about a scenario.
 #pragma once
 
-#include <boost/json/fwd.hpp>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -32,9 +31,5 @@ inline constexpr const char* kIgnoredDamage =
 std::string blind_spots_as_text(const ControlResults& results);
 // Returns " It noticed 3 of 4 controls ...", or an empty text if none was run.
 std::string say_controls(const ControlResults& results);
-
-boost::json::value controls_as_json(const ControlResults& results);
-// Reads the member "controls" of `owner`, which earlier releases do not write.
-ControlResults controls_in(const boost::json::object& owner);
 
 }  // namespace keelson::simulate

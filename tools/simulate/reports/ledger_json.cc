@@ -6,7 +6,6 @@
 
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/workers/json_forms.h"
-#include "tools/simulate/workers/verdict_json.h"
 
 namespace keelson::simulate {
 
@@ -139,7 +138,7 @@ class FormerReport {
     const bool has_kinds = !kinds.empty();
     const json::array& failures = report_.at("failures").as_array();
     for (const json::value& each : failures)
-      kinds[failure_in(each.as_object()).fingerprint] += has_kinds ? 0 : 1;
+      kinds[json::value_to<std::string>(each.at("fingerprint"))] += has_kinds ? 0 : 1;
     auto left = report_.at("failure_count").to_number<std::uint64_t>();
     for (const json::value& each : failures) {
       Finding own = failed_run_in(each);

@@ -23,14 +23,16 @@
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/coverage_json.h"
 #include "tools/simulate/workers/failure_text.h"
-#include "tools/simulate/workers/verdict_json.h"
+#include "tools/simulate/workers/json_forms.h"
 #include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
 
 namespace json = boost::json;
+
+BOOST_DESCRIBE_STRUCT(FaultCount, (), (injected, effective))
+BOOST_DESCRIBE_ENUM(ControlResult::Kind, noticed, blind, intended, undecided, ignored)
 
 namespace {
 
@@ -47,6 +49,73 @@ bool comes_unasked(std::string_view kind) {
                                               "net.bandwidth",  "net.delay_tail", "net.loss",
                                               "net.segment",    "disk.slow"};
   return std::find(std::begin(kConditions), std::end(kConditions), kind) != std::end(kConditions);
+}
+
+constexpr JsonForm<std::int64_t> kSecondsForm{
+    [](const std::int64_t& ns) -> json::value { return seconds_number(ns); },
+    [](const json::value& in) -> Result<std::int64_t> {
+      return static_cast<std::int64_t>(in.to_number<double>() * 1e9 + 0.5);
+    }};
+
+void list_control(JsonMembers& members, ControlResult& control) {
+  members.required("name", control.name);
+  members.required("damage", control.damage);
+  members.required("result", control.kind);
+  members.required("detail", control.detail);
+}
+
+constexpr auto kControlForm = JsonMembers::form_of<ControlResult, list_control>();
+
+json::array failures_as_json(const Summary& summary) {
+  json::array failures;
+  for (const Outcome& outcome : summary.failures()) {
+    json::object entry{{"scenario", outcome.scenario.name()}, {"seed", outcome.seed}};
+    const json::value failure = kFailureForm.write(*outcome.failure);
+    for (const auto& member : failure.as_object()) entry[member.key()] = member.value();
+    entry["at_seconds"] = seconds_number(outcome.failure->at.ns);
+    entry["finding"] = outcome.found.front().key;
+    entry["repeat"] = repeat_line(outcome);
+    failures.push_back(std::move(entry));
+  }
+  return failures;
+}
+
+void list_summary(JsonMembers& members, Summary& summary) {
+  const json::object* const in = members.in();
+  members.derived("scenario", [&] { return summary.scenario.name(); });
+  if (in != nullptr) summary.scenario = spec_named(in->at("scenario").as_string());
+  members.required("seeds", summary.seeds);
+  members.derived("failure_count", [&] { return summary.failure_count(); });
+  members.derived("failures", [&] { return failures_as_json(summary); });
+  members.required("divergences", summary.divergences);
+  members.derived("vacuities", [&] { return summary.vacuities; });
+  members.required("virtual_seconds", summary.virtual_ns, kSecondsForm);
+  members.required("wall_seconds", summary.wall_ns, kSecondsForm);
+  members.required("events", summary.events);
+  members.required("digest_sum", summary.digest_sum);
+  members.derived("digest", [&] { return fmt::format("{:016x}", summary.digest()); });
+  if (in != nullptr)
+    summary.last_digest = std::stoull(json::value_to<std::string>(in->at("digest")), nullptr, 16);
+  members.required("faults", summary.faults);
+  members.required("reached", summary.reached);
+  members.derived("assertions", [&] { return assertions_as_json(summary); });
+  members.required("counts", summary.counts);
+  members.added("evidence", summary.evidence, kEvidenceForm);
+  members.added("command", summary.findings, kFindingsForm);
+  members.added("controls", summary.controls, kArrayForm<ControlResult, kControlForm>);
+  members.derived("missing_evidence", [&] { return missing_evidence(summary); });
+  members.derived("warnings", [&] {
+    std::vector<std::string> warnings = warnings_of(summary);
+    std::ranges::copy(notes_of(summary), std::back_inserter(warnings));
+    return warnings;
+  });
+  members.added("seeds_run_once", summary.seeds_run_once);
+  members.added("notes", summary.notes);
+  if (in == nullptr) add_ledger(members.out(), summary.ledger);
+  if (in != nullptr) members.take(ledger_of_report(*in), summary.ledger);
+  members.only_if(!summary.parts.empty(), "parts", summary.parts);
+  members.only_if(!summary.parts.empty(), "pairs", summary.pairs);
+  members.if_set("line_coverage", summary.line_coverage, kLineCoverageForm);
 }
 
 }  // namespace
@@ -188,53 +257,9 @@ std::string repeat_line(const Outcome& outcome) {
                      words_of_run(outcome.scenario, outcome.seed));
 }
 
-std::string to_json(const Summary& summary) {
-  json::array failures;
-  for (const Outcome& outcome : summary.failures()) {
-    json::object entry{{"scenario", outcome.scenario.name()}, {"seed", outcome.seed}};
-    for (const auto& member : failure_as_json(*outcome.failure))
-      entry[member.key()] = member.value();
-    entry["at_seconds"] = seconds_number(outcome.failure->at.ns);
-    entry["finding"] = outcome.found.front().key;
-    entry["repeat"] = repeat_line(outcome);
-    failures.push_back(std::move(entry));
-  }
-  json::object faults;
-  for (const auto& [kind, count] : summary.faults) {
-    faults[kind] = json::object{{"injected", count.injected}, {"effective", count.effective}};
-  }
-  std::vector<std::string> warnings = warnings_of(summary);
-  std::ranges::copy(notes_of(summary), std::back_inserter(warnings));
-  json::object object{{"scenario", summary.scenario.name()},
-                      {"seeds", summary.seeds},
-                      {"failure_count", summary.failure_count()},
-                      {"failures", std::move(failures)},
-                      {"divergences", json::value_from(summary.divergences)},
-                      {"vacuities", json::value_from(summary.vacuities)},
-                      {"virtual_seconds", seconds_number(summary.virtual_ns)},
-                      {"wall_seconds", seconds_number(summary.wall_ns)},
-                      {"events", summary.events},
-                      {"digest_sum", summary.digest_sum},
-                      {"digest", fmt::format("{:016x}", summary.digest())},
-                      {"faults", std::move(faults)},
-                      {"reached", json::value_from(summary.reached)},
-                      {"assertions", assertions_as_json(summary)},
-                      {"counts", json::value_from(summary.counts)},
-                      {"evidence", evidence_as_json(summary.evidence)},
-                      {"command", findings_as_json(summary.findings)},
-                      {"controls", controls_as_json(summary.controls)},
-                      {"missing_evidence", json::value_from(missing_evidence(summary))},
-                      {"warnings", json::value_from(warnings)},
-                      {"seeds_run_once", summary.seeds_run_once},
-                      {"notes", json::value_from(summary.notes)}};
-  add_ledger(object, summary.ledger);
-  if (!summary.parts.empty()) {
-    object["parts"] = json::value_from(summary.parts);
-    object["pairs"] = json::value_from(summary.pairs);
-  }
-  add_line_coverage(object, summary.line_coverage);
-  return printable_json(object);
-}
+constexpr JsonForm<Summary> kSummaryForm = JsonMembers::form_of<Summary, list_summary>();
+
+std::string to_json(const Summary& summary) { return printable_json(kSummaryForm.write(summary)); }
 
 std::string printable_json(const json::value& value) {
   const std::string text = json::serialize(value);
@@ -248,39 +273,7 @@ Result<Summary> summary_from_json(const std::string& text) {
   if (failed || object == nullptr || !object->contains("digest_sum")) {
     return Error{ErrorCode::corrupt, "not a summary of keelson-sim"};
   }
-  const auto number = [](const json::value& each) { return each.to_number<std::uint64_t>(); };
-  const auto nanoseconds = [](const json::value& each) {
-    return static_cast<std::int64_t>(each.to_number<double>() * 1e9 + 0.5);
-  };
-  Summary summary;
-  summary.scenario = spec_named(object->at("scenario").as_string());
-  summary.seeds = number(object->at("seeds"));
-  TRY(summary.ledger, ledger_of_report(*object));
-  summary.divergences = json::value_to<std::vector<std::string>>(object->at("divergences"));
-  summary.virtual_ns = nanoseconds(object->at("virtual_seconds"));
-  summary.wall_ns = nanoseconds(object->at("wall_seconds"));
-  summary.events = number(object->at("events"));
-  summary.digest_sum = number(object->at("digest_sum"));
-  for (const auto& [kind, count] : object->at("faults").as_object()) {
-    summary.faults[kind] = {.injected = number(count.at("injected")),
-                            .effective = number(count.at("effective"))};
-  }
-  using Counts = std::map<std::string, std::uint64_t>;
-  summary.reached = json::value_to<Counts>(object->at("reached"));
-  summary.counts = json::value_to<Counts>(object->at("counts"));
-  summary.evidence = evidence_in(*object);
-  summary.findings = findings_in(*object);
-  summary.line_coverage = line_coverage_in(*object);
-  summary.controls = controls_in(*object);
-  summary.last_digest = std::stoull(json::value_to<std::string>(object->at("digest")), nullptr, 16);
-  if (!object->contains("kinds")) return summary;  // It is from 0.6.0 or before.
-  summary.seeds_run_once = number(object->at("seeds_run_once"));
-  summary.notes = json::value_to<std::set<std::string>>(object->at("notes"));
-  if (object->contains("parts")) {
-    summary.parts = json::value_to<Counts>(object->at("parts"));
-    summary.pairs = json::value_to<std::set<std::string>>(object->at("pairs"));
-  }
-  return summary;
+  return kSummaryForm.read(value);
 }
 
 }  // namespace keelson::simulate

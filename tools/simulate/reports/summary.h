@@ -100,5 +100,9 @@ std::string to_json(const Summary& summary);
 std::string printable_json(const boost::json::value& value);
 // Reads what to_json says of one scenario, but for what was vacuous. Errors: corrupt.
 Result<Summary> summary_from_json(const std::string& text);
+// The same object, as a part of another.
+template <typename Type>
+struct JsonForm;
+extern const JsonForm<Summary> kSummaryForm;
 
 }  // namespace keelson::simulate

@@ -1,12 +1,16 @@
-// Lets Boost.JSON convert the parts that jobs, outcomes and reports share.
+// The JSON of the parts that jobs, outcomes and reports share.
 #pragma once
 
 #include <boost/describe/class.hpp>
 #include <boost/describe/enum.hpp>
 
+#include "scenarios/stage/evidence.h"
+#include "scenarios/stage/line_coverage.h"
 #include "scenarios/stage/scripted_run.h"
+#include "scenarios/verdict/finding_json.h"
 #include "tools/show/comparison.h"
 #include "tools/show/needs.h"
+#include "tools/simulate/workers/json_members.h"
 
 namespace keelson::sim {
 BOOST_DESCRIBE_STRUCT(Script, (), (lines, with, without))
@@ -26,3 +30,19 @@ BOOST_DESCRIBE_STRUCT(Comparison, (), (heading, parts))
 BOOST_DESCRIBE_ENUM(Need::Kind, fault, condition, timing, input)
 BOOST_DESCRIBE_STRUCT(Need, (), (kind, name, text))
 }  // namespace keelson::show
+
+namespace keelson::simulate {
+
+// It leaves out the time, whose unit differs between its callers.
+void list_failure(JsonMembers& members, scenarios::Failure& failure);
+inline constexpr auto kFailureForm = JsonMembers::form_of<scenarios::Failure, list_failure>();
+
+// These two are null if there is nothing to say.
+extern const JsonForm<scenarios::Evidence> kEvidenceForm;
+extern const JsonForm<std::optional<scenarios::Findings>> kFindingsForm;
+extern const JsonForm<scenarios::LineCoverage> kLineCoverageForm;
+
+// Returns the object of a job or an outcome, or nothing if the line is none.
+std::optional<boost::json::value> parse_line_of_worker(const std::string& line);
+
+}  // namespace keelson::simulate
