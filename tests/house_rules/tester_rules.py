@@ -8,7 +8,7 @@ Breaches = Iterator[tuple[str, int, str]]
 
 ENGINE = "tools/simulate/"
 # Each folder or file may include those before it.
-LAYERS = ["process_debugger", "this_program", "subprocess", "crashes", "specs", "workers", "reports", "runs",
+LAYERS = ["this_program", "subprocess", "crashes", "specs", "workers", "reports", "reruns", "runs",
           "failures", "command", "gate", "commands", "program", "keelson_sim", "tutorial"]
 
 STREAM_TABLE = "sim/stream_table"

@@ -1,4 +1,4 @@
-#include "tools/simulate/runs/call_faults.h"
+#include "tools/simulate/reruns/trials.h"
 
 #include <gtest/gtest.h>
 

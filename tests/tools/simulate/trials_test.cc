@@ -1,4 +1,4 @@
-#include "tools/simulate/runs/trials.h"
+#include "tools/simulate/reruns/trials.h"
 
 #include <gtest/gtest.h>
 

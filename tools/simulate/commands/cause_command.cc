@@ -9,7 +9,7 @@
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/inevitability.h"
+#include "tools/simulate/reruns/inevitability.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/subprocess.h"
 

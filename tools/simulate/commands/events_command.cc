@@ -14,7 +14,7 @@
 
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/divergence.h"
+#include "tools/simulate/reruns/divergence.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 

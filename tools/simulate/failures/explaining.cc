@@ -2,7 +2,7 @@
 #include "tools/simulate/failures/explaining.h"
 
 #include "tools/common/shell_word.h"
-#include "tools/simulate/failures/passing_run.h"
+#include "tools/simulate/reruns/passing_run.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 

@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/simulate/failures/new_runs.h"
+#include "tools/simulate/reruns/new_runs.h"
 
 namespace keelson::simulate {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "sim/shrinking/repro.h"
-#include "tools/simulate/runs/trials.h"
+#include "tools/simulate/reruns/trials.h"
 
 namespace keelson::simulate {
 

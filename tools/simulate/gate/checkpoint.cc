@@ -13,7 +13,7 @@
 
 #include "core/base/bytes.h"
 #include "tools/common/files.h"
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 

@@ -14,7 +14,7 @@
 #include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/gate/other_checkout.h"
 #include "tools/simulate/reports/turns.h"
-#include "tools/simulate/runs/diagnoses.h"
+#include "tools/simulate/reruns/diagnoses.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/workers/worker.h"

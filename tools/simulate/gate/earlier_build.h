@@ -7,7 +7,7 @@
 
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 

@@ -5,6 +5,7 @@
 
 namespace keelson::simulate {
 
+// `keelson-sim doctor` says what this computer lacks for running programs, and how to get it.
 void add_doctor(cli::Command& app, Command& chosen);
 
 // `keelson-sim init` writes a first scenario file.

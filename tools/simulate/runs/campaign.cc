@@ -12,10 +12,9 @@
 #include "core/base/bytes.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/printed_text.h"
-#include "tools/simulate/runs/clock_trials.h"
-#include "tools/simulate/runs/control_runs.h"
-#include "tools/simulate/runs/diagnoses.h"
-#include "tools/simulate/runs/divergence.h"
+#include "tools/simulate/reruns/diagnoses.h"
+#include "tools/simulate/reruns/divergence.h"
+#include "tools/simulate/reruns/extra_runs.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
@@ -29,7 +28,6 @@ using WallClock = std::chrono::steady_clock;
 
 // Each takes some more runs.
 constexpr std::size_t kDivergencesDescribed = 2;
-
 
 // The search goes on past tests that fail without any fault, for the sake of the others.
 bool ends_search(const Outcome& failed) {

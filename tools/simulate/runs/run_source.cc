@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.h"
 #include "scenarios/stage/controls.h"
-#include "scenarios/stage/promise_table.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
@@ -68,44 +66,6 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed,
   job.wants_choices = true;
   job.policy = flags.policy;
   return job;
-}
-
-Job job_of_repro(const sim::Repro& repro) {
-  return {.scenario = scenario_of(repro),
-          .seed = repro.seed,
-          .fixed = repro.choices,
-          .played = repro.played};
-}
-
-Job job_like(const Outcome& run, sim::ChoicesByStream choices) {
-  return {.scenario = run.scenario,
-          .seed = run.seed,
-          .fixed = with_values(std::move(choices), run.values),
-          .played = run.played};
-}
-
-Outcome run_one(WorkerPool& pool, Job job) {
-  pool.begin(0, std::move(job));
-  std::optional<Outcome> done;
-  while (!done) {
-    (void)pool.wait(1000, [&](std::size_t, Outcome outcome) { done = std::move(outcome); });
-  }
-  return *std::move(done);
-}
-
-scenarios::RunLimits limits_beyond(const Outcome& failing) {
-  CHECK(failing.failure.has_value());
-  // The scenario has its own limits, and a run that ours cut off would seem to fail alike.
-  if (failing.failure->oracle == scenarios::promise::kLimits) return {};
-  // It may fail later than the original, as benign choices can be slower ones: an early failure by
-  // several times.
-  return {.events = 2 * failing.events + 10'000,
-          .time = {failing.failure->at.ns / 4 * 5 + 2'000'000'000}};
-}
-
-RunTimes times_beyond(const Outcome& like, std::int64_t least_ms) {
-  const std::int64_t run_ms = least_ms + 20 * like.processor_ns / 1'000'000;
-  return {.run_ms = run_ms, .event_ms = std::min(run_ms, RunTimes().event_ms)};
 }
 
 }  // namespace keelson::simulate

@@ -8,9 +8,9 @@
 
 #include "core/base/result.h"
 #include "sim/shrinking/repro.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/workers/job.h"
-#include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
 
@@ -26,18 +26,5 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
 // choices. Errors: invalid_argument: no such scenario or file.
 Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed,
                      const ScenarioFlags& flags);
-
-Job job_of_repro(const sim::Repro& repro);
-// Returns the job of a run that differs from `run` only by having these choices.
-Job job_like(const Outcome& run, sim::ChoicesByStream choices);
-
-// Runs one job in a worker of the pool. REQUIRES: no worker is busy.
-Outcome run_one(WorkerPool& pool, Job job);
-
-// Runs that are like a failing one are cut off when they take much longer than it did until it
-// failed. REQUIRES: it failed.
-scenarios::RunLimits limits_beyond(const Outcome& failing);
-// Returns a limit of processor time far above that of `like`, and at least `least_ms`.
-RunTimes times_beyond(const Outcome& like, std::int64_t least_ms);
 
 }  // namespace keelson::simulate

@@ -6,7 +6,7 @@
 
 #include "sim/shrinking/repro.h"
 #include "tools/show/comparison.h"
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 

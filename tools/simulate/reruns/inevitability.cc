@@ -1,4 +1,4 @@
-#include "tools/simulate/runs/inevitability.h"
+#include "tools/simulate/reruns/inevitability.h"
 
 #include <algorithm>
 #include <map>
@@ -8,8 +8,7 @@
 
 #include "core/base/check.h"
 #include "sim/shrinking/shrink.h"
-#include "tools/simulate/runs/ordered_runs.h"
-#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 
@@ -19,8 +18,12 @@ class Curve {
  public:
   Curve(WorkerPool& pool, const Outcome& failing, const CurveOptions& options,
         const std::function<void(std::uint64_t)>& on_progress)
-      : runs_(pool), failing_(failing), options_(options), on_progress_(on_progress),
-        fixed_(sim::by_stream(failing.choices)), limits_(limits_beyond(failing)) {
+      : runs_(pool),
+        failing_(failing),
+        options_(options),
+        on_progress_(on_progress),
+        fixed_(sim::by_stream(failing.choices)),
+        limits_(limits_beyond(failing)) {
     runs_.set_budget(options.budget_ms * static_cast<std::int64_t>(pool.size()));
     // The share changes where something is drawn, and nowhere else.
     times_.insert(0);

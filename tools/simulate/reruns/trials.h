@@ -6,8 +6,10 @@
 #include <optional>
 #include <vector>
 
+#include "scenarios/stage/own_calls.h"
+#include "sim/choices.h"
 #include "sim/shrinking/shrink.h"
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 
@@ -70,5 +72,19 @@ class WorkerTrials : public sim::Trials {
 
 // Returns how many single faults were drawn.
 std::size_t count_faults(const std::vector<sim::DrawnChoice>& choices);
+
+// A fault of a test's client is drawn by the number of its call. A simpler run makes other calls,
+// so that number may then mean another one. This moves the fault back to its own call.
+
+struct MovedFaults {
+  sim::ChoicesByStream choices;
+  std::size_t count = 0;  // These faults are at calls, whether they have moved or not.
+};
+
+// The faults in `choices` have struck some calls of `before`. Each goes to the most similar call of
+// `now`, or else is dropped.
+MovedFaults with_faults_at_their_calls(sim::ChoicesByStream choices,
+                                       const std::vector<scenarios::OwnCallSite>& before,
+                                       const std::vector<scenarios::OwnCallSite>& now);
 
 }  // namespace keelson::simulate

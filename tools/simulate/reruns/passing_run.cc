@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_lasting_failures.py.
-#include "tools/simulate/failures/passing_run.h"
+#include "tools/simulate/reruns/passing_run.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,6 @@
 
 #include "scenarios/faults/fault_choices.h"
 #include "sim/stream_table.h"
-#include "tools/simulate/runs/run_source.h"
 
 namespace keelson::simulate {
 

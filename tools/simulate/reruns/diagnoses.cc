@@ -1,18 +1,19 @@
 // Tested by tests/tools/test_report_by_test.py.
-#include "tools/simulate/runs/diagnoses.h"
+#include "tools/simulate/reruns/diagnoses.h"
 
 #include <algorithm>
 #include <deque>
 #include <utility>
 
 #include "scenarios/faults/needed_faults.h"
-#include "tools/simulate/runs/trials.h"
+#include "tools/simulate/reruns/trials.h"
 
 namespace keelson::simulate {
 
 namespace {
 
 using scenarios::Finding;
+
 using Proof = scenarios::NeededFaults::Proof;
 
 // The failures of a check mostly have one cause.

@@ -1,10 +1,9 @@
 // Tested by tests/tools/test_lasting_failures.py.
-#include "tools/simulate/failures/new_runs.h"
+#include "tools/simulate/reruns/new_runs.h"
 
 #include <algorithm>
 
 #include "scenarios/faults/fault_choices.h"
-#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/repro_location.h"
 
 namespace keelson::simulate {

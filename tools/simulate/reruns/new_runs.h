@@ -7,7 +7,7 @@
 
 #include "scenarios/stage/fingerprint.h"
 #include "sim/shrinking/repro.h"
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 

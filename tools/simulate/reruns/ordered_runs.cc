@@ -1,5 +1,5 @@
 // Tested by tests/tools/test_lasting_failures.py.
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 
 #include <fmt/format.h>
 #include <unistd.h>
@@ -8,7 +8,40 @@
 #include <map>
 #include <utility>
 
+#include "core/base/check.h"
+#include "scenarios/stage/promise_table.h"
+#include "tools/simulate/specs/repro_location.h"
+
 namespace keelson::simulate {
+
+Job job_of_repro(const sim::Repro& repro) {
+  return {.scenario = scenario_of(repro),
+          .seed = repro.seed,
+          .fixed = repro.choices,
+          .played = repro.played};
+}
+
+Job job_like(const Outcome& run, sim::ChoicesByStream choices) {
+  return {.scenario = run.scenario,
+          .seed = run.seed,
+          .fixed = with_values(std::move(choices), run.values),
+          .played = run.played};
+}
+
+scenarios::RunLimits limits_beyond(const Outcome& failing) {
+  CHECK(failing.failure.has_value());
+  // The scenario has its own limits, and a run that ours cut off would seem to fail alike.
+  if (failing.failure->oracle == scenarios::promise::kLimits) return {};
+  // It may fail later than the original, as benign choices can be slower ones: an early failure by
+  // several times.
+  return {.events = 2 * failing.events + 10'000,
+          .time = {failing.failure->at.ns / 4 * 5 + 2'000'000'000}};
+}
+
+RunTimes times_beyond(const Outcome& like, std::int64_t least_ms) {
+  const std::int64_t run_ms = least_ms + 20 * like.processor_ns / 1'000'000;
+  return {.run_ms = run_ms, .event_ms = std::min(run_ms, RunTimes().event_ms)};
+}
 
 OrderedRuns::~OrderedRuns() {
   erase_progress();
@@ -49,15 +82,18 @@ void OrderedRuns::run(const Jobs& jobs, const Take& take) {
   }
 }
 
+void OrderedRuns::run_each(const std::vector<Job>& jobs, const Take& take) {
+  run([&](std::size_t i) { return i < jobs.size() ? std::optional(jobs[i]) : std::nullopt; }, take);
+}
+
 Outcome OrderedRuns::run_alone(const Job& job) {
   const std::int64_t budget_ms = std::exchange(budget_ms_, INT64_MAX);
   const std::int64_t reserve_ms = std::exchange(reserve_ms_, 0);
   Outcome result{.scenario = job.scenario, .seed = job.seed, .is_cut_off = true};
-  run([&](std::size_t number) { return number == 0 ? std::optional(job) : std::nullopt; },
-      [&](std::size_t, Outcome outcome) {
-        result = std::move(outcome);
-        return false;
-      });
+  run_each({job}, [&](std::size_t, Outcome outcome) {
+    result = std::move(outcome);
+    return false;
+  });
   spent_ns_ -= result.processor_ns;
   if (!result.is_cut_off) --count_;
   reserve_ms_ = reserve_ms;
@@ -81,16 +117,19 @@ void OrderedRuns::show_progress() {
              rewrites ? "" : "\n");
 }
 
+Outcome run_one(WorkerPool& pool, const Job& job) {
+  return OrderedRuns(pool).run_alone(job);
+}
+
 std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std::string activity) {
   OrderedRuns runs(pool);
   runs.set_budget(INT64_MAX);
   runs.set_activity(std::move(activity));
   std::vector<Outcome> outcomes;
-  runs.run([&](std::size_t i) { return i < jobs.size() ? std::optional(jobs[i]) : std::nullopt; },
-           [&](std::size_t, Outcome outcome) {
-             outcomes.push_back(std::move(outcome));
-             return true;
-           });
+  runs.run_each(jobs, [&](std::size_t, Outcome outcome) {
+    outcomes.push_back(std::move(outcome));
+    return true;
+  });
   outcomes.resize(jobs.size(), {.scenario = {}, .is_cut_off = true});
   return outcomes;
 }

@@ -1,6 +1,5 @@
-// OrderedRuns: runs a row of jobs on all workers, and hands their outcomes back in the row's order.
-// A result thus does not depend on the number of workers. The budget counts processor time, so a
-// busy host gets as far as an idle one.
+// The one way to make a run again with a change: build its job from the earlier run, and give it to
+// OrderedRuns. START HERE.
 #pragma once
 
 #include <chrono>
@@ -10,11 +9,25 @@
 #include <string>
 #include <vector>
 
+#include "sim/shrinking/repro.h"
 #include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
 
+Job job_of_repro(const sim::Repro& repro);
+// Returns the job of a run that differs from `run` only by having these choices.
+Job job_like(const Outcome& run, sim::ChoicesByStream choices);
+
+// Runs that are like a failing one are cut off when they take much longer than it did until it
+// failed. REQUIRES: it failed.
+scenarios::RunLimits limits_beyond(const Outcome& failing);
+// Returns a limit of processor time far above that of `like`, and at least `least_ms`.
+RunTimes times_beyond(const Outcome& like, std::int64_t least_ms);
+
+// Runs a row of jobs on all workers, and hands their outcomes back in the row's order. A result
+// thus does not depend on the number of workers. The budget counts processor time, so a busy host
+// gets as far as an idle one.
 class OrderedRuns {
  public:
   // REQUIRES: no worker is busy, and only this object uses the pool while it exists.
@@ -38,6 +51,7 @@ class OrderedRuns {
   // It returns false to end the row. It never gets a run that was cut off.
   using Take = std::function<bool(std::size_t number, Outcome outcome)>;
   void run(const Jobs& jobs, const Take& take);
+  void run_each(const std::vector<Job>& jobs, const Take& take);
   // Runs the job outside the budget. The time limit may cut it off.
   Outcome run_alone(const Job& job);
 
@@ -58,8 +72,9 @@ class OrderedRuns {
   std::chrono::steady_clock::time_point last_shown_ = std::chrono::steady_clock::now();
 };
 
-// Runs the jobs without a budget, though the time limit may cut some off.
+// These two run without a budget, though the time limit may cut a run off.
 // REQUIRES: no worker is busy.
+Outcome run_one(WorkerPool& pool, const Job& job);
 std::vector<Outcome> run_all(WorkerPool& pool, const std::vector<Job>& jobs, std::string activity);
 
 }  // namespace keelson::simulate

@@ -1,14 +1,13 @@
 // Tested by tests/tools/simulate/event_trace_test.cc and tests/sim/kernel/planted_bugs_test.py.
-#include "tools/simulate/runs/divergence.h"
+#include "tools/simulate/reruns/divergence.h"
 
 #include <fmt/format.h>
 
-#include <sstream>
-
 #include <algorithm>
+#include <sstream>
 #include <vector>
 
-#include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/time_limit.h"
 
@@ -42,7 +41,7 @@ std::string describe_divergence(const EventTrace& one, const EventTrace& other) 
 Outcome run_with_events(Job job) {
   job.wants_choices = job.wants_events = true;
   WorkerPool pool(1);
-  return run_one(pool, std::move(job));
+  return run_one(pool, job);
 }
 
 EventTrace trace_of(Outcome outcome) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/ordered_runs.h"
+#include "tools/simulate/reruns/ordered_runs.h"
 #include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
