@@ -136,6 +136,30 @@ class Lint(unittest.TestCase):
             self.write(changed, "changed\n")
             self.assertEqual(lint.changed_since_release(console, rules["node"]), checked, changed)
 
+    def test_clang_tidy_skips_code_that_has_only_moved_since_the_last_release(self):
+        self.git("init", "-q")
+        before = {name: "".join(f"int {name}{line};\n" for line in range(9))
+                  for name in ("moved", "helper", "user", "longer", "shorter", "swapped", "copier")}
+        for name, text in before.items():
+            self.write(f"{name}.cc", '#include "old.h"\n' + text)
+        self.git("add", ".")
+        self.git("commit", "-qm", "a release")
+        lint = load_lint()
+        lint.ROOT, lint.RELEASES = self.folder, [self.git("rev-parse", "HEAD")]
+        self.git("rm", "-q", "moved.cc", "helper.cc")
+        edited = {"longer": before["longer"] + "int more;\n",
+                  "shorter": before["shorter"].partition("\n")[2],
+                  "swapped": "".join(reversed(before["swapped"].splitlines(keepends=True))),
+                  "copier": before["copier"] + "int user0;\n"}
+        after = {"elsewhere": before["moved"],
+                 "user": "namespace {\n" + before["helper"] + "}  // namespace\n\n" + before["user"], **edited}
+        for name, text in after.items():
+            self.write(f"{name}.cc", '#include "new.h"\n' + text)
+        self.git("add", ".")
+        files = [f"{name}.cc" for name in after]
+        self.assertEqual(lint.changed_since_release(files, "rules", skips_moved=True), files[2:])
+        self.assertEqual(lint.changed_since_release(files, "rules"), files)
+
     def test_what_moves_is_as_old_as_it_was(self):
         self.git("init", "-q")
         for name in ("old", "old_too"):
