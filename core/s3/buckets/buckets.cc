@@ -28,6 +28,7 @@ constexpr int kCreateAttemptsMax = 8;
 // Of the entries in the list of all buckets, those of one moment.
 struct BucketPage {
   std::vector<std::pair<std::string, BucketEntry>> buckets;
+  std::map<std::string, std::string> regions = {};  // By name, if the answer is to have them.
   std::string next;  // Where the next page begins, or empty.
 };
 
@@ -87,17 +88,24 @@ Outcome<NewBucket> parse_new_bucket(const Call& call) {
   return bucket;
 }
 
-Outcome<void> keep_only_region(const Context& context, const Call& call, std::string_view region,
-                               BucketPage& page) {
-  for (auto& bucket : std::exchange(page.buckets, {})) {
-    std::string its_region = context.options.region;
-    if (context.options.follows_client_region) {
-      const auto found = context.store.find_bucket(bucket.first, call.deadline());
-      if (!found && found.error().error.status == 404) continue;  // It was deleted meanwhile.
-      if (!found) return found.error();
-      its_region = region_of_bucket(context.options, found->record);
+// A bucket has no region here if it was deleted meanwhile, or if its record is lost.
+Outcome<void> add_regions(const Context& context, const Call& call, BucketPage& page) {
+  constexpr std::size_t kRecordsAtOnce = 200;
+  if (!context.options.follows_client_region) {
+    for (const auto& [name, entry] : page.buckets) page.regions[name] = context.options.region;
+    return {};
+  }
+  for (std::size_t first = 0; first < page.buckets.size(); first += kRecordsAtOnce) {
+    std::vector<Bytes> keys;
+    for (std::size_t i = first; i < std::min(first + kRecordsAtOnce, page.buckets.size()); ++i) {
+      keys.push_back(bucket_record_key(page.buckets[i].first));
     }
-    if (its_region == region) page.buckets.push_back(std::move(bucket));
+    TRY(const auto rows, context.store.get_around_lost(keys, call.deadline()));
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+      if (!rows[i] || is_lost_row(*rows[i])) continue;
+      TRY(const BucketRecord record, decode_record<BucketRecord>(rows[i]->value));
+      page.regions[page.buckets[first + i].first] = region_of_bucket(context.options, record);
+    }
   }
   return {};
 }
@@ -108,8 +116,8 @@ constexpr std::string_view kLocationSetting = "location";
 
 Answer Buckets::list(const Call& call) {
   const Request& request = call.request;
-  TRY(const std::size_t limit, page_limit(request, "max-buckets", kBucketsOnPage));
-  if (limit == 0) {
+  TRY(const std::size_t limit, page_limit(request, "max-buckets", kBucketsOnPage + 1));
+  if (limit == 0 || (limit > kBucketsOnPage && !request.get("max-buckets").empty())) {
     return Refusal{error::invalid_argument, "max-buckets must be between 1 and 10000"};
   }
   const std::string_view prefix = request.get("prefix");
@@ -124,16 +132,24 @@ Answer Buckets::list(const Call& call) {
   BucketPage page;
   if (scan.from < scan.to) {
     TRY(const kv::ScanReply reply, context_.store.scan(scan, call.deadline()));
-    TRY(page, make_page(reply, scan.to, limit));
+    TRY(page, make_page(reply, scan.to, std::min(limit, kBucketsOnPage)));
   }
-  if (!region.empty()) TRY(keep_only_region(context_, call, region, page));
+  // As at AWS, the answer has the regions only if the request has one of these parameters.
+  for (const char* const name : {"bucket-region", "continuation-token", "max-buckets", "prefix"}) {
+    if (request.parameter(name) == nullptr) continue;
+    TRY(add_regions(context_, call, page));
+    break;
+  }
   XmlWriter xml("ListAllMyBucketsResult", kS3Namespace);
   add_owner(xml);
   xml.begin("Buckets");
   for (const auto& [name, entry] : page.buckets) {
+    const std::string& its_region = page.regions[name];
+    if (!region.empty() && its_region != region) continue;
     xml.begin("Bucket");
     xml.add("Name", name);
     xml.add("CreationDate", iso_date(entry.created_ms));
+    if (!its_region.empty()) xml.add("BucketRegion", its_region);
     xml.end();
   }
   xml.end();

@@ -211,8 +211,10 @@ void list_buckets(Client& client) {
       if (must.refuse_unless_allowed("s3:ListAllMyBuckets", "arn:aws:s3:::*")) return;
       std::size_t count = 0;
       for (const auto& [name, bucket] : must.account.buckets) {
-        if (name.starts_with(prefix) && ++count > listed && count <= end)
-          must.body += element("Bucket", elements({{"Name", name}, {"CreationDate", kAny}}));
+        if (!name.starts_with(prefix) || ++count <= listed || count > end) continue;
+        must.body += element(
+            "Bucket",
+            elements({{"Name", name}, {"CreationDate", kAny}, {"BucketRegion", "us-east-1"}}));
       }
       must.body = element("ListAllMyBucketsResult",
                           element("Buckets", must.body) +

@@ -27,6 +27,8 @@ TEST_F(BucketRegionTest, ABucketIsInTheRegionThatItWasCreatedFor) {
     EXPECT_EQ(ask("PUT", "/" + bucket, headers, body).status, is_first ? 200 : 409);
     EXPECT_EQ(xml_of(ask("GET", "/" + bucket + "?location")).text, is_first ? "" : expected);
     EXPECT_EQ(ask("HEAD", "/" + bucket).headers.get("x-amz-bucket-region"), expected);
+    const auto list = xml_of(ask("GET", "/?prefix=" + bucket));
+    EXPECT_EQ(list.find("Buckets")->children.at(0).get("BucketRegion"), expected);
     const HttpResponse refused =
         ask("HEAD", "/" + bucket, {{"x-amz-expected-bucket-owner", "111111111111"}});
     EXPECT_EQ(refused.status, 403);

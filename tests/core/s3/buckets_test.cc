@@ -79,8 +79,21 @@ TEST_F(S3BucketsTest, PagesOfBucketsGoOnWhereTheLastOneEnded) {
 
 TEST_F(S3BucketsTest, PagesOfBucketsThatCannotBeAreRefused) {
   EXPECT_EQ(error_of(ask("GET", "/?max-buckets=0")), "400 InvalidArgument");
+  EXPECT_EQ(error_of(ask("GET", "/?max-buckets=10001")), "400 InvalidArgument");
   EXPECT_EQ(error_of(ask("GET", "/?max-buckets=many")), "400 InvalidArgument");
   EXPECT_EQ(error_of(ask("GET", "/?continuation-token=many")), "400 InvalidArgument");
+}
+
+TEST_F(S3BucketsTest, AListHasRegionsOnlyIfTheRequestHasAParameter) {
+  const std::pair<std::string, std::string> kTable[] = {{"", ""},
+                                                        {"?x-id=ListBuckets", ""},
+                                                        {"?max-buckets=1", "us-east-1"},
+                                                        {"?prefix=b", "us-east-1"},
+                                                        {"?bucket-region=us-east-1", "us-east-1"}};
+  for (const auto& [query, region] : kTable) {
+    const auto list = xml_of(ask("GET", "/" + query));
+    EXPECT_EQ(list.find("Buckets")->children.at(0).get("BucketRegion"), region) << query;
+  }
 }
 
 TEST_F(S3BucketsTest, OtherRegionsHaveNoBuckets) {
