@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/raft/raft_node_state.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::raft {
 
@@ -20,6 +21,25 @@ constexpr std::uint64_t kShortLog = 16;
 // No disk is written so fast that this much is gone in a second, so it is checked less often.
 constexpr std::uint64_t kAmpleBytes = std::uint64_t{16} << 30;
 constexpr int kIntervalsWhenAmple = 5;
+
+constexpr Knob<Duration> kIdleTime{"raft.compaction.idle_time", std::chrono::seconds(3),
+                                   std::chrono::milliseconds(400)};
+
+// Says when a state has unsaved changes, and has had no new ones for a while. Otherwise the log
+// would have the only copy of the last writes, for as long as few more are made.
+class IdleWatch {
+ public:
+  bool is_save_due(std::uint64_t unsaved_changes, Instant now) {
+    const bool has_changed = std::exchange(changes_, unsaved_changes) != unsaved_changes;
+    const bool is_due = !has_changed && changes_ > 0 && now - since_ >= kIdleTime();
+    if (has_changed || is_due) since_ = now;
+    return is_due;
+  }
+
+ private:
+  std::uint64_t changes_ = 0;
+  Instant since_;
+};
 
 // A log that is merely long keeps its newer half, for followers that were away for a moment.
 LogIndex cut_index(const Raft& core, LogIndex durable, bool all_of_it) {
@@ -135,7 +155,7 @@ void RaftNode::begin_new_part() {
 
 void RaftNode::space_loop() {
   reserved_.open();
-  while (true) {
+  for (IdleWatch idle;;) {
     look_for_space(false);
     if (disk_is_full_) {
       // Deleted data frees its space when the log is cut and the state is durable. On a full disk
@@ -143,6 +163,10 @@ void RaftNode::space_loop() {
       if (auto done = compact(true); !done) reserved_.give_back();
     } else {
       reserved_.reserve();
+      if (idle.is_save_due(state_machine_.unsaved_changes(), env_.clock.now())) {
+        SOMETIMES(env_.marks, "raft: an idle node saved its state");
+        if (auto done = compact(false); !done) look_for_space(true);
+      }
     }
     const bool has_reserved_all = reserved_.usable_of(room_) == room_;
     const bool is_ample = has_reserved_all && room_ > options_.disk_reserve_bytes + kAmpleBytes;

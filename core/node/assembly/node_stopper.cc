@@ -26,6 +26,7 @@ class Node::Stopper {
 
  private:
   void hand_leadership_over();
+  void save_state();
 
   Node& node_;
   Env& env_ = node_.env_;
@@ -71,6 +72,21 @@ void Node::Stopper::hand_leadership_over() {
   (void)transfers.join(deadline_);
 }
 
+// Without this, only the log might have the last writes. It still has them if this fails.
+void Node::Stopper::save_state() {
+  // Slow clients may have used up the time of the drain.
+  constexpr Duration kSaveTimeMin = std::chrono::seconds(2);
+  if (node_.reason_to_stop() || node_.state().unsaved_changes() == 0) return;
+  Result<void> saved = Error{ErrorCode::timed_out, "the disk is too slow"};
+  TaskGroup saving(env_.scheduler);
+  saving.spawn("save state", [&] {
+    const auto durable = node_.state().make_durable();
+    saved = durable ? Result<void>() : durable.error();
+  });
+  (void)saving.join(std::max(deadline_, Deadline::in(env_.clock, kSaveTimeMin)));
+  if (!saved) env_.log.event("node", "cannot save the state: " + saved.error().message);
+}
+
 void Node::Stopper::stop_parts() {
   if (node_.wakeups_ != nullptr) node_.wakeups_->stop();
   node_.services_->stop_jobs();
@@ -84,6 +100,7 @@ void Node::Stopper::stop_parts() {
   node_.joining_->stop();
   node_.shape_->stop();
   node_.coordinator_->stop();
+  save_state();
   node_.raft_->stop();
   node_.transport_->stop();
   node_.directory_->close(deadline_);

@@ -127,6 +127,16 @@ def test_one_wrong_bit_on_each_node_needs_no_operator(children, programs, seed):
     trial.cluster.kill(*trial.cluster.nodes)
 
 
+def test_a_stopped_node_has_its_rows_in_its_state(children, programs):
+    trial = Trial(children, programs, "stop", nodes=1)
+    [node] = trial.cluster.nodes
+    trial.write([1, 2])
+    node.process.terminate()
+    assert node.process.wait() == 0
+    state = pathlib.Path(trial.cluster.data_directory(node), "state", "state.db").read_bytes()
+    assert all(text[:32].encode() in state for text in trial.values.values())
+
+
 def test_a_backup_that_lacks_a_value_fails_but_is_kept(children, programs, tmp_path):
     trial = Trial(children, programs, "backup", nodes=1)
     trial.write([0])
