@@ -145,7 +145,9 @@ Result<BatchOutcome> Coordinator::execute_as_it_is(Batch batch, Deadline deadlin
     if (!group) {
       TRY(auto decided, mirrors_.try_execute(whole, deadline));
       if (decided) return *std::move(decided);
-      return execute_across(whole, deadline);
+      const bool may_be_repeated = whole.may_be_repeated && !whole.token.empty();
+      return may_be_repeated ? execute_across_once(whole, deadline)
+                             : execute_across(whole, deadline);
     }
     TRY(const Answer& answer, client_.ask(*group, work, deadline));
     return std::get<BatchOutcome>(answer);
@@ -176,6 +178,7 @@ Result<std::vector<std::optional<VersionedValue>>> Coordinator::get(std::vector<
 Result<ScanReply> Coordinator::scan(ScanRequest request, Deadline deadline) {
   CHECK(request.rows_limit > 0 && (request.to.empty() || request.from < request.to));
   CHECK(!request.folding || !request.folding->delimiter.empty());
+  CHECK(!request.folding || !request.is_backward);
   return metered(options_.read_meter, deadline, [&] {
     return while_shards_move<ScanReply>(deadline, [&] { return scan_all(request, deadline); });
   });

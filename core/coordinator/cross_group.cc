@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/coordinator/coordinator.h"
+#include "core/coordinator/token_rows.h"
 
 namespace keelson::kv {
 
@@ -43,13 +44,13 @@ class SplitConditions {
     return first;
   }
 
- private:
   void add(std::size_t position, GroupId group, Condition condition,
            std::map<GroupId, GroupCommit::Part>& parts) {
     positions_[group].push_back(position);
     parts[group].conditions.push_back(std::move(condition));
   }
 
+ private:
   std::map<GroupId, std::vector<std::size_t>> positions_;
 };
 
@@ -57,11 +58,12 @@ class SplitConditions {
 // for.
 void append_rows(ReadReply reply, std::size_t limit, ScanReply& all) {
   for (Row& row : reply.rows) {
-    CHECK(all.rows.empty() || all.rows.back().key <= row.key);
+    CHECK(all.rows.empty() ||
+          (all.is_backward ? row.key < all.rows.back().key : all.rows.back().key <= row.key));
     const bool is_folded = row.value.version == 0;
     if (is_folded && !all.rows.empty() && all.rows.back().key == row.key) continue;
     if (all.rows.size() == limit) {
-      all.covered_to = std::move(row.key);
+      all.covered_to = all.is_backward ? all.rows.back().key : row.key;
       return;
     }
     all.rows.push_back({std::move(row.key), std::move(row.value), is_folded});
@@ -102,12 +104,22 @@ std::optional<GroupId> Coordinator::only_group_of(const std::vector<Bytes>& keys
 
 // A transaction that has read nothing: its conditions are the batch's. One that was in the way of
 // another is begun anew, under another name, since nothing of it is left.
+// With a `home`, it also writes its token's row there. If that exists, the condition after the
+// batch's last one has failed.
 Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline deadline,
-                                                 std::optional<GroupId> /*home*/) {
+                                                 std::optional<GroupId> home) {
   SOMETIMES(env_.marks, "kv: a batch over several groups");
+  const std::uint64_t map_version = shards().version();
   while (true) {
     GroupCommit commit = begin_commit(new_identifier());
-    const SplitConditions split(batch.conditions, shards(), commit.parts);
+    SplitConditions split(batch.conditions, shards(), commit.parts);
+    if (home) {
+      if (shards().version() != map_version) return Error{ErrorCode::conflict, "a shard has moved"};
+      Mutation row = own_token_row(batch, {.applied = true});
+      split.add(batch.conditions.size(), *home, {.key = row.key, .kind = Condition::Kind::absent},
+                commit.parts);
+      commit.parts[*home].mutations.push_back(std::move(row));
+    }
     for (const Mutation& mutation : batch.mutations) {
       commit.parts[group_of(mutation.key)].mutations.push_back(mutation);
     }
@@ -126,6 +138,45 @@ Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline de
       return Error{ErrorCode::unavailable, outcome.why};
     }
     env_.scheduler.sleep_for(kPause);
+  }
+}
+
+// The group of the first key keeps the token (token_rows.h).
+Result<BatchOutcome> Coordinator::execute_across_once(const Batch& batch, Deadline deadline) {
+  CHECK(!batch.conditions.empty() && batch.conditions.front().kind != Condition::Kind::range_is);
+  const std::uint64_t map_version = shards().version();
+  const Bytes& key = batch.conditions.front().key;
+  const GroupId home = group_of(key);
+  ReadRequest request = token_request(batch.token);
+  request.keys = {key};
+  const Condition is_first{.key = own_token_key(batch.token), .kind = Condition::Kind::absent};
+  std::optional<BatchOutcome> refusal;
+  while (true) {
+    const auto reply = client_.read(home, request, deadline);
+    if (!reply && reply.error().code == ErrorCode::timed_out) {
+      return Error{ErrorCode::unavailable, reply.error().message};
+    }
+    if (!reply) return reply.error();
+    TRY(const std::optional<BatchOutcome> known, outcome_in(*reply));
+    if (known && !refusal) SOMETIMES(env_.marks, "kv: a batch over several groups was repeated");
+    if (known) return *known;
+    // With another map, another sending may have been applied in one group after this read.
+    if (shards().version() != map_version) return Error{ErrorCode::conflict, "a shard has moved"};
+    if (!refusal) {
+      TRY(BatchOutcome outcome, execute_across(batch, deadline, home));
+      if (outcome.applied) return outcome;
+      if (outcome.failed_condition < batch.conditions.size()) refusal = std::move(outcome);
+      continue;
+    }
+    // The caller goes on with its next token, so a repetition must be refused, too. The condition
+    // on the key keeps the row out of a group that the key has left.
+    const std::optional<VersionedValue>& row = reply->values.at(0);
+    const Condition is_here{.key = key,
+                            .kind = row ? Condition::Kind::exists : Condition::Kind::absent};
+    Batch note{.token = new_identifier(),
+               .conditions = {is_here, is_first},
+               .mutations = {own_token_row(batch, *refusal)}};
+    TRY(client_.execute(home, std::move(note), deadline));
   }
 }
 
@@ -178,16 +229,19 @@ Result<ScanReply> Coordinator::scan_all(const ScanRequest& request, Deadline dea
   } else {
     parts = {{groups.front(), KeyRange{request.from, request.to}}};
   }
-  ScanReply all{.rows = {}, .covered_to = request.from};
+  ScanReply all{.rows = {}, .covered_to = request.from, .is_backward = request.is_backward};
+  if (request.is_backward) std::reverse(parts.begin(), parts.end());
   for (auto& [group, range] : parts) {
     ReadRequest wanted{.range = std::move(range),
                        .rows_limit = request.rows_limit - all.rows.size(),
                        .value_octets = request.value_octets,
                        .folding = request.folding,
                        .at = at,
-                       .uncertain_until = uncertain_until[group]};
-    const Bytes end = wanted.range->to;
+                       .uncertain_until = uncertain_until[group],
+                       .is_backward = request.is_backward};
+    const Bytes end = request.is_backward ? wanted.range->from : wanted.range->to;
     TRY(ReadReply reply, client_.read(group, std::move(wanted), deadline));
+    if (reply.is_backward != request.is_backward) return ScanReply{{}, request.from};
     append_rows(std::move(reply), request.rows_limit, all);
     if (all.covered_to != end || all.rows.size() == request.rows_limit) break;
   }

@@ -62,7 +62,8 @@ constexpr auto wire_form(Of<ReadRequest>) {
                     field(6, &Request::at), field(7, &Request::uncertain_until),
                     converted<std::size_t>(8, value_octets, set_value_octets),
                     within(9, &Request::folding, &Folding::delimiter),
-                    within(10, &Request::folding, &Folding::after));
+                    within(10, &Request::folding, &Folding::after),
+                    field(11, &Request::is_backward), field(12, &Request::token));
 }
 constexpr auto wire_form(Of<CommandRequest>) {
   return std::tuple(field(1, &CommandRequest::entry), field(2, &CommandRequest::at_least));
@@ -92,7 +93,8 @@ constexpr auto wire_form(Of<std::optional<VersionedValue>>) {
 constexpr auto wire_form(Of<ReadReply>) {
   return std::tuple(field(1, &ReadReply::values), field(2, &ReadReply::rows),
                     field(3, &ReadReply::covered_to), field(4, &ReadReply::at),
-                    field(5, &ReadReply::uncertain_until));
+                    field(5, &ReadReply::uncertain_until), field(6, &ReadReply::is_backward),
+                    field(7, &ReadReply::outcome));
 }
 constexpr auto wire_form(Of<CeilingReply>) {
   return std::tuple(field(1, &CeilingReply::previous), field(2, &CeilingReply::ceiling));

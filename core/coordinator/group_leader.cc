@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/coordinator/token_rows.h"
 #include "core/kv/frees_space.h"
 #include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
@@ -45,6 +46,12 @@ Error failed_read(raft::RaftNode& raft, GroupId group, const Error& error) {
 Error has_moved(GroupId group) {
   return {ErrorCode::conflict,
           fmt::format("{} does not serve all of it any more", to_string(group))};
+}
+
+bool may_have_token_row(const GroupMemory& group, BytesView token) {
+  if (group.token_rows.may_have(token)) return true;
+  return !group.locks.is_empty() &&
+         group.locks.writer_of(own_token_key(token), Timestamp(UINT64_MAX)) != nullptr;
 }
 
 }  // namespace
@@ -87,10 +94,40 @@ Result<Bytes> GroupLeader::propose_stamped(GroupId group, Bytes entry, Timestamp
   return raft_.propose(group, std::move(entry), deadline, room);
 }
 
+// Returns the outcome that the group has for the batch's token (token_rows.h). Its errors say that
+// nothing happened.
+Result<std::optional<BatchOutcome>> GroupLeader::find_token_row(GroupId group, const Batch& batch,
+                                                                Deadline deadline) {
+  while (true) {
+    // A shard's tokens are all here only once the shard is served.
+    const bool is_served = state_.memory(group).ownership.serves(batch.conditions, batch.mutations);
+    const auto read = state_.read(group, token_request(batch.token));
+    if (!read) return failed_read(raft_, group, read.error());
+    if (read->lock) {
+      TRY(get_past(group, *read->lock, deadline));
+      continue;
+    }
+    TRY(std::optional<BatchOutcome> known, outcome_in(*read->reply));
+    if (!known && !is_served) return has_moved(group);
+    if (known) SOMETIMES(env_.marks, "kv: a token's row answered a repeated batch");
+    return known;
+  }
+}
+
 Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline deadline) {
   const Room room = room_of(batch);
-  while (true) {
-    TRY(const Bytes& bytes, propose_stamped(group, encode_command(batch), {}, deadline, room));
+  for (bool is_new = batch.token.empty();;) {
+    // A leader that can stamp has applied the rows that came with its shards.
+    TRY(const Stamp stamp, draw_stamp(group, {}, deadline));
+    if (!is_new && may_have_token_row(state_.memory(group), batch.token)) {
+      TRY(std::optional<BatchOutcome> known, find_token_row(group, batch, deadline));
+      if (known) return Answer(*std::move(known));
+      is_new = true;
+      continue;
+    }
+    Bytes entry = encode_command(batch);
+    set_stamp(entry, stamp);
+    TRY(const Bytes& bytes, raft_.propose(group, std::move(entry), deadline, room));
     BatchResult result = decode_batch_result(bytes);
     if (result.outcome) return Answer(*result.outcome);
     if (result.has_moved) return has_moved(group);

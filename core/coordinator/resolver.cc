@@ -22,6 +22,8 @@ constexpr Knob<Duration> kLookAfterInterval{"coordinator.resolver.look_after_int
                                             std::chrono::milliseconds(100)};
 // Decisions looked at in one turn.
 constexpr Knob<std::size_t> kRecordsAtOnce{"coordinator.resolver.records_at_once", 64, 2};
+constexpr Knob<std::size_t> kTokenRowsAtOnce{"coordinator.resolver.token_rows_at_once", 512, 3};
+constexpr Duration kTokenSweepInterval = kTokenRowLife / 5;
 
 }  // namespace
 
@@ -119,6 +121,7 @@ void Resolver::look_after_loop() {
       look_after_locks(group);
       look_after_records(group);
       collect_garbage(group);
+      collect_token_rows(group);
     }
   }
 }
@@ -168,6 +171,31 @@ void Resolver::collect_garbage(GroupId group) {
     const auto done = client_.command(group, CollectGarbage{from}, {}, deadline);
     if (!done) return;
     from = done->next;
+  }
+}
+
+// The rows are not in the order of their age, so a sweep reads them all.
+void Resolver::collect_token_rows(GroupId group) {
+  if (state_.memory(group).token_rows.is_empty()) return;
+  auto& [next, due] = token_sweeps_[group];
+  const Timestamp now = timestamps_.now();
+  if (next.empty()) {
+    if (now < due) return;
+    next = kTokenRows;
+    due = now + kTokenSweepInterval;
+  }
+  const Deadline deadline = Deadline::in(env_.clock, kLookAfterInterval());
+  while (!next.empty() && env_.clock.now() < deadline.at) {
+    const auto rows = state_.scan(group, next, end_of(kTokenRows), kTokenRowsAtOnce());
+    if (!rows) return;
+    Batch batch;
+    for (const Row& row : *rows) {
+      if (now <= Timestamp(row.value.version) + kTokenRowLife) continue;
+      batch.mutations.push_back({row.key, std::nullopt});
+    }
+    // A row that a move writes again meanwhile has an outcome that is just as old.
+    if (!batch.mutations.empty() && !client_.execute(group, std::move(batch), deadline)) return;
+    next = rows->size() < kTokenRowsAtOnce() ? Bytes() : rows->back().key + '\0';
   }
 }
 

@@ -2,6 +2,7 @@
 #include "core/coordinator/shard_copy.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/kv/lost_value.h"
@@ -21,6 +22,7 @@ constexpr Knob<std::size_t> kCopiedRowsMax{"coordinator.shard_copy.copied_rows_m
 // Writers may be faster than the copy. After this many rounds the fence stops them.
 constexpr Knob<int> kRoundsMax{"coordinator.shard_copy.rounds_max", 8, 1};
 constexpr Knob<std::size_t> kFewChanges{"coordinator.shard_copy.few_changes", 16, 0};
+constexpr Knob<std::size_t> kCopiedTokensMax{"coordinator.shard_copy.copied_tokens_max", 1024, 50};
 
 }  // namespace
 
@@ -127,6 +129,67 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
       return Error{ErrorCode::conflict, "the target has a newer copy"};
     }
   }
+}
+
+// --- tokens ---
+
+Result<void> ShardCopy::copy_tokens() {
+  const std::set<Bytes> written = std::exchange(changed_.token_rows, {});
+  if (next_token_) {
+    for (const Bytes& key : written) TRY(copy_token_rows({key, key + '\0'}));
+  } else {
+    next_token_ = 0;
+    TRY(copy_token_rows({Bytes(kTokenRows), end_of(kTokenRows)}));
+  }
+  TRY(copy_ring());
+  TRY(send_tokens());
+  return check_leadership();
+}
+
+Result<void> ShardCopy::copy_ring() {
+  // Other shards may add tokens faster than they are copied, so one ring's length is the limit.
+  const std::uint64_t most = state_.tokens_remembered(move_.source);
+  for (std::uint64_t copied = 0; copied < most;) {
+    TRY(const auto page, state_.tokens(move_.source, *next_token_, kCopiedTokensMax()));
+    if (page.empty()) break;
+    copied = page.size() < kCopiedTokensMax() ? most : copied + page.size();
+    next_token_ = page.back().number + 1;
+    // A refused batch has no version, so it takes the time of the next one that was applied.
+    Timestamp time = state_.memory(move_.source).clock.last;
+    for (auto token = page.rbegin(); token != page.rend(); ++token) {
+      if (token->outcome.applied) time = Timestamp(token->outcome.version);
+      TRY(add_token({TokenFilter::name_of(token->token), token->outcome, time, move_.range}));
+    }
+  }
+  return {};
+}
+
+Result<void> ShardCopy::copy_token_rows(KeyRange range) {
+  while (true) {
+    TRY(const auto rows, state_.scan(move_.source, range.from, range.to, kCopiedTokensMax()));
+    for (const Row& row : rows) {
+      TRY(const TokenRow token, TokenRow::decode(row));
+      TRY(add_token(token));
+    }
+    if (rows.size() < kCopiedTokensMax()) return {};
+    range.from = rows.back().key + '\0';
+  }
+}
+
+Result<void> ShardCopy::add_token(const TokenRow& token) {
+  const bool is_old = token.time + kTokenRowLife < state_.memory(move_.source).clock.last;
+  if (is_old || !token.range.intersects(move_.range)) return {};
+  token_rows_.push_back(token.moved_with(move_.range));
+  return token_rows_.size() < kCopiedTokensMax() ? Result<void>() : send_tokens();
+}
+
+Result<void> ShardCopy::send_tokens() {
+  if (token_rows_.empty()) return {};
+  Batch batch{.token = env_.random.identifier(), .mutations = std::exchange(token_rows_, {})};
+  const Deadline deadline = Deadline::in(env_.clock, kCopyStepTime());
+  TRY(const BatchOutcome outcome, client_.execute(move_.target, std::move(batch), deadline));
+  CHECK(outcome.applied);  // It has no conditions.
+  return {};
 }
 
 // A follower may install a snapshot, and would not see which keys that changes.

@@ -4,9 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/coordinator/group_client.h"
+#include "core/coordinator/token_rows.h"
 #include "core/kv/command.h"
 #include "core/raft/raft_node.h"
 #include "core/state/state_store.h"
@@ -32,11 +34,17 @@ class ShardCopy {
   Result<void> copy_all();
   // Copies the keys that have changed before this call. Suspends.
   Result<void> copy_changes();
+  // Copies the recent tokens that no earlier call has copied (token_rows.h). Suspends.
+  Result<void> copy_tokens();
 
   std::uint64_t rows_sent() const { return rows_sent_; }
 
  private:
   Result<void> send(std::vector<KeyRange> ranges);
+  Result<void> copy_ring();
+  Result<void> copy_token_rows(KeyRange range);
+  Result<void> add_token(const TokenRow& token);
+  Result<void> send_tokens();
   Result<void> check_leadership() const;
   Result<std::vector<RowSize>> sizes_in(const KeyRange& range);
 
@@ -48,6 +56,8 @@ class ShardCopy {
   const raft::Term term_;
   ChangedKeys changed_;
   std::uint64_t rows_sent_ = 0;
+  std::optional<std::uint64_t> next_token_;  // The first copy_tokens() sets it.
+  std::vector<Mutation> token_rows_;         // They were not sent yet.
 };
 
 }  // namespace keelson::kv

@@ -78,9 +78,11 @@ Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
   ShardCopy copy(env_, client_, raft_, state_, move);
   const auto copied = copy.copy_all();
   if (!copied && copied.error().code != ErrorCode::unsupported) return copied;
+  TRY(copy.copy_tokens());  // Only the few that follow are copied while clients wait.
   TRY(fence(move));
-  if (!copied) return send_rows(move);
   if (!is_fenced(move)) return Error{ErrorCode::not_leader, "another leader moves the shard"};
+  TRY(copy.copy_tokens());
+  if (!copied) return send_rows(move);
   TRY(copy.copy_changes());
   counts_.rows_sent += copy.rows_sent();
   return {};

@@ -12,3 +12,34 @@
 //
 // The batch had a key in the range. A time of 0 stands for the version of the row.
 #pragma once
+
+#include <optional>
+
+#include "core/kv/rows.h"
+#include "core/kv/versions.h"
+
+namespace keelson::kv {
+
+struct TokenRow {
+  Bytes name;  // It is TokenFilter::name_of() the token.
+  BatchOutcome outcome;
+  Timestamp time;  // The batch was decided at this time, or a little earlier.
+  KeyRange range;
+
+  // Errors: corrupt.
+  static Result<TokenRow> decode(const Row& row);
+  // Writes the row in the group that gets this shard.
+  Mutation moved_with(const KeyRange& shard) const;
+};
+
+// The row that a batch over several groups writes itself.
+Bytes own_token_key(BytesView token);
+// REQUIRES: the batch has a condition.
+Mutation own_token_row(const Batch& batch, const BatchOutcome& outcome);
+
+// Asks a group for all that it knows of a token.
+ReadRequest token_request(BytesView token);
+// Returns the first outcome of the token, if the reply has one. Errors: corrupt.
+Result<std::optional<BatchOutcome>> outcome_in(const ReadReply& reply);
+
+}  // namespace keelson::kv

@@ -308,6 +308,7 @@ Result<std::optional<std::size_t>> GroupMachine::first_that_fails(
 
 Result<void> GroupMachine::write(Timestamp at, std::vector<Mutation>& mutations) {
   for (Mutation& mutation : mutations) {
+    if (mutation.value && mutation.key.starts_with(kTokenRows)) token_rows_.add(mutation.key, at);
     TRY(write_version(rows_, clock_.safe_point, at, std::move(mutation)));
   }
   return {};

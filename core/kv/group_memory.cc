@@ -29,6 +29,8 @@ Result<GroupMemory> GroupMemory::load(Rows& rows) {
     if (prepare == nullptr) return Error{ErrorCode::corrupt, "a prepared transaction's row"};
     group.locks.add(*prepare, Timestamp(row.value.version));
   }
+  TRY(const std::vector<Row> tokens, rows.scan_heads(kTokenRows, end_of(kTokenRows), SIZE_MAX, 0));
+  for (const Row& row : tokens) group.token_rows.add(row.key, Timestamp(row.value.version));
   return group;
 }
 

@@ -61,6 +61,7 @@ class SnapshotReader {
   Result<void> get_range(ReadReply& reply) {
     CHECK(request_.rows_limit > 0);
     const KeyRange& range = *request_.range;
+    if (request_.is_backward) return get_range_backwards(reply);
     reply.covered_to = range.from;
     if (!request_.folding) {
       // Rows that are younger than the snapshot make no page short: it would promise another one,
@@ -93,19 +94,47 @@ class SnapshotReader {
     Bytes covered_to;
   };
 
+  Result<void> get_range_backwards(ReadReply& reply) {
+    const KeyRange& range = *request_.range;
+    CHECK(!request_.folding);
+    reply.is_backward = true;
+    reply.covered_to = range.to;
+    do {
+      const Bytes to = reply.covered_to;
+      const std::size_t wanted = request_.rows_limit - reply.rows.size();
+      TRY(std::vector<Row> newest,
+          rows_.scan_backwards(range.from, to, wanted, request_.value_octets));
+      CHECK(newest.size() <= wanted);
+      reply.covered_to = newest.size() < wanted ? range.from : newest.back().key;
+      TRY(auto visible, visible_in(reply.covered_to, to, std::move(newest)));
+      for (auto row = visible.rbegin(); row != visible.rend(); ++row) {
+        reply.rows.push_back({row->first, std::move(row->second)});
+      }
+    } while (reply.covered_to != range.from && reply.rows.size() < request_.rows_limit);
+    return {};
+  }
+
   Result<Part> get_part(const KeyRange& range, std::size_t limit) {
     TRY(std::vector<Row> newest,
         rows_.scan_heads(range.from, range.to, limit, request_.value_octets));
     CHECK(newest.size() <= limit);
     Part part;
     part.covered_to = newest.size() < limit ? range.to : newest.back().key + '\0';
+    TRY(part.rows, visible_in(range.from, part.covered_to, std::move(newest)));
+    return part;
+  }
+
+  // Returns what the reader sees of a range, given all of its newest rows.
+  Result<std::map<Bytes, VersionedValue>> visible_in(BytesView from, BytesView to,
+                                                     std::vector<Row> newest) {
+    std::map<Bytes, VersionedValue> visible;
     for (Row& row : newest) {
       CHECK(row.value.value.size() <= request_.value_octets);
       TRY(const bool is_visible, sees(Timestamp(row.value.version)));
-      if (is_visible) part.rows.emplace(std::move(row.key), std::move(row.value));
+      if (is_visible) visible.emplace(std::move(row.key), std::move(row.value));
     }
-    if (request_.at) TRY(add_old(range.from, part.covered_to, part.rows));
-    return part;
+    if (request_.at) TRY(add_old(from, to, visible));
+    return visible;
   }
 
   // Up to the first rows that are folded: what else belongs to them is passed over.

@@ -35,31 +35,37 @@ Result<bool> GapGuard::is_in_gap(const Bytes& key, std::uint64_t version, Deadli
 
 Result<kv::ScanReply> GapGuard::scan(kv::ScanRequest request, Deadline deadline) {
   const Bytes from = request.from;
+  const std::optional<Bytes> end = request.is_backward ? std::optional(request.to) : std::nullopt;
   // A caller that meets a lost row asks for its version like this (core/aws/lost_rows.h).
   const bool is_for_version = request.value_octets == 0 && request.to == from + '\0';
   TRY(kv::ScanReply reply, store_.scan(std::move(request), deadline));
-  if (!losses_.may_have_gaps()) return reply;
+  if (!losses_.may_have_gaps() || reply.is_backward != end.has_value()) return reply;
   if (is_for_version) {
     TRY(const bool is_lost, is_in_gap(from, 0, deadline));
     if (is_lost && reply.rows.empty()) reply.rows.push_back({from, {{}, kVersionInGap}});
   } else if (guards_scan_(from)) {
-    TRY(end_before_gap(from, reply, deadline));
+    const auto read =
+        end ? kv::KeyRange{reply.covered_to, *end} : kv::KeyRange{from, reply.covered_to};
+    TRY(end_before_gap(read, reply, deadline));
   }
   return reply;
 }
 
-Result<void> GapGuard::end_before_gap(const Bytes& from, kv::ScanReply& reply, Deadline deadline) {
-  TRY(const Gaps gaps, losses_.gaps_in({from, reply.covered_to}, deadline));
+Result<void> GapGuard::end_before_gap(const kv::KeyRange& read, kv::ScanReply& reply,
+                                      Deadline deadline) {
+  TRY(Gaps gaps, losses_.gaps_in(read, deadline));
+  if (reply.is_backward) std::reverse(gaps.ranges.begin(), gaps.ranges.end());
   for (const kv::KeyRange& gap : gaps.ranges) {
     const auto fills_it = [&](const kv::ScannedRow& row) {
       return row.value.version > gaps.version && gap == range_of_key(row.key);
     };
     if (std::ranges::any_of(reply.rows, fills_it)) continue;
     std::erase_if(reply.rows, [&](const kv::ScannedRow& row) {
+      if (reply.is_backward) return gap.to.empty() || row.key < gap.to;
       return row.key >= gap.from || (row.is_folded && gap.from.starts_with(row.key));
     });
-    if (reply.rows.empty()) return losses_.reached_gap(std::max(from, gap.from));
-    reply.covered_to = gap.from;
+    if (reply.rows.empty()) return losses_.reached_gap(std::max(read.from, gap.from));
+    reply.covered_to = reply.is_backward ? gap.to : gap.from;
     break;
   }
   return {};

@@ -30,7 +30,7 @@ class GapGuard final : public kv::Store {
 
  private:
   Result<bool> is_in_gap(const Bytes& key, std::uint64_t version, Deadline deadline);
-  Result<void> end_before_gap(const Bytes& from, kv::ScanReply& reply, Deadline deadline);
+  Result<void> end_before_gap(const kv::KeyRange& read, kv::ScanReply& reply, Deadline deadline);
   Result<Values> get_checked(const std::vector<Bytes>& keys, Deadline deadline);
 
   kv::Store& store_;

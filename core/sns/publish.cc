@@ -71,7 +71,7 @@ Outcome<Notifications> deduplicate(const Context& context, const Topic& topic, N
 }
 
 // Returns the answer for each message. A request that an SDK repeats has the same token. The store
-// then applies its batch once, provided that all its rows are in one group.
+// then applies its batch once, and keeps the token with the first queue.
 Outcome<std::vector<json::object>> deliver(const Context& context, const Call& call, Topic topic,
                                            const Notifications& notifications, const Bytes& token) {
   Publication publication = new_publication(context, std::move(topic));
@@ -87,6 +87,7 @@ Outcome<std::vector<json::object>> deliver(const Context& context, const Call& c
     } else {
       // A FIFO topic needs no token: a repeated request finds its deduplication ids.
       batch.token = sqs::part_of_token(token, "attempt", attempt);
+      batch.may_be_repeated = !call.token.empty();
       publication.notifications = all;
     }
     TRY(const bool is_published, fan_out(context, publication, std::move(batch), call.deadline));

@@ -17,12 +17,15 @@ namespace {
 
 using snapshot::malformed;
 
-// A transaction that has only read something here may be left: nothing comes of it.
+// A transaction that has only read something here may be left: nothing comes of it. Nor does a
+// backup wait for one that writes only its token here.
 bool writes_something(BytesView prepared_row, const std::vector<GroupId>& absent) {
   const auto stamped = decode_command(prepared_row);
   const Prepare* const prepare = stamped ? std::get_if<Prepare>(&stamped->command) : nullptr;
   if (prepare == nullptr) return true;
-  return !prepare->mutations.empty() && std::ranges::count(absent, prepare->primary) == 0;
+  const auto is_token = [](const Mutation& row) { return row.key.starts_with(kTokenRows); };
+  return !std::ranges::all_of(prepare->mutations, is_token) &&
+         std::ranges::count(absent, prepare->primary) == 0;
 }
 
 }  // namespace

@@ -21,6 +21,8 @@ Result<void> StateReader::open(SqliteFiles& files) {
   TRY(find_token_, database_->prepare(sql::kFindToken));
   TRY(scan_, database_->prepare(sql::kScan));
   TRY(scan_to_end_, database_->prepare(sql::kScanToEnd));
+  TRY(scan_backwards_, database_->prepare(sql::kScanBackwards));
+  TRY(scan_from_end_, database_->prepare(sql::kScanFromEnd));
   return {};
 }
 
@@ -192,9 +194,9 @@ void StoreRows::write(BytesView key, std::optional<VersionedValue> value) {
     applied_.listener->on_write(key, value ? &*value : nullptr);
   }
   ChangedKeys* const changed = applied_.changed;
-  if (changed != nullptr && entry_ != nullptr && entry_->group() == changed->group &&
-      is_user_key(key) && changed->range.contains(key)) {
-    changed->keys.emplace(key);
+  if (changed != nullptr && entry_ != nullptr && entry_->group() == changed->group) {
+    if (is_user_key(key) && changed->range.contains(key)) changed->keys.emplace(key);
+    if (value && key.starts_with(kTokenRows)) changed->token_rows.emplace(key);
   }
   // A queue's rows come and go: what the database has never seen leaves no trace in memory, which
   // every scan would have to pass over.

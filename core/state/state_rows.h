@@ -34,6 +34,7 @@ class StateReader {
   SqliteFiles* files_ = nullptr;              // Their pacer counts the rows in memory, too.
   std::unique_ptr<SqliteDatabase> database_;  // The statements end before it.
   SqliteStatement find_version_, find_value_, find_token_, scan_, scan_to_end_;
+  SqliteStatement scan_backwards_, scan_from_end_;
   RowCache cache_{options_.cache_bytes / 8};
 };
 
@@ -50,6 +51,8 @@ class StoreRows final : public Rows {
   Result<std::vector<Row>> scan(BytesView from, BytesView to, std::size_t limit) override;
   Result<std::vector<Row>> scan_heads(BytesView from, BytesView to, std::size_t limit,
                                       std::size_t value_bytes) override;
+  Result<std::vector<Row>> scan_backwards(BytesView from, BytesView to, std::size_t limit,
+                                          std::size_t value_bytes) override;
   Result<std::vector<RowSize>> scan_sizes(BytesView from, BytesView to, std::size_t limit) override;
   void put(BytesView key, VersionedValue value) override { write(key, std::move(value)); }
   void remove(BytesView key) override { write(key, std::nullopt); }
@@ -81,8 +84,9 @@ class StoreRows final : public Rows {
 
   Result<std::optional<VersionedValue>> find(BytesView key);
   template <typename Found, typename OfValue, typename OfBody>
-  Result<std::vector<Found>> scan_as(BytesView from, BytesView to, std::size_t limit,
-                                     OfValue of_value, OfBody of_body);
+  Result<std::vector<Found>> scan_as(Cursor& cursor, std::size_t limit, OfValue of_value,
+                                     OfBody of_body);
+  Result<std::vector<Row>> heads_at(Cursor& cursor, std::size_t limit, std::size_t value_bytes);
   const std::optional<VersionedValue>* find_unsaved(BytesView key) const;
   Result<std::optional<SavedRow>> find_saved(BytesView key);
   std::optional<BodySource> unsaved_source(BytesView key) const;

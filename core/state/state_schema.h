@@ -60,6 +60,10 @@ inline constexpr char kScan[] =
     "SELECT key, version, value FROM kv WHERE store=?1 AND key>=?2 AND key<?3 ORDER BY key";
 inline constexpr char kScanToEnd[] =
     "SELECT key, version, value FROM kv WHERE store=?1 AND key>=?2 ORDER BY key";
+inline constexpr char kScanBackwards[] =
+    "SELECT key, version, value FROM kv WHERE store=?1 AND key>=?2 AND key<?3 ORDER BY key DESC";
+inline constexpr char kScanFromEnd[] =
+    "SELECT key, version, value FROM kv WHERE store=?1 AND key>=?2 ORDER BY key DESC";
 inline constexpr char kPut[] =
     "INSERT INTO kv VALUES(?1,?2,?3,?4) "
     "ON CONFLICT(store, key) DO UPDATE SET version=?3, value=?4";

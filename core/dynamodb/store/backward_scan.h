@@ -1,6 +1,5 @@
-// The store scans forwards only. This finds the last rows of a range all the same, by bisection of
-// the octets that keys are made of: what it costs grows with the length of keys, not with their
-// number.
+// A leader of a release before 0.10.0 scans forwards only. This finds the last rows of a range all
+// the same, by bisection of the bytes that keys are made of. That takes many scans.
 #pragma once
 
 #include "core/dynamodb/store/call.h"

@@ -209,7 +209,7 @@ class ItemWriter {
 
   // Nothing if the table had changed.
   Outcome<std::optional<WriteOutcome>> write_plainly(int attempt) {
-    kv::Batch batch{.token = request_.token};
+    kv::Batch batch{.token = request_.token, .may_be_repeated = !request_.token.empty()};
     // The outcome of the token that was refused is remembered, too.
     if (!batch.token.empty()) batch.token += static_cast<char>(attempt);
     WrittenItem& item = items_[0];

@@ -59,6 +59,22 @@ class PageReader {
   Outcome<void> read_backwards(const kv::KeyRange& range) {
     kv::KeyRange left = range;
     while (left.from < left.to && !page_.is_cut) {
+      TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = left.from,
+                                                                .to = left.to,
+                                                                .rows_limit = rows_wanted(),
+                                                                .value_octets = kScannedOctets,
+                                                                .is_backward = true},
+                                                               deadline_));
+      if (!reply.is_backward) return read_by_bisection(std::move(left));
+      TRY(add(std::move(reply.rows)));
+      left.to = std::move(reply.covered_to);
+    }
+    return {};
+  }
+
+  // A leader of a release before 0.10.0 scans forwards only.
+  Outcome<void> read_by_bisection(kv::KeyRange left) {
+    while (left.from < left.to && !page_.is_cut) {
       TRY(LastRows last, scan_last(context_, left, std::max(kLastRowsMin(), rows_wanted()),
                                    kScannedOctets, deadline_));
       std::reverse(last.rows.begin(), last.rows.end());

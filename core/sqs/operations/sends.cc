@@ -184,7 +184,7 @@ class Sending {
   Outcome<bool> send(const Queue& queue) {
     const auto numbers = left();
     if (numbers.empty()) return true;
-    kv::Batch batch{.conditions = {is_current(queue)}};
+    kv::Batch batch{.conditions = {is_current(queue)}, .may_be_repeated = !call_.token.empty()};
     for (const std::size_t i : numbers) {
       add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch);
     }

@@ -243,6 +243,28 @@ TEST_F(ShardTest, AScanOverShardsFoldsPagesAndEnds) {
   }
 }
 
+TEST_F(ShardTest, BackwardPagesGoThroughAllGroups) {
+  std::vector<Bytes> expected;
+  for (const std::uint64_t group : {2, 1, 0}) {
+    for (const char* const name : {"c", "b", "a"}) {
+      ASSERT_TRUE(put(1, expected.emplace_back(key_of(group, name)), "value"));
+    }
+  }
+  for (std::size_t limit = 1; limit <= 10; ++limit) {
+    std::vector<Bytes> found;
+    kv::ScanRequest request{.from = "\1", .to = {}, .rows_limit = limit, .is_backward = true};
+    while (request.to != request.from) {
+      const kv::ScanReply reply =
+          nodes_.on(2, [&](Node& node) { return *node.coordinator().scan(request, soon(node)); });
+      ASSERT_TRUE(reply.is_backward);
+      EXPECT_LE(reply.rows.size(), limit);
+      for (const kv::ScannedRow& row : reply.rows) found.push_back(row.key);
+      request.to = reply.covered_to;
+    }
+    EXPECT_EQ(found, expected) << "pages of " << limit;
+  }
+}
+
 TEST_F(ShardTest, AScanOverShardsIsOfOneMoment) {
   // From the first part to the last there is time for two writes.
   for (char c = 'a'; c < 'k'; ++c) {
@@ -262,10 +284,11 @@ TEST_F(ShardTest, AScanOverShardsIsOfOneMoment) {
       }
     });
     for (int i = 0; i < 200; ++i) {
-      const auto page = node.coordinator().scan({.from = "\1", .to = {}, .rows_limit = 10},
-                                                soon(node));
+      auto page = node.coordinator().scan(
+          {.from = "\1", .to = {}, .rows_limit = 10, .is_backward = i % 2 == 1}, soon(node));
       EXPECT_TRUE(page.has_value());
       if (!page) return false;
+      if (page->is_backward) std::reverse(page->rows.begin(), page->rows.end());
       EXPECT_EQ(page->rows.size(), 2u);
       EXPECT_GE(page->rows.front().value.value, page->rows.back().value.value);
     }

@@ -56,9 +56,24 @@ class FakeStore : public kv::Store {
     return found;
   }
 
+  bool scans_backwards = true;  // Otherwise it is like a leader of release 0.9.0.
+  kv::ScanReply scan_from_end(const kv::ScanRequest& request) const {
+    kv::ScanReply reply{.rows = {}, .covered_to = request.from, .is_backward = true};
+    for (auto row = values.rbegin(); row != values.rend(); ++row) {
+      const auto& [key, value] = *row;
+      if (key < request.from || (!request.to.empty() && key >= request.to)) continue;
+      reply.rows.push_back({key, {value.value.substr(0, request.value_octets), value.version}});
+      if (reply.rows.size() < request.rows_limit) continue;
+      reply.covered_to = key;
+      break;
+    }
+    return reply;
+  }
+
   Result<kv::ScanReply> scan(kv::ScanRequest request, Deadline) override {
     if (before_call) before_call();
     if (failure) return *failure;
+    if (request.is_backward && scans_backwards) return scan_from_end(request);
     kv::ScanReply reply;
     if (request.from < scan_stop && (request.to.empty() || scan_stop < request.to)) {
       request.to = scan_stop;

@@ -58,6 +58,18 @@ TEST(StoreRowsTest, WhatIsInMemoryCountsBeforeWhatIsSaved) {
     EXPECT_EQ(*rows.get("d"), std::nullopt);
     EXPECT_EQ(*rows.version("d"), std::nullopt);
     EXPECT_EQ(rows.scan("a", "", 2)->size(), 2u);
+
+    const auto backwards = [&](BytesView from, BytesView to, std::size_t limit) {
+      const auto last = rows.scan_backwards(from, to, limit, 3);
+      std::string all;
+      for (const Row& row : *last) all += row.key + "=" + row.value.value + " ";
+      return all;
+    };
+    EXPECT_EQ(backwards("a", "", 10), "e=new c=new b=sav a=sav ");
+    EXPECT_EQ(backwards("a", "", 2), "e=new c=new ");
+    EXPECT_EQ(backwards("b", "e", 10), "c=new b=sav ");
+    EXPECT_EQ(backwards("c", "c1", 10), "c=new ");
+    EXPECT_EQ(backwards("d", "e", 10), "");
   });
 }
 

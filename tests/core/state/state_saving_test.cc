@@ -58,6 +58,29 @@ TEST_F(StateSavingTest, EveryEntryGivesTheResultAndTheStateOfTheModelBesideASave
   });
 }
 
+TEST_F(StateSavingTest, ABackwardScanBesideASaveFindsWhatAForwardOneDoes) {
+  options_.slice_rows = 1;  // A save may end at any row of a scan.
+  machine_.run([&](Env& env) {
+    const auto store = opened(env, options_);
+    int compared = 0;
+    for (int round = 0; round < 400; ++round) {
+      ASSERT_TRUE(store->apply(next_entries(*store, 1, 3)).has_value());
+      const KeyRange range{"key/", round % 2 == 0 ? "" : "key/7"};
+      const auto last =
+          store->read(kGroup, {.range = range, .rows_limit = 99, .is_backward = true});
+      if (!last->reply) continue;  // A prepared transaction has locked a key.
+      std::vector<Row> forwards = *store->scan(kGroup, range.from, range.to, 99);
+      std::reverse(forwards.begin(), forwards.end());
+      ASSERT_TRUE(std::ranges::equal(
+          last->reply->rows, forwards, [](const Row& one, const Row& other) {
+            return one.key == other.key && one.value.value == other.value.value;
+          }));
+      ++compared;
+    }
+    EXPECT_GT(compared, 50);
+  });
+}
+
 TEST_F(StateSavingTest, RemovalsThatScansKeepPassingAreSaved) {
   options_.unsaved_bytes_limit = 16 << 20;
   machine_.run([&](Env& env) {
