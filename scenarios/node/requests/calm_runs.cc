@@ -126,6 +126,7 @@ class CalmRequests {
     while (true) {
       while (steps_left_ == 0) env.scheduler.sleep_for(std::chrono::milliseconds(20));
       client.reconnect();
+      if (context_.world.now() < end_) client.repeat_writes();
       for (; steps_left_ > 0; --steps_left_) {
         if (context_.world.now() < end_) client.step();
       }

@@ -14,6 +14,7 @@ using tours::Style;
 
 constexpr int kSendingsMax = 14;
 constexpr int kReadsInDoubtMax = 8;
+constexpr std::size_t kRepeatableMax = 6;
 // Operations of at least this weight are in every mix.
 constexpr std::uint32_t kBasicWeight = 10;
 
@@ -34,6 +35,21 @@ void name_bucket_in_host(Request& request) {
   const std::size_t end = std::min(request.path.find('/', 1), request.path.size());
   add(request.headers, {{"Host", concat({request.path.substr(1, end - 1), ".", kBucketDomain})}});
   request.path = either(request.path.substr(end), "/");
+}
+
+// Any other write may change who may send a request, or which table or queues it reaches.
+bool changes_only_data(const Request& request) {
+  return is_like(request.action, "*Item*") || is_like(request.action, "*Execute*") ||
+         is_like(request.action, "*Message*") || is_like(request.action, "Publish*");
+}
+
+// A batch that is repeated reports only what it has consumed and changed itself.
+Fields lasting_part(const Request& request, Fields leaves) {
+  std::erase_if(leaves, [&](const auto& leaf) {
+    return is_like(leaf.first, "*/RequestId") ||
+           (request.action == "BatchWriteItem" && !is_like(leaf.first, "/UnprocessedItems*"));
+  });
+  return leaves;
 }
 
 }  // namespace
@@ -74,6 +90,7 @@ void Client::step() {
   // A calm client lists all tables and users, so it cannot begin again.
   if (seed == 0 || (is_calm_ && is_lost_ && !account_.prefix.empty())) return;
   if (is_lost_ || reads_in_doubt_ >= kReadsInDoubtMax) open_account();
+  if (seed % 16 == 0) repeat_writes();
   dice_ = std::make_unique<Dice>(seed);
   const auto operation = operations_[dice_->below(operations_.size())];
   draw_caller();
@@ -86,6 +103,7 @@ void Client::open_account() {
   account_.prefix = concat({tours::kTourPrefix, "-", machine_.name(), "-", decimal(++texts_), "-"});
   account_.now = env_.clock.wall_ms() / 1000;
   if_written_.reset();
+  repeatable_.clear();
   reads_in_doubt_ = 0;
   is_lost_ = false;
   sender_->watch_clocks_anew();
@@ -126,6 +144,7 @@ Request Client::signed_by_caller(Request request) const {
 bool Client::send(Request request, const Model& model, bool writes) {
   const bool is_in_doubt = if_written_.has_value();
   if (is_lost_ || report_.failed() || (writes && is_in_doubt)) return false;
+  if (writes && !changes_only_data(request)) repeatable_.clear();
   // SDKs presign the checksum of an empty body whatever will be sent, so the node ignores that one.
   if (request.style == Style::presigned && request.method == "PUT" && request.body.empty())
     request.style = Style::plain;
@@ -166,11 +185,39 @@ bool Client::send(Request request, const Model& model, bool writes) {
   return false;
 }
 
-void Client::write_once(bool may_repeat, Request request, const Model& model) {
-  const bool is_repeated = dice_->one_in(8) && may_repeat;
-  if (is_repeated) add(request.headers, {{"amz-sdk-invocation-id", unique_text()}});
-  if (!write(request, model) || !is_repeated) return;
-  write(request, [first = seen_body_](Prediction& must) { must.body = first; });
+void Client::write_once(Request request, const Model& model) {
+  const bool is_repeated_now = dice_->one_in(8);
+  if (is_repeated_now || do_shards_move())
+    add(request.headers, {{"amz-sdk-invocation-id", name(decimal(++invocations_))}});
+  if (!write(request, model)) return;
+  if (caller_.kind == Caller::Kind::anonymous) request.style = Style::anonymous;
+  request.headers.insert(request.headers.end(), headers_of_caller_.begin(),
+                         headers_of_caller_.end());
+  AnsweredWrite answered{signed_by_caller(request), lasting_part(request, seen_)};
+  if (is_repeated_now) repeat(answered);
+  if (!do_shards_move()) return;
+  if (repeatable_.size() == kRepeatableMax) repeatable_.erase(repeatable_.begin());
+  repeatable_.push_back(std::move(answered));
+}
+
+void Client::repeat_writes() {
+  for (const AnsweredWrite& write : repeatable_) repeat(write);
+}
+
+// The account stays as it is, so a later read shows a repetition that has acted.
+void Client::repeat(const AnsweredWrite& write) {
+  if (is_lost_ || is_stopping_ || report_.failed()) return;
+  const Answer answer = sender_->send(write.request);
+  if (answer.kind != Answer::Kind::final) {
+    if (is_calm_) return fail(write.request, "a cluster without faults should serve it");
+    // It may arrive when its table or queue has been replaced.
+    is_lost_ = answer.kind == Answer::Kind::unknown;
+    return;
+  }
+  report_.count("drawn writes repeated");
+  const std::string objection =
+      difference(write.answer, lasting_part(write.request, leaves_of(write.request, answer)));
+  if (!objection.empty()) fail(write.request, "repeated, " + objection);
 }
 
 void Client::doubt(const Request& request, const Model& model) {
@@ -182,7 +229,6 @@ void Client::doubt(const Request& request, const Model& model) {
 
 std::string Client::check(const Request& request, const Model& model, const Answer& answer) {
   seen_ = leaves_of(request, answer);
-  seen_body_ = answer.body;
   const auto objection_of = [&](Account& account) {
     Prediction must(account, caller_, request, &seen_);
     if (!must.is_refused()) model(must);
@@ -225,6 +271,7 @@ void Client::wait_for_jobs(int rounds) {
 
 void Client::leap(std::int64_t seconds) {
   if (!may_leap_) return;
+  repeatable_.clear();
   wait_for_jobs(0);
   world_.trace().remark(concat({"all clocks leap by ", decimal(seconds), " s"}));
   for (const auto& machine : world_.machines()) machine->clock().step_wall(seconds * 1000);

@@ -44,6 +44,8 @@ class Client {
 
   // Suspends. Draws one operation and its caller, and carries it out.
   void step();
+  // Suspends. Repeats the latest writes of write_once(), each of which must change nothing.
+  void repeat_writes();
   // Drops its connections, which a restart has ended.
   void reconnect() {
     sender_ =
@@ -58,8 +60,9 @@ class Client {
   // References into the account do not outlast them.
   bool read(Request request, const Model& model) { return send(std::move(request), model, false); }
   bool write(Request request, const Model& model) { return send(std::move(request), model, true); }
-  // Sometimes sends the request twice, as an SDK does whose first answer was lost.
-  void write_once(bool may_repeat, Request request, const Model& model);
+  // Sometimes sends the request again, as an SDK does whose first answer was lost. If shards move,
+  // it also does so during later steps.
+  void write_once(Request request, const Model& model);
   // Returns a leaf of the last answer.
   std::string seen(Text path) const { return get(seen_, path); }
 
@@ -80,6 +83,12 @@ class Client {
   void act_as_root() { caller_ = {}; }
 
  private:
+  struct AnsweredWrite {
+    Request request;  // It is signed.
+    Fields answer;
+  };
+
+  void repeat(const AnsweredWrite& write);
   void draw_mix();
   void open_account();
   void draw_caller();
@@ -108,6 +117,8 @@ class Client {
 
   Account account_;
   std::optional<Account> if_written_;  // Set while a write may or may not have taken effect.
+  std::vector<AnsweredWrite> repeatable_;
+  std::int64_t invocations_ = 0;
   int reads_in_doubt_ = 0;
   bool is_lost_ = true;  // The next step opens a new account.
 
@@ -116,7 +127,6 @@ class Client {
   Caller caller_;
   std::vector<HttpField> headers_of_caller_;
   Fields seen_;
-  std::string seen_body_;
 };
 
 }  // namespace keelson::scenarios::requests

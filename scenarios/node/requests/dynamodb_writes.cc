@@ -207,7 +207,6 @@ void write_item(Client& client) {
   if (permission_of(write) == "PartiQLInsert") returned.clear();
   const Totals totals = draw_totals(dice, dialect);
   client.write_once(
-      /*may_repeat=*/true,
       dynamodb_request(dialect == Dialect::partiql ? "ExecuteStatement" : write.verb + "Item",
                        json_of_write(dice, write, returned, totals)),
       [&](Prediction& must) { predict_write(must, write, returned, totals); });
@@ -243,7 +242,7 @@ void write_batch(Client& client) {
       object({{"RequestItems", object_of(tables)},
               {"ReturnConsumedCapacity", text_if_any(totals.detail)},
               {"ReturnItemCollectionMetrics", text_if_any(totals.wants_metrics)}});
-  client.write(dynamodb_request("BatchWriteItem", body), [&](Prediction& must) {
+  client.write_once(dynamodb_request("BatchWriteItem", body), [&](Prediction& must) {
     Account& account = must.account;
     must.has_steps();
     if (!open_tables(must, writes, "BatchWriteItem")) return;

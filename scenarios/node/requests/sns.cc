@@ -462,7 +462,7 @@ void publish(Client& client) {
     add(request.parameters, {{entry + "Id", when(count > 1, decimal(i))}});
     publications.push_back(draw_publication(client, is_fifo(name), entry, request));
   }
-  client.write(request, [&](Prediction& must) { predict_publish(must, name, publications); });
+  client.write_once(request, [&](Prediction& must) { predict_publish(must, name, publications); });
 }
 
 constexpr Operation kTopicOperations[] = {{delete_topic, 1},

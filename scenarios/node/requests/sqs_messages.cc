@@ -154,9 +154,7 @@ void send_messages(Client& client) {
                               {"MessageAttributes", json_of_attributes(message.attributes)}}));
     for (const auto& [member, value] : message.system) entries.back()[member] = quote(value);
   }
-  // Only the group that has taken a send to a standard queue knows that it is repeated.
-  const bool may_repeat = is_fifo(name) || !client.do_shards_move();
-  client.write_once(may_repeat, entries_request("SendMessage", name, entries),
+  client.write_once(entries_request("SendMessage", name, entries),
                     [&](Prediction& must) { predict_sends(must, name, sendings); });
 }
 
