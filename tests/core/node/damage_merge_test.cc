@@ -1,5 +1,9 @@
 // Damage on several nodes at once, where what is left must be put together.
 #include "admin/backup/go_on_alone.h"
+#include "core/kv/lost_value.h"
+#include "core/recovery/gap_guard.h"
+#include "core/recovery/recovery.h"
+#include "core/s3/store/bucket_keys.h"
 #include "tests/core/node/damage_fixture.h"
 
 namespace keelson::scenarios {
@@ -265,6 +269,23 @@ TEST(DamageMergeTest, AFollowerGivesItsSnapshotWithoutALeader) {
   }
 }
 
+// A backward scan gives the rows after the gap, and the next one fails.
+void expect_backward_scan_to_stop(Env& env, Node& node) {
+  const auto all = [](BytesView) { return true; };
+  recovery::GapGuard guard(node.coordinator(), node.recovery().losses(), all, all);
+  const auto key = [](const char* name) { return api::s3::object_record_key("data", name); };
+  kv::ScanRequest request{key("small-10"), key("small-9"), 1000};
+  request.is_backward = true;
+  const auto first = guard.scan(request, Deadline::in(env.clock, 5s));
+  ASSERT_TRUE(first.has_value());
+  EXPECT_EQ(first->rows.front().key, key("small-89"));
+  EXPECT_GT(first->covered_to, key("small-150"));
+  request.to = first->covered_to;
+  const auto second = guard.scan(request, Deadline::in(env.clock, 5s));
+  ASSERT_FALSE(second.has_value());
+  EXPECT_EQ(second.error().code, kv::kValueIsLost);
+}
+
 TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   DamageBench bench(1);
   bench.put_many("small", 200, 400);
@@ -281,6 +302,7 @@ TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   EXPECT_THAT(bench.cluster.ask({.target = "/data?prefix=small-10"}).body,
               HasSubstr("<IsTruncated>true"));
   EXPECT_EQ(bench.status_of("?prefix=small-150"), 500);
+  bench.cluster.on(1, expect_backward_scan_to_stop);
   EXPECT_NE(bench.cluster.ask({"PUT", "/data/small-150", {{"If-None-Match", "*"}}, "x"}).status,
             200);
   bench.cluster.put("small-1500", 400);
