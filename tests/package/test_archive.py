@@ -19,6 +19,7 @@ from tests.support.processes import require_programs
 pytestmark = NEEDS_X86
 RELEASE = pathlib.Path(ROOT, "tools", "package", "release")
 RECIPES = pathlib.Path(ROOT, "tools", "ci")
+WITH_SCRIPT = f"{RECIPES}/action:/usr/bin:/bin"
 ARCHIVE = "keelson-sim-linux-x86_64.tar.gz"
 USER = 1234
 FAILING_SCENARIO = '[test]\ncommand = "echo planted; exit 1"\n'
@@ -116,6 +117,9 @@ def test_a_link_to_a_program_starts_it(unpacked, tmp_path):
 def test_the_documents_are_there(unpacked):
     assert "machine" in json.loads((unpacked / "share/keelson/keelson.schema.json").read_text())["properties"]
     assert ".SH SHRINK" in (unpacked / "share/man/man1/keelson-sim.1").read_text()
+    assert os.access(unpacked / "bin/keelson-before", os.X_OK)
+    resources = yaml.safe_load((unpacked / "share/keelson/ci/kustomization.yaml").read_text())["resources"]
+    assert all((unpacked / "share/keelson/ci" / name).is_file() for name in resources)
     assert "glibc=" in (unpacked / "share/doc/sources.txt").read_text()
 
 
@@ -170,7 +174,7 @@ def arguments_of_action(folder, **inputs):
     step = yaml.safe_load((RECIPES / "action/action.yml").read_text())["runs"]["steps"][1]
     assert set(inputs) <= set(step["env"])
     script = """keelson-sim() { printf '%s\\0' "$@"; }\n""" + step["run"]
-    runner = {"PATH": "/usr/bin:/bin", "RUNNER_TEMP": str(folder), "GITHUB_SHA": "c0ffee", "TIME": "5m"}
+    runner = {"PATH": WITH_SCRIPT, "RUNNER_TEMP": str(folder), "GITHUB_SHA": "c0ffee", "TIME": "5m"}
     return run("bash", "-eo", "pipefail", "-c", script, cwd=folder, env=runner | inputs).stdout.split("\0")[1:-1]
 
 
@@ -199,10 +203,45 @@ def test_both_recipes_build_the_base_of_a_pull_request(tmp_path, build, has_befo
         run("git", "-c", "user.name=a", "-c", "user.email=a@example.com", "commit", "-m", text, cwd=tmp_path)
     steps = yaml.safe_load((RECIPES / "gitlab-ci.yml").read_text())["storms"]["script"][-3:]
     of_gitlab = run("sh", "-ec", "\n".join(steps).replace("keelson-sim", r"printf '%s\n'"), cwd=tmp_path,
-                    env={"PATH": "/usr/bin:/bin", "TMPDIR": str(tmp_path), "BUILD": build,
+                    env={"PATH": WITH_SCRIPT, "TMPDIR": str(tmp_path), "BUILD": build,
                          "CI_MERGE_REQUEST_DIFF_BASE_SHA": "HEAD~"}).stdout.splitlines()
     assert not has_before or (tmp_path / "installed").read_text() == "new"
     for arguments in of_gitlab, arguments_of_action(tmp_path, BUILD=build, BEFORE="HEAD~"):
         assert not has_before or (tmp_path / "installed").read_text() == "new"
         assert ("--before" in arguments) == has_before
         assert not has_before or (tmp_path / arguments[-1] / "built").read_text() == "old"
+
+
+@pytest.fixture(name="origin", scope="module")
+def repository_with_branches(tmp_path_factory):
+    """main has the commits 1, 2 and 3. `topic` leaves it at 2, and `behind` is at 2."""
+    folder = tmp_path_factory.mktemp("origin")
+    run("sh", "-ec", """
+        commit() { echo $1 >source; git add .; git -c user.name=a -c user.email=a@b commit -m $1; git tag v$1; }
+        git init -b main; git config uploadpack.allowAnySHA1InWant true; commit 1; commit 2; git branch behind
+        git checkout -b topic; commit 4; commit 5; git checkout main; commit 3""", cwd=folder)
+    return folder
+
+
+@pytest.mark.parametrize("branch, previous, owner, base", [
+    ("topic", "", None, "2"), ("topic", "v4", None, "2"), ("topic", "", USER, "2"), ("behind", "", None, "1"),
+    ("main", "v1", None, "1"), ("main", "", None, None), ("main", "v3", None, None)])
+def test_both_recipes_find_the_base_of_a_push_in_a_shallow_clone(origin, tmp_path, branch, previous, owner, base):
+    if owner and os.geteuid() != 0:
+        pytest.skip("only root can give the checkout to another user")
+    previous = run("git", "rev-parse", previous, cwd=origin).stdout.strip() if previous else "0" * 40
+    gitlab = "\n".join(yaml.safe_load((RECIPES / "gitlab-ci.yml").read_text())["storms"]["script"][-3:])
+    action = yaml.safe_load((RECIPES / "action/action.yml").read_text())["runs"]["steps"][1]["run"]
+    for name, script, variables in (
+            ("gitlab", gitlab, {"CI_COMMIT_BRANCH": branch, "CI_DEFAULT_BRANCH": "main",
+                                "CI_COMMIT_BEFORE_SHA": previous}),
+            ("action", action, {"BEFORE": "auto", "PUSHED_BRANCH": branch, "DEFAULT_BRANCH": "main",
+                                "BEFORE_PUSH": previous})):
+        run("git", "clone", "--depth=1", "-b", branch, origin.as_uri(), name, cwd=tmp_path)
+        if owner:
+            run("chown", "-R", str(owner), tmp_path / name)
+        words = run("bash", "-ec", """keelson-sim() { printf '%s\\n' "$@"; }\n""" + script, cwd=tmp_path / name,
+                    env={"PATH": WITH_SCRIPT, "HOME": str(tmp_path), "RUNNER_TEMP": str(tmp_path),
+                         "BUILD": "cp source built"} | variables).stdout.splitlines()
+        built = pathlib.Path(words[-1], "built").read_text().strip() if "--before" in words else None
+        assert built == base

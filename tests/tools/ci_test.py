@@ -1,10 +1,11 @@
-"""Runs the steps of Keelson's own GitHub workflow, and the shards by GNU parallel; and
-holds the Kubernetes manifest, which needs a cluster, to the flags of the program.
+"""Runs the steps of Keelson's own GitHub workflow, the shards by GNU parallel, and the commands of the Kubernetes Jobs.
 
 usage: ci_test.py PATH_TO_KEELSON_SIM
 """
 import json
 import os
+import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -85,25 +86,53 @@ class Shipped(unittest.TestCase):
             digests.add(json.loads(merged.stdout)["digest"])
         self.assertEqual(len(digests), 1, digests)
 
-    def test_the_manifest_gives_each_completion_a_shard_of_its_own(self):
-        spec = load("kubernetes-job.yaml")["spec"]
-        self.assertEqual(spec["completionMode"], "Indexed")
-        container = spec["template"]["spec"]["containers"][0]
-        self.assertEqual(container["resources"]["limits"]["cpu"], container["resources"]["requests"]["cpu"])
-        environment = {each["name"]: each["value"] for each in container["env"]}
-        self.assertEqual(int(environment["SHARDS"]), spec["completions"])
-        script = container["args"][0].replace("--time 10m", "--seeds 4").replace("/reports", self.folder)
-        self.assertIn("--scenario scenario.toml", script)
-        script = script.replace("scenario.toml", "pause")
-        code, text = self.shell(script, PATH=os.path.dirname(self.program) + ":" + os.environ["PATH"],
-                                JOB_COMPLETION_INDEX="3", **environment)
-        self.assertEqual(code, 0, text)
-        with open(os.path.join(self.folder, "shard-3.json"), encoding="utf-8") as file:
-            self.assertEqual(json.load(file)["seeds"], 4)
-        merge = load("kubernetes-merge.yaml")["spec"]["template"]["spec"]["containers"][0]["command"]
-        code, text = self.shell("build/bin/" + " ".join(merge).replace("/reports", self.folder))
+    def campaign(self, commit, shards):
+        """Returns the Jobs of the shards and of the merge, as kubectl makes them."""
+        copy = shutil.copytree(CI, os.path.join(self.folder, "ci"), dirs_exist_ok=True)
+        with open(os.path.join(copy, "kustomization.yaml"), "r+", encoding="utf-8") as file:
+            text = file.read().replace("=unknown", f"={commit}").replace("=16", f"={shards}")
+            file.seek(0)
+            file.truncate(file.write(text.replace("newTag: latest", "newTag: mine")))
+        claim, *jobs = yaml.safe_load_all(self.shell("kubectl kustomize ci")[1])
+        for job in jobs:
+            pod = job["spec"]["template"]["spec"]
+            self.assertEqual(pod["volumes"][0]["persistentVolumeClaim"]["claimName"], claim["metadata"]["name"])
+            self.assertEqual(pod["containers"][0]["image"], "my-tests:mine")
+            self.assertIn("fsGroup", pod["securityContext"])
+        self.assertEqual((jobs[0]["spec"]["completions"], jobs[0]["spec"]["parallelism"]), (shards, shards))
+        return jobs
+
+    def run_pod(self, job, index=0):
+        container = job["spec"]["template"]["spec"]["containers"][0]
+        values = {each["name"]: each["value"] for each in container["env"]}
+        words = [re.sub(r"\$\((\w+)\)", lambda name: values[name[1]], word).replace("/reports", self.folder)
+                 .replace("--time 10m", "--seeds 4").replace("scenario.toml", "pause")
+                 for word in container["command"] + container.get("args", [])]
+        return self.shell(shlex.join(words), PATH=os.path.dirname(self.program) + ":" + os.environ["PATH"],
+                          JOB_COMPLETION_INDEX=str(index), **values)
+
+    @unittest.skipUnless(shutil.which("kubectl"), "kubectl is not installed")
+    def test_the_campaign_counts_only_the_shards_of_its_commit(self):
+        gate, merge = self.campaign("1234", 3)
+        self.assertEqual(self.run_pod(gate, 2)[0], 0)
+        code, text = self.run_pod(merge)
         self.assertEqual(code, 4, text)
-        self.assertIn("shard 0/16, 1/16, 2/16, 4/16", text)
+        self.assertIn("shard 0/3 and 1/3 of the base '1234'", text)
+        self.assertEqual(self.run_pod(self.campaign("next", 3)[1])[0], 2)
+        gate, merge = self.campaign("1234", 1)
+        self.assertEqual(self.run_pod(gate)[0], 0)
+        self.assertRegex(self.run_pod(merge)[1], r"(?m)^4 seeds, ")
+
+    def test_a_merge_with_a_base_ignores_the_reports_of_others(self):
+        for base, shard in ("old", "2/3"), ("new", "0/1"):
+            self.shell(f"build/bin/keelson-sim gate {' '.join(FEW)} --base {base} --shard {shard} --out shards/{base}")
+        self.assertRegex(self.shell("build/bin/keelson-sim merge shards")[1], r"(?m)^8 seeds, ")
+        text = self.shell("build/bin/keelson-sim merge shards --base new")[1]
+        self.assertRegex(text, r"(?m)^4 seeds, ")
+        self.assertNotIn("is missing", text)
+        code, text = self.shell("build/bin/keelson-sim merge shards --base other")
+        self.assertEqual(code, 2, text)
+        self.assertIn("no report has the base 'other'", text)
 
     def test_the_nightly_workflow_tries_a_killed_shard_again(self):
         jobs = load("github-nightly.yml")["jobs"]

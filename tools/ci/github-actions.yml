@@ -9,6 +9,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: OWNER/keelson/tools/ci/action@TAG
         with:
-          build: make  # A pull request's base is built too. Its old failures are not red.
+          build: make  # The change's base is built too. Its old failures are not red.
           scenario: scenario.toml  # Or, without a file: command: ./run-tests
           time: 5m

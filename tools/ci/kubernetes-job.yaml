@@ -1,11 +1,4 @@
-# An indexed Job: each of its completions is a shard of the gate. /reports is a volume that all pods
-# write to. Add the tester to an image that has your programs and your scenario file:
-#
-#   COPY --from=keelson-sim /opt/keelson-sim /opt/keelson-sim
-#   ENV PATH=/opt/keelson-sim/bin:$PATH
-#
-# It needs Kubernetes 1.33. Keep the volume: the next Job of the same commit adds new seeds.
-# kubernetes-merge.yaml gives the verdict.
+# An indexed Job: each of its completions is a shard of the gate. kustomization.yaml says how to run it.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -26,20 +19,21 @@ spec:
   template:
     spec:
       restartPolicy: Never
+      # The pod runs as the image's user, who gets this group and may then write to the volume.
+      securityContext: {fsGroup: 10001, fsGroupChangePolicy: OnRootMismatch}
       containers:
         - name: shard
           image: my-tests:latest
           env:
             - name: SHARDS
-              value: "16"  # As many as completions.
+              value: "16"
             - name: COMMIT
-              value: "unknown"  # Decides which seeds are run.
+              value: "unknown"
           command: ["/bin/sh", "-c"]
           args:  # With exec, the tester gets SIGTERM.
             - >-
               exec keelson-sim gate --time 10m --base "$COMMIT" --shard "$JOB_COMPLETION_INDEX/$SHARDS"
-              --scenario scenario.toml --out "/reports/shard-$JOB_COMPLETION_INDEX"
-              --json > "/reports/shard-$JOB_COMPLETION_INDEX.json"
+              --scenario scenario.toml --out "/reports/$COMMIT/$SHARDS-shards/shard-$JOB_COMPLETION_INDEX"
           resources:  # A shard starts one worker for each processor of its limit.
             requests: {cpu: "2", memory: 2Gi}
             limits: {cpu: "2"}

@@ -11,7 +11,8 @@ inputs:
     description: Shell lines that build the programs. They run in the checkout of `before`, and then in your own.
   before:
     description: The commit before the change. Failures that it has too are not red. It is used only with `build`.
-    default: ${{ github.event.pull_request.base.sha }}
+      With "auto", the base of a push is found. An empty value means none.
+    default: ${{ github.event.pull_request.base.sha || 'auto' }}
   time:
     description: How long the gate may take.
     default: 5m
@@ -42,6 +43,8 @@ runs:
         done
         sha256sum --check --ignore-missing SHA256SUMS
         tar xzf keelson-sim-linux-x86_64.tar.gz
+        # The archives up to 0.9.0 lack this script.
+        [ -e keelson-sim/bin/keelson-before ] || cp "$GITHUB_ACTION_PATH/keelson-before" keelson-sim/bin
         echo "$PWD/keelson-sim/bin" >> "$GITHUB_PATH"
         keelson-sim/bin/keelson-sim doctor
     - name: gate
@@ -56,6 +59,9 @@ runs:
         FLAGS: ${{ inputs.flags }}
         BUILD: ${{ inputs.build }}
         BEFORE: ${{ inputs.before }}
+        PUSHED_BRANCH: ${{ github.ref_type == 'branch' && github.ref_name || '' }}
+        DEFAULT_BRANCH: ${{ github.event.repository.default_branch }}
+        BEFORE_PUSH: ${{ github.event.before }}
       run: |
         xargs -r printf '%s\0' <<<"${FLAGS//$'\\\n'/ }" >"$RUNNER_TEMP/keelson-flags"
         mapfile -d '' flags <"$RUNNER_TEMP/keelson-flags"
@@ -63,17 +69,11 @@ runs:
         by_default --time "$TIME"
         by_default --base "$GITHUB_SHA"
         by_default --out "$RUNNER_TEMP/keelson-failures"
-        # The change may be the one that repairs the build, so the gate also runs without the earlier one.
         if [ -n "$BEFORE" ] && [ -n "$BUILD" ]; then
-          before=$(mktemp -d "$RUNNER_TEMP/keelson-before.XXXXXX")
-          if { git cat-file -e "$BEFORE" || git fetch --depth=1 origin "$BEFORE"; } &&
-            git worktree add --detach "$before" "$BEFORE" &&
-            (cd "$before" && { git submodule update --init --recursive || true; } && bash -eo pipefail -c "$BUILD")
-          then by_default --before "$before"
-          else echo "::warning::$BEFORE could not be built, so its failures count as new"
-          fi >&2
-          # A build with shared outputs would take those of the base for up to date.
-          git ls-files -z --recurse-submodules | xargs -0r touch -ch -- || true
+          if [ "$BEFORE" = auto ]; then BEFORE=; fi
+          before=$(keelson-before --commit "$BEFORE" --branch "$PUSHED_BRANCH" --default-branch "$DEFAULT_BRANCH" \
+            --previous "$BEFORE_PUSH" -- bash -eo pipefail -c "$BUILD")
+          if [ -n "$before" ]; then by_default --before "$before"; fi
         elif [ -n "$BEFORE" ]; then
           echo "::notice::Old failures count as new without 'build'. Set it to 'true' if there is nothing to build" >&2
         fi

@@ -116,6 +116,7 @@ int gate(GateFlags flags, const ScenarioFlags& shared) {
 
 struct MergeFlags {
   std::vector<std::string> files;
+  std::string base;
   std::string junit_file;
   std::string coverage_file;
   bool json = false;
@@ -123,7 +124,7 @@ struct MergeFlags {
 };
 
 int merge(const MergeFlags& flags, const Policy& policy) {
-  const Result<GateReport> merged = merge_reports(flags.files, policy);
+  const Result<GateReport> merged = merge_reports(flags.files, policy, flags.base);
   if (!merged) return usage(merged.error().message);
   const GateReport& whole = *merged;
   const auto has_lines = [](const Summary& each) { return each.line_coverage.has_value(); };
@@ -204,6 +205,9 @@ void add_merge(cli::Command& app, Command& chosen, const Policy& policy) {
   cli::Command command = app.add_command("merge", "Combine the reports of a gate's shards");
   command.add("files PATH", flags->files, "The shards' --out folders, or their outputs of --json")
       .required();
+  command
+      .add("--base TEXT", flags->base, "Count only the reports of this base, such as a commit id")
+      .by_default("any");
   command.add("--junit FILE", flags->junit_file, "Write a JUnit XML report").by_default("none");
   add_coverage_flag(command, flags->coverage_file);
   command.add_switch("--verbose", flags->verbose, kVerboseHelp);

@@ -94,19 +94,25 @@ std::vector<Result<GateReport>> reports_at(const std::string& path, bool takes_r
   return reports;
 }
 
-Result<GateReport> merge_reports(const std::vector<std::string>& paths, const Policy& policy) {
+Result<GateReport> merge_reports(const std::vector<std::string>& paths, const Policy& policy,
+                                 const std::string& base) {
+  const auto has_base = [&](const Shard& shard) { return shard.base == base; };
   std::vector<GateReport> builds;
   std::vector<std::string> unreadable;
   for (const std::string& path : paths) {
     for (const Result<GateReport>& report : reports_at(path, false)) {
       if (!report) {
         unreadable.push_back(report.error().message);
+      } else if (!base.empty() && std::ranges::none_of(report->shards, has_base)) {
+        continue;
       } else if (const Result<void> added = add_to_its_build(builds, *report); !added) {
         return Error{ErrorCode::invalid_argument, path + ": " + added.error().message};
       }
     }
   }
-  if (builds.empty()) return Error{ErrorCode::invalid_argument, unreadable.at(0)};
+  if (builds.empty() && unreadable.empty())
+    return Error{ErrorCode::invalid_argument, "no report has the base '" + base + "'"};
+  if (builds.empty()) return Error{ErrorCode::invalid_argument, unreadable.front()};
   for (GateReport& each : builds) review_report(each, policy);
   const auto worst = std::ranges::min_element(builds, {}, rank_of_build);
   GateReport whole = std::move(*worst);

@@ -29,3 +29,7 @@ if(KEELSON_LINUX_PROGRAMS)
   target_link_libraries(keelson-sim PRIVATE keelson_posix keelson_compose keelson_aws_extension)
 endif()
 keelson_program(keelson-sim)
+# The CI recipes look for this script beside the tester.
+if(CMAKE_RUNTIME_OUTPUT_DIRECTORY)
+  configure_file(../../ci/action/keelson-before ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/keelson-before COPYONLY)
+endif()
