@@ -14,7 +14,7 @@
 #include "core/s3/s3_adapter.h"
 #include "core/sns/sns_service.h"
 #include "core/sqs/jobs/janitor.h"
-#include "scenarios/node/cluster/condition_trial.h"
+#include "scenarios/node/cluster/batch_holds.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::races {

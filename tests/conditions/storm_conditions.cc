@@ -8,7 +8,7 @@
 #include <string>
 
 #include "core/base/number.h"
-#include "scenarios/node/cluster/condition_trial.h"
+#include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/storms/catalogue.h"
 #include "scenarios/stage/run.h"
 

@@ -44,6 +44,8 @@ ALLOWED = [
     *[Allowed(rule, "core/runtime/knob.h", "present_", "constants have no Env; a run sets it for its own length")
       for rule in ("mutable_static", "banned_name")],
     Allowed("banned_name", "core/runtime/unwinding.cc", "throw FiberKilled", "this is how a fiber's stack is unwound"),
+    Allowed("banned_name", "scenarios/node/storms/script.cc", "throw RunHasFailed", "this is how a script's stack is unwound"),
+    Allowed("function_size", "scenarios/node/storms/catalogue.cc", "scenario_rows", "it is one table"),
     *[Allowed(rule, f"core/runtime/{file}", name, "the C++ runtime keeps exceptions by thread, and calls back without a context")
       for rule in ("mutable_static", "banned_name")
       for file, name in [("fiber.cc", "thread_exceptions"), ("unwinding.cc", "kills"), ("unwinding.cc", "next_terminate_handler")]],
@@ -144,11 +146,10 @@ RELEASED_NAMES = {
     "core/coordinator/resolver.cc": "somebody",
     "scenarios/node/oracles/quorum_checks.cc": "founded",
     "scenarios/node/oracles/serializability.cc": "nobody",
-    "scenarios/node/storms/disk_storms.cc": "harmed",
-    "scenarios/node/storms/s3_storms.cc": "rights",
     "scenarios/node/storms/storm.cc": "harmed",
-    "scenarios/node/storms/transaction_storms.cc": "somebody",
     "scenarios/node/workloads/s3_rights_workload.cc": "rights",
 }
 ALLOWED += [Allowed("wording", path, word, "a released name") for path, word in RELEASED_NAMES.items()]
+ALLOWED += [Allowed("wording", "scenarios/node/storms/catalogue.cc", word, "a released name")
+            for word in ("harmed", "rights", "somebody")]
 ALLOWED += [Allowed("wording", "scenarios/protocols/base/store_history.cc", "judged", "a key of the released JSON")]

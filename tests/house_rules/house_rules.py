@@ -129,7 +129,7 @@ MAY_INCLUDE = {
     "scenarios/node/oracles": STORMS + ["scenarios/node/clients"],
     "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
     "scenarios/node/routines": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
-    "scenarios/node/tours": STORMS + ["scenarios/node/workloads", "scenarios/system/signing_keys.h"],
+    "scenarios/node/tours": STORMS + ["scenarios/node/clients", "scenarios/node/workloads", "scenarios/system/signing_keys.h"],
     "scenarios/node/requests": STORMS + ["scenarios/node/clients", "scenarios/node/tours", "scenarios/node/workloads",
                                          "scenarios/system/signing_keys.h"],
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
@@ -435,7 +435,8 @@ def named_path(tree):
 def sizes(tree):
     for path, text in tree.text_files():
         is_code = path.endswith((".h", ".cc", ".py", ".proto"))
-        if is_code and text.count("\n") > FILE_LINES_MAX:
+        # A table that is laid out by hand has one subject, however many rows it gets.
+        if is_code and re.sub(r"(?s)// clang-format off.*?// clang-format on", "", text).count("\n") > FILE_LINES_MAX:
             yield path, FILE_LINES_MAX, f"{text.count(chr(10))} lines; at most {FILE_LINES_MAX}: two subjects?"
         if path.endswith((".h", ".cc", ".proto")):
             for number, line in enumerate(text.split("\n"), 1):

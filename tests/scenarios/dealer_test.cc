@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "scenarios/node/storms/parts/selection.h"
+#include "scenarios/node/storms/parts/part.h"
 
 namespace keelson::scenarios {
 namespace {

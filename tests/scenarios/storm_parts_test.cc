@@ -115,7 +115,7 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"partial_restore", "all protocols: a partial backup was restored"}};
   for (const auto& [part, path] : paths) {
     const auto run = [name = part](RunContext& context) {
-      run_preset(context, small_storm(), {{name}});
+      StormDraft(context, small_storm(), {.odds = {{name}}}).run();
     };
     bool is_taken = false;
     for (std::uint64_t seed = 1; seed <= 10 && !is_taken; ++seed) {

@@ -4,9 +4,7 @@
 
 #include "scenarios/aws/simulated_aws.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/node/workloads/dynamodb_append_workload.h"
-#include "scenarios/node/workloads/dynamodb_bank_workload.h"
-#include "scenarios/node/workloads/dynamodb_item_workload.h"
+#include "scenarios/node/workloads/dynamodb_workload.h"
 #include "scenarios/node/workloads/s3_full_workload.h"
 #include "scenarios/node/workloads/sqs_workload.h"
 #include "scenarios/node/workloads/topics_workload.h"

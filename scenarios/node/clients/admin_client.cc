@@ -1,12 +1,12 @@
-// Tested by the scenario of scenarios/node/storms/admin_storms.cc.
+// Tested by the scenario admin.
 #include "scenarios/node/clients/admin_client.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
+#include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/stage/client_trace.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios {
@@ -71,40 +71,31 @@ AdminSending AdminClient::begin(std::size_t node, std::string what) {
 
 AdminSending AdminClient::send(std::size_t node, const AdminRequest& request,
                                const AdminSession& session) {
-  auto& connection = connections_[node];
-  if (!connection) {
-    connection = std::make_unique<HttpClient>(env_.network, env_.scheduler,
-                                              Cluster::address(node, kAdminPort));
-  }
   AdminSending sending = begin(node, request.method + ' ' + request.endpoint);
-  const std::uint64_t traced =
-      trace_call(machine_, fmt::format("{} {} by {}", sending.what, request.body, session.who),
-                 fmt::format("n{}", node));
   Manners manners;
   if (chance_.chance(kForgetsPerMillion)) manners.kind = Manners::Kind::leave;
-  const CallResult result =
-      connection->call(encode(request, session), Deadline::in(env_.clock, kSendingTime), manners);
+  const auto read = [&](Exchange& got) {
+    sending.may_have_happened = got.outcome == Outcome::unknown && got.violation.empty();
+    got.outcome = got.status != 0 ? Outcome::ok : Outcome::unknown;
+    return got.status != 0 ? fmt::format("{} {}", got.status, got.response.body) : got.why;
+  };
+  const Exchange got =
+      send_request(env_, {machine_.world(), node, kAdminPort, Endpoint::Access::direct},
+                   encode(request, session), Deadline::in(env_.clock, kSendingTime),
+                   {manners, &connections_[node],
+                    fmt::format("{} {} by {}", sending.what, request.body, session.who), read});
   sending.end = machine_.world().now();
-  const bool is_write = request.method != "GET";
-  if (result.end == CallResult::End::answered) {
-    const HttpResponse& response = result.response;
-    sending.status = response.status;
-    sending.body = response.body;
-    if (const std::string* const id = response.header("X-Request-Id")) sending.request_id = *id;
-    sending.was_replayed = response.header("Idempotent-Replayed") != nullptr;
-    const bool is_unknown = response.body.find(R"("outcome":"unknown")") != Bytes::npos;
-    sending.may_have_happened = is_write && response.status >= 500 && is_unknown;
-    if (response.status == 503 && response.header("Retry-After") == nullptr) {
-      sending.violation = "503 without Retry-After";
-    }
-  } else if (result.end == CallResult::End::malformed) {
-    sending.violation = "not HTTP/1.1: " + result.why;
-  } else {
-    sending.may_have_happened = is_write && result.end != CallResult::End::never_sent;
+  sending.status = got.status;
+  sending.violation = got.violation;
+  if (got.status == 0) return sending;
+  sending.body = got.response.body;
+  if (const std::string* const id = got.response.header("X-Request-Id")) sending.request_id = *id;
+  sending.was_replayed = got.response.header("Idempotent-Replayed") != nullptr;
+  const bool is_unknown = sending.body.find(R"("outcome":"unknown")") != Bytes::npos;
+  sending.may_have_happened = request.method != "GET" && got.status >= 500 && is_unknown;
+  if (got.status == 503 && got.response.header("Retry-After") == nullptr) {
+    sending.violation = "503 without Retry-After";
   }
-  trace_return(
-      machine_, traced, sending.status != 0 ? Outcome::ok : Outcome::unknown,
-      sending.status != 0 ? fmt::format("{} {}", sending.status, sending.body) : result.why);
   return sending;
 }
 
@@ -138,14 +129,10 @@ AdminSession AdminClient::log_in(const std::string& who, std::vector<AdminSendin
       .method = "POST",
       .endpoint = "auth/login",
       .body = fmt::format(R"({{"access_key":"{0}","secret_key":"the secret of {0}"}})", who)};
-  auto& connection = connections_[node];
-  if (!connection) {
-    connection = std::make_unique<HttpClient>(env_.network, env_.scheduler,
-                                              Cluster::address(node, kAdminPort));
-  }
   AdminSending sending = begin(node, "POST auth/login");
-  const CallResult result =
-      connection->call(encode(request, {}), Deadline::in(env_.clock, kSendingTime));
+  const Exchange result = send_request(
+      env_, {machine_.world(), node, kAdminPort, Endpoint::Access::direct}, encode(request, {}),
+      Deadline::in(env_.clock, kSendingTime), {.connection = &connections_[node]});
   sending.end = machine_.world().now();
   if (result.end != CallResult::End::answered) return {};
   AdminSession session{.who = who, .token = {}, .csrf = {}};

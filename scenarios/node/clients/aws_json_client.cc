@@ -1,4 +1,4 @@
-// Tested by the scenarios of dynamodb_storms.cc and sqs_storms.cc.
+// Tested by the scenarios of DynamoDB and SQS.
 #include "scenarios/node/clients/aws_json_client.h"
 
 #include <fmt/format.h>
@@ -7,8 +7,7 @@
 #include <utility>
 
 #include "core/digest/checksums.h"
-#include "scenarios/node/clients/endpoint.h"
-#include "scenarios/stage/client_trace.h"
+#include "scenarios/node/clients/exchange.h"
 
 namespace keelson::scenarios {
 
@@ -41,16 +40,19 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
   Manners manners;
   if (chance_.chance(kLeavesPerMillion)) manners.kind = Manners::Kind::leave;
   for (int attempt = 1;; ++attempt) {
-    const std::uint64_t traced = trace_call(
-        machine_, fmt::format("{} {}", request.operation, request.body), fmt::format("n{}", node_));
     const Instant sent = env_.clock.now();
-    const Deadline attempt_deadline{std::min(deadline.at, sent + kAttemptTime + request.wait)};
-    const CallResult result = connection().call(encode(request, invocation, attempt),
-                                                attempt_deadline, std::exchange(manners, {}));
+    bool is_over = false;
+    const auto read = [&](Exchange& got) {
+      is_over = is_answered(got, answer);
+      got.outcome = is_over ? answer.outcome : Outcome::unknown;
+      return is_over ? answer.body : got.why;
+    };
+    const Exchange result = send_request(
+        env_, {machine_.world(), node_, service_.port}, encode(request, invocation, attempt),
+        Deadline{std::min(deadline.at, sent + kAttemptTime + request.wait)},
+        {std::exchange(manners, {}), &connections_[node_],
+         fmt::format("{} {}", request.operation, request.body), read});
     answer.took = env_.clock.now() - sent;
-    const bool is_over = is_answered(result, answer);
-    trace_return(machine_, traced, is_over ? answer.outcome : Outcome::unknown,
-                 is_over ? answer.body : result.why);
     if (is_over) return answer;
     // An attempt that the deadline has cut short must not hide the answer before it.
     if (attempt > 1 && env_.clock.now() >= deadline.at) {
@@ -71,15 +73,6 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
   return answer;
 }
 
-HttpClient& AwsJsonClient::connection() {
-  auto& connection = connections_[node_];
-  if (!connection) {
-    const Endpoint endpoint{machine_.world(), node_, service_.port};
-    connection = std::make_unique<HttpClient>(env_.network, env_.scheduler, endpoint.address());
-  }
-  return *connection;
-}
-
 HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::string& invocation,
                                   int attempt) const {
   HttpRequest encoded{.method = "POST", .target = "/", .headers = {}, .body = request.body};
@@ -94,7 +87,7 @@ HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::stri
   if (service_.is_told_attempts) {
     encoded.headers.push_back({"amz-sdk-request", fmt::format("attempt={}; max=99", attempt)});
   }
-  return Endpoint{machine_.world(), node_, service_.port}.signed_request(std::move(encoded));
+  return encoded;
 }
 
 bool AwsJsonClient::is_answered(const CallResult& result, AwsJsonAnswer& answer) const {

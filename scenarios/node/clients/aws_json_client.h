@@ -63,7 +63,6 @@ class AwsJsonClient {
   const std::string& last_failure() const { return last_failure_; }
 
  private:
-  HttpClient& connection();
   HttpRequest encode(const AwsJsonRequest& request, const std::string& invocation,
                      int attempt) const;
   // One sending. False: nobody knows yet how it ended, or nothing was done.

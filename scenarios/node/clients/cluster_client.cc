@@ -5,16 +5,101 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <cctype>
 
+#include "core/base/check.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"
-#include "scenarios/node/clients/dynamodb_client.h"
-#include "scenarios/node/clients/endpoint.h"
-#include "scenarios/node/clients/sqs_client.h"
+#include "scenarios/node/clients/exchange.h"
+#include "scenarios/node/clients/json_clients.h"
 #include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
+
+namespace {
+
+constexpr const char* kItemCondition = "ConditionExpression";
+
+void add_item_values(const ItemValues& values, boost::json::object& json) {
+  for (const auto& [name, value] : values) {
+    boost::json::object typed;
+    typed[value.type] = value.text;
+    if (value.type == "BOOL") typed[value.type] = value.text == "true";
+    if (json.emplace(name, typed).first->value().as_object() != typed)
+      misuse(fmt::format("the expressions of one request give '{}' two values", name));
+  }
+}
+
+void add_attribute_names(const std::string& expression, boost::json::object& names) {
+  for (std::size_t at = expression.find('#'); at != std::string::npos;
+       at = expression.find('#', at + 1)) {
+    std::size_t end = at + 1;
+    while (std::isalnum(expression[end] & 0xff) != 0 || expression[end] == '_') ++end;
+    names[expression.substr(at, end - at)] = expression.substr(at + 1, end - at - 1);
+  }
+}
+
+std::string say_item_values(const ItemValues& values) {
+  std::string text;
+  for (const auto& [name, value] : values)
+    text += fmt::format("{}{}={}", text.empty() ? " {" : ", ", name, value.text);
+  return text.empty() ? text : text + "}";
+}
+
+}  // namespace
+
+ItemValue ItemValue::of_digits(std::string digits) {
+  ItemValue number(0);
+  number.text = std::move(digits);
+  return number;
+}
+
+ItemRequest ItemRequest::put(const std::string& table, const ItemValues& item,
+                             const ItemExpression& condition) {
+  return {"Put", table, item, {{kItemCondition, condition}}};
+}
+
+ItemRequest ItemRequest::update(const std::string& table, const ItemKey& key,
+                                const ItemExpression& change, const ItemExpression& condition) {
+  return {"Update", table, key.values, {{"UpdateExpression", change}, {kItemCondition, condition}}};
+}
+
+ItemRequest ItemRequest::erase(const std::string& table, const ItemKey& key,
+                               const ItemExpression& condition) {
+  return {"Delete", table, key.values, {{kItemCondition, condition}}};
+}
+
+ItemRequest ItemRequest::check(const std::string& table, const ItemKey& key,
+                               const ItemExpression& condition) {
+  return {"ConditionCheck", table, key.values, {{kItemCondition, condition}}};
+}
+
+boost::json::object ItemRequest::to_json() const {
+  boost::json::object json;
+  json["TableName"] = table;
+  if (!values.empty())
+    add_item_values(values, json[action == "Put" ? "Item" : "Key"].emplace_object());
+  boost::json::object names;
+  boost::json::object operands;
+  for (const auto& [member, expression] : expressions) {
+    if (!expression.text.empty()) json[member] = expression.text;
+    add_attribute_names(expression.text, names);
+    add_item_values(expression.values, operands);
+  }
+  if (!names.empty()) json["ExpressionAttributeNames"] = names;
+  if (!operands.empty()) json["ExpressionAttributeValues"] = operands;
+  return json;
+}
+
+std::string ItemRequest::to_text() const {
+  std::string text = table + say_item_values(values);
+  for (const auto& [member, expression] : expressions) {
+    if (expression.text.empty()) continue;
+    text += (member == kItemCondition ? ", if " : ", ") + expression.text +
+            say_item_values(expression.values);
+  }
+  return text;
+}
 
 namespace {
 
@@ -183,18 +268,18 @@ Reply<bool> ClusterClient::probe(std::size_t node) {
 
 Reply<bool> ClusterClient::ask_probe(std::size_t node) {
   const sim::TrueTime begun = now();
-  const Endpoint endpoint{machine_.world(), wrapped(node), kS3Port};
-  const std::uint64_t traced =
-      trace_call(machine_, "GET /healthz/leader", fmt::format("n{}", endpoint.node));
-  const CallResult result =
-      HttpClient(env_.network, env_.scheduler, endpoint.address())
-          .call({.target = "/healthz/leader"}, Deadline::in(env_.clock, kClientPatience));
-  const int status = result.response.status;
-  const Outcome outcome = status == 200 || status == 503 ? Outcome::ok : Outcome::fail;
-  const std::string answer = status == 0 ? result.why : std::to_string(status);
-  trace_return(machine_, traced, outcome, answer);
-  last_answer_ = fmt::format("the probe of n{} got {}", endpoint.node, answer);
-  return {outcome, {}, {begun, now()}, status == 200};
+  const auto read = [&](Exchange& got) {
+    const int status = got.response.status;
+    got.outcome = status == 200 || status == 503 ? Outcome::ok : Outcome::fail;
+    std::string answer = status == 0 ? got.why : std::to_string(status);
+    last_answer_ = fmt::format("the probe of n{} got {}", wrapped(node), answer);
+    return answer;
+  };
+  const Exchange got =
+      send_request(env_, {machine_.world(), wrapped(node), kS3Port, Endpoint::Access::anonymous},
+                   {.target = "/healthz/leader"}, Deadline::in(env_.clock, kClientPatience),
+                   {.words = "GET /healthz/leader", .read = read});
+  return {got.outcome, {}, {begun, now()}, got.response.status == 200};
 }
 
 // --- S3 ---
@@ -465,23 +550,14 @@ SnsReply ClusterClient::sns(const std::string& form) {
 
 SnsReply ClusterClient::ask_sns(const std::string& form) {
   const sim::TrueTime begun = now();
-  const Endpoint endpoint{machine_.world(), s3_.node, kSqsPort};
-  const HttpRequest request{.method = "POST",
-                            .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-                            .body = "Version=2010-03-31&Action=" + form};
-  const CallResult result =
-      HttpClient(env_.network, env_.scheduler, endpoint.address())
-          .call(endpoint.signed_request(request), Deadline::in(env_.clock, kClientPatience));
-  last_answer_ = fmt::format("{} got {:.400}{}", form, result.response.body, result.why);
-  const int status = result.end == CallResult::End::answered ? result.response.status : 0;
-  SnsReply reply{{Outcome::ok, {}, {begun, now()}, result.response.body}};
-  if (status == 200) return reply;
+  const Exchange got = send_to_sns(env_, machine_.world(), s3_.node, form,
+                                   Deadline::in(env_.clock, kClientPatience));
+  last_answer_ = fmt::format("{} got {:.400}{}", form, got.response.body, got.why);
+  SnsReply reply{{got.outcome, {}, {begun, now()}, got.response.body}};
+  if (reply.is_done()) return reply;
   use_node(s3_.node + 1);
-  const bool may_happen =
-      result.end != CallResult::End::never_sent && (status == 0 || status == 500);
-  reply.outcome = may_happen ? Outcome::unknown : Outcome::fail;
   reply.error = s3_error_code(reply.value);
-  if (status / 100 == 4) last_refusal_ = reply.error;
+  if (got.status / 100 == 4) last_refusal_ = reply.error;
   last_message_ = message_in_xml(reply.value);
   return reply;
 }

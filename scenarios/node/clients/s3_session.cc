@@ -4,10 +4,9 @@
 
 #include <utility>
 
-#include "scenarios/node/clients/endpoint.h"
+#include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
 
@@ -42,38 +41,20 @@ void heed_late_error(S3Told& told) {
 
 S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& request,
               const Manners& manners) {
-  const Endpoint endpoint{asking.world, session.node, kS3Port};
-  auto& connection = session.connections[session.node];
-  if (!connection) {
-    connection = std::make_unique<HttpClient>(session.env.network, session.env.scheduler,
-                                              endpoint.address());
-  }
-  const bool is_write = request.method != "GET";
-  const std::uint64_t traced =
-      trace_call(session.machine, say(request), fmt::format("n{}", session.node));
-  CallResult result = connection->call(endpoint.signed_request(request),
-                                       Deadline::in(session.env.clock, asking.patience), manners);
-  S3Told told{.response = std::move(result.response)};
-  switch (result.end) {
-    case CallResult::End::never_sent:
-      told.outcome = Outcome::fail;
-      break;
-    case CallResult::End::unknown:
-      told.outcome = is_write ? Outcome::unknown : Outcome::fail;
-      break;
-    case CallResult::End::malformed:
-      asking.report.fail("s3 protocol", "not HTTP", "not HTTP/1.1: " + result.why,
-                         asking.world.now());
-      break;
-    case CallResult::End::answered:
-      told.status = told.response.status;
-      told.outcome = classify_s3(told.response, is_write);
-      if (told.status >= 300) told.error = s3_error_code(told.response.body);
-      if (told.status == 200 && is_write) heed_late_error(told);
-      break;
-  }
-  trace_return(session.machine, traced, told.outcome,
-               told.status == 0 ? result.why : say_answer(told.response, told.error));
+  S3Told told;
+  const auto read = [&](Exchange& got) {
+    told = {.outcome = got.outcome, .status = got.status, .response = std::move(got.response)};
+    if (!got.violation.empty())
+      asking.report.fail("s3 protocol", "not HTTP", got.violation, asking.world.now());
+    if (told.status >= 300) told.error = s3_error_code(told.response.body);
+    if (told.status == 200 && request.method != "GET") heed_late_error(told);
+    got.outcome = told.outcome;
+    return told.status == 0 ? got.why : say_answer(told.response, told.error);
+  };
+  const Exchange result =
+      send_request(session.env, {asking.world, session.node, kS3Port}, request,
+                   Deadline::in(session.env.clock, asking.patience),
+                   {manners, &session.connections[session.node], say(request), read});
   const bool is_bad = told.status == 0 || told.status >= 500;
   if (!is_bad) return told;
   session.failure =

@@ -13,6 +13,10 @@ namespace keelson::scenarios {
 inline constexpr const char* kRootKey = "root";
 
 // Returns that key with its secret, or nothing if the nodes do not have it.
-std::optional<S3Keys> root_keys(const api::Credentials& credentials);
+inline std::optional<S3Keys> root_keys(const api::Credentials& credentials) {
+  const std::string* const secret = credentials.find_secret(kRootKey);
+  if (secret == nullptr) return std::nullopt;
+  return S3Keys{kRootKey, *secret};
+}
 
 }  // namespace keelson::scenarios

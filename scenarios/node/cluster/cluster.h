@@ -1,6 +1,7 @@
 // A cluster of production nodes in a simulated world, as scenarios and benchmarks speak of it.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 #include "admin/static_bundle.h"
 #include "core/node/node.h"
 #include "core/raft/replica_observer.h"
+#include "core/runtime/clock.h"
 #include "core/runtime/task_group.h"
 #include "scenarios/system/signing_keys.h"
 #include "sim/machine.h"
@@ -164,5 +166,12 @@ class Cluster {
 
 // The configuration that scenarios start from: short timeouts, so that rare things happen soon.
 NodeConfig scenario_config(std::size_t nodes, std::size_t groups);
+
+// The time limits of a storm were chosen for its own election timeouts, which are below half a
+// second. They have room for up to a second, and grow in proportion to a longer one.
+inline Duration stretched(Duration limit, Duration election_timeout) {
+  if (election_timeout <= std::chrono::seconds(1)) return limit;
+  return limit / 500 * (election_timeout / std::chrono::milliseconds(1));
+}
 
 }  // namespace keelson::scenarios

@@ -5,6 +5,7 @@
 
 #include <variant>
 
+#include "core/kv/command.h"
 #include "core/raft/epoch.h"
 
 namespace keelson::scenarios {
@@ -81,6 +82,25 @@ void ShardChecks::demand(bool holds, const Step& step, std::uint64_t move,
   if (holds || move < first_checked_) return;
   report_.fail("shards", what,
                fmt::format("move {}, in {}: {}", move, to_string(step.group), what), step.now);
+}
+
+void StampCheck::on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now) {
+  Last& last = last_[group];
+  if (entry.index <= last.index) return;
+  // The entries that a recovery has given up may have had later stamps.
+  if (last.index < raft::first_index_of(raft::epoch_of(entry.term))) last.at = {};
+  last.index = entry.index;
+  if (entry.kind != raft::EntryKind::command) return;
+  const auto stamped = kv::decode_command(entry.data);
+  if (!stamped || std::holds_alternative<kv::RaiseCeiling>(stamped->command)) return;
+  ++seen_;
+  if (stamped->stamp.at <= last.at) {
+    report_.fail("timestamps", "order of the log",
+                 fmt::format("{}: entry {} is stamped {}, and one before it {}", to_string(group),
+                             entry.index.value, to_string(stamped->stamp.at), to_string(last.at)),
+                 now);
+  }
+  last.at = stamped->stamp.at;
 }
 
 }  // namespace keelson::scenarios

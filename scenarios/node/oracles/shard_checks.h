@@ -1,7 +1,4 @@
-// ShardChecks: the steps of each move in the one order in which no key is ever served by two groups
-// or lost, by the entries of the logs as they are first applied anywhere: the group that gives a
-// range away has fenced it, with nobody's lock in it, before another owns it, and keeps the rows
-// until the map says so.
+// The oracles of the order in one log: of its stamps, and of the steps of a shard's move.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +7,17 @@
 #include <string>
 
 #include "core/kv/command.h"
+#include "core/kv/hlc.h"
 #include "core/raft/types.h"
 #include "scenarios/stage/report.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {
 
+// ShardChecks: the steps of each move in the one order in which no key is ever served by two groups
+// or lost, by the entries of the logs as they are first applied anywhere: the group that gives a
+// range away has fenced it, with nobody's lock in it, before another owns it, and keeps the rows
+// until the map says so.
 class ShardChecks {
  public:
   // `report` outlives it.
@@ -60,6 +62,28 @@ class ShardChecks {
   // Steps of the moves before this one may be in logs that were lost, or never seen.
   std::uint64_t first_checked_ = 0;
   std::uint64_t ended_ = 0;
+};
+
+// The timestamps of a group's entries grow in the order of its log, across leaders.
+class StampCheck {
+ public:
+  // `report` outlives it.
+  explicit StampCheck(Report& report) : report_(report) {}
+
+  // An entry was applied somewhere; nobody applies one whose predecessor nobody has applied.
+  void on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now);
+
+  std::uint64_t seen() const { return seen_; }
+
+ private:
+  struct Last {
+    raft::LogIndex index;
+    kv::Timestamp at;
+  };
+
+  Report& report_;
+  std::map<GroupId, Last> last_;
+  std::uint64_t seen_ = 0;
 };
 
 }  // namespace keelson::scenarios

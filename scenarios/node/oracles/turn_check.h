@@ -5,6 +5,8 @@
 // node handles at one instant of the world's clock.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <cstddef>
 #include <vector>
 
@@ -18,7 +20,16 @@ class TurnCheck {
   TurnCheck(Report& report, std::size_t slice_rows)
       : report_(report), rows_max_(kSlicesMax * slice_rows) {}
 
-  void on_row(std::size_t node, sim::TrueTime now);
+  void on_row(std::size_t node, sim::TrueTime now) {
+    if (node >= turns_.size()) turns_.resize(node + 1);
+    Turn& turn = turns_[node];
+    if (turn.at != now) turn = {.at = now};
+    if (turn.rows++ != rows_max_) return;
+    report_.fail(
+        "long turn", "rows",
+        fmt::format("n{} handled more than {} rows between two turns of Raft", node, rows_max_),
+        now);
+  }
 
  private:
   // The reader, the writer, a checkpoint and three snapshots have a slice each. Two more may have

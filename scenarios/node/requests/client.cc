@@ -2,7 +2,7 @@
 #include "scenarios/node/requests/client.h"
 
 #include "scenarios/node/requests/operations.h"
-#include "scenarios/node/tours/variants.h"
+#include "scenarios/node/tours/encoding.h"
 
 namespace keelson::scenarios::requests {
 

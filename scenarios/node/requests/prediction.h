@@ -2,7 +2,7 @@
 #pragma once
 
 #include "scenarios/node/requests/account.h"
-#include "scenarios/node/tours/answers.h"
+#include "scenarios/node/tours/tour_client.h"
 
 namespace keelson::scenarios::requests {
 

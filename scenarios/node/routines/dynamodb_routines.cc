@@ -6,7 +6,7 @@
 #include <set>
 
 #include "scenarios/node/oracles/stored_rows.h"
-#include "scenarios/node/routines/routines.h"
+#include "scenarios/node/routines/routine.h"
 
 namespace keelson::scenarios {
 

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "scenarios/node/oracles/stored_rows.h"
-#include "scenarios/node/routines/routines.h"
+#include "scenarios/node/routines/routine.h"
 
 namespace keelson::scenarios {
 

@@ -13,10 +13,9 @@
 #include <vector>
 
 #include "scenarios/node/clients/cluster_client.h"
-#include "scenarios/node/clients/dynamodb_client.h"
-#include "scenarios/node/clients/sqs_client.h"
+#include "scenarios/node/clients/json_clients.h"
 #include "scenarios/node/oracles/data_loss.h"
-#include "scenarios/node/oracles/delivery_ledger.h"
+#include "scenarios/node/oracles/register_history.h"
 #include "scenarios/node/workloads/workload.h"
 #include "sim/choices.h"
 
@@ -109,5 +108,22 @@ class Routine : public Workload {
 // Returns the keys of the store that belong to a bucket or a queue.
 kv::KeyRange keys_of(std::string_view name);
 std::string queue_arn(std::string_view queue);
+
+// Each protocol has one routine that keeps data and checks every copy of it, and one
+// that starts background jobs and waits for them.
+inline constexpr const char* kRoutineBuckets[] = {"album-a", "album-b", "album-c", "album-d"};
+inline constexpr const char* kRoutineQueues[] = {"events", "east", "west", "kept"};
+
+// s3_routines.cc: objects with copies and events; lifecycle rules.
+std::unique_ptr<Routine> object_routine(const RoutineGround& ground);
+std::unique_ptr<Routine> expiry_routine(const RoutineGround& ground);
+
+// dynamodb_routines.cc: items with an index, a stream and transactions; short-lived tables.
+std::unique_ptr<Routine> item_routine(const RoutineGround& ground);
+std::unique_ptr<Routine> table_routine(const RoutineGround& ground);
+
+// queue_routines.cc: a topic with its queues; dead letters and their redrive.
+std::unique_ptr<Routine> topic_routine(const RoutineGround& ground);
+std::unique_ptr<Routine> redrive_routine(const RoutineGround& ground);
 
 }  // namespace keelson::scenarios

@@ -1,4 +1,4 @@
-// The list of all scenarios, by hand.
+// The scenarios over Keelson's node. catalogue.cc has their table.
 #pragma once
 
 #include <string_view>

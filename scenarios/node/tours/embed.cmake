@@ -4,7 +4,7 @@ foreach(script ${SCRIPTS})
   get_filename_component(name ${script} NAME)
   string(APPEND files "{\"${name}\", R\"keelson(${text})keelson\"},\n")
 endforeach()
-file(WRITE ${OUT} "#include \"scenarios/node/tours/tour_reader.h\"\n
+file(WRITE ${OUT} "#include \"scenarios/node/tours/tour_text.h\"\n
 namespace keelson::scenarios::tours {\n
 std::vector<TourFile> tour_files() { return {\n${files}}; }\n
 }  // namespace keelson::scenarios::tours\n")

@@ -4,14 +4,112 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 
 #include "core/base/number.h"
+#include "core/http/http.h"
+#include "core/http/json.h"
+#include "core/http/xml.h"
+#include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/encoding.h"
-#include "scenarios/node/tours/variants.h"
-#include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios::tours {
+
+namespace {
+
+constexpr std::string_view kPlacesOfCodes[] = {"<Code>$>code<", R"("__type":"$>space#$>code")",
+                                               R"("__type":"$>code")", R"("error":"$>code")"};
+
+// The manual promises that nothing has changed after these, unless the answer says otherwise.
+constexpr std::string_view kCodesOfNothingDone[] = {"ServiceUnavailable",
+                                                    "ServiceUnavailableException",
+                                                    "ThrottlingException",
+                                                    "SlowDown",
+                                                    "RequestTimeout",
+                                                    "OperationAborted",
+                                                    "ConditionalRequestConflict",
+                                                    "leader_unavailable"};
+
+// A batch with one of these has succeeded, although the store has failed some of its entries.
+constexpr std::string_view kSignsOfFailedEntries[] = {
+    R"("UnprocessedItems":{")",         R"("UnprocessedKeys":{")", R"("Code":"Throttling)",
+    R"("Code":"InternalServerError)",   R"("SenderFault":false)",  "<SenderFault>false",
+    "<Code>ServiceUnavailable",         "<Code>InternalError",     "<Code>OperationAborted",
+    "<Code>ConditionalRequestConflict", "<Code>SlowDown"};
+
+std::string error_code_of(const Bytes& body) {
+  Variables found;
+  for (const std::string_view place : kPlacesOfCodes) {
+    if (find_pattern(place, body, found)) return found["code"];
+  }
+  return "";
+}
+
+Answer::Kind kind_of(const Answer& answer) {
+  using enum Answer::Kind;
+  const auto has = [&](std::string_view sign) { return answer.text.find(sign) != Bytes::npos; };
+  if (has("x-keelson-outcome: unknown") || has(R"("outcome":"unknown")")) return unknown;
+  if (std::ranges::count(kCodesOfNothingDone, answer.code) > 0) return not_done;
+  if (answer.status == 408) return not_done;  // The network has held a part of the request back.
+  if (answer.status >= 500 && answer.status != 501) return unknown;
+  if (answer.status != 200) return final;
+  // A long copy sends its status before it knows how it ends.
+  const bool failed_late = has("<Error>") && !has("<DeleteResult");
+  return failed_late || std::ranges::any_of(kSignsOfFailedEntries, has) ? unknown : final;
+}
+
+std::string flaw_of(const HttpResponse& response, const std::string& code) {
+  constexpr std::size_t kJsonLevelsMax = 200;
+  const std::string* const type = response.header("Content-Type");
+  // A shared port cannot tell the service of a request that is not even HTTP.
+  if (type != nullptr && type->starts_with("text/plain")) return "";
+  if (response.status >= 400 && code.empty()) return "the error has no code";
+  if (type == nullptr || response.body.empty()) return "";
+  if (type->find("json") != Bytes::npos && !api::parse_json(response.body, kJsonLevelsMax)) {
+    return "the body is not JSON";
+  }
+  if (type->ends_with("/xml") && !api::parse_xml(response.body)) return "the body is not XML";
+  return "";
+}
+
+}  // namespace
+
+std::string Answer::summary() const {
+  return status == 0 ? "no answer: " + text : fmt::format("{} {}", status, body.substr(0, 1000));
+}
+
+Answer read_answer(const Request& request, const CallResult& result) {
+  using End = CallResult::End;
+  if (result.end == End::malformed) return {.text = result.why, .flaw = "it is not HTTP/1.1"};
+  if (result.end == End::never_sent) return {.kind = Answer::Kind::not_done, .text = result.why};
+  if (result.end == End::unknown) return {.text = result.why};
+  const HttpResponse& response = result.response;
+  Answer answer{.status = response.status, .body = response.body};
+  for (const auto& [name, value] : response.headers)
+    answer.text += api::to_lower(name) + ": " + value + "\n";
+  answer.text += "\n" + response.body;
+  if (response.status >= 400) answer.code = error_code_of(response.body);
+  answer.kind = kind_of(answer);
+  if (request.method != "HEAD") answer.flaw = flaw_of(response, answer.code);
+  return answer;
+}
+
+std::string unmet_demand(const Expectation& expected, const Answer& answer, Variables& variables) {
+  if (answer.status != expected.status ||
+      (!expected.code.empty() && answer.code != expected.code)) {
+    return fmt::format("gets {}{}{}", expected.status, expected.code.empty() ? "" : " ",
+                       expected.code);
+  }
+  if (expected.body && answer.body != *expected.body) return "is " + *expected.body;
+  for (const std::string& pattern : expected.has) {
+    if (!find_pattern(pattern, answer.text, variables)) return "has " + pattern;
+  }
+  for (const std::string& pattern : expected.lacks) {
+    if (find_pattern(pattern, answer.text, variables)) return "lacks " + pattern;
+  }
+  return "";
+}
 
 namespace {
 
@@ -168,21 +266,24 @@ Answer TourClient::send(const Request& request, std::size_t node, Duration patie
   const int own_port = port_of(request.service);
   const int drawn_port =
       chance_.chance(500'000) ? options_.shared_port.value_or(own_port) : own_port;
-  const Address address = Cluster::address(
-      node, options_.is_calm ? port_in_host(request).value_or(drawn_port) : drawn_port);
+  const int port = options_.is_calm ? port_in_host(request).value_or(drawn_port) : drawn_port;
+  const Address address = Cluster::address(node, port);
   const S3Keys keys = request.keys.value_or(options_.root.value_or(S3Keys{"any", "any"}));
   HttpRequest http = encode(request, {address, keys, options_.admin_token, env_.clock.wall_ms()});
   if (varies_encoding) vary(http, chance_);
 
   const std::string words = describe(request, http);
-  const std::uint64_t call = trace_call(machine_, words, fmt::format("n{}", node));
-  HttpClient& connection =
-      connections_.try_emplace(address, env_.network, env_.scheduler, address).first->second;
-  Answer answer = read_answer(request, connection.call(http, Deadline::in(env_.clock, patience)));
-  const std::string summary = in_one_line(answer.summary());
-  trace_return(machine_, call, outcome_of(answer), summary);
+  Answer answer;
+  std::string summary;
+  const auto read = [&](Exchange& got) {
+    answer = read_answer(request, got);
+    got.outcome = outcome_of(answer);
+    return summary = in_one_line(answer.summary());
+  };
+  send_request(env_, {world_, node, port, Endpoint::Access::direct}, http,
+               Deadline::in(env_.clock, patience), {{}, &connections_[address], words, read});
   // With a header of its own, a request may leave bytes that the node takes for the next one.
-  if (!request.headers.empty() && !http.body.empty()) connection.close();
+  if (!request.headers.empty() && !http.body.empty()) connections_[address]->close();
 
   watch_clocks();
   last_exchange_ = fmt::format("{} at {} got {}", words, address, summary);

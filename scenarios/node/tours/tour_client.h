@@ -7,14 +7,38 @@
 #include <string>
 
 #include "core/runtime/env.h"
-#include "scenarios/node/tours/answers.h"
+#include "scenarios/node/tours/tour.h"
 #include "scenarios/node/tours/tour_options.h"
+#include "scenarios/node/tours/tour_text.h"
+#include "scenarios/protocols/http/http_client.h"
 #include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios::tours {
+
+// Reads the answer to a tour's request, and compares it with the script.
+struct Answer {
+  enum class Kind : std::uint8_t {
+    final,     // The request has succeeded, or was refused for its own sake.
+    not_done,  // The cluster has failed, and surely changed nothing.
+    unknown,   // All or a part of the request may have an effect, now or later.
+  };
+  Kind kind = Kind::unknown;
+  int status = 0;
+  std::string code = {};
+  Bytes body = {};
+  std::string text = {};  // Patterns search this: the headers in lower case, and then the body.
+  std::string flaw = {};  // Says why no request may get such an answer. Empty if it is well-formed.
+
+  std::string summary() const;
+};
+
+Answer read_answer(const Request& request, const CallResult& result);
+
+// Returns the first demand that the answer does not meet, or "". Sets the patterns' variables.
+std::string unmet_demand(const Expectation& expected, const Answer& answer, Variables& variables);
 
 // Says how one tour is run.
 struct Conduct {
@@ -66,7 +90,7 @@ class TourClient {
   sim::Machine& machine_;
   const sim::TrueTime& end_;
   sim::ChoiceStream& chance_;
-  std::map<Address, HttpClient> connections_;
+  std::map<Address, std::unique_ptr<HttpClient>> connections_;
   std::map<std::size_t, sim::TrueTime> avoided_until_;  // By node.
   std::size_t tours_begun_ = 0;
   std::string last_exchange_;

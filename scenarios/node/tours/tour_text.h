@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "scenarios/node/tours/tour.h"
 
 namespace keelson::scenarios::tours {
 
@@ -26,5 +27,18 @@ bool find_pattern(std::string_view pattern, std::string_view text, Variables& va
 // Returns the text before and after the first separator, without blanks at the ends.
 std::pair<std::string, std::string> cut(std::string_view text, std::string_view separator = " ");
 std::vector<std::string> split(std::string_view text, std::string_view separator);
+
+// Reads tours from their text.
+struct TourFile {
+  std::string_view name;
+  std::string_view text;
+};
+
+// Errors: invalid_argument, with the file and the line.
+Result<std::vector<Tour>> read_tours(const TourFile& file);
+
+// Returns the files of the folder "scripts", which the build embeds.
+std::vector<TourFile> tour_files();
+const std::vector<Tour>& built_in_tours();
 
 }  // namespace keelson::scenarios::tours

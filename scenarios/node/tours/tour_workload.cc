@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "scenarios/node/tours/tour_client.h"
-#include "scenarios/node/tours/tour_reader.h"
+#include "scenarios/node/tours/tour_text.h"
 
 namespace keelson::scenarios {
 

@@ -6,9 +6,11 @@
 #include <algorithm>
 #include <iterator>
 #include <string_view>
+#include <utility>
 #include <variant>
 
 #include "core/base/check.h"
+#include "core/kv/spread.h"
 #include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
@@ -31,10 +33,6 @@ std::vector<NodeId> members_where(const raft::Configuration& configuration, bool
   return found;
 }
 
-raft::AddLearner add_learner(NodeId id) {
-  return {.id = id, .address = Cluster::address(id.value, kRaftPort), .incarnation = {}};
-}
-
 // What the change is called in reports and marks.
 std::string_view name_of(const raft::ConfigurationChange& change) {
   constexpr std::string_view kNames[] = {"operator: learner added", "operator: learner promoted",
@@ -45,6 +43,20 @@ std::string_view name_of(const raft::ConfigurationChange& change) {
 }
 
 }  // namespace
+
+std::optional<raft::ConfigurationChange> step_to_role(const raft::Configuration& present, NodeId id,
+                                                      MemberRole role, const Address& address) {
+  const auto member = present.members.find(id);
+  if (member == present.members.end()) {
+    if (role == MemberRole::none) return std::nullopt;
+    return raft::AddLearner{
+        id, address.empty() ? Cluster::address(id.value, kRaftPort) : address, {}};
+  }
+  if (role == MemberRole::none) return raft::Remove{id};
+  if (member->second.is_voter == (role == MemberRole::voter)) return std::nullopt;
+  if (role == MemberRole::voter) return raft::Promote{.id = id};
+  return raft::Demote{id};
+}
 
 Operator::Operator(sim::World& world, Cluster& cluster, const OperatorOptions& options,
                    ProbeClaim& claim, Report& report)
@@ -141,7 +153,7 @@ std::optional<Operator::Change> Operator::draw_change(const raft::Configuration&
   switch (chance_.choose(5)) {
     case 0:
       if (others.empty()) return std::nullopt;
-      return add_learner(pick(chance_, others));
+      return step_to_role(present, pick(chance_, others), MemberRole::learner);
     case 1: {
       if (learners.empty() || voters.size() >= options_.voters_most) return std::nullopt;
       const NodeId learner = pick(chance_, learners);
@@ -261,15 +273,86 @@ std::optional<Operator::Change> Operator::step_towards(const std::vector<NodeId>
                                                        const raft::Configuration& present) {
   for (const NodeId id : wanted) {
     const auto member = present.members.find(id);
-    if (member == present.members.end()) return add_learner(id);
-    // Who lost its disk is given its vote without being asked.
-    if (!member->second.is_voter && !member->second.regains_vote) return raft::Promote{.id = id};
+    // A member that has lost its disk gets its vote without being asked.
+    if (member != present.members.end() && member->second.regains_vote) continue;
+    if (auto step = step_to_role(present, id, MemberRole::voter)) return step;
   }
   for (const auto& [id, member] : present.members) {
     const bool is_wanted = std::find(wanted.begin(), wanted.end(), id) != wanted.end();
     if (!is_wanted) return raft::Remove{id};
   }
   return std::nullopt;
+}
+
+namespace {
+
+constexpr Duration kOrderPatience = std::chrono::milliseconds(500);
+
+}  // namespace
+
+ShardOperator::ShardOperator(sim::World& world, Cluster& cluster, ShardOperatorOptions options,
+                             Report& report)
+    : world_(world),
+      cluster_(cluster),
+      options_(std::move(options)),
+      report_(report),
+      chance_(world.choices().stream("shards")) {}
+
+void ShardOperator::start() {
+  const auto spread = static_cast<std::uint64_t>(options_.interval.count()) + 1;
+  const Duration delay = options_.interval / 2 + Duration(chance_.choose(spread));
+  world_.at(world_.now() + delay, [this] {
+    if (is_stopped_) return;
+    if (!is_paused_) act();
+    start();
+  });
+}
+
+void ShardOperator::act() {
+  const std::size_t number = 1 + chance_.choose(cluster_.size());
+  Node* const node = cluster_.node(number);
+  if (node == nullptr) return;
+  const kv::ShardMap known = node->coordinator().shards();
+  const bool splits = chance_.chance(options_.splits_per_thousand * 1000) &&
+                      known.shards().size() < options_.shards_most;
+  const kv::ShardChange change = splits ? draw_split() : draw_move(known);
+  cluster_.spawn_client(
+      number, [this, number, change, splits, version = known.version()](Env& env, Node& its_node) {
+        sim::Machine& machine = cluster_.machine(number);
+        const std::uint64_t traced = trace_call(
+            machine, splits ? "operator: split a shard" : "operator: move a shard", machine.name());
+        const auto done = its_node.coordinator().shard_directory().change(
+            change, version, Deadline::in(env.clock, kOrderPatience));
+        trace_return(machine, traced, done ? nullptr : &done.error());
+        if (done) report_.reached(splits ? "shards: split" : "shards: began to move");
+        world_.trace().remark(fmt::format(
+            "shards: {} asked of {}: {}", splits ? "a split" : "a move",
+            to_string(its_node.config().node_id), done ? "done" : done.error().message));
+      });
+}
+
+kv::ShardChange ShardOperator::draw_split() {
+  if (!options_.keys.empty() && chance_.chance(700'000)) {
+    return kv::SplitShard{options_.keys[chance_.choose(options_.keys.size())]};
+  }
+  return kv::SplitShard{kv::nth_spread(chance_.choose(kv::kSpreads))};
+}
+
+// Mostly of a shard that somebody uses.
+kv::ShardChange ShardOperator::draw_move(const kv::ShardMap& known) {
+  const GroupId to(chance_.choose(options_.groups));
+  if (!options_.keys.empty() && chance_.chance(800'000)) {
+    const Bytes& key = options_.keys[chance_.choose(options_.keys.size())];
+    return kv::MoveShard{known.range_of(key).from, to};
+  }
+  return kv::MoveShard{known.shards()[chance_.choose(known.shards().size())].from, to};
+}
+
+bool ShardOperator::is_settled(const std::vector<std::size_t>& nodes) const {
+  return std::all_of(nodes.begin(), nodes.end(), [this](std::size_t number) {
+    Node* const node = cluster_.node(number);
+    return node != nullptr && !node->coordinator().shards().move();
+  });
 }
 
 }  // namespace keelson::scenarios

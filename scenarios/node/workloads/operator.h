@@ -1,9 +1,4 @@
-// Operator: changes who belongs to a cluster, and hands leadership over, while a storm goes on.
-//
-// It knows what an operator's console shows, and asks the node that leads. What it asks for may be
-// refused, be lost, or happen although nobody says so: it looks again and goes on. When the storm
-// is over it makes the membership of every group that of the default group, so that a majority of
-// the cluster means something again; a healed cluster must carry that out.
+// The operators who work at drawn times while a storm rages: one of members, and one of shards.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/bytes.h"
 #include "core/raft/raft_node.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/probe_claim.h"
@@ -21,6 +17,19 @@
 #include "sim/world.h"
 
 namespace keelson::scenarios {
+
+// Operator: changes who belongs to a cluster, and hands leadership over, while a storm goes on.
+//
+// It knows what an operator's console shows, and asks the node that leads. What it asks for may be
+// refused, be lost, or happen although nobody says so: it looks again and goes on. When the storm
+// is over it makes the membership of every group that of the default group, so that a majority of
+// the cluster means something again; a healed cluster must carry that out.
+enum class MemberRole : std::uint8_t { none, learner, voter };
+
+// Returns the next change that brings the node to this role, or nothing if it has the role. Without
+// an `address`, a new member has that of its simulated machine.
+std::optional<raft::ConfigurationChange> step_to_role(const raft::Configuration& present, NodeId id,
+                                                      MemberRole role, const Address& address = {});
 
 struct OperatorOptions {
   std::size_t groups = 1;
@@ -87,6 +96,46 @@ class Operator {
   std::map<GroupId, Reign> confirmed_;
   // Every fiber that carries out an order holds a copy, until it ends or dies with its process.
   const std::shared_ptr<const bool> orders_ = std::make_shared<const bool>(true);
+};
+
+// ShardOperator: splits shards and moves them between groups while a storm goes on, as an operator
+// with a console would: it asks any node, by the map that the node shows it, and what it asks for
+// may be refused, be lost, or happen although nobody says so.
+struct ShardOperatorOptions {
+  // Between two things that it does, from half of it to one and a half.
+  Duration interval = std::chrono::milliseconds(200);
+  // What share of them are splits; the others are moves.
+  std::uint32_t splits_per_thousand = 300;
+  std::size_t shards_most = 12;  // Above that it splits no more.
+  // Where it may split, beside anywhere: keys that clients use.
+  std::vector<Bytes> keys = {};
+  std::size_t groups = 1;
+};
+
+class ShardOperator {
+ public:
+  // The arguments outlive the operator, which must outlive the cluster's processes.
+  ShardOperator(sim::World& world, Cluster& cluster, ShardOperatorOptions options, Report& report);
+
+  void start();
+  void stop() { is_stopped_ = true; }
+  void set_paused(bool is_paused) { is_paused_ = is_paused; }
+
+  // Whether no shard is moving, by what every one of these nodes (from 1) knows.
+  bool is_settled(const std::vector<std::size_t>& nodes) const;
+
+ private:
+  void act();
+  kv::ShardChange draw_split();
+  kv::ShardChange draw_move(const kv::ShardMap& known);
+
+  sim::World& world_;
+  Cluster& cluster_;
+  const ShardOperatorOptions options_;
+  Report& report_;
+  sim::ChoiceStream& chance_;
+  bool is_stopped_ = false;
+  bool is_paused_ = false;
 };
 
 }  // namespace keelson::scenarios

@@ -8,8 +8,8 @@
 #include <map>
 #include <string>
 
+#include "scenarios/node/clients/json_clients.h"
 #include "scenarios/node/clients/s3_session.h"
-#include "scenarios/node/clients/sqs_client.h"
 #include "scenarios/node/oracles/event_history.h"
 #include "scenarios/node/workloads/staged_workload.h"
 

@@ -1,4 +1,4 @@
-#include "scenarios/node/workloads/s3_rights_workload.h"
+#include "scenarios/node/workloads/s3_calendar_workload.h"
 
 #include <fmt/format.h>
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "scenarios/checker/messages/message_history.h"
-#include "scenarios/node/clients/sqs_client.h"
+#include "scenarios/node/clients/json_clients.h"
 #include "scenarios/node/oracles/log_clock.h"
 #include "scenarios/node/workloads/staged_workload.h"
 

@@ -7,7 +7,7 @@
 
 #include "core/base/number.h"
 #include "core/http/json.h"
-#include "scenarios/node/clients/endpoint.h"
+#include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
@@ -33,10 +33,8 @@ TopicsWorkload::TopicsWorkload(sim::World& world, Report& report)
 
 CallResult TopicsWorkload::call(Client& client, const HttpRequest& request, Duration patience) {
   std::size_t& node = client.protocol.node;
-  const Endpoint endpoint{world_, node, kSqsPort};
-  HttpClient http(client.env.network, client.env.scheduler, endpoint.address());
-  CallResult result =
-      http.call(endpoint.signed_request(request), Deadline::in(client.env.clock, patience));
+  CallResult result = send_request(client.env, {world_, node, kSqsPort}, request,
+                                   Deadline::in(client.env.clock, patience));
   if (result.end != CallResult::End::answered || result.response.status >= 500) {
     node = node % options_.nodes + 1;
   }
@@ -44,16 +42,11 @@ CallResult TopicsWorkload::call(Client& client, const HttpRequest& request, Dura
 }
 
 Outcome TopicsWorkload::ask_sns(Client& client, const std::string& form) {
-  const CallResult result =
-      call(client,
-           {.method = "POST",
-            .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
-            .body = "Version=2010-03-31&Action=" + form},
-           options_.patience);
-  if (result.end == CallResult::End::never_sent) return Outcome::fail;
-  if (result.end != CallResult::End::answered) return Outcome::unknown;
-  if (result.response.status == 200) return Outcome::ok;
-  return result.response.status == 500 ? Outcome::unknown : Outcome::fail;
+  std::size_t& node = client.protocol.node;
+  const Exchange got = send_to_sns(client.env, world_, node, form,
+                                   Deadline::in(client.env.clock, options_.patience));
+  if (got.status == 0 || got.status >= 500) node = node % options_.nodes + 1;
+  return got.outcome;
 }
 
 // Returns the body of the answer, or nothing unless the action has succeeded.

@@ -1,4 +1,4 @@
-// Workload: clients that work beside those of S3 objects in a storm (staged_storm.h),
+// Workload: clients that work beside those of S3 objects in a storm (storms/storm.h),
 // from their set-up to their last look. It says how far they are; a derived class, what they do.
 #pragma once
 

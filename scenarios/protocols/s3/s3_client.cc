@@ -112,25 +112,16 @@ S3Answer S3Client::exchange(HttpRequest request, Deadline deadline, const Manner
   CallResult result = http_.call(request, deadline, manners);
   S3Answer answer;
   answer.why = result.why;
-  answer.status = result.response.status;
-  switch (result.end) {
-    case CallResult::End::never_sent: answer.outcome = Outcome::fail; break;
-    case CallResult::End::unknown:
-      answer.outcome = is_write ? Outcome::unknown : Outcome::fail;
-      answer.status = 0;  // An answer of which only a part came is none.
-      break;
-    case CallResult::End::malformed:
-      answer.outcome = Outcome::unknown;
-      answer.violation = "not HTTP/1.1: " + result.why;
-      break;
-    case CallResult::End::answered:
-      answer.outcome = classify_s3(result.response, is_write);
-      if (answer.status >= 300) {
-        answer.error_code = s3_error_code(result.response.body);
-        answer.why = std::to_string(answer.status) + ' ' + answer.error_code;
-      }
-      if (result.surplus_bytes) answer.violation = "more bytes came than the answer has";
-      break;
+  answer.outcome = classify_call(result, is_write);
+  // An answer of which only a part came is none.
+  if (result.end != CallResult::End::unknown) answer.status = result.response.status;
+  if (result.end == CallResult::End::malformed) answer.violation = "not HTTP/1.1: " + result.why;
+  if (result.end == CallResult::End::answered) {
+    if (answer.status >= 300) {
+      answer.error_code = s3_error_code(result.response.body);
+      answer.why = std::to_string(answer.status) + ' ' + answer.error_code;
+    }
+    if (result.surplus_bytes) answer.violation = "more bytes came than the answer has";
   }
   response = std::move(result.response);
   return answer;
@@ -145,6 +136,13 @@ Outcome classify_s3(const HttpResponse& response, bool is_write) {
   const std::string* outcome = response.header("x-keelson-outcome");
   if (outcome != nullptr && *outcome == "not_applied") return Outcome::fail;
   return response.status == 501 ? Outcome::fail : Outcome::unknown;
+}
+
+Outcome classify_call(const CallResult& result, bool is_write) {
+  using enum CallResult::End;
+  if (result.end == answered) return classify_s3(result.response, is_write);
+  const bool had_no_effect = result.end == never_sent || (result.end == unknown && !is_write);
+  return had_no_effect ? Outcome::fail : Outcome::unknown;
 }
 
 std::string s3_error_code(const Bytes& body) {

@@ -57,6 +57,9 @@ class S3Client {
 // What a whole answer to a request says happened; pure. `is_write`: whether the request could have
 // changed anything.
 Outcome classify_s3(const HttpResponse& response, bool is_write);
+// The same for a call that may have got no whole answer.
+Outcome classify_call(const CallResult& result, bool is_write);
+
 // The text of <Code> in an XML error body; empty if there is none.
 std::string s3_error_code(const Bytes& body);
 

@@ -10,8 +10,8 @@
 #include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
-#include "scenarios/node/oracles/good_copies.h"
-#include "scenarios/node/storms/damage/damaged_cluster.h"
+#include "tests/core/node/damaged_cluster.h"
+#include "tests/core/node/good_copies.h"
 
 namespace keelson::scenarios {
 

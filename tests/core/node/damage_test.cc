@@ -8,8 +8,8 @@
 #include "admin/backup/restore.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
-#include "scenarios/node/oracles/good_copies.h"
-#include "scenarios/node/storms/damage/damaged_cluster.h"
+#include "tests/core/node/damaged_cluster.h"
+#include "tests/core/node/good_copies.h"
 
 namespace keelson::scenarios {
 namespace {

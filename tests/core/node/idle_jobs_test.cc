@@ -4,7 +4,7 @@
 #include "core/coordinator/rare_rows.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/kv/group_machine.h"
-#include "scenarios/node/clients/dynamodb_client.h"
+#include "scenarios/node/clients/json_clients.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

@@ -78,8 +78,8 @@ ProgramParts built_in_storms() {
         "crash_loop", "foreign_directory", "deleted_space", "nearly_full"}},
       {"Members, shards and upgrades",
        {"membership_*", "replace_node", "transfer", "rolling_restart", "mixed_version",
-        "bootstrap_*", "split_*", "move_range", "grow", "machine_*", "nine_to_three", "hot_key",
-        "wandering_groups"}},
+        "bootstrap_*", "cut_while_adding", "split_*", "move_range", "grow", "machine_*",
+        "nine_to_three", "hot_key", "wandering_groups"}},
       {"The tester itself", {"canary", "aws_*"}},
       {"Services and transactions", {"*"}}};
   return parts;

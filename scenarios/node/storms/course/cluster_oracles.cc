@@ -55,7 +55,7 @@ ProbeWorkloadOptions ClusterOracles::probe_options(const sim::LinkConditions& li
 }
 
 void ClusterOracles::start() {
-  if (leases_) leases_->start();
+  if (leases_ && !std::exchange(compares_leases_, true)) leases_->start();
 }
 
 // A shorter stall fits into the allowance of a probe.
@@ -240,11 +240,19 @@ bool ClusterOracles::belongs_to(GroupId group, std::size_t node) const {
   // A machine that joins by itself only becomes a learner of the default group.
   const bool has_joined_itself = node >= config_.peers.size() && !options_.changes_members();
   // A recovery leaves out the machines that were lost.
-  if (!options_.places_groups && !has_joined_itself && options_.keeps_writes) return true;
+  if (!options_.places_groups && !has_joined_itself && options_.keeps_writes && !follows_members_)
+    return true;
   const auto changed = logs_->members.find(group);
   const NodeId id = cluster_.id_of(node + 1);
   if (changed == logs_->members.end()) return config_.peers.contains(id);
   return changed->second.find(id) != nullptr;
+}
+
+bool ClusterOracles::do_all_vote(GroupId group) const {
+  if (!follows_members_) return true;
+  const auto changed = logs_->members.find(group);
+  const bool has_changed = changed != logs_->members.end();
+  return (has_changed ? changed->second.voters_count() : config_.peers.size()) == cluster_.size();
 }
 
 bool ClusterOracles::is_whole(std::size_t node) const {
@@ -296,7 +304,7 @@ void ClusterOracles::check_no_false_rollback() {
 
 void ClusterOracles::check() {
   check_no_false_rollback();
-  if (!logs_->have_ended) logs_->raft.finish();
+  logs_->raft.finish();
   if (context_.report.failed()) return;
   context_.report.count("raft messages seen", logs_->wire->raft_messages());
   for (const auto& tap : logs_->taps) context_.report.count("log batches seen", tap->batches());

@@ -15,7 +15,6 @@
 #include "scenarios/node/oracles/lease_checks.h"
 #include "scenarios/node/oracles/log_tap.h"
 #include "scenarios/node/oracles/shard_checks.h"
-#include "scenarios/node/oracles/stamp_check.h"
 #include "scenarios/node/oracles/turn_check.h"
 #include "scenarios/node/oracles/wire_tap.h"
 #include "scenarios/node/storms/course/storm_options.h"
@@ -34,13 +33,15 @@ class ClusterOracles : public ApplyObserver {
 
   // Returns the options with which probes report to these oracles.
   ProbeWorkloadOptions probe_options(const sim::LinkConditions& links);
-  // Begins to compare the leases.
+  // Begins to compare the leases, unless it has begun.
   void start();
   // Checks what has waited for the end of the run.
   void check();
 
   // The logs end here. The next node that starts with another cluster id begins new ones.
   void end_logs();
+  // A script changes members, so the logs say from now on who belongs to a group.
+  void follow_members() { follows_members_ = true; }
   // See Storm::take_image().
   std::function<void()> take_image(std::size_t node, Incarnation directory);
 
@@ -50,6 +51,8 @@ class ClusterOracles : public ApplyObserver {
   std::size_t group_count() const { return group_count_; }
   std::optional<std::size_t> latest_leader() const;
   bool belongs_to(GroupId group, std::size_t node) const;
+  // False if a script has left some node without a vote in the group.
+  bool do_all_vote(GroupId group) const;
   // True if the node has all again that it had ever promised.
   bool is_whole(std::size_t node) const;
   // True if some node has lost its disk, and is not whole again.
@@ -107,6 +110,8 @@ class ClusterOracles : public ApplyObserver {
   std::unique_ptr<ModelCheck> model_;
   std::unique_ptr<LeaseChecks> leases_;  // It is null without leases, or with broken clocks.
   std::unique_ptr<Logs> logs_;
+  bool compares_leases_ = false;
+  bool follows_members_ = false;
   std::set<std::size_t> rolled_back_;
   std::map<std::size_t, sim::TrueTime> last_stalled_;
 };

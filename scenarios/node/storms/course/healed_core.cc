@@ -3,15 +3,97 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <set>
+#include <string>
+#include <vector>
 
+#include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
-#include "scenarios/node/storms/node_service.h"
-#include "scenarios/protocols/http/http_client.h"
 #include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
+
+namespace {
+
+constexpr Duration kRepeatAfter = std::chrono::milliseconds(20);
+
+bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDemand& demand,
+                    const std::vector<std::string>& targets) {
+  std::size_t answered = 0;
+  std::string last = "no answer";
+  client.start([&](Env& env) {
+    const Endpoint admin{context.world, demand.node, kAdminPort, Endpoint::Access::direct};
+    std::unique_ptr<HttpClient> connection;
+    while (answered < targets.size()) {
+      const HttpRequest request{.target = targets[answered],
+                                .headers = {{"Authorization", "Bearer " + demand.admin_token}}};
+      const Exchange result =
+          send_request(env, admin, request, Deadline::in(env.clock, demand.bound / 2),
+                       {.connection = &connection});
+      if (result.status == 200) {
+        ++answered;
+        continue;
+      }
+      last = fmt::format("{} {}{}", result.response.status, result.response.body.substr(0, 200),
+                         result.why);
+      env.scheduler.sleep_for(kRepeatAfter);
+    }
+  });
+  const bool is_done = context.run_until([&] { return answered == targets.size(); },
+                                         context.world.now() + demand.bound);
+  client.kill();  // It refers to this function's variables.
+  if (!is_done && !context.report.failed()) {
+    context.fail("every node serves", "admin",
+                 fmt::format("n{} did not answer GET {} with 200 in a healthy cluster: {}",
+                             demand.node, targets[answered], last));
+  }
+  return !context.report.failed();
+}
+
+// No protocol can name a key in each shard, so this client runs inside the node's process.
+bool demand_reads(RunContext& context, Cluster& cluster, const ServiceDemand& demand) {
+  const auto is_done = std::make_shared<bool>(false);
+  const Duration attempt_time = demand.bound / 4;
+  const auto read_all = [is_done, attempt_time](Env& env, Node& node) {
+    const Deadline deadline = Deadline::in(env.clock, attempt_time);
+    const kv::ShardMap map = node.coordinator().shards();
+    for (const kv::Shard& shard : map.shards()) {
+      if (!node.coordinator().get({kv::first_user_key(shard.from)}, deadline)) return;
+    }
+    *is_done = true;
+  };
+  const sim::TrueTime limit = context.world.now() + demand.bound;
+  while (!*is_done && context.world.now() < limit && !context.report.failed()) {
+    cluster.spawn_client(demand.node, read_all);
+    (void)context.run_until([&] { return *is_done; }, context.world.now() + attempt_time);
+  }
+  if (!*is_done && !context.report.failed()) {
+    context.fail("every node serves", "keys",
+                 fmt::format("n{} did not read every shard of a healthy cluster", demand.node));
+  }
+  return !context.report.failed();
+}
+
+}  // namespace
+
+bool demand_service(RunContext& context, Cluster& cluster, sim::Machine& client,
+                    const ServiceDemand& demand) {
+  const std::string api = "/admin/api/v1/";
+  std::vector<std::string> targets;
+  for (std::size_t group = 0; group < demand.groups; ++group) {
+    targets.push_back(fmt::format("{}cluster/groups/g{}", api, group));
+  }
+  targets.push_back(api + "cluster/shards");
+  if (demand.takes_backup) targets.push_back(api + "cluster/backup");
+  targets.emplace_back("/admin/healthz/ready");
+  // Whichever comes first finds the leaders for the other, so the order is drawn.
+  const bool reads_first = context.choices.stream("service/order").chance(500'000);
+  return (!reads_first || demand_reads(context, cluster, demand)) &&
+         demand_answers(context, client, demand, targets) &&
+         (reads_first || demand_reads(context, cluster, demand));
+}
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
@@ -25,9 +107,11 @@ HealedCore::HealedCore(RunContext& context, Cluster& cluster, ClusterOracles& or
 void HealedCore::heal(Nemesis& nemesis) {
   // A node that was harmed cannot stand in for one that is dead, and who is a majority is another
   // question when members change.
-  const bool may_leave_dead = !options_.changes_members() && !options_.places_groups &&
-                              !keeps_all_nodes_ && nemesis.budget().harmed_count() == 0 &&
-                              !oracles_.lacks_a_disk();
+  bool may_leave_dead = !options_.changes_members() && !options_.places_groups &&
+                        !keeps_all_nodes_ && nemesis.budget().harmed_count() == 0 &&
+                        !oracles_.lacks_a_disk();
+  for (GroupId group(0); group.value < oracles_.group_count(); group = group.next())
+    may_leave_dead = may_leave_dead && oracles_.do_all_vote(group);
   if (options_.dies_after_storm) {
     std::erase(core_, *options_.dies_after_storm);
     nemesis.heal_core(core_);
@@ -52,12 +136,13 @@ bool HealedCore::core_serves(Env& env) {
   for (const std::size_t position : core_) {
     std::size_t answered_200 = 0;
     for (const Listener& listener : http_listeners()) {
-      HttpClient client(env.network, env.scheduler, Cluster::address(position + 1, listener.port));
-      const auto result = client.call(
-          {.method = "GET", .target = leader_target(listener.name), .headers = {}, .body = {}},
-          Deadline::in(env.clock, seconds(1)));
-      if (result.end != CallResult::End::answered) return false;
-      if (result.response.status == 200) ++answered_200;
+      const int status =
+          send_request(env, {context_.world, position + 1, listener.port, Endpoint::Access::direct},
+                       {.target = leader_target(listener.name)},
+                       Deadline::in(env.clock, seconds(1)))
+              .status;
+      if (status == 0) return false;
+      if (status == 200) ++answered_200;
     }
     const bool must_lead = leader == position % cluster_.first_nodes();
     if (answered_200 == 0 && !must_lead) continue;
@@ -67,7 +152,8 @@ bool HealedCore::core_serves(Env& env) {
   if (!leader) return false;
   S3Client s3(env, Cluster::address(*leader + 1, kS3Port), "bucket-a",
               root_keys(config_.credentials));
-  if (!options_.keeps_writes) (void)s3.create_bucket(Deadline::in(env.clock, seconds(1)));
+  if (!options_.keeps_writes || options_.own_cluster)
+    (void)s3.create_bucket(Deadline::in(env.clock, seconds(1)));
   return s3.perform("progress", {.kind = Call::Kind::put, .value = "made", .expected = {}},
                     Deadline::in(env.clock, seconds(1)))
              .outcome == Outcome::ok;
@@ -115,7 +201,8 @@ bool HealedCore::demand_settled_shards(ShardOperator& mover) {
 // caught up: no disk is busy with what was slow. A node that meets only now what had harmed its
 // disk ends, and with it the leader's quorum: nothing can be demanded then.
 void HealedCore::demand_undisturbed_leader(Nemesis& nemesis) {
-  const bool are_all_there = core_.size() == cluster_.size() && options_.keeps_writes;
+  const bool are_all_there =
+      core_.size() == cluster_.size() && options_.keeps_writes && oracles_.do_all_vote(GroupId(0));
   if (!are_all_there || core_.size() < 3 || !chance_.chance(300'000)) return;
   const auto lives = [&] {
     std::uint64_t sum = 0;

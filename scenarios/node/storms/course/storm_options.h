@@ -7,7 +7,8 @@
 
 #include "scenarios/faults/fault_plan.h"
 #include "scenarios/node/workloads/operator.h"
-#include "scenarios/node/workloads/shard_operator.h"
+#include "scenarios/node/workloads/transaction_workload.h"
+#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 
@@ -63,6 +64,9 @@ struct StormOptions {
   std::function<FaultPlan(std::size_t nodes, const FaultProfile& profile)> make_plan = {};
   std::uint32_t oldest_version = raft::kProtocolVersionMin;  // No node speaks an older one.
   std::vector<sim::Machine*> clients = {};  // Faults cut these off, as they do the clients of S3.
+  TransactionClients transaction_clients = {};  // The parts `cycle` and `appends` have these.
+  // For a script that brings its own clients. Nothing is drawn, and no client of S3 objects works.
+  std::optional<NodeConfig> own_cluster = {};
 
   bool changes_members() const { return operations && operations->changes_membership; }
 };
@@ -84,5 +88,22 @@ struct WorkloadDemands {
   // Otherwise the workload ends, and is checked, before an operator gives up any write.
   bool outlasts_loss = false;
 };
+
+struct DrawnCluster {
+  NodeConfig config;
+  bool is_spread = false;  // Its groups are placed before the clients start.
+};
+
+// It also settles what `options` leave to the seed: placement, and whether there is an operator.
+DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchHook hook);
+
+// Draws other settings for one start of one node. `options.adjust` keeps the last word.
+void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, NodeConfig& config);
+
+// Draws the version of the peer protocol with which the node at this position starts again.
+std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node);
+
+FaultPlan draw_storm_plan(sim::Choices& choices, const StormOptions& options,
+                          const NodeConfig& config, std::size_t nodes);
 
 }  // namespace keelson::scenarios

@@ -78,9 +78,8 @@ void add_second_voters(Node& node, Deadline deadline) {
   for (const GroupId group : raft.groups()) {
     const raft::Configuration present = raft.core(group).configuration();
     if (present.voters_count() > 1 || node.state().damage().is_corrupt(group)) continue;
-    raft::ConfigurationChange change = raft::Promote{id};
-    if (present.find(id) == nullptr) change = raft::AddLearner{id, member.address, {}};
-    (void)raft.change_configuration(group, change, present.index, deadline);
+    if (const auto step = step_to_role(present, id, MemberRole::voter, member.address))
+      (void)raft.change_configuration(group, *step, present.index, deadline);
   }
 }
 

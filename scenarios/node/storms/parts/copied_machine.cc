@@ -35,8 +35,8 @@ class RoutedNetwork : public Network {
 
 class CopiedMachine : public ImageEpisode {
  public:
-  CopiedMachine(Storm& storm, StormDraft& draft)
-      : ImageEpisode(storm, draft, "rehearser"),
+  explicit CopiedMachine(StormDraft& draft)
+      : ImageEpisode(draft, "rehearser"),
         // Peers that have lost their marks, or have none, cannot tell a copy from its original.
         names_originals_(chance_.chance(400'000) && !draft.has("mixed_versions") &&
                          !draft.has("wiped_machine") && !draft.has("member_changes")) {
@@ -46,7 +46,8 @@ class CopiedMachine : public ImageEpisode {
   }
 
   void play() override {
-    if (!wait_up_to(2 * timeout_) || !await_running(originals_)) return;
+    sleep_up_to(2 * timeout_);
+    if (!await_running(originals_)) return;
     std::vector<Age> ages;
     for (std::size_t core = 0; core < copies_.size(); ++core) {
       ages.push_back(age_of(originals_[core]));
@@ -56,22 +57,22 @@ class CopiedMachine : public ImageEpisode {
       return recovered_cores_ == copies_.size() &&
              (!names_originals_ || have_peers_seen_more(originals_, ages));
     };
-    if (await(is_ready)) meet_cluster();
+    if (holds_soon(is_ready)) meet_cluster();
     for (sim::Machine* const copy : copies_) copy->kill();
   }
 
  private:
   void meet_cluster() {
-    context_.report.reached("copy: a copy of a machine was recovered");
+    reached("copy: a copy of a machine was recovered");
     reaches_originals_ = true;
     // A copy that starts again does not know that it has served.
     if (chance_.chance(500'000)) {
       for (sim::Machine* const copy : copies_) copy->kill();
       for (sim::Machine* const copy : copies_) copy->restart();
     }
-    if (!wait_up_to(timeout_)) return;
-    strike(FaultKind::kill, originals_[0], timeout_);
-    if (!context_.run_for(2 * timeout_)) return;
+    sleep_up_to(timeout_);
+    strike(FaultKind::kill, {originals_[0] + 1}, timeout_);
+    sleep(2 * timeout_);
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {
       Node* const node = cluster_.node(number);
       if (node == nullptr || node->recovery().epochs().known().empty()) continue;
@@ -134,7 +135,7 @@ class CopiedMachine : public ImageEpisode {
                       "a copy with only new addresses has dialled its original at " + asked);
       }
       if (!reaches_originals_) break;
-      context_.report.reached("copy: a recovered copy dialled its original");
+      reached("copy: a recovered copy dialled its original");
       const NodeId id = node_on_core(NodeId(first), core.value_or(0));
       return Cluster::address(cluster_.number_of(id), kRaftPort);
     }

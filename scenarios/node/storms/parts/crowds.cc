@@ -1,3 +1,13 @@
+// The parts in which clients use up the memory or the connections of a node.
+#include <fmt/format.h>
+
+#include "core/http/http_server.h"
+#include "scenarios/node/clients/exchange.h"
+#include "scenarios/node/storms/parts/adders.h"
+#include "sim/network/sim_network.h"
+
+namespace keelson::scenarios {
+
 // Crowds of clients upload, list and download at the same moment, at nodes whose limits are so
 // small that little data is large. Some clients hang up, also while they wait for memory. Some send
 // or read slowly but steadily.
@@ -5,22 +15,14 @@
 // The first crowd meets the faults, and must only get no wrong bytes. The second one meets the
 // healed cluster, with whatever the first has left of its budgets. All of its clients that stay
 // must get the right answers, the fast ones soon. TurnCheck bounds the work of each turn.
-#include <fmt/format.h>
-
-#include "scenarios/node/clients/endpoint.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
-#include "sim/network/sim_network.h"
-
-namespace keelson::scenarios {
-
 namespace {
 
 class Crowds : public DrawnEpisode {
  public:
-  Crowds(Storm& storm, StormDraft& draft)
-      : DrawnEpisode(storm, draft, "crowd"), slow_clients_(context_.world.add_machine("slow")) {}
+  explicit Crowds(StormDraft& draft)
+      : DrawnEpisode(draft, "crowd"), slow_clients_(context_.world.add_machine("slow")) {}
 
-  void play() override { start(); }
+  void play() override { send_all(); }
   void after_healing() override {
     end_process(client_);
     end_process(slow_clients_);
@@ -28,21 +30,18 @@ class Crowds : public DrawnEpisode {
 
   void at_rest() override {
     // Elections that were under way may still end.
-    if (!context_.run_for(4 * storm_.config().election_timeout)) return;
+    sleep(4 * storm_.config().election_timeout);
     const std::size_t reigns = storm_.claim().reigns().size();
     calm_lives_ = lives();
-    start();
+    send_all();
     const auto is_over = [this] {
       return !is_calm() || (!client_.is_running() && !slow_clients_.is_running());
     };
-    if (!context_.demand("crowds", "the clients were not served", std::chrono::seconds(15),
-                         is_over))
-      return;
+    await("crowds", "the clients were not served", std::chrono::seconds(15), is_over);
     if (!is_calm()) return after_healing();
     // With several groups, nodes hand leadership over to balance it.
-    if (storm_.group_count() == 1 && storm_.claim().reigns().size() != reigns) {
-      return context_.fail("crowds", "the leader changed without a fault");
-    }
+    require(storm_.group_count() > 1 || storm_.claim().reigns().size() == reigns, "crowds",
+            "the leader changed without a fault");
     note_waits();
   }
 
@@ -55,7 +54,7 @@ class Crowds : public DrawnEpisode {
   static constexpr Duration kSlowPause = std::chrono::milliseconds(100);
   static constexpr Duration kFastTimeMax = std::chrono::milliseconds(1500);
 
-  void start() {
+  void send_all() {
     for (const sim::Machine* const node : cluster_.machines()) {
       context_.world.network().set_conditions(*node, slow_clients_, {.window_bytes = 8 << 10});
     }
@@ -80,7 +79,7 @@ class Crowds : public DrawnEpisode {
   }
 
   void send_crowds(Env& env) {
-    ask(env, {.method = "PUT", .target = "/crowds"}, 200);
+    fetch(env, {.method = "PUT", .target = "/crowds"}, 200);
     while (!have_slow_ones_begun_) env.scheduler.sleep_for(kSlowPause);
     for (const auto step : {&Crowds::upload, &Crowds::list, &Crowds::download}) {
       TaskGroup crowd(env.scheduler);
@@ -92,7 +91,7 @@ class Crowds : public DrawnEpisode {
     TaskGroup burst(env.scheduler);
     for (std::size_t i = 0; i < kBurst; ++i) {
       burst.spawn("client", [this, &env, i] {
-        ask(env, {.method = "PUT", .target = fmt::format("/slow/burst-{}", i)}, 200);
+        fetch(env, {.method = "PUT", .target = fmt::format("/slow/burst-{}", i)}, 200);
       });
     }
     (void)burst.join(Deadline::never());
@@ -107,8 +106,8 @@ class Crowds : public DrawnEpisode {
     const HttpRequest document{.method = "POST",
                                .headers = {{"X-Amz-Target", "DynamoDB_20120810.ListTables"}},
                                .body = "{" + Bytes(kSlowBytes, ' ') + "}"};
-    ask(env, {.method = "PUT", .target = "/slow"}, 200);
-    ask(env, upload, 200);
+    fetch(env, {.method = "PUT", .target = "/slow"}, 200);
+    fetch(env, upload, 200);
     const HttpRequest& request =
         *pick<const HttpRequest*>(chance_, {&upload, &download, &document});
     const Endpoint node = draw_endpoint(&request == &document ? kDynamodbPort : kS3Port);
@@ -127,44 +126,44 @@ class Crowds : public DrawnEpisode {
     have_slow_ones_begun_ = true;
     call(env, node, request, 200);
     (void)slow.join(Deadline::never());
-    if (ask(env, download, 200).value_or(film) != film)
+    if (fetch(env, download, 200).value_or(film) != film)
       context_.fail("crowds", "a slow upload differs");
   }
 
   void upload(Env& env, std::size_t client) {
-    ask(env, {.method = "PUT", .target = large_object(client), .body = large_body(client)}, 200);
+    fetch(env, {.method = "PUT", .target = large_object(client), .body = large_body(client)}, 200);
     for (std::size_t folder = 0; folder < kFoldersOfClient; ++folder) {
-      ask(env, {.method = "PUT", .target = fmt::format("/crowds/{}-{}/a", client, folder)}, 200);
+      fetch(env, {.method = "PUT", .target = fmt::format("/crowds/{}-{}/a", client, folder)}, 200);
     }
   }
 
   void list(Env& env, std::size_t client) {
     const Bytes page =
-        ask(env, {.method = "GET", .target = "/crowds?list-type=2&delimiter=/"}, 200).value_or("");
+        fetch(env, {.method = "GET", .target = "/crowds?list-type=2&delimiter=/"}, 200)
+            .value_or("");
     if (!is_calm()) return;
     if (page.find(fmt::format("<KeyCount>{}<", kClients * kFoldersOfClient)) == Bytes::npos) {
       context_.fail("crowds", "a listing has the wrong number of folders");
     }
-    if (client == 0) ask(env, {.method = "DELETE", .target = "/crowds"}, 409);
+    if (client == 0) fetch(env, {.method = "DELETE", .target = "/crowds"}, 409);
   }
 
   void download(Env& env, std::size_t client) {
-    const auto body = ask(env, {.method = "GET", .target = large_object(client)}, 200);
+    const auto body = fetch(env, {.method = "GET", .target = large_object(client)}, 200);
     if (body && *body != large_body(client)) {
       context_.fail("crowds", "a download differs from its upload");
     }
   }
 
   // Returns the body of the response, if that has this status.
-  std::optional<Bytes> ask(Env& env, const HttpRequest& request, int status) {
+  std::optional<Bytes> fetch(Env& env, const HttpRequest& request, int status) {
     const Endpoint node = draw_endpoint(kS3Port);
     if (request.target != "/crowds" && request.target != "/slow" && chance_.chance(200'000)) {
       const Duration patience = std::chrono::microseconds(chance_.choose(10'000));
       const Manners leaves{
           .kind = Manners::Kind::disconnect, .part_per_thousand = 950, .pause = patience};
-      (void)HttpClient(env.network, env.scheduler, node.address())
-          .call(node.signed_request(request), Deadline::in(env.clock, patience),
-                request.body.empty() ? Manners() : leaves);
+      send_request(env, node, request, Deadline::in(env.clock, patience),
+                   {request.body.empty() ? Manners() : leaves});
     }
     return call(env, node, request, status);
   }
@@ -174,11 +173,8 @@ class Crowds : public DrawnEpisode {
     const Deadline deadline = manners.kind == Manners::Kind::polite
                                   ? Deadline::in(env.clock, kFastTimeMax)
                                   : Deadline::never();
-    CallResult result = HttpClient(env.network, env.scheduler, node.address())
-                            .call(node.signed_request(request), deadline, manners);
-    if (result.end == CallResult::End::answered && result.response.status == status) {
-      return std::move(result.response.body);
-    }
+    Exchange result = send_request(env, node, request, deadline, {manners});
+    if (result.status == status) return std::move(result.response.body);
     if (is_calm()) {
       context_.fail("crowds", "status",
                     fmt::format("{} {} got {}, not {}: {}{}", request.method, request.target,
@@ -192,10 +188,10 @@ class Crowds : public DrawnEpisode {
     if (node == nullptr) return;
     const std::string metrics = node->metrics().render();
     if (metrics.find("\nkeelson_http_memory_waits_total 0") == std::string::npos) {
-      context_.report.reached("crowds: a request waited for memory");
+      reached("crowds: a request waited for memory");
     }
     if (metrics.find("\nkeelson_http_spooled_bytes_total 0") == std::string::npos) {
-      context_.report.reached("crowds: bytes waited on the disk");
+      reached("crowds: bytes waited on the disk");
     }
   }
 
@@ -220,6 +216,78 @@ void add_crowds(StormDraft& draft) {
     config.snapshot_chunk_bytes = production.snapshot_chunk_bytes;
   });
   draft.add_episode<Crowds>();
+}
+
+// Idle clients use up the connections of a listener. Its probes must still be answered.
+
+namespace {
+
+constexpr std::size_t kListenerLimit = 64;
+
+class FullListener : public DrawnEpisode {
+ public:
+  explicit FullListener(StormDraft& draft) : DrawnEpisode(draft, "idlers") {}
+
+  // The storm's own probes get the spare connections.
+  void play() override {
+    const std::size_t node = 1 + storm_.latest_leader().value_or(0);
+    client_.start([this, node](Env& env) {
+      const auto idle = connect(env, node, kListenerLimit);
+      env.scheduler.sleep_for(std::chrono::seconds(1));
+    });
+  }
+  void after_healing() override { end_process(client_); }
+
+  // Now the spare connections are taken, too. A slow probe may rightly lose its own, so those end.
+  void at_rest() override {
+    storm_.probes().stop();
+    const std::size_t node = 1 + storm_.core()[chance_.choose(storm_.core().size())];
+    if (cluster_.node(node) == nullptr) return;
+    client_.start([this, node, before = lives()](Env& env) {
+      const auto idle =
+          connect(env, node, kListenerLimit + 2 * api::HttpServerOptions().spare_connections);
+      env.scheduler.sleep_for(std::chrono::milliseconds(10));
+      const ProbeCall call{.node = fmt::format("n{}", node),
+                           .listener = listener_.name,
+                           .target = {leader_target(listener_.name)}};
+      const Exchange result = send_request(
+          env, {context_.world, node, listener_.port, Endpoint::Access::direct},
+          {.target = call.target.target}, Deadline::in(env.clock, std::chrono::seconds(3)));
+      if (lives() == before) check(call, result);
+    });
+    holds_by(sim::TrueTime::end(), [this] { return !client_.is_running(); });
+  }
+
+ private:
+  std::vector<std::unique_ptr<Connection>> connect(Env& env, std::size_t node, std::size_t count) {
+    std::vector<std::unique_ptr<Connection>> connections;
+    const Deadline deadline = Deadline::in(env.clock, std::chrono::seconds(1));
+    for (; count > 0; --count) {
+      auto connection = env.network.connect(Cluster::address(node, listener_.port), deadline);
+      if (connection) connections.push_back(*std::move(connection));
+    }
+    return connections;
+  }
+
+  void check(const ProbeCall& call, const CallResult& result) {
+    reached("probe: it met a full listener");
+    if (const auto violation = judge_probe_answer(call, result)) {
+      context_.fail("probe protocol", violation->kind, violation->message);
+    } else if (result.end != CallResult::End::answered) {
+      context_.fail(
+          "probe protocol", "full listener",
+          fmt::format("{} answered no probe beside idle clients: {}", call.node, result.why));
+    }
+  }
+
+  const Listener& listener_ = http_listeners()[chance_.choose(http_listeners().size())];
+};
+
+}  // namespace
+
+void add_full_listener(StormDraft& draft) {
+  draft.configure([](NodeConfig& config) { config.connections_max = kListenerLimit; });
+  draft.add_episode<FullListener>();
 }
 
 }  // namespace keelson::scenarios

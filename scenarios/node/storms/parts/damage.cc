@@ -14,7 +14,7 @@
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/copy_census.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -38,17 +38,17 @@ CopyCensus::Options census_options(const Storm& storm, const StormDraft& draft) 
 
 class Damage : public DrawnEpisode {
  public:
-  Damage(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "damage"), draft_(draft) {
+  explicit Damage(StormDraft& draft) : DrawnEpisode(draft, "damage"), draft_(draft) {
     if (draft.has("damaged_values")) structures_.push_back(Structure::value);
     if (draft.has("damaged_pages")) structures_.push_back(Structure::page);
     if (draft.has("damaged_logs")) structures_.push_back(Structure::log);
     if (draft.has("damaged_files")) structures_.push_back(Structure::other);
-    storm.keep_all_nodes();
+    storm_.keep_all_nodes();
     vault_.accept_losses = [this] { operator_.accept_losses(); };
-    storm.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false},
-                            vault_),
-              {"damage", "a healthy cluster did not fill the vault", "the vault was not read",
-               seconds(200)});
+    storm_.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false},
+                             vault_),
+               {"damage", "a healthy cluster did not fill the vault", "the vault was not read",
+                seconds(200)});
   }
 
   void before_faults() override { watch_copies(); }
@@ -65,7 +65,7 @@ class Damage : public DrawnEpisode {
     }
     if (draft_.has("wiped_machine") || chance_.chance(100'000)) wipe_machine();
     for (auto waves = 1 + chance_.choose(3); waves > 0; --waves) {
-      if (!wait_up_to(milliseconds(700))) return;
+      sleep_up_to(milliseconds(700));
       strike_wave();
     }
     storm_.rage_on(milliseconds(700));
@@ -75,7 +75,7 @@ class Damage : public DrawnEpisode {
     if (absent_ && census_.has_all_without(*absent_)) demand_service_without(*absent_);
     // A cache may hide damage.
     for (const auto& [node, process] : struck_processes_) {
-      if (cluster_.machine(node + 1).incarnation() == process) restart(node);
+      if (cluster_.machine(node + 1).incarnation() == process) restart(node + 1);
     }
     await_repairs();
     is_repaired_ = true;
@@ -86,8 +86,7 @@ class Damage : public DrawnEpisode {
     is_at_rest_ = true;
     for (const Bytes& key : vault_.missing) {
       if (operator_.has_listed({key, key + '\0'})) continue;
-      return context_.fail("damage", "a silent loss",
-                           "a record is gone, and no recovery has listed it");
+      fail("damage", "a silent loss", "a record is gone, and no recovery has listed it");
     }
     check_backup();
   }
@@ -100,13 +99,14 @@ class Damage : public DrawnEpisode {
 
   std::function<void()> take_down(std::size_t node, const std::string& until) {
     const auto kind = pick<FaultKind>(chance_, {FaultKind::kill, FaultKind::crash});
-    return storm_.nemesis().strike_until({.kind = kind, .targets = {node}}, until);
+    return strike_until(kind, {node + 1}, until);
   }
 
   void wipe_machine() {
     const std::size_t machine = chance_.choose(storm_.config().peers.size());
     const DamageCost all{DamageCost::kPromises};
-    if (!wait_up_to(milliseconds(300)) || !census_.can_afford(machine, all)) return;
+    sleep_up_to(milliseconds(300));
+    if (!census_.can_afford(machine, all)) return;
     note(machine, all);
     for (const std::size_t node : with_siblings(machine)) storm_.nemesis().lose_disk(node);
   }
@@ -120,7 +120,7 @@ class Damage : public DrawnEpisode {
     for (std::size_t turn = 1; do_all_fail && turn <= cluster_.first_nodes(); ++turn) {
       const std::size_t node = machine_of_node(leader + turn);
       if (chance_.chance(400'000)) operator_.compact(node);
-      if (!wait_up_to(milliseconds(node == leader ? 500 : 60))) return;
+      sleep_up_to(milliseconds(node == leader ? 500 : 60));
       starts.push_back(take_down(node, "while its disk is damaged"));
     }
     const std::size_t first = leader + chance_.rarely(500'000, cluster_.size());
@@ -161,8 +161,7 @@ class Damage : public DrawnEpisode {
     if (!census_.can_afford(machine_of_node(node), injury.cost) || !injury.inflict(disk_of(node)))
       return false;
     note(node, injury.cost);
-    if (!cluster_.machine(node + 1).is_running())
-      context_.report.reached("damage: it struck a node that was down");
+    if (!cluster_.machine(node + 1).is_running()) reached("damage: it struck a node that was down");
     if (structure == Structure::value) return true;  // No node may end because of a value.
     storm_.excuse_ends_of(node);
     struck_processes_[node] = cluster_.machine(node + 1).incarnation();
@@ -239,7 +238,7 @@ class Damage : public DrawnEpisode {
       return context_.report.add_to_failure(
           fmt::format("; n{} is down, but the others have a good copy of every entry", absent + 1));
     }
-    context_.report.reached("damage: a majority with all data served");
+    reached("damage: a majority with all data served");
     storm_.healed_core().set_nodes(all);
     start();
   }
@@ -247,11 +246,12 @@ class Damage : public DrawnEpisode {
   // All must be well for two passes of the scrub. Only a damaged state may need a recovery.
   void await_repairs() {
     const sim::TrueTime limit = now() + seconds(20);
-    for (int calm = 0; calm < 4 && context_.run_for(milliseconds(300));) {
+    for (int calm = 0; calm < 4;) {
+      sleep(milliseconds(300));
       const auto trouble = operator_.find_trouble();
       calm = trouble ? 0 : calm + 1;
       if (!trouble) continue;
-      if (now() > limit) return context_.fail("damage", trouble->kind, trouble->message);
+      if (now() > limit) fail("damage", trouble->kind, trouble->message);
       replace_hopeless_disks();
       if (harms_states(draft_)) operator_.follow_advice();
     }
@@ -263,7 +263,7 @@ class Damage : public DrawnEpisode {
     if (is_at_rest_) return;
     const std::optional<std::uint64_t> move = find_move_beside_gaps();
     if (move && move == before) {
-      context_.report.reached("damage: a move waited until gaps were accepted");
+      reached("damage: a move waited until gaps were accepted");
       vault_.were_gaps_accepted = true;
       vault_.is_damaged = false;  // Readers may pass what is lost from now on.
       operator_.accept_losses();
@@ -296,14 +296,14 @@ class Damage : public DrawnEpisode {
   void check_backup() {
     HttpResponse response;
     for (std::size_t attempt = 0; attempt < 20 && response.status != 200; ++attempt) {
-      if (!context_.run_for(milliseconds(100))) return;
-      response = ask_as_operator(1 + storm_.core()[attempt % storm_.core().size()],
-                                 {.target = "/admin/api/v1/cluster/backup"});
+      sleep(milliseconds(100));
+      response = ask_admin(1 + storm_.core()[attempt % storm_.core().size()],
+                           {.target = "/admin/api/v1/cluster/backup"});
     }
     admin::backup::Reader reader(nullptr);
     if (!reader.put(response.body) || !reader.finish()) {
-      return context_.fail("damage", "no backup",
-                           fmt::format("a backup got {} {:.200}", response.status, response.body));
+      fail("damage", "no backup",
+           fmt::format("a backup got {} {:.200}", response.status, response.body));
     }
     for (const auto& [name, body] : vault_.objects) {
       const std::size_t chunk = storm_.config().s3_chunk_bytes;

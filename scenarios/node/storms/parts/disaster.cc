@@ -5,23 +5,71 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 
 #include "admin/backup/restore.h"
 #include "core/base/number.h"
+#include "core/kv/command.h"
+#include "core/kv/shard_map.h"
+#include "core/raft/messages.h"
 #include "scenarios/node/clients/json_text.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
-#include "scenarios/node/storms/parts/log_watch.h"
-#include "scenarios/node/workloads/spread_groups.h"
+#include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/storms/parts/adders.h"
+#include "scenarios/node/workloads/operator_calls.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
+// LogWatch: follows the voters of each group and the shard map through the entries that nodes
+// apply.
+class LogWatch : public ApplyObserver {
+ public:
+  // Each group begins with the voters `config.peers`.
+  explicit LogWatch(const NodeConfig& config) {
+    for (GroupId group(0); group.value < config.group_count; group = group.next()) {
+      for (const auto& [id, address] : config.peers) groups_[group].members[id] = {};
+    }
+  }
+
+  // These two are current until a recovery or a restore.
+  const std::map<GroupId, raft::Configuration>& groups() const { return groups_; }
+  const kv::ShardMap& shards() const { return shards_; }
+  // Returns the last index that any node has applied, for each group.
+  const std::map<GroupId, raft::LogIndex>& applied() const { return seen_; }
+  kv::Timestamp latest_stamp() const { return latest_stamp_; }
+
+ private:
+  void on_applied(const sim::Machine&, GroupId group, const raft::Entry& entry) override {
+    if (entry.index <= seen_[group]) return;
+    seen_[group] = entry.index;
+    if (raft::is_configuration(entry.kind)) {
+      const auto configuration = raft::decode_configuration(entry.data);
+      CHECK(configuration.has_value());
+      groups_[group] = *configuration;
+    }
+    if (entry.kind != raft::EntryKind::command) return;
+    const auto stamped = kv::decode_command(entry.data);
+    if (!stamped) return;
+    latest_stamp_ = std::max(latest_stamp_, stamped->stamp.at);
+    const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
+    if (change != nullptr && change->version == shards_.version())
+      (void)shards_.apply(change->change);
+  }
+
+  void on_installed(const sim::Machine&, GroupId, const raft::StateLabel&) override {}
+  void on_state(const sim::Machine&, GroupId, raft::LogIndex, std::uint64_t) override {}
+
+  std::map<GroupId, raft::Configuration> groups_;
+  kv::ShardMap shards_;
+  kv::Timestamp latest_stamp_;
+  std::map<GroupId, raft::LogIndex> seen_;
+};
+
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr const char* kRecoveryRoute = "/admin/api/v1/recovery";
 constexpr Duration kOperatorBound = seconds(20);
 
 // Returns 4 for "g4", "n4" and "n4.1".
@@ -31,23 +79,22 @@ std::size_t number_in(std::string_view name) {
 
 class Disaster : public DrawnEpisode {
  public:
-  Disaster(Storm& storm, StormDraft& draft);
+  explicit Disaster(StormDraft& draft);
 
   Turn turn() const override { return Turn::last; }
   void play() override;
   void after_healing() override;
 
  private:
-  // These run the world, and return false if the run has failed.
-  bool await_copies();
-  bool lose_and_recover();
-  bool recover();
-  bool back_up_and_restore();
-  bool restore(const Bytes& backup);
+  void await_copies();
+  void lose_and_recover();
+  void recover_lost_groups();
+  void back_up_and_restore();
+  void restore(const Bytes& backup);
 
   void lose_machines(std::size_t count);
   // Returns a backup, after which clients go on. A partial one follows a loss of two machines.
-  std::optional<Bytes> back_up(bool is_partial);
+  Bytes back_up(bool is_partial);
   void give_up(GroupId group, bool has_replica);
   bool await_repair(sim::TrueTime limit);
   void look_at_repair();
@@ -56,7 +103,6 @@ class Disaster : public DrawnEpisode {
   std::size_t any_survivor();
   std::vector<sim::Machine*> nodes_of(std::size_t machine);
 
-  const StormDraft& draft_;
   DataLoss& loss_;
   LogWatch logs_{storm_.config()};
   const std::size_t founders_ = storm_.config().peers.size();  // Only these machines are lost.
@@ -70,30 +116,32 @@ class Disaster : public DrawnEpisode {
   kv::ShardMap shards_before_;
 };
 
-Disaster::Disaster(Storm& storm, StormDraft& draft)
-    : DrawnEpisode(storm, draft, "rescuer"), draft_(draft), loss_(draft.loss) {
-  storm.add_observer(logs_);
-  storm.keep_all_nodes();
+Disaster::Disaster(StormDraft& draft) : DrawnEpisode(draft, "rescuer"), loss_(draft.loss) {
+  storm_.add_observer(logs_);
+  storm_.keep_all_nodes();
   draft.flags.emplace_back([this](NodeConfig& config) { config.cluster_id = cluster_id_; });
 }
 
 void Disaster::play() {
   constexpr Duration kFaultSpan = milliseconds(1200);
-  if (!context_.run_for(kFaultSpan) || !storm_.calm_down() || !storm_.prepare_for_loss()) return;
+  sleep(kFaultSpan);
+  calm_down();
+  (void)storm_.prepare_for_loss();
+  unwind_if_failed();
   if (!chance_.chance(400'000)) {
     // The oracles know more about a loss without moves. One that goes on only makes them lenient.
     pause_moves(true);
-    (void)context_.run_until([this] { return !logs_.shards().move(); }, now() + seconds(2));
+    holds_by(now() + seconds(2), [this] { return !logs_.shards().move(); });
   }
-  if (!(draft_.has("recovery") ? lose_and_recover() : back_up_and_restore())) return;
+  has("recovery") ? lose_and_recover() : back_up_and_restore();
   pause_moves(false);
   storm_.rage_on(kFaultSpan);
   (void)await_repair(now() + kFaultSpan);
 }
 
 void Disaster::after_healing() {
-  if (await_repair(now() + kOperatorBound)) return;
-  context_.fail("unfinished", "the repair after a loss did not end");
+  require(await_repair(now() + kOperatorBound), "unfinished",
+          "the repair after a loss did not end");
 }
 
 void Disaster::pause_moves(bool is_paused) {
@@ -117,7 +165,7 @@ std::size_t Disaster::any_survivor() {
 
 // Waits until the open transactions have ended, and then until each voter has applied all that any
 // node had. A node that claimed this too early would only make the oracles stricter.
-bool Disaster::await_copies() {
+void Disaster::await_copies() {
   copied_until_ = now();
   shards_before_ = logs_.shards();
   const auto all_voters = [this](const std::function<bool(Node&, GroupId)>& holds) {
@@ -131,10 +179,10 @@ bool Disaster::await_copies() {
   };
   const auto demand = [&](const std::function<bool(Node&, GroupId)>& holds) {
     const sim::TrueTime limit = now() + kOperatorBound;
-    while (!all_voters(holds) && context_.run_for(milliseconds(5))) {
-      if (now() > limit) context_.fail("liveness", "a voter did not catch up");
+    while (!all_voters(holds)) {
+      sleep(milliseconds(5));
+      require(now() <= limit, "liveness", "a voter did not catch up");
     }
-    return !context_.report.failed();
   };
   const kv::Timestamp stamp = logs_.latest_stamp();
   const auto has_applied = [](std::map<GroupId, raft::LogIndex> applied) {
@@ -146,9 +194,10 @@ bool Disaster::await_copies() {
     return std::ranges::none_of(node.state().memory(group).locks.locks(),
                                 [&](const kv::Lock& lock) { return lock.prepared_at <= stamp; });
   };
-  if (!demand(has_applied(logs_.applied())) || !demand(has_no_old_lock)) return false;
+  demand(has_applied(logs_.applied()));
+  demand(has_no_old_lock);
   groups_before_ = logs_.groups();
-  return demand(has_applied(logs_.applied()));
+  demand(has_applied(logs_.applied()));
 }
 
 // The loss aims at the voters of one group. The next of them mostly misses the last writes, so that
@@ -167,7 +216,7 @@ void Disaster::lose_machines(std::size_t count) {
   std::vector<sim::Machine*> laggard;
   if (chance_.choose(6) > 0) laggard = nodes_of(machines.empty() ? any_survivor() : machines[0]);
   for (sim::Machine* const node : laggard) node->kill();
-  context_.run_for(milliseconds(600 + chance_.choose(600)));
+  sleep(milliseconds(600 + chance_.choose(600)));
   context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
   loss_.strike(now());
   for (const std::size_t machine : lost_) {
@@ -175,7 +224,7 @@ void Disaster::lose_machines(std::size_t count) {
     for (sim::Machine* const node : nodes_of(machine)) node->kill();
   }
   for (sim::Machine* const node : laggard) node->restart();
-  context_.run_for(milliseconds(100 + chance_.choose(400)));
+  sleep(milliseconds(100 + chance_.choose(400)));
 }
 
 bool Disaster::has_surviving_voter(GroupId group) const {
@@ -189,10 +238,10 @@ bool Disaster::has_surviving_voter(GroupId group) const {
 // A move may have taken old rows into the entries that are lost.
 void Disaster::give_up(GroupId group, bool has_replica) {
   if (shards_before_.move() || shards_before_ != logs_.shards()) {
-    context_.report.reached("all protocols: a group was lost during a move");
+    reached("all protocols: a group was lost during a move");
     return loss_.give_up({}, {});
   }
-  if (!has_replica) context_.report.reached("all protocols: a group began empty");
+  if (!has_replica) reached("all protocols: a group began empty");
   for (const auto& [owner, keys] : shards_before_.parts_of({})) {
     if (owner == group) loss_.give_up(keys, has_replica ? copied_until_ : sim::TrueTime());
   }
@@ -202,62 +251,52 @@ void Disaster::give_up(GroupId group, bool has_replica) {
 
 // Loses two or three machines, and recovers the groups that this costs their majority. Then the
 // machines return, with their disks or without.
-bool Disaster::lose_and_recover() {
-  if (!await_copies()) return false;
+void Disaster::lose_and_recover() {
+  await_copies();
   lose_machines(2 + (founders_ == 5 ? chance_.choose(2) : 0));
-  if (!recover()) return false;
+  recover_lost_groups();
   loss_.note_recovery(now());
-  context_.run_for(milliseconds(chance_.choose(400)));
+  sleep(milliseconds(chance_.choose(400)));
   const bool are_wiped = chance_.choose(3) == 2;
-  if (are_wiped) context_.report.reached("all protocols: lost machines returned empty");
+  if (are_wiped) reached("all protocols: lost machines returned empty");
   for (const std::size_t machine : std::exchange(lost_, {})) {
     for (sim::Machine* const node : nodes_of(machine)) {
       if (are_wiped) node->disk().wipe();
       node->restart();
     }
   }
-  return !context_.report.failed();
 }
 
-bool Disaster::recover() {
-  std::vector<std::string> machines;
-  for (const std::size_t machine : lost_) machines.push_back(to_string(NodeId(machine)));
+void Disaster::recover_lost_groups() {
   const sim::TrueTime limit = now() + kOperatorBound;
   HttpResponse answer;
-  for (; now() < limit; context_.run_for(milliseconds(100))) {
-    answer = ask_as_operator(any_survivor(), {.target = kRecoveryRoute});
-    if (context_.report.failed()) return false;
+  for (; now() < limit; sleep(milliseconds(100))) {
+    answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
     const JsonText survey(answer.body);
     const auto is_lost = [&](const std::string& node) {
       return lost_.contains(number_in(survey.text(node)));
     };
     if (answer.status != 200 || !std::ranges::all_of(survey.elements("/silent"), is_lost)) continue;
-    std::vector<std::string> groups;
+    std::vector<GroupId> groups;
     for (const std::string& lost : survey.elements("/lost")) {
-      groups.push_back(survey.text(lost + "/id"));
-      const GroupId group(number_in(groups.back()));
-      give_up(group, has_surviving_voter(group));
+      groups.emplace_back(number_in(survey.text(lost + "/id")));
+      give_up(groups.back(), has_surviving_voter(groups.back()));
     }
-    if (groups.empty()) return true;
+    if (groups.empty()) return;
     needs_repair_ = true;
-    answer = ask_as_operator(
-        any_survivor(), {"POST",
-                         kRecoveryRoute,
-                         {},
-                         fmt::format(R"({{"accept_data_loss":{},"lost":{}}})", groups, machines)});
+    answer = recover(any_survivor(), groups, lost_);
     if (answer.status != 200) continue;
-    context_.report.reached(groups.size() < logs_.groups().size()
-                                ? "all protocols: some groups were recovered"
-                                : "all protocols: all groups were recovered");
-    return true;
+    return reached(groups.size() < logs_.groups().size()
+                       ? "all protocols: some groups were recovered"
+                       : "all protocols: all groups were recovered");
   }
-  context_.fail("liveness", "recovery", "the recovery did not succeed: " + answer.body);
-  return false;
+  fail("liveness", "recovery", "the recovery did not succeed: " + answer.body);
 }
 
 bool Disaster::await_repair(sim::TrueTime limit) {
   while (loss_.phase() == DataLoss::Phase::recovered) {
-    if (now() >= limit || !context_.run_for(milliseconds(200))) return false;
+    if (now() >= limit) return false;
+    sleep(milliseconds(200));
     look_at_repair();
   }
   return true;
@@ -265,7 +304,7 @@ bool Disaster::await_repair(sim::TrueTime limit) {
 
 void Disaster::look_at_repair() {
   if (needs_repair_) {
-    const HttpResponse answer = ask_as_operator(any_survivor(), {.target = kRecoveryRoute});
+    const HttpResponse answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
     if (answer.status != 200) return;
     if (JsonText(answer.body).text("/repair/state") != "done") return;
   }
@@ -274,24 +313,23 @@ void Disaster::look_at_repair() {
 
 // --- restore ---
 
-bool Disaster::back_up_and_restore() {
-  const auto backup = back_up(draft_.has("partial_restore"));
-  if (!backup) return false;
+void Disaster::back_up_and_restore() {
+  const Bytes backup = back_up(has("partial_restore"));
   pause_moves(true);
   cluster_id_ = "restored";
-  const auto end_outage =
-      storm_.nemesis().strike_until({.kind = FaultKind::crash_all, .targets = {}}, "for a restore");
+  const auto end_outage = strike_until(FaultKind::crash_all, {}, "for a restore");
   storm_.end_epoch();
-  if (!restore(*backup)) return false;
+  restore(backup);
   cluster_.start();
   if (storm_.options().probes) storm_.probes().start();
   end_outage();
-  return !storm_.options().places_groups || turn_placement_on(context_, cluster_);
+  if (storm_.options().places_groups) (void)turn_placement_on(context_, cluster_);
+  unwind_if_failed();
 }
 
-std::optional<Bytes> Disaster::back_up(bool is_partial) {
+Bytes Disaster::back_up(bool is_partial) {
   if (is_partial) {
-    if (!await_copies()) return std::nullopt;
+    await_copies();
     lose_machines(2);
   }
   const HttpRequest request{
@@ -299,18 +337,16 @@ std::optional<Bytes> Disaster::back_up(bool is_partial) {
   const sim::TrueTime limit = now() + kOperatorBound;
   HttpResponse answer;
   while (answer.status != 200) {
-    if (now() > limit) {
-      context_.fail("liveness", "backup", "no backup was taken: " + answer.body);
-    }
-    if (!context_.run_for(milliseconds(100))) return std::nullopt;
+    require(now() <= limit, "liveness", "backup", "no backup was taken: " + answer.body);
+    sleep(milliseconds(100));
     if (!is_partial) copied_until_ = now();
-    answer = ask_as_operator(any_survivor(), request);
+    answer = ask_admin(any_survivor(), request);
   }
-  context_.run_for(milliseconds(chance_.choose(300)));
+  sleep(milliseconds(chance_.choose(300)));
   return answer.body;
 }
 
-bool Disaster::restore(const Bytes& backup) {
+void Disaster::restore(const Bytes& backup) {
   const bool with_placement = storm_.options().places_groups;
   if (lost_.empty()) loss_.strike(now());
   lost_.clear();
@@ -327,20 +363,18 @@ bool Disaster::restore(const Bytes& backup) {
       const auto taken = work.put(backup);
       summary = taken ? work.finish() : taken.error();
     });
-    const bool has_ended = context_.demand("restore", "a restore did not end", kOperatorBound,
-                                           [&] { return !machine.is_running(); });
+    await("restore", "a restore did not end", kOperatorBound,
+          [&] { return !machine.is_running(); });
     machine.kill();
-    if (has_ended && !*summary) context_.fail("restore", "refused", summary->error().message);
-    if (context_.report.failed()) return false;
+    if (!*summary) fail("restore", "refused", summary->error().message);
   }
   const std::vector<GroupId> absent = (*summary)->header.absent();
   for (const GroupId group : absent) give_up(group, /*has_replica=*/false);
   needs_repair_ = !absent.empty();
-  context_.report.reached(needs_repair_ ? "all protocols: a partial backup was restored"
-                                        : "all protocols: a whole backup was restored");
+  reached(needs_repair_ ? "all protocols: a partial backup was restored"
+                        : "all protocols: a whole backup was restored");
   loss_.give_up({}, copied_until_);
   loss_.note_recovery(now());
-  return true;
 }
 
 }  // namespace

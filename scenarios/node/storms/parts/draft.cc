@@ -6,26 +6,42 @@
 #include <algorithm>
 
 #include "scenarios/faults/fault_table.h"
+#include "scenarios/node/storms/script.h"
 #include "scenarios/stage/test_events.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
-PartsEvent count_parts(const std::vector<const StormPart*>& parts, Report& report) {
+void count_parts(const std::vector<const StormPart*>& parts, Report& report) {
   // A report keeps only a view of a count's name.
   static const auto counts = [] {
     std::map<std::string_view, std::string> all;
     for (const StormPart& part : storm_parts()) all[part.name] = concat({kCountOfPart, part.name});
     return all;
   }();
-  std::vector<std::string_view> names;
-  for (const StormPart* const part : parts) {
-    names.push_back(part->name);
-    report.count(counts.at(part->name));
-  }
+  for (const StormPart* const part : parts) report.count(counts.at(part->name));
+}
+
+PartsEvent list_of(const std::vector<const StormPart*>& parts) {
+  std::vector<std::string_view> names(parts.size());
+  std::ranges::transform(parts, names.begin(), &StormPart::name);
   return {fmt::to_string(fmt::join(names, ", "))};
 }
+
+class ScriptEpisode : public DrawnEpisode {
+ public:
+  ScriptEpisode(StormDraft& draft, const std::string& name, Turn turn,
+                void (*script)(ClusterScript&))
+      : DrawnEpisode(draft, name), turn_(turn), script_(script) {}
+
+  Turn turn() const override { return turn_; }
+  void play() override { script_(*this); }
+
+ private:
+  const Turn turn_;
+  void (*const script_)(ClusterScript&);
+};
 
 template <typename... Arguments>
 void append_call(std::function<void(Arguments...)>& calls, std::function<void(Arguments...)> next) {
@@ -55,7 +71,8 @@ StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWis
   if (options.shards) std::ranges::copy(shard_keys, std::back_inserter(options.shards->keys));
 }
 
-void StormDraft::run() {
+Storm& StormDraft::storm() {
+  if (made_storm) return *made_storm;
   made_storm = std::make_unique<Storm>(context, options);
   Storm& storm = *made_storm;
   // Workloads assume three nodes, and presets that leave the shape to Storm have those.
@@ -65,11 +82,24 @@ void StormDraft::run() {
     for (const auto& change : flags) change(config);
   });
   for (const auto& add : additions) add(storm);
-  const PartsEvent list = count_parts(parts, context.report);
-  if (access.nodes) context.world.trace().note(0, list);  // A crash has no message to add it to.
-  storm.run();
+  count_parts(parts, context.report);
+  // A crash has no message to add the list to.
+  if (access.nodes) context.world.trace().note(0, list_of(parts));
+  return storm;
+}
+
+void StormDraft::run(const std::function<void(ClusterScript&)>& script) {
+  if (script) {
+    ClusterScript verbs(*this, "script");
+    run_script([&] {
+      script(verbs);
+      verbs.finish();
+    });
+  } else {
+    storm().run();
+  }
   stop_machines(context.world);
-  if (!parts.empty()) context.report.add_to_failure(" (" + sentence_of(list) + ")");
+  if (!parts.empty()) context.report.add_to_failure(" (" + sentence_of(list_of(parts)) + ")");
 }
 
 bool StormDraft::has(std::string_view part) const {
@@ -91,6 +121,13 @@ void StormDraft::configure(std::function<void(NodeConfig&)> change) {
 
 void StormDraft::follow_logs(std::function<void(GroupId, const raft::Entry&)> on_applied) {
   append_call(options.on_applied, std::move(on_applied));
+}
+
+void StormDraft::add_script(const std::string& name, Episode::Turn turn,
+                            void (*script)(ClusterScript&)) {
+  additions.emplace_back([=, this](Storm& made) {
+    made.add(std::make_unique<ScriptEpisode>(*this, name, turn, script));
+  });
 }
 
 void StormDraft::add_workload(WorkloadDemands demands,
@@ -115,18 +152,6 @@ StormOptions small_storm() {
           .s3_interval = std::chrono::milliseconds(150),
           .spread = StormOptions::Spread::none,
           .has_old_nodes = false};
-}
-
-StormOptions beside_workload(std::size_t groups) {
-  return {.nodes = 3,
-          .groups = groups,
-          .probes = false,
-          .s3_clients = 1,
-          .s3_interval = std::chrono::milliseconds(200)};
-}
-
-void run_preset(RunContext& context, StormOptions options, std::vector<Odds> parts) {
-  StormDraft(context, std::move(options), {.odds = std::move(parts)}).run();
 }
 
 }  // namespace keelson::scenarios

@@ -6,11 +6,12 @@
 #include <vector>
 
 #include "scenarios/node/oracles/data_loss.h"
-#include "scenarios/node/storms/parts/selection.h"
+#include "scenarios/node/storms/parts/part.h"
 #include "scenarios/node/storms/storm.h"
-#include "scenarios/node/workloads/transaction_workload.h"
 
 namespace keelson::scenarios {
+
+class ClusterScript;
 
 struct StormDraft {
   // Adds the parts. A wish that cannot be met ends the run as a misuse.
@@ -18,8 +19,10 @@ struct StormDraft {
   StormDraft(const StormDraft&) = delete;
   StormDraft& operator=(const StormDraft&) = delete;
 
-  // No machine runs afterwards.
-  void run();
+  // The first call makes the storm from the fields below. Its nodes do not run yet.
+  Storm& storm();
+  // A script takes the place of Storm::run(). No machine runs afterwards.
+  void run(const std::function<void(ClusterScript&)>& script = {});
 
   // REQUIRES: the table has a part of this name.
   bool has(std::string_view part) const;
@@ -29,11 +32,13 @@ struct StormDraft {
   // The change follows those that were asked for earlier.
   void configure(std::function<void(NodeConfig&)> change);
   void follow_logs(std::function<void(GroupId, const raft::Entry&)> on_applied);
-  // `Kind` is an Episode, with the constructor (Storm&, StormDraft&).
+  // `Kind` is an Episode, with the constructor (StormDraft&).
   template <typename Kind>
   void add_episode() {
-    additions.emplace_back([this](Storm& made) { made.add(std::make_unique<Kind>(made, *this)); });
+    additions.emplace_back([this](Storm& made) { made.add(std::make_unique<Kind>(*this)); });
   }
+  // An episode that only plays. `name` is that of its stream of choices and its client machine.
+  void add_script(const std::string& name, Episode::Turn turn, void (*script)(ClusterScript&));
   void add_workload(WorkloadDemands demands, std::function<std::unique_ptr<Workload>(Storm&)> make);
   // An episode will call Storm::calm_down().
   void allow_calm() { options.profile.set(FaultKind::freeze_clock, 0); }
@@ -49,18 +54,12 @@ struct StormDraft {
   std::vector<Bytes> shard_keys;  // An operator of shards prefers to split and move at these.
   std::vector<std::function<void(NodeConfig&)>> flags;  // These are called at each start of a node.
   std::vector<std::function<void(Storm&)>> additions;   // These are called before the nodes start.
-  TransactionClients transaction_clients;
   DataLoss loss;
-  std::unique_ptr<Storm> made_storm;  // run() makes it. It refers to the fields above.
+  bool may_end_logs = false;          // See ClusterScript::end_logs().
+  std::unique_ptr<Storm> made_storm;  // It refers to the fields above.
 };
 
 // Returns the options of a small run, to which parts add everything else.
 StormOptions small_storm();
-
-// Returns the options of a preset that is about one workload, beside which little else goes on.
-StormOptions beside_workload(std::size_t groups = 0);
-
-// A named scenario fixes some options and some parts of the one storm.
-void run_preset(RunContext& context, StormOptions options, std::vector<Odds> parts);
 
 }  // namespace keelson::scenarios

@@ -6,7 +6,7 @@
 
 #include "core/placement/placement.h"
 #include "scenarios/node/oracles/placement_checks.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -14,8 +14,8 @@ namespace {
 
 class GrowthOrders : public DrawnEpisode {
  public:
-  GrowthOrders(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "grower") {
-    storm.keep_all_nodes();
+  explicit GrowthOrders(StormDraft& draft) : DrawnEpisode(draft, "grower") {
+    storm_.keep_all_nodes();
   }
 
   // An operator of shards may cut a bucket, so the oracle gets only the changes of members.
@@ -24,8 +24,8 @@ class GrowthOrders : public DrawnEpisode {
   }
 
   void play() override {
-    for (auto left = 2 + chance_.choose(10); left > 0 && wait_up_to(std::chrono::milliseconds(400));
-         --left) {
+    for (auto left = 2 + chance_.choose(10); left > 0; --left) {
+      sleep_up_to(std::chrono::milliseconds(400));
       const std::size_t number = 1 + chance_.choose(cluster_.size());
       cluster_.spawn_client(number, [order = draw_order()](Env& env, Node& node) {
         (void)node.placement().change(order,
@@ -39,17 +39,18 @@ class GrowthOrders : public DrawnEpisode {
         .is_on = true, .is_repair_paused = false, .is_balance_paused = false, .replicas = 3});
     pin_all(false);
     set_zones(0);
-    if (!come_to_rest()) return;
+    come_to_rest();
     // Other zones call for moves, which any of three orders holds back.
     const std::uint64_t brake = chance_.choose(3);
     hold_back(brake, true);
     const sim::TrueTime held = now();
     set_zones(1 + chance_.choose(4));
-    if (context_.run_for(std::chrono::seconds(1)) && checks_.last_change() > held)
-      return context_.fail("placement", "disobeyed",
-                           "a replica moved against the operator's order");
+    sleep(std::chrono::seconds(1));
+    require(checks_.last_change() <= held, "placement", "disobeyed",
+            "a replica moved against the operator's order");
     hold_back(brake, false);
-    if (come_to_rest()) undo_last_move();
+    come_to_rest();
+    undo_last_move();
   }
 
  private:
@@ -78,10 +79,9 @@ class GrowthOrders : public DrawnEpisode {
   }
 
   void give(const placement::Order& order) {
-    achieve_in_node(context_, cluster_, 0, "a healthy cluster did not take an operator's order",
-                    [order](Node& node, Deadline deadline) {
-                      return node.placement().change(order, deadline).has_value();
-                    });
+    achieve(
+        kAnyNode, "a healthy cluster did not take an operator's order",
+        [&](Node& node, Deadline end) { return node.placement().change(order, end).has_value(); });
   }
 
   void pin_all(bool are_pinned) {
@@ -105,35 +105,34 @@ class GrowthOrders : public DrawnEpisode {
     }
   }
 
-  bool come_to_rest() {
+  void come_to_rest() {
     const sim::TrueTime begun = now();
     const auto is_quiet = [&] { return now() >= std::max(begun, checks_.last_change()) + kQuiet; };
-    if (context_.demand("placement", "after faults ended, replicas kept moving", 10 * kQuiet,
-                        is_quiet))
-      checks_.check_at_rest(zones_, now());
-    return !context_.report.failed();
+    await("placement", "after faults ended, replicas kept moving", 10 * kQuiet, is_quiet);
+    checks_.check_at_rest(zones_, now());
+    unwind_if_failed();
   }
 
   void undo_last_move() {
     std::optional<placement::Task> last;
-    achieve_in_node(context_, cluster_, 0, "a healthy cluster did not list its tasks",
-                    [&](Node& node, Deadline deadline) {
-                      const auto status = node.placement().status(deadline);
-                      if (!status) return false;
-                      for (const placement::Task& task : status->directory.tasks) {
-                        if (task.moves_replica()) last = task;
-                      }
-                      return true;
-                    });
+    achieve(kAnyNode, "a healthy cluster did not list its tasks",
+            [&](Node& node, Deadline deadline) {
+              const auto status = node.placement().status(deadline);
+              if (!status) return false;
+              for (const placement::Task& task : status->directory.tasks) {
+                if (task.moves_replica()) last = task;
+              }
+              return true;
+            });
     if (!last || last->rule != placement::Rule::zones || last->group == GroupId(0) ||
         last->state != placement::Task::State::done)
       return;
     const placement::Task task = *last;
     give(placement::Undo{task.number});
-    context_.demand("placement", "a move was not undone", kQuiet, [&] {
+    await("placement", "a move was not undone", kQuiet, [&] {
       return checks_.is_member(task.group, task.from) && !checks_.is_member(task.group, task.to);
     });
-    context_.report.reached("growth: a move was undone");
+    reached("growth: a move was undone");
   }
 
   PlacementChecks checks_{context_.report, storm_.config().group_count,

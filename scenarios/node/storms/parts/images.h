@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
@@ -21,15 +21,15 @@ class ImageEpisode : public DrawnEpisode {
   };
 
   // Lets the storm go on for up to ten election timeouts.
-  bool await(const std::function<bool()>& condition) {
+  bool holds_soon(const std::function<bool()>& condition) {
     for (int look = 0; look < 100 && !condition(); ++look) {
-      if (!context_.run_for(timeout_ / 10)) return false;
+      sleep(timeout_ / 10);
     }
     return condition();
   }
   bool await_running(const std::vector<std::size_t>& nodes) {
     const auto runs = [this](std::size_t node) { return cluster_.node(node + 1) != nullptr; };
-    return await([&] { return std::ranges::all_of(nodes, runs); });
+    return holds_soon([&] { return std::ranges::all_of(nodes, runs); });
   }
 
   // REQUIRES: the node runs.
@@ -53,10 +53,6 @@ class ImageEpisode : public DrawnEpisode {
       }
     }
     return true;
-  }
-
-  void strike(FaultKind kind, std::size_t node, Duration duration) {
-    storm_.nemesis().strike({.kind = kind, .duration = duration, .targets = {node}});
   }
 
   const Duration timeout_ = storm_.config().election_timeout;

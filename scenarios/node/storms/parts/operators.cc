@@ -1,5 +1,5 @@
 // The parts in which an operator does the daily work.
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -8,25 +8,20 @@ namespace {
 using std::chrono::milliseconds;
 
 // All nodes of a machine lose their disks, and start with the same flags.
-class WipedMachine : public DrawnEpisode {
- public:
-  WipedMachine(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "wiper") {}
-
-  void play() override {
-    if (!wait_up_to(milliseconds(800)) || storm_.nemesis().budget().harmed_count() > 0) return;
-    if (storm_.oracles().has_rolled_back()) return;
-    for (const std::size_t node : with_siblings(chance_.choose(storm_.config().peers.size()))) {
-      storm_.nemesis().lose_disk(node);
-    }
-    context_.report.reached("all protocols: a wiped machine started with the same flags");
-  }
-};
+void wipe_a_machine(ClusterScript& s) {
+  s.sleep_up_to(milliseconds(800));
+  Storm& storm = s.storm();
+  if (storm.nemesis().budget().harmed_count() > 0 || storm.oracles().has_rolled_back()) return;
+  for (const std::size_t position : s.with_siblings(s.choices().choose(s.config().peers.size())))
+    s.lose_disk(position + 1);
+  s.reached("all protocols: a wiped machine started with the same flags");
+}
 
 // One more machine learns the address of one member, and asks to be admitted.
 class JoiningMachine : public DrawnEpisode {
  public:
-  JoiningMachine(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "installer") {
-    storm.keep_all_nodes();
+  explicit JoiningMachine(StormDraft& draft) : DrawnEpisode(draft, "installer") {
+    storm_.keep_all_nodes();
     draft.flags.emplace_back([this](NodeConfig& config) {
       if (config.node_id != joiner_) return;
       config.peers = {{joiner_, config.peers.at(joiner_)}};
@@ -37,7 +32,9 @@ class JoiningMachine : public DrawnEpisode {
   }
 
   void play() override {
-    if (!chance_.chance(300'000) && wait_up_to(milliseconds(800))) join();
+    if (chance_.chance(300'000)) return;
+    sleep_up_to(milliseconds(800));
+    join();
   }
 
   void after_healing() override {
@@ -45,9 +42,8 @@ class JoiningMachine : public DrawnEpisode {
     const auto is_member = [joiner = joiner_](Node& node, Deadline) {
       return node.raft().core(GroupId(0)).committed_configuration().find(joiner) != nullptr;
     };
-    if (achieve_in_node(context_, cluster_, 0, "a machine did not join", is_member)) {
-      context_.report.reached("all protocols: a machine joined");
-    }
+    achieve(kAnyNode, "a machine did not join", is_member);
+    reached("all protocols: a machine joined");
   }
 
  private:
@@ -55,7 +51,7 @@ class JoiningMachine : public DrawnEpisode {
 
   void join() {
     knows_member_ = true;
-    restart(joiner_.value - 1);
+    restart(joiner_.value);
   }
 
   const NodeId joiner_{cluster_.first_nodes()};
@@ -63,18 +59,13 @@ class JoiningMachine : public DrawnEpisode {
 };
 
 // The operator asks a node to stop, which it refuses if a group needs its machine.
-class Drain : public DrawnEpisode {
- public:
-  Drain(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "drainer") {}
-
-  void play() override {
-    if (!wait_up_to(milliseconds(1500))) return;
-    const HttpResponse answer = ask_as_operator(1 + chance_.choose(cluster_.size()),
-                                                {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
-    if (answer.status / 100 == 2) context_.report.reached("operator: a node was drained");
-    if (answer.status == 409) context_.report.reached("operator: a drain was refused");
-  }
-};
+void drain_a_node(ClusterScript& s) {
+  s.sleep_up_to(milliseconds(1500));
+  const HttpResponse answer = s.ask_admin(1 + s.choices().choose(s.size()),
+                                          {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
+  if (answer.status / 100 == 2) s.reached("operator: a node was drained");
+  if (answer.status == 409) s.reached("operator: a drain was refused");
+}
 
 }  // namespace
 
@@ -103,7 +94,7 @@ void add_wiped_machine(StormDraft& draft) {
   if (draft.has("damage")) return;  // That part wipes it, and counts what it has lost.
   // A node that may bootstrap needs this time to hear of the running cluster.
   draft.configure([](NodeConfig& config) { config.bootstrap_wait = milliseconds(100); });
-  draft.add_episode<WipedMachine>();
+  draft.add_script("wiper", Episode::Turn::together, wipe_a_machine);
 }
 
 void add_joining_machine(StormDraft& draft) {
@@ -113,7 +104,7 @@ void add_joining_machine(StormDraft& draft) {
 }
 
 void add_drain(StormDraft& draft) {
-  draft.add_episode<Drain>();
+  draft.add_script("drainer", Episode::Turn::together, drain_a_node);
 }
 
 }  // namespace keelson::scenarios

@@ -4,7 +4,7 @@
 #include <map>
 
 #include "core/kv/command.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -14,32 +14,32 @@ using std::chrono::seconds;
 
 class Outage : public DrawnEpisode {
  public:
-  Outage(Storm& storm, StormDraft& draft)
-      : DrawnEpisode(storm, draft, "outage"),
+  explicit Outage(StormDraft& draft)
+      : DrawnEpisode(draft, "outage"),
         is_alone_(!draft.stream("overlap").chance(400'000) && !draft.has("damage")) {}
 
   Turn turn() const override { return is_alone_ ? Turn::last : Turn::together; }
 
   void play() override {
-    if (!wait_up_to(seconds(1))) return;
+    sleep_up_to(seconds(1));
     // Further faults would end most of the processes that wait for a timeout.
-    if (is_alone_ &&
-        (!storm_.calm_down() || !context_.run_for(2 * storm_.config().election_timeout)))
-      return;
+    if (is_alone_) {
+      calm_down();
+      sleep(2 * config().election_timeout);
+    }
     const bool is_aimed = !chance_.chance(150'000) && interrupt_shared_work();
-    if (context_.report.failed()) return;
     if (!is_aimed) begin(draw_faults());
     const Duration span = draw_span();
     if (chance_.chance(100'000)) storm_.rage_on(span);
     // Clients work at both ends, and seldom throughout.
-    if (!context_.run_for(kEdge)) return;
+    sleep(kEdge);
     storm_.let_clients_rest(span > seconds(10) || !chance_.chance(100'000));
-    if (!context_.run_for(span - 2 * kEdge)) return;
+    sleep(span - 2 * kEdge);
     storm_.let_clients_rest(false);
-    if (!context_.run_for(kEdge)) return;
+    sleep(kEdge);
     end();
-    context_.report.reached(is_aimed ? "outage: a group was away during shared work"
-                                     : "outage: it began at any time");
+    reached(is_aimed ? "outage: a group was away during shared work"
+                     : "outage: it began at any time");
     storm_.rage_on(2 * kEdge);
   }
 
@@ -79,11 +79,11 @@ class Outage : public DrawnEpisode {
     for (const sim::TrueTime limit = now() + seconds(1); now() < limit && storm_.group_count() > 1;
          end()) {
       is_aiming_ = true;
-      const bool has_aim = context_.run_until([this] { return !is_aiming_; }, limit);
+      const bool has_aim = holds_by(limit, [this] { return !is_aiming_; });
       is_aiming_ = false;
       if (!has_aim) return false;
       begin(aim_.faults);
-      if (!context_.run_for(std::chrono::milliseconds(20))) return false;
+      sleep(std::chrono::milliseconds(20));
       Node* const leader = cluster_.node(aim_.leader);
       if (aim_.transaction.empty() || leader == nullptr) return true;
       if (leader->state().memory(aim_.group).locks.find(aim_.transaction) != nullptr) return true;

@@ -17,17 +17,16 @@ class Restoring : public ImageEpisode {
       return node != nullptr && node->rollback().noticed_ms() &&
              node->groups_before_rollback().empty() && node->readiness().is_node_ready();
     };
-    if (is_restored_ &&
-        context_.demand("rollback", "after faults ended, a restored machine did not rejoin",
-                        2 * storm_.options().liveness_bound,
-                        [&] { return std::ranges::all_of(victims_, has_rejoined); })) {
-      context_.report.reached(success_);
-    }
+    if (!is_restored_) return;
+    await("rollback", "after faults ended, a restored machine did not rejoin",
+          2 * storm_.options().liveness_bound,
+          [&] { return std::ranges::all_of(victims_, has_rejoined); });
+    reached(success_);
   }
 
  protected:
-  Restoring(Storm& storm, StormDraft& draft, const std::string& name, const char* success)
-      : ImageEpisode(storm, draft, name), success_(success) {}
+  Restoring(StormDraft& draft, const std::string& name, const char* success)
+      : ImageEpisode(draft, name), success_(success) {}
 
   // Returns true once every node that has no image yet has seen a later state of these.
   bool take_images(const std::vector<std::size_t>& nodes) {
@@ -38,7 +37,7 @@ class Restoring : public ImageEpisode {
       ages.push_back(age_of(node));
       restores_.push_back(storm_.take_image(node, ages.back().directory));
     }
-    return await([&] { return have_peers_seen_more(victims_, ages); });
+    return holds_soon([&] { return have_peers_seen_more(victims_, ages); });
   }
 
   // Another episode may have wiped a disk meanwhile.
@@ -66,20 +65,22 @@ class Restoring : public ImageEpisode {
 
 class RestoredImage : public Restoring {
  public:
-  RestoredImage(Storm& storm, StormDraft& draft)
-      : Restoring(storm, draft, "hypervisor", "rollback: a restored machine rejoined") {}
+  explicit RestoredImage(StormDraft& draft)
+      : Restoring(draft, "hypervisor", "rollback: a restored machine rejoined") {}
 
   void play() override {
     storm_.rage_on(std::chrono::seconds(1));
-    if (!wait_up_to(timeout_) || !take_images(machine_)) return;
+    sleep_up_to(timeout_);
+    if (!take_images(machine_)) return;
     // The victim's promises matter most if one peer misses them, and the leader then goes down.
     if (chance_.chance(600'000)) {
       const FaultKind kind = chance_.chance(500'000) ? FaultKind::pause : FaultKind::isolate;
-      strike(kind, chance_.choose(cluster_.size()), 3 * timeout_);
+      strike(kind, {1 + chance_.choose(size())}, 3 * timeout_);
     }
-    if (!wait_up_to(3 * timeout_) || !are_disks_whole()) return;
+    sleep_up_to(3 * timeout_);
+    if (!are_disks_whole()) return;
     const auto leader = storm_.latest_leader();
-    if (leader && chance_.chance(600'000)) strike(FaultKind::crash, *leader, 4 * timeout_);
+    if (leader && chance_.chance(600'000)) strike(FaultKind::crash, {*leader + 1}, 4 * timeout_);
     restore({.kind = FaultKind::crash, .targets = {machine_[0]}});
   }
 
@@ -93,25 +94,25 @@ class RestoredImage : public Restoring {
 // nodes must recover without an operator, and all oracles go on.
 class ClusterImages : public Restoring {
  public:
-  ClusterImages(Storm& storm, StormDraft& draft)
-      : Restoring(storm, draft, "snapshotter", "rollback: a cluster went on from its images") {}
+  explicit ClusterImages(StormDraft& draft)
+      : Restoring(draft, "snapshotter", "rollback: a cluster went on from its images") {}
 
   void play() override {
     const std::size_t count = cluster_.size();
     const std::size_t newest = chance_.choose(count);
     if (count == 1) return;
     // Most faults would keep the machines from seeing each other's later states.
-    if (!storm_.calm_down()) return;
+    calm_down();
     for (std::size_t turn = 1; turn < count; ++turn) {
       if (!take_images({(newest + turn) % count})) return;
     }
     storm_.rage_on(2 * timeout_);
     const auto has_all = [&] { return has_every_applied_entry(newest); };
-    if (!wait_up_to(2 * timeout_) || !context_.run_until(has_all, now() + 4 * timeout_)) return;
-    if (!are_disks_whole()) return;
+    sleep_up_to(2 * timeout_);
+    if (!holds_by(now() + 4 * timeout_, has_all) || !are_disks_whole()) return;
     // The older images must wait for a voter that starts late.
     const std::size_t late = chance_.choose(count);
-    if (chance_.chance(400'000)) strike(FaultKind::crash, late, 4 * timeout_);
+    if (chance_.chance(400'000)) strike(FaultKind::crash, {late + 1}, 4 * timeout_);
     restore({.kind = FaultKind::crash_all, .targets = {}});
   }
 

@@ -6,11 +6,10 @@
 #include <algorithm>
 
 #include "core/s3/store/records.h"
-#include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/routines/routine.h"
 #include "scenarios/node/storms/harm/disk_spots.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -18,42 +17,35 @@ namespace {
 
 class Ruin : public DrawnEpisode {
  public:
-  Ruin(Storm& storm, StormDraft& draft)
-      : DrawnEpisode(storm, draft, "wrecker"),
+  explicit Ruin(StormDraft& draft)
+      : DrawnEpisode(draft, "wrecker"),
         may_have_chunks_(draft.has("small_chunks") || draft.has("changing_settings")) {
-    storm.keep_all_nodes();
+    storm_.keep_all_nodes();
   }
 
   void at_rest() override {
-    if (!as_client([this](ClusterClient& client) { write(client, 1, 'o'); })) return;
+    as_client(kUnfinished, kBound, [this](ClusterClient& client) { write(client, 1, 'o'); });
     operator_.compact_all();
-    if (!as_client([this](ClusterClient& client) { write(client, 3, 'n'); })) return;
+    as_client(kUnfinished, kBound, [this](ClusterClient& client) { write(client, 3, 'n'); });
     std::vector<std::function<void()>> starts(cluster_.first_nodes());
     for (std::size_t node = 0; node < starts.size(); ++node)
       starts[node] = crash_in_checkpoint(node);
     for (std::size_t node = 0; node < cluster_.size(); ++node) damage(node);
     for (const auto& start : starts) start();
-    for (int round = 0; round < 6 && context_.run_for(std::chrono::milliseconds(500)); ++round) {
+    for (int round = 0; round < 6; ++round) {
+      sleep(std::chrono::milliseconds(500));
       if (!operator_.find_trouble()) break;
       operator_.follow_advice();
     }
-    (void)as_client([this](ClusterClient& client) { read(client); });
-    (void)storm_.nemesis().strike_until({.kind = FaultKind::crash_all, .targets = {}}, "for good");
+    as_client(kUnfinished, kBound, [this](ClusterClient& client) { read(client); });
+    strike_until(FaultKind::crash_all, {}, "for good");
   }
 
  private:
   static constexpr const char* kBucket = "ruin";
   static constexpr std::size_t kObjects = 24;
-
-  bool as_client(const std::function<void(ClusterClient&)>& work) {
-    client_.start([this, work](Env& env) {
-      ClusterClient client(env, client_, context_.report, cluster_.size());
-      client.use_node(1 + storm_.core().front());
-      work(client);
-    });
-    return context_.demand("ruin", "a client did not finish", std::chrono::seconds(30),
-                           [this] { return !client_.is_running(); });
-  }
+  static constexpr const char* kUnfinished = "a client did not finish";
+  static constexpr Duration kBound = std::chrono::seconds(30);
 
   void write(ClusterClient& client, std::size_t step, char filling) {
     while (!client.create_bucket(kBucket).is_done())
@@ -75,12 +67,11 @@ class Ruin : public DrawnEpisode {
       return false;  // It only watches.
     });
     operator_.compact(node);
-    if (context_.run_until([&] { return has_begun; }, now() + std::chrono::milliseconds(100))) {
-      context_.report.reached("ruin: power was lost in a checkpoint");
+    if (holds_by(now() + std::chrono::milliseconds(100), [&] { return has_begun; })) {
+      reached("ruin: power was lost in a checkpoint");
     }
     disk.lose_writes({});
-    return storm_.nemesis().strike_until({.kind = FaultKind::crash, .targets = {node}},
-                                         "while its disk is damaged");
+    return strike_until(FaultKind::crash, {node + 1}, "while its disk is damaged");
   }
 
   void damage(std::size_t node) {
@@ -106,7 +97,7 @@ class Ruin : public DrawnEpisode {
       if (now() > limit) return;
       const auto reply = client.get_object(kBucket, name);
       if (!reply.is_done() || unknown_.contains(name)) continue;
-      context_.report.reached("ruin: an object was read");
+      reached("ruin: an object was read");
       const Bytes key = api::s3::object_record_key(kBucket, name);
       // The repair removes an object whose bucket or chunks are lost, and chunks lie anywhere.
       kv::KeyRange needed{key, key + '\0'};

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "core/node/secret_watch.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 // Each step reaches the machines at different times.
 class NewPeerSecret : public DrawnEpisode {
  public:
-  NewPeerSecret(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "locksmith") {
+  explicit NewPeerSecret(StormDraft& draft) : DrawnEpisode(draft, "locksmith") {
     draft.flags.emplace_back([this](NodeConfig& config) { set_secrets(config); });
   }
 
@@ -24,7 +24,7 @@ class NewPeerSecret : public DrawnEpisode {
     for (int step = 1; step <= 3; ++step) {
       const std::size_t first = chance_.choose(steps_.size());
       for (std::size_t turn = 0; turn < steps_.size(); ++turn) {
-        if (!wait_up_to(milliseconds(pick<int>(chance_, {0, 50, 800})))) return;
+        sleep_up_to(milliseconds(pick<int>(chance_, {0, 50, 800})));
         const std::size_t machine = (first + turn) % steps_.size();
         steps_[machine] = step;
         for (const std::size_t node : with_siblings(machine)) reload(node);
@@ -33,8 +33,8 @@ class NewPeerSecret : public DrawnEpisode {
   }
 
   void at_rest() override {
-    context_.demand("secrets", "a node still reports that the peer secrets differ",
-                    std::chrono::seconds(30), [this] { return !is_difference_reported(); });
+    await("secrets", "a node still reports that the peer secrets differ", std::chrono::seconds(30),
+          [this] { return !is_difference_reported(); });
   }
 
  private:
@@ -66,12 +66,11 @@ class NewPeerSecret : public DrawnEpisode {
       for (const Error& error : node.reload(renewed))
         context_.fail("secrets", "reload", error.message);
       if (is_difference_reported()) {
-        context_.report.reached("secrets: a node saw that a peer has others");
+        reached("secrets: a node saw that a peer has others");
       }
-      if (std::ranges::min(steps_) == 3)
-        context_.report.reached("secrets: a node gave up the peers' old secret");
+      if (std::ranges::min(steps_) == 3) reached("secrets: a node gave up the peers' old secret");
     });
-    if (!serves) restart(position);
+    if (!serves) restart(position + 1);
   }
 
   std::vector<int> steps_ = std::vector<int>(cluster_.first_nodes());  // By machine.
@@ -80,30 +79,32 @@ class NewPeerSecret : public DrawnEpisode {
 // One machine starts without its credentials for a while. It must not serve a stranger.
 class LostKeys : public DrawnEpisode {
  public:
-  LostKeys(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "stranger") {
+  explicit LostKeys(StormDraft& draft) : DrawnEpisode(draft, "stranger") {
     draft.flags.emplace_back([this](NodeConfig& config) {
       if (are_lost_ && config.node_id.value == victim_ + 1) config.credentials = {};
     });
   }
 
   void play() override {
-    if (!wait_up_to(milliseconds(800))) return;
+    sleep_up_to(milliseconds(800));
     are_lost_ = true;
-    restart(victim_);
+    restart(victim_ + 1);
     client_.start([this](Env& env) { ask_unsigned(env); });
-    if (!context_.run_for(milliseconds(1000))) return;
+    sleep(milliseconds(1000));
     end_process(client_);
     are_lost_ = false;
-    restart(victim_);
+    restart(victim_ + 1);
   }
 
  private:
   void ask_unsigned(Env& env) {
-    HttpClient http(env.network, env.scheduler, Cluster::address(victim_ + 1, kS3Port));
+    const Endpoint victim{context_.world, victim_ + 1, kS3Port, Endpoint::Access::direct};
+    std::unique_ptr<HttpClient> connection;
     for (;; env.scheduler.sleep_for(milliseconds(50))) {
-      const int status =
-          http.call({.target = "/"}, Deadline::in(env.clock, milliseconds(300))).response.status;
-      if (status == 503) context_.report.reached("secrets: a node without its keys refused");
+      const int status = send_request(env, victim, {}, Deadline::in(env.clock, milliseconds(300)),
+                                      {.connection = &connection})
+                             .response.status;
+      if (status == 503) reached("secrets: a node without its keys refused");
       if (status != 200) continue;
       context_.fail("secrets", "lost keys",
                     fmt::format("n{} listed the buckets for an unsigned request", victim_ + 1));

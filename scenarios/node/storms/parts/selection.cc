@@ -1,5 +1,5 @@
 // Tested by tests/scenarios/storm_parts_test.cc.
-#include "scenarios/node/storms/parts/selection.h"
+#include "scenarios/node/storms/parts/part.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

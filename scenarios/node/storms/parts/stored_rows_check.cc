@@ -5,7 +5,7 @@
 
 #include "core/kv/command.h"
 #include "scenarios/node/oracles/stored_rows.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -13,8 +13,8 @@ namespace {
 
 class StoredRowsCheck : public DrawnEpisode {
  public:
-  StoredRowsCheck(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "inspector") {
-    storm.keep_all_nodes();  // The clock of a dead node would hold the log's time back.
+  explicit StoredRowsCheck(StormDraft& draft) : DrawnEpisode(draft, "inspector") {
+    storm_.keep_all_nodes();  // The clock of a dead node would hold the log's time back.
   }
 
   void on_applied(GroupId, const raft::Entry& entry) override {
@@ -32,16 +32,17 @@ class StoredRowsCheck : public DrawnEpisode {
         now() + std::chrono::seconds(80);  // Queues are swept once a minute.
     std::optional<StrayRow> stray;
     do {
-      if (!context_.run_for(std::chrono::milliseconds(500)) || !read_rows()) return;
+      sleep(std::chrono::milliseconds(500));
+      read_rows();
       stray = find_stray_row(stored_);
     } while (stray && now() < limit);
-    if (!stray) return context_.report.reached("all protocols: no stray row was stored");
+    if (!stray) return reached("all protocols: no stray row was stored");
     context_.fail("stored rows", stray->kind,
                   fmt::format("{} in a cluster at rest: {}", stray->kind, stray->where));
   }
 
  private:
-  bool read_rows() {
+  void read_rows() {
     for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
       const auto read = [this, group](Node& node, Deadline) {
         if (!node.raft().has_group(group) || !node.coordinator().client().leads(group))
@@ -52,9 +53,8 @@ class StoredRowsCheck : public DrawnEpisode {
         stored_.cluster = node.cluster();
         return true;
       };
-      if (!achieve_in_node(context_, cluster_, 0, "a group had no leader", read)) return false;
+      achieve(kAnyNode, "a group had no leader", read);
     }
-    return true;
   }
 
   kv::Timestamp latest_;

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "core/kv/command.h"
-#include "scenarios/node/storms/parts/drawn_episode.h"
+#include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
@@ -13,7 +13,7 @@ namespace {
 
 class WrongClocks : public DrawnEpisode {
  public:
-  WrongClocks(Storm& storm, StormDraft& draft) : DrawnEpisode(storm, draft, "watchmaker") {}
+  explicit WrongClocks(StormDraft& draft) : DrawnEpisode(draft, "watchmaker") {}
 
   // The steps fall into the other episodes. The last error stays until the run ends.
   void before_faults() override {
@@ -49,11 +49,10 @@ class WrongClocks : public DrawnEpisode {
     if (!storm_.is_raging() || step == Duration::zero()) return;
     errors_[machine] = error;
     for (const std::size_t node : with_siblings(machine)) {
-      storm_.nemesis().strike(
-          {.kind = FaultKind::step_wall_clock, .targets = {node}, .amount = step});
+      strike(FaultKind::step_wall_clock, {node + 1}, {}, step);
     }
     if (storm_.latest_leader() == machine && error > Duration::zero()) {
-      context_.report.reached("clocks: the leader's was far ahead");
+      reached("clocks: the leader's was far ahead");
     }
   }
 

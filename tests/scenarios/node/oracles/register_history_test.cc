@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "scenarios/node/oracles/data_loss.h"
-#include "scenarios/node/oracles/delivery_ledger.h"
 
 namespace keelson::scenarios {
 

@@ -10,8 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/node/oracles/dependency_graph.h"
-
 namespace keelson::scenarios {
 namespace {
 

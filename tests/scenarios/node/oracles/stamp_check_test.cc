@@ -1,4 +1,4 @@
-#include "scenarios/node/oracles/stamp_check.h"
+#include "scenarios/node/oracles/shard_checks.h"
 
 #include <gtest/gtest.h>
 

@@ -1,20 +1,10 @@
-// The model agrees with a correct node, and objects to each kind of wrong answer.
+// The model objects to each kind of wrong answer.
 #include <gtest/gtest.h>
 
-#include "scenarios/node/requests/calm_runs.h"
 #include "scenarios/node/requests/prediction.h"
-#include "scenarios/stage/run.h"
 
 namespace keelson::scenarios::requests {
 namespace {
-
-TEST(Requests, CalmRunsHold) {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    sim::Choices choices(seed);
-    const RunResult result = run_scenario(calm_runs()[seed == 1 ? 1 : 0], choices);
-    EXPECT_EQ(result.failure.value_or(Failure()).message, "") << seed;
-  }
-}
 
 TEST(Requests, DocumentsDifferInAnyLeafButNotInTheOrderOfMembersOrSets) {
   const char* const cases[][3] = {

@@ -4,7 +4,6 @@
 
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/tour_client.h"
-#include "scenarios/node/tours/tour_reader.h"
 #include "scenarios/node/tours/tour_text.h"
 #include "scenarios/node/tours/tour_workload.h"
 #include "scenarios/stage/scenario.h"

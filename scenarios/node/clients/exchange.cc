@@ -1,0 +1,77 @@
+// Tested by every storm, and by its parts keys and shared_port.
+#include "scenarios/node/clients/exchange.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "scenarios/node/cluster/cluster.h"
+#include "scenarios/protocols/s3/s3_client.h"
+#include "scenarios/protocols/s3/signature.h"
+#include "scenarios/stage/client_trace.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+// Our clients speak JSON to SQS, and send forms only to SNS.
+const char* service_at(int port, const HttpRequest& request) {
+  if (port != kSqsPort) return port == kS3Port ? "s3" : "dynamodb";
+  const auto is_target = [](const HttpField& field) { return field.has_name("X-Amz-Target"); };
+  return std::ranges::any_of(request.headers, is_target) ? "sqs" : "sns";
+}
+
+CallResult call_endpoint(Env& env, const Endpoint& to, const HttpRequest& request,
+                         Deadline deadline, const Sending& how) {
+  const ClientAccess access = Cluster::client_access(to.world);
+  const bool is_shared = access.uses_shared_port && to.access != Endpoint::Access::direct;
+  std::unique_ptr<HttpClient> once;
+  std::unique_ptr<HttpClient>& http = how.connection != nullptr ? *how.connection : once;
+  if (!http) {
+    http = std::make_unique<HttpClient>(
+        env.network, env.scheduler, Cluster::address(to.node, is_shared ? kSharedPort : to.port));
+  }
+  // A client that names the host has chosen its own caller.
+  const auto is_host = [](const HttpField& field) { return field.has_name("Host"); };
+  if (!access.keys || to.access != Endpoint::Access::usual ||
+      std::ranges::any_of(request.headers, is_host)) {
+    return http->call(request, deadline, how.manners);
+  }
+  HttpRequest with_signature = request;
+  with_signature.headers.push_back({"Host", http->server()});
+  // SDKs adopt the clock of a server that complains about theirs.
+  add_signature(with_signature, *access.keys, service_at(to.port, request),
+                to.world.machine(fmt::format("n{}", to.node)).clock().wall_ms(),
+                Cluster::signing_keys(to.world));
+  return http->call(with_signature, deadline, how.manners);
+}
+
+}  // namespace
+
+Exchange send_request(Env& env, const Endpoint& to, const HttpRequest& request, Deadline deadline,
+                      const Sending& how) {
+  sim::Machine& client = *to.world.running();
+  const bool is_traced = !how.words.empty();
+  const std::uint64_t call =
+      is_traced ? trace_call(client, how.words, fmt::format("n{}", to.node)) : 0;
+  Exchange got{call_endpoint(env, to, request, deadline, how)};
+  got.outcome = classify_call(got, request.method != "GET");
+  if (got.end == CallResult::End::answered) got.status = got.response.status;
+  if (got.end == CallResult::End::malformed) got.violation = "not HTTP/1.1: " + got.why;
+  const std::string answer = how.read ? how.read(got) : std::to_string(got.status);
+  if (is_traced) trace_return(client, call, got.outcome, answer);
+  return got;
+}
+
+Exchange send_to_sns(Env& env, sim::World& world, std::size_t node, const std::string& form,
+                     Deadline deadline) {
+  Exchange got = send_request(env, {world, node, kSqsPort},
+                              {.method = "POST",
+                               .headers = {{"Content-Type", "application/x-www-form-urlencoded"}},
+                               .body = "Version=2010-03-31&Action=" + form},
+                              deadline);
+  if (got.status > 500) got.outcome = Outcome::fail;  // Only a 500 of SNS leaves the outcome open.
+  return got;
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,126 @@
+// The parts that write one row which no client reads, damage it, and follow it on every replica.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/kv/spread.h"
+#include "core/storage/sqlite_database.h"
+#include "core/storage/sqlite_files.h"
+#include "scenarios/node/storms/parts/adders.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+constexpr std::size_t kFreshBytes = 2000;
+
+void await_row(ClusterScript& s, const Bytes& key, const Bytes& value, const char* otherwise) {
+  const auto has_row = [&](Node& node, Deadline) {
+    const GroupId group = node.coordinator().shards().group_of(key);
+    const auto rows = node.state().scan(group, key, kv::end_of(key), 1);
+    return rows && rows->size() == 1 && rows->front().value.value == value &&
+           node.state().make_durable().has_value();
+  };
+  for (std::size_t node = 1; node <= s.config().peers.size(); ++node)
+    s.achieve(node, otherwise, has_row);
+}
+
+// A new value is damaged on every disk. Its only good copies are then in the logs in memory. Other
+// faults wait, because a restart would lose those copies.
+void damage_fresh_value(ClusterScript& s) {
+  const Bytes key = kv::spread("fresh") + "fresh";
+  const Bytes value = "fresh" + Bytes(kFreshBytes, 'f');
+  s.sleep_up_to(std::chrono::seconds(1));
+  s.calm_down();
+  s.write({{key, value}});
+  await_row(s, key, value, "a replica did not catch up");
+  s.storm().keep_all_nodes();
+  for (const auto& [id, address] : s.config().peers) {
+    sim::SimDisk& disk = s.machine(id.value).disk();
+    for (const auto& [path, content] : disk.visible_content().files) {
+      const std::size_t at = content.rfind(value);
+      if (!path.starts_with("wal/") || at == Bytes::npos) continue;
+      if (disk.harm_at(sim::HarmKind::flipped_bits, path, at + s.choices().choose(kFreshBytes), 1))
+        s.reached("damage: a new value was struck");
+    }
+  }
+  await_row(s, key, value, "a value was not repaired from the log in memory");
+  s.storm().rage_on(std::chrono::milliseconds(500));
+}
+
+void change_stored_row(ClusterScript& s, std::size_t victim, const Bytes& key) {
+  const auto end_outage =
+      s.strike_until(FaultKind::kill, {victim}, "while one of its rows changes");
+  // The node's own machine would repeat this program at its restart, so a copy is changed.
+  sim::SimDisk& disk = s.machine(victim).disk();
+  s.client_machine().disk().fill(disk.visible_content());
+  s.run_client("a row was not changed", std::chrono::minutes(1), [&](Env& env) {
+    const auto files = SqliteFiles::open(env.disk, "state/state.db", SqliteFiles::Purpose::use,
+                                         env.random.identifier(), Deadline::never());
+    const std::string sql = fmt::format("UPDATE kv SET value=x'00' WHERE key=x'{}'", to_hex(key));
+    CHECK((*SqliteDatabase::open(**files, {}))->execute(sql.c_str()).has_value());
+  });
+  disk.fill(s.client_machine().disk().visible_content());
+  end_outage();
+}
+
+// One replica has a wrong row under right checksums, as after a bit has flipped in memory. Only the
+// scrub's comparison with the majority can find that. Other faults wait, because a wrong replica
+// that sends a snapshot would win the vote.
+void forge_row(ClusterScript& s) {
+  constexpr std::size_t kBallastRows = 12;
+  constexpr std::size_t kRowBytes = 32 << 10;
+  const Bytes key = kv::spread("decoy") + "decoy";
+  s.sleep_up_to(std::chrono::seconds(1));
+  s.calm_down();
+  for (std::size_t row = 0; s.has("tight_disk") && row < kBallastRows; ++row)
+    s.write({{fmt::format("{}-{}", key, row), Bytes(kRowBytes, 'b')}});
+  s.write({{key, "right"}});
+  await_row(s, key, "right", "a replica did not catch up");
+  const std::size_t victim = 1 + s.choices().choose(s.config().peers.size());
+  s.storm().excuse_ends_of(victim - 1);
+  s.storm().keep_all_nodes();
+  change_stored_row(s, victim, key);
+  if (s.has("tight_disk")) {
+    // The new state does not fit beside the wrong one. Workloads may fill even the room that the
+    // old state leaves, so an operator adds space later.
+    sim::SimDisk& disk = s.machine(victim).disk();
+    disk.leave_free(kRowBytes * (kBallastRows - s.choices().choose(kBallastRows / 2)));
+    s.sleep(std::chrono::seconds(3));
+    disk.set_capacity(std::nullopt);
+  }
+  await_row(s, key, "right", "the scrub did not repair a wrong row");
+  s.reached("damage: the majority outvoted a wrong row");
+  // Other damage may follow.
+  s.await("damage", "a node did not get its new state", std::chrono::seconds(20),
+          [&] { return s.storm().oracles().is_whole(victim - 1); });
+  s.storm().rage_on(std::chrono::milliseconds(500));
+}
+
+}  // namespace
+
+void add_fresh_damage(StormDraft& draft) {
+  draft.allow_calm();
+  draft.spare_durable_data();
+  draft.configure([](NodeConfig& config) {
+    config.body_bytes_least = std::min<std::uint64_t>(config.body_bytes_least, kFreshBytes);
+    config.log_bytes_max = 16 << 20;
+    config.wal_bytes_max = std::max(config.wal_bytes_max, 4 * config.log_bytes_max);
+  });
+  draft.add_script("vandal", Episode::Turn::first, damage_fresh_value);
+}
+
+void add_wrong_row(StormDraft& draft) {
+  draft.allow_calm();
+  draft.spare_durable_data();
+  draft.configure(
+      [](NodeConfig& config) { config.scrub_interval = std::chrono::milliseconds(400); });
+  if (draft.has("tight_disk")) {
+    draft.configure([](NodeConfig& config) {
+      config.snapshot_chunk_bytes = std::max<std::size_t>(config.snapshot_chunk_bytes, 32 << 10);
+    });
+  }
+  draft.add_script("forger", Episode::Turn::first, forge_row);
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,259 @@
+#include "scenarios/node/storms/script.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace keelson::scenarios {
+
+namespace {
+
+struct RunHasFailed {};
+
+FaultAction fault_at(FaultKind kind, std::vector<std::size_t> nodes) {
+  for (std::size_t& node : nodes) --node;
+  return {.kind = kind, .targets = std::move(nodes)};
+}
+
+}  // namespace
+
+void run_script(const std::function<void()>& script) {
+  try {
+    script();
+  } catch (const RunHasFailed&) {
+    return;  // The report has the failure.
+  }
+}
+
+// The machines stop first, because their fibers may refer to the stack that unwinds.
+void ClusterScript::unwind_if_failed() {
+  if (!context().report.failed() || world().running() != nullptr) return;
+  stop_machines(world());
+  throw RunHasFailed();
+}
+
+void ClusterScript::fail(std::string_view oracle, std::string_view kind,
+                         const std::string& message) {
+  context().fail(oracle, kind, message.empty() ? std::string(kind) : message);
+  unwind_if_failed();
+}
+
+// --- the course of a scenario ---
+
+StormOptions& ClusterScript::options() {
+  if (draft_.made_storm) misuse("a script can change its options only before it uses the cluster");
+  return draft_.options;
+}
+
+void ClusterScript::start() {
+  (void)storm().begin();
+  unwind_if_failed();
+  storm().oracles().start();
+}
+
+void ClusterScript::rage() {
+  storm().rage();
+  unwind_if_failed();
+}
+
+void ClusterScript::finish() {
+  if (!std::exchange(has_finished_, true)) storm().finish();
+  stop_machines(world());
+}
+
+void ClusterScript::finish_unhealed() {
+  if (!std::exchange(has_finished_, true) && !context().report.failed()) storm().check();
+  stop_machines(world());
+}
+
+void ClusterScript::end_logs() {
+  if (!draft_.may_end_logs) misuse("only a scenario whose row says why may end the logs' oracles");
+  storm().end_epoch();
+  storm().keep_all_nodes();  // No oracle knows any more which nodes are a majority.
+}
+
+std::vector<std::size_t> ClusterScript::with_siblings(std::size_t position) const {
+  std::vector<std::size_t> all;
+  const std::size_t machines = cluster().first_nodes();
+  for (position %= machines; position < size(); position += machines) all.push_back(position);
+  return all;
+}
+
+// --- time ---
+
+void ClusterScript::sleep_until(sim::TrueTime time) {
+  context().run_until(std::max(time, now()));
+  unwind_if_failed();
+}
+
+void ClusterScript::sleep_up_to(Duration most) {
+  sleep(most / 1000 * static_cast<std::int64_t>(choices().choose(1001)));
+}
+
+bool ClusterScript::holds_by(sim::TrueTime limit, const std::function<bool()>& condition) {
+  const bool holds = context().run_until(std::cref(condition), limit);
+  unwind_if_failed();
+  return holds;
+}
+
+void ClusterScript::await(std::string_view kind, std::string_view what, Duration bound,
+                          const std::function<bool()>& condition) {
+  context().demand(kind, what, bound, std::cref(condition));
+  unwind_if_failed();
+}
+
+void ClusterScript::after(Duration span, std::function<void()> action) {
+  world().at(now() + span, std::move(action));
+}
+
+// --- faults ---
+
+void ClusterScript::strike(FaultKind kind, std::vector<std::size_t> nodes, Duration duration,
+                           Duration amount) {
+  FaultAction fault = fault_at(kind, std::move(nodes));
+  fault.duration = duration;
+  fault.amount = amount;
+  storm().nemesis().strike(fault);
+}
+
+std::function<void()> ClusterScript::strike_until(FaultKind kind, std::vector<std::size_t> nodes,
+                                                  const std::string& until) {
+  return storm().nemesis().strike_until(fault_at(kind, std::move(nodes)), until);
+}
+
+void ClusterScript::calm_down() {
+  (void)storm().calm_down();
+  unwind_if_failed();
+}
+
+// --- the client ---
+
+sim::Machine& ClusterScript::client_machine(const std::string& name) {
+  if (client_machine_ == nullptr)
+    client_machine_ = &world().add_machine(name.empty() ? name_ : name);
+  return *client_machine_;
+}
+
+void ClusterScript::run_client(std::string_view what, Duration bound,
+                               const std::function<void(Env&)>& work) {
+  sim::Machine& client = client_machine();
+  client.start([&work](Env& env) { work(env); });
+  await(what, what, bound, [&client] { return !client.is_running(); });
+}
+
+void ClusterScript::as_client(std::string_view what, Duration bound,
+                              const std::function<void(ClusterClient&)>& work) {
+  run_client(what, bound, [&](Env& env) {
+    ClusterClient client(env, client_machine(), context().report, size());
+    client.use_node(1 + storm().core().front());
+    work(client);
+  });
+}
+
+HttpResponse ClusterScript::ask(std::size_t node, const HttpRequest& request, int port,
+                                const std::function<void()>& meanwhile) {
+  constexpr Duration kPatience = std::chrono::seconds(3);
+  const Endpoint endpoint{world(), node, port,
+                          port == kAdminPort ? Endpoint::Access::direct : Endpoint::Access::usual};
+  std::optional<HttpResponse> response;
+  client_machine().start([&](Env& env) {
+    Exchange got = send_request(env, endpoint, request, Deadline::in(env.clock, kPatience));
+    response = got.status != 0 ? std::move(got.response) : HttpResponse();
+  });
+  if (meanwhile) meanwhile();
+  holds_by(now() + kPatience + std::chrono::seconds(1), [&] { return response.has_value(); });
+  client_machine().kill();
+  return response.value_or(HttpResponse());
+}
+
+HttpResponse ClusterScript::insist(const HttpRequest& request) {
+  const sim::TrueTime limit = now() + std::chrono::seconds(20);
+  HttpResponse response;
+  for (std::size_t node = 1 + choices().choose(size()); now() < limit; node = 1 + node % size()) {
+    if (cluster().node(node) != nullptr) response = ask(node, request);
+    if (response.status != 0 && response.status < 500) break;
+    sleep(std::chrono::milliseconds(20));
+  }
+  return response;
+}
+
+// --- the operator ---
+
+HttpResponse ClusterScript::ask_admin(std::size_t node, HttpRequest request,
+                                      const std::function<void()>& meanwhile) {
+  request.headers.push_back({"Authorization", "Bearer " + config().admin_token});
+  if (!request.body.empty()) request.headers.push_back({"Content-Type", "application/json"});
+  return ask(node, request, kAdminPort, meanwhile);
+}
+
+HttpResponse ClusterScript::recover(std::size_t node, const std::vector<GroupId>& groups,
+                                    const std::set<std::size_t>& lost,
+                                    const std::function<void()>& meanwhile) {
+  std::vector<std::string> names(groups.size());
+  std::ranges::transform(groups, names.begin(), [](GroupId group) { return to_string(group); });
+  std::vector<std::string> machines(lost.size());
+  std::ranges::transform(lost, machines.begin(), [](auto id) { return to_string(NodeId(id)); });
+  const Bytes body = fmt::format(R"({{"accept_data_loss":{},"lost":{}}})", names, machines);
+  return ask_admin(node, {"POST", kRecoveryRoute, {}, body}, meanwhile);
+}
+
+void ClusterScript::achieve(std::size_t node, const char* what, const NodeWork& work,
+                            GroupId group) {
+  (void)achieve_in_node(context(), cluster(), node, what, work, group);
+  unwind_if_failed();
+}
+
+void ClusterScript::set_role(GroupId group, std::size_t node, MemberRole role) {
+  storm().oracles().follow_members();
+  const auto take_step = [group, role, id = cluster().id_of(node)](Node& at, Deadline deadline) {
+    const raft::Raft& core = at.raft().core(group);
+    if (!core.may_change_configuration()) return false;
+    const auto step = step_to_role(core.configuration(), id, role);
+    if (!step) return true;
+    if (!at.raft().change_configuration(group, *step, core.configuration().index, deadline))
+      return false;
+    return role != MemberRole::voter || std::holds_alternative<raft::Promote>(*step);
+  };
+  achieve(kLeader, "a group did not change its members", take_step, group);
+}
+
+void ClusterScript::hand_over(GroupId group, std::size_t node) {
+  const auto transfer = [group, id = cluster().id_of(node)](Node& at, Deadline deadline) {
+    const raft::Raft& core = at.raft().core(group);
+    if (core.leader() != id) (void)at.raft().transfer_leadership(group, id, deadline);
+    return core.leader() == id;
+  };
+  achieve(kLeader, "a group did not change its leader", transfer, group);
+}
+
+void ClusterScript::compact(std::size_t node) {
+  achieve(node, "a healthy node did not cut its log",
+          [](Node& at, Deadline) { return at.raft().compact_now().has_value(); });
+}
+
+std::uint64_t ClusterScript::change_shards(const kv::ShardChange& change) {
+  std::uint64_t before = 0;
+  achieve(kLeader, "the cluster did not change its shards", [&](Node& node, Deadline deadline) {
+    before = node.coordinator().shards().version();
+    return node.coordinator().shard_directory().change(change, before, deadline).has_value();
+  });
+  return before;
+}
+
+void ClusterScript::write(const std::vector<kv::Mutation>& rows, std::size_t node) {
+  achieve(node, "a healthy cluster took no write", [&](Node& at, Deadline deadline) {
+    return at.coordinator().execute({.mutations = rows}, deadline).has_value();
+  });
+}
+
+std::uint64_t DrawnEpisode::lives() const {
+  std::uint64_t sum = 0;
+  for (const sim::Machine* const each : cluster_.machines()) {
+    sum += 2 * each->incarnation() + (each->is_running() ? 0 : 1);
+  }
+  return sum;
+}
+
+}  // namespace keelson::scenarios

@@ -1,0 +1,352 @@
+// The scripts without faults, in which a request costs least.
+#include <fmt/format.h>
+
+#include <set>
+
+#include "core/recovery/recovery.h"
+#include "core/recovery/repairs.h"
+#include "scenarios/node/cluster/drawn_knobs.h"
+#include "scenarios/node/requests/client.h"
+#include "scenarios/node/requests/loss_audit.h"
+#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/tours/tour_workload.h"
+#include "sim/disk/sim_disk.h"
+
+namespace keelson::scenarios::scripts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr const char* kCalmToken = "the-admin-token-of-calm-runs";
+constexpr const char* kCalmClient = "a client without faults did not finish";
+constexpr Duration kCalmBound = 5min;
+constexpr GroupId kKeptGroup(0);
+constexpr GroupId kLostGroup(1);
+
+// A repair leaves such data as it is, so every later one reports it again.
+bool is_about_kept_data(const recovery::Finding& finding) {
+  return finding.what == "record_lost";
+}
+
+TourOptions calm_options(std::size_t nodes, bool has_keys) {
+  TourOptions options{.nodes = nodes,
+                      .admin_token = kCalmToken,
+                      .shared_port = kSharedPort,
+                      .has_small_parts = true,
+                      .is_calm = true};
+  if (has_keys) options.root = {"root", "the secret of root"};
+  return options;
+}
+
+void configure(NodeConfig& config, const TourOptions& options) {
+  config.credentials = {};
+  if (options.root) config.credentials.add(options.root->access_key, options.root->secret_key);
+  config.admin_token = options.admin_token;
+  config.shared_listen = Cluster::address(config.node_id.value, kSharedPort);
+}
+
+// Each setting that differs between the two starts has tours for both of its values.
+void configure_for_tours(NodeConfig& config, const TourOptions& options) {
+  configure(config, options);
+  config.allowed_origins = {"https://app.example", "http://devbox:4566"};
+  config.metrics_listen = Cluster::address(1, 9100);
+  config.encrypted_at_rest = !options.root;
+  if (!options.root) config.admin_token = {};
+  if (options.root) config.cluster_id = "with-keys";
+}
+
+NodeConfig draw_calm_config(sim::ChoiceStream& chance, std::size_t nodes) {
+  NodeConfig config = scenario_config(nodes, chance.chance(250'000) ? 2 : 1);
+  config.admin_token = kCalmToken;
+  config.s3_part_bytes_min = 32;
+  config.s3_domains = {requests::kBucketDomain};
+  config.s3_collect_interval = config.dynamodb_upkeep_interval = config.dynamodb_sweep_interval =
+      requests::kJobInterval;
+  config.s3_collect_grace = config.request_timeout;
+  if (chance.chance(700'000)) {
+    config.s3_inline_bytes_max = 16;
+    config.s3_chunk_bytes = 64;
+  }
+  return config;
+}
+
+void await_service(ClusterScript& s, const TourOptions& options) {
+  s.run_client(kCalmClient, kCalmBound, [&](Env& env) {
+    tours::TourClient probe(s.world(), s.context().report, options, env, s.client_machine(),
+                            requests::kNever);
+    for (std::size_t node = 1; node <= s.size(); ++node) {
+      while (!probe.serves(node, requests::kJobInterval))
+        env.scheduler.sleep_for(requests::kJobInterval);
+    }
+    env.scheduler.sleep_for(2s);
+  });
+}
+
+// The client and the operator take turns, so no request meets a fault.
+class CalmRequests {
+ public:
+  explicit CalmRequests(ClusterScript& s) : s_(s) {}
+
+  void run() {
+    s_.options().own_cluster = draw_config();
+    s_.options().keeps_writes = course_ != Course::loss;
+    if (s_.stream("requests/knobs").chance(400'000)) knobs_.emplace(s_.context(), true);
+    s_.cluster().set_flags([this](NodeConfig& config) { configure(config, options_); });
+    sim::Machine& machine = s_.client_machine("drawn");
+    // Only a leap may pass midnight.
+    const std::int64_t excess_ms = machine.clock().wall_ms() % (requests::kLeap * 1000);
+    for (const auto& each : s_.world().machines()) each->clock().step_wall(-excess_ms);
+    s_.start();
+    await_service(s_, options_);
+    if (course_ == Course::loss) separate_groups();
+    end_ = s_.now() + kSpanMax;
+    machine.start([this](Env& env) { work(env); });
+    if (course_ == Course::loss) lose_writes();
+    for (int turn = 0; course_ != Course::loss && turn < 10 && s_.now() < end_; ++turn) {
+      take_steps(50);
+      if (course_ == Course::maintenance && s_.now() < end_) maintain();
+    }
+    s_.finish_unhealed();  // The model would not know the keys that a demand for progress writes.
+  }
+
+ private:
+  enum class Course : std::uint8_t { plain, maintenance, loss };
+  // The model's clock stands still between leaps, and its shortest span is a minute.
+  static constexpr Duration kSpanMax = 40s;
+
+  NodeConfig draw_config() {
+    NodeConfig config = draw_calm_config(chance_, course_ == Course::loss ? 3 : options_.nodes);
+    if (course_ != Course::plain) config.group_count = 2;
+    return config;
+  }
+
+  TourOptions draw_options() {
+    // A second node remembers what the first has changed since.
+    const std::size_t nodes = chance_.chance(200'000) && course_ != Course::loss ? 2 : 1;
+    TourOptions options = calm_options(nodes, !chance_.chance(150'000));
+    options.do_shards_move = course_ != Course::plain;
+    return options;
+  }
+
+  void work(Env& env) {
+    const bool is_stopping = false;
+    requests::Client client(s_.world(), s_.context().report, options_, env, s_.client_machine(),
+                            is_stopping,
+                            /*is_calm=*/true);
+    client_ = &client;
+    while (true) {
+      while (steps_left_ == 0) env.scheduler.sleep_for(20ms);
+      client.reconnect();
+      if (s_.now() < end_) client.repeat_writes();
+      for (; steps_left_ > 0; --steps_left_) {
+        if (s_.now() < end_) client.step();
+      }
+    }
+  }
+
+  void take_steps(std::size_t count) {
+    steps_left_ = count;
+    s_.await("calm run", kCalmClient, kCalmBound, [this] { return steps_left_ == 0; });
+  }
+
+  void lose_writes() {
+    take_steps(120);
+    for (auto moves = chance_.choose(5); moves > 0; --moves) move_rows();
+    const requests::Account earlier = client_->account();
+    client_->end_leaps();
+    s_.sleep(500ms);       // Transactions end, and n3 catches up.
+    s_.machine(3).kill();  // The copy that will survive ends here.
+    take_steps(10 + chance_.choose(100));
+    if (!client_->knows_account()) return;
+    const requests::Account later = client_->account();
+    s_.client_machine().kill();
+    lose_and_recover();
+    // The collectors get the time to remove what the repair should have kept from them.
+    s_.sleep(8 * requests::kJobInterval);
+    s_.run_client(kCalmClient, kCalmBound, [&](Env& env) {
+      tours::TourClient sender(s_.world(), s_.context().report, options_, env, s_.client_machine(),
+                               requests::kNever);
+      const std::string objection = audit_loss(sender, earlier, later);
+      s_.require(objection.empty(), "requests", "loss", "after a recovery, " + objection);
+    });
+    demand_clean_repair();
+  }
+
+  // --- the operator ---
+
+  // Draws a restart, a move or a repair. No client may notice those.
+  void maintain() {
+    turns_.begin_item();
+    switch (turns_.choose_weighted({1, 3, 4, 2})) {
+      case 1:
+        return restart();
+      case 2:
+        return move_rows();
+      case 3:
+        return demand_clean_repair();
+      default:
+        return;
+    }
+  }
+
+  void restart() {
+    const std::size_t number = 1 + turns_.choose(s_.size());
+    // Without a compaction, the rows come back from the log.
+    if (turns_.chance(500'000)) s_.compact(number);
+    s_.machine(number).kill();
+    s_.cluster().start();
+    for (std::size_t each = 1; each <= s_.size(); ++each) {
+      s_.achieve(each, "a group did not serve after a restart", [](Node& node, Deadline deadline) {
+        kv::GroupClient& groups = node.coordinator().client();
+        return groups.read(kKeptGroup, {.keys = {Bytes(kv::kOwnershipRow)}}, deadline) &&
+               groups.read(kLostGroup, {.keys = {Bytes(kv::kOwnershipRow)}}, deadline);
+      });
+    }
+    s_.reached("requests: a node restarted");
+  }
+
+  // Splits a shard at a stored row, and gives one half to the other group.
+  void move_rows() {
+    std::vector<Bytes> keys;
+    kv::ShardMap map;
+    // The last node has a replica of both groups.
+    s_.achieve(s_.size(), "a healthy node did not read its rows", [&](Node& node, Deadline) {
+      map = node.coordinator().shards();
+      for (const GroupId group : {kKeptGroup, kLostGroup}) {
+        const auto rows = node.state().scan(group, kv::first_user_key(""), {}, SIZE_MAX);
+        if (!rows) return false;
+        for (const kv::Row& row : *rows) keys.push_back(row.key);
+      }
+      return true;
+    });
+    if (keys.empty()) return;
+    const Bytes& key = keys[turns_.choose(keys.size())];
+    const Bytes first = map.range_of(key).from;
+    if (key != first) change_shards(kv::SplitShard{key});
+    change_shards(kv::MoveShard{turns_.chance(500'000) ? first : key,
+                                map.group_of(key) == kKeptGroup ? kLostGroup : kKeptGroup});
+    s_.reached("requests: a shard was split at a stored row, and moved");
+  }
+
+  void change_shards(const kv::ShardChange& change) {
+    const std::uint64_t before = s_.change_shards(change);
+    for (std::size_t number = 1; number <= s_.size(); ++number) {
+      s_.achieve(number, "a shard did not end its move", [before](Node& node, Deadline) {
+        const kv::ShardMap& map = node.coordinator().shards();
+        return map.version() > before && !map.move();
+      });
+    }
+  }
+
+  std::vector<recovery::Finding> await_repair() {
+    recovery::RepairReport report;
+    const sim::TrueTime limit = s_.now() + 20s;
+    while (report.state != recovery::RepairReport::State::done) {
+      s_.sleep(100ms);
+      s_.require(s_.now() <= limit, "unfinished", "a repair did not end");
+      s_.achieve(1, "a healthy cluster did not tell of its repair",
+                 [&](Node& node, Deadline deadline) {
+                   const auto read = node.recovery().repairs().report(deadline);
+                   if (read) report = *read;
+                   return read.has_value();
+                 });
+    }
+    return report.findings;
+  }
+
+  // Runs a repair. It must find what the repair after a loss has kept, and nothing else.
+  void demand_clean_repair() {
+    s_.achieve(1, "a healthy cluster did not begin a repair", [](Node& node, Deadline deadline) {
+      return node.recovery().repairs().request(deadline).has_value();
+    });
+    auto unreported = kept_;
+    for (const recovery::Finding& finding : await_repair()) {
+      if (is_about_kept_data(finding) && unreported.erase({finding.kind, finding.name}) > 0)
+        continue;
+      s_.fail("requests", "a repair without cause",
+              fmt::format("the rows should agree, but a repair says of the {} {}: {} {}",
+                          finding.kind, finding.name, finding.text, finding.item));
+    }
+    for (const auto& [kind, id] : unreported) {
+      s_.fail("requests", "kept data is gone",
+              fmt::format("a repair kept the {} {}, but the next one lacks it", kind, id));
+    }
+    s_.sleep(1s);  // A job that met the repair pauses for this long.
+  }
+
+  // Only n1 votes in g0 afterwards, and only n2 in g1. The node n3 follows both.
+  void separate_groups() {
+    s_.hand_over(kKeptGroup, 1);
+    for (const std::size_t node : {2, 3}) s_.set_role(kKeptGroup, node, MemberRole::learner);
+    s_.hand_over(kLostGroup, 2);
+    s_.set_role(kLostGroup, 1, MemberRole::none);
+    s_.set_role(kLostGroup, 3, MemberRole::learner);
+  }
+
+  // Loses n2, recovers g1 from n3, and waits for the repair. All of g0 stays.
+  void lose_and_recover() {
+    s_.sleep(500ms);
+    s_.machine(2).kill();
+    s_.machine(3).restart();
+    const sim::TrueTime limit = s_.now() + 20s;
+    while (s_.recover(1, {kLostGroup}, {2}).status != 200) {
+      s_.require(s_.now() < limit, "liveness", "a group with a good copy was not recovered");
+      s_.sleep(5ms);
+    }
+    const std::vector<recovery::Finding> findings = await_repair();
+    if (!findings.empty()) s_.reached("requests: a repair had findings");
+    for (const recovery::Finding& finding : findings) {
+      if (is_about_kept_data(finding)) kept_.emplace(finding.kind, finding.name);
+    }
+  }
+
+  ClusterScript& s_;
+  sim::ChoiceStream& chance_ = s_.stream("requests/cluster");
+  const Course course_ =
+      static_cast<Course>(s_.stream("requests/course").choose_weighted({2, 2, 1}));
+  const TourOptions options_ = draw_options();
+  std::optional<DrawnKnobs> knobs_;
+  sim::ChoiceStream& turns_ = s_.stream("requests/operator");
+  // The kinds and ids of the tables and queues whose data is kept without a record.
+  std::set<std::pair<std::string, std::string>> kept_;
+  requests::Client* client_ = nullptr;  // It lives on the machine's fiber.
+  std::size_t steps_left_ = 0;
+  sim::TrueTime end_;
+};
+
+}  // namespace
+
+void calm_requests(ClusterScript& s) {
+  CalmRequests(s).run();
+}
+
+// The node founds two clusters, one without keys and one with them.
+void calm_tours(ClusterScript& s) {
+  s.options().own_cluster = draw_calm_config(s.stream("requests/cluster"), 1);
+  TourOptions options = calm_options(1, /*has_keys=*/false);
+  s.cluster().set_flags([&options](NodeConfig& config) { configure_for_tours(config, options); });
+  const auto take_tours = [&](Env& env) {
+    tours::TourClient client(s.world(), s.context().report, options, env, s.client_machine(),
+                             requests::kNever);
+    for (const tours::Tour* const tour : tours_for(options)) {
+      const bool fits = tour->needs.contains(tours::Need::no_keys) != options.root.has_value();
+      if (fits && !client.run(*tour, {})) s.fail("tour", tour->name, client.last_failure());
+    }
+  };
+  s.client_machine("tour");
+  s.start();
+  await_service(s, options);
+  s.run_client(kCalmClient, kCalmBound, take_tours);
+  s.machine(1).kill();
+  s.storm().end_epoch();
+  s.machine(1).disk().wipe();
+  options = calm_options(1, /*has_keys=*/true);
+  s.machine(1).restart();
+  await_service(s, options);
+  s.run_client(kCalmClient, kCalmBound, take_tours);
+  s.reached("tours: every tour has passed");
+  s.finish_unhealed();
+}
+
+}  // namespace keelson::scenarios::scripts

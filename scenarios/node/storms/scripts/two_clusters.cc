@@ -1,0 +1,232 @@
+// Scripts in which the same machines may found two clusters under one name.
+#include <fmt/format.h>
+
+#include "scenarios/node/storms/scripts/scripts.h"
+#include "sim/disk/sim_disk.h"
+#include "sim/network/sim_network.h"
+
+namespace keelson::scenarios::scripts {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration kJoinBound = 20s;
+constexpr std::size_t kObjects = 8;
+
+// Each object has the name of its bucket as its body.
+void fill_bucket(ClusterScript& s, const std::string& bucket) {
+  s.insist({"PUT", "/" + bucket});
+  for (std::size_t key = 0; key < kObjects; ++key) {
+    const HttpResponse put = s.insist({"PUT", fmt::format("/{}/key-{}", bucket, key), {}, bucket});
+    s.require(put.status == 200, "liveness", "a healthy cluster took no writes");
+  }
+}
+
+// The first nodes start again with empty disks.
+void wipe_nodes(ClusterScript& s, std::size_t count) {
+  for (std::size_t node = 1; node <= count; ++node) {
+    s.machine(node).kill();
+    s.machine(node).disk().wipe();
+  }
+  s.cluster().start();
+}
+
+// --- foreign_directory ---
+
+void replace_disk(ClusterScript& s, std::size_t node, const sim::DiskContent& content) {
+  s.machine(node).kill();
+  s.machine(node).disk().wipe();
+  s.machine(node).disk().fill(content);
+  s.cluster().start();
+}
+
+// The others restart, one after the other, and leadership is offered to the victim.
+void disturb_and_look(ClusterScript& s, std::size_t victim, std::string_view when) {
+  s.sleep(2s);
+  for (std::size_t node = 1; node <= s.size(); ++node) {
+    if (node == victim || s.stream("foreign_directory/story").choose(2) == 0) continue;
+    s.strike_until(FaultKind::crash, {node}, "to restart it")();
+    s.sleep(1s);
+  }
+  for (std::size_t node = 1; node <= s.size(); ++node) {
+    s.cluster().spawn_client(node, [victim](Env& env, Node& at) {
+      (void)at.raft().transfer_leadership(GroupId(0), NodeId(victim), Deadline::in(env.clock, 1s));
+    });
+  }
+  s.sleep(2s);
+  const auto require = [&](bool holds, const char* what) {
+    s.require(holds, "foreign directory", what, fmt::format("{}: {}", when, what));
+  };
+  for (std::size_t key = 0; key < kObjects; ++key) {
+    require(s.insist({"GET", fmt::format("/ours/key-{}", key)}).body == "ours",
+            "an acknowledged write is missing");
+    require(s.insist({"GET", fmt::format("/strange/key-{}", key)}).status == 404,
+            "an object of the other cluster is there");
+  }
+}
+
+// --- bootstrap_again ---
+
+void make_all_vote(ClusterScript& s) {
+  for (std::size_t node = 1; node <= s.size(); ++node) {
+    for (GroupId group(0); group.value < s.config().group_count; group = group.next())
+      s.set_role(group, node, MemberRole::voter);
+  }
+}
+
+// Returns the line of the node's identity file that names its cluster, or "" if it has none.
+Bytes founders_on_disk(ClusterScript& s, std::size_t node) {
+  const Bytes text = s.machine(node).disk().read_visible("IDENTITY").value_or("");
+  const std::size_t begin = text.find("founder ");
+  return begin == Bytes::npos ? Bytes() : text.substr(begin, text.find('\n', begin) - begin);
+}
+
+// A member can reach the only founder, which must rejoin, between two spells of faults.
+void rejoin_between_faults(ClusterScript& s) {
+  s.options().adjust = [](NodeConfig& config) {
+    config.bootstrap_wait = NodeConfig().bootstrap_wait;
+    config.balance_interval = Duration::zero();  // n1 leads while it admits the others.
+  };
+  const StormOptions options = s.options();
+  s.start();
+  make_all_vote(s);
+  s.rage();
+  s.await("no progress", "the cluster did not recover", kJoinBound,
+          [&] { return s.storm().core_has_converged(); });
+  s.sleep(4 * s.config().election_timeout);
+  if (const std::size_t absent = 1 + s.stream("bootstrap/absent").choose(s.size()); absent != 1) {
+    s.reached("bootstrap: only one member could call");
+    s.strike(FaultKind::crash, {absent}, options.safety_span);
+  }
+  s.lose_disk(1);
+  s.await("not admitted", "n1 joined no cluster", kJoinBound,
+          [&] { return !founders_on_disk(s, 1).empty(); });
+  s.require(founders_on_disk(s, 1) == founders_on_disk(s, 2), "bootstrap",
+            "n1 bootstrapped a second cluster while a member was running");
+  s.await("not admitted", "n1 did not start", kJoinBound,
+          [&] { return s.cluster().node(1) != nullptr; });
+  const sim::TrueTime begin = s.now();
+  const FaultPlan plan =
+      draw_fault_plan(s.context().choices, s.size(), options.safety_span, options.profile);
+  for (const FaultAction& action : plan.actions) {
+    s.sleep_until(begin + action.at);
+    s.storm().nemesis().strike(action);
+  }
+  s.sleep_until(begin + options.safety_span);
+  s.await("not admitted", "n1 did not get its vote back", kJoinBound,
+          [&] { return s.storm().nemesis().budget().harmed_count() == 0; });
+  s.reached("bootstrap: the first node was admitted again");
+}
+
+// Cuts or heals the links to the founders of the members up to `last`.
+void set_links(ClusterScript& s, std::size_t last, bool are_cut) {
+  sim::SimNetwork& network = s.world().network();
+  const std::size_t founders = s.config().peers.size();
+  for (std::size_t member = founders + 1; member <= last; ++member) {
+    for (std::size_t founder = 1; founder <= founders; ++founder) {
+      are_cut ? network.cut(s.machine(member), s.machine(founder))
+              : network.heal(s.machine(member), s.machine(founder));
+    }
+  }
+}
+
+// The members go on, and no founder says that the first cluster's object does not exist.
+void demand_one_cluster(ClusterScript& s) {
+  for (std::size_t node = 1; node <= s.size(); ++node) {
+    if (node <= s.config().peers.size()) {
+      s.require(s.ask(node, {"GET", "/old/key-0"}).status != 404, "bootstrap",
+                "the second cluster serves after it has met the first");
+    } else {
+      const std::string& failure = s.cluster().start_failure(node);
+      s.require(failure.empty(), "bootstrap", "a node with data yielded to a younger cluster",
+                fmt::format("n{}: {}", node, failure));
+    }
+  }
+}
+
+// No member can reach the founders, so they cannot tell this start from their first one. When any
+// one member is back, the second cluster must end for good, and the members must go on.
+void found_second_cluster(ClusterScript& s) {
+  sim::ChoiceStream& chance = s.stream("bootstrap/second cluster");
+  const std::size_t founders = 1 + chance.choose(3);
+  StormOptions& options = s.options();
+  options.own_cluster = scenario_config(founders, 1);
+  options.own_cluster->bootstrap_wait = NodeConfig().bootstrap_wait;
+  options.joiners = 1 + chance.choose(3);
+  options.probes = false;  // Two clusters have two leaders.
+  s.start();
+  fill_bucket(s, "old");
+  make_all_vote(s);
+  s.sleep(1s);
+  s.end_logs();
+  for (sim::Machine* const machine : s.cluster().machines()) machine->set_on_ended({});
+  set_links(s, s.size(), /*are_cut=*/true);
+  wipe_nodes(s, founders);
+  s.await("set-up", "the wiped founders did not bootstrap", kJoinBound,
+          [&] { return s.cluster().node(founders) != nullptr; });
+  // Neither cluster may need to remember anything but what is on its disks.
+  for (sim::Machine* const machine : s.cluster().machines()) {
+    s.sleep(1ms * chance.choose(300));
+    if (chance.choose(3) == 0) machine->crash();
+    s.cluster().start();
+  }
+  // Some members return and are cut off again. A service manager then restarts what has stopped.
+  const std::size_t last = founders + 1 + chance.choose(s.size() - founders);
+  set_links(s, last, /*are_cut=*/false);
+  s.sleep(4s);
+  demand_one_cluster(s);
+  set_links(s, last, /*are_cut=*/true);
+  s.cluster().start();
+  s.sleep(700ms);
+  demand_one_cluster(s);
+  // The operator does what the founders' logs say, and empties their directories.
+  s.world().network().heal_all();
+  wipe_nodes(s, founders);
+  for (std::size_t founder = 1; founder <= founders; ++founder) {
+    s.await("not admitted", "a founder did not rejoin", kJoinBound,
+            [&] { return founders_on_disk(s, founder) == founders_on_disk(s, s.size()); });
+  }
+  demand_one_cluster(s);
+  if (2 * founders >= s.size()) return s.finish_unhealed();  // Only `keelsonctl recover` helps.
+  s.require(s.insist({"GET", "/old/key-0"}).body == "old", "bootstrap",
+            "the object of the first cluster is gone");
+  s.reached("bootstrap: the first cluster serves again");
+}
+
+}  // namespace
+
+// The same machines found a cluster twice, under one name, as a test and a production cluster may
+// have one. Then a node of the second starts with its disk of the first. Whatever the others do
+// meanwhile, and whoever is asked to lead: what the second has acknowledged is there, and nothing
+// of the first. In the end the node is given an empty disk, and is a voter again.
+void foreign_directory(ClusterScript& s) {
+  sim::ChoiceStream& chance = s.stream("foreign_directory/story");
+  s.options().own_cluster = scenario_config(3, 1 + chance.choose(2));
+  const std::size_t victim = 1 + chance.choose(3);
+  s.start();
+  fill_bucket(s, "strange");
+  s.machine(victim).kill();
+  const sim::DiskContent foreign = s.machine(victim).disk().visible_content();
+  s.end_logs();
+  wipe_nodes(s, s.size());
+  fill_bucket(s, "ours");
+  s.storm().excuse_ends_of(victim - 1);
+  replace_disk(s, victim, foreign);
+  disturb_and_look(s, victim, "with a directory of another cluster");
+  replace_disk(s, victim, {});
+  s.await("no voter", "a node with an empty directory did not become a voter", kJoinBound, [&] {
+    Node* const node = s.cluster().node(victim);
+    return node != nullptr && node->foreign_peers().empty() &&
+           node->raft().core(GroupId(0)).configuration().is_voter(NodeId(victim));
+  });
+  disturb_and_look(s, victim, "after the node was given an empty directory");
+}
+
+// A cluster grows beyond its founders. Then all founders lose their disks, and start as they did
+// the first time: with --bootstrap, and with no peers but each other.
+void bootstrap_again(ClusterScript& s) {
+  s.stream("bootstrap/kind").choose(2) == 0 ? rejoin_between_faults(s) : found_second_cluster(s);
+}
+
+}  // namespace keelson::scenarios::scripts
