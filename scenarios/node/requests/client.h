@@ -46,6 +46,7 @@ class Client {
   void step();
   // Suspends. Repeats the latest writes of write_once(), each of which must change nothing.
   void repeat_writes();
+  bool has_writes_to_repeat() const { return !is_lost_ && !repeatable_.empty(); }
   // Drops its connections, which a restart has ended.
   void reconnect() {
     sender_ =

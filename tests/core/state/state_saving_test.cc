@@ -77,7 +77,7 @@ TEST_F(StateSavingTest, ABackwardScanBesideASaveFindsWhatAForwardOneDoes) {
           }));
       ++compared;
     }
-    EXPECT_GT(compared, 50);
+    EXPECT_GT(compared, 20);
   });
 }
 

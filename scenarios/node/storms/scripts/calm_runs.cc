@@ -1,6 +1,7 @@
 // The scripts without faults, in which a request costs least.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "core/recovery/recovery.h"
@@ -105,7 +106,9 @@ class CalmRequests {
     if (course_ == Course::loss) lose_writes();
     for (int turn = 0; course_ != Course::loss && turn < 10 && s_.now() < end_; ++turn) {
       take_steps(50);
-      if (course_ == Course::maintenance && s_.now() < end_) maintain();
+      if (course_ != Course::maintenance || s_.now() >= end_) continue;
+      if (client_->has_writes_to_repeat()) move_newest_row();
+      maintain();
     }
     s_.finish_unhealed();  // The model would not know the keys that a demand for progress writes.
   }
@@ -206,22 +209,38 @@ class CalmRequests {
     s_.reached("requests: a node restarted");
   }
 
-  // Splits a shard at a stored row, and gives one half to the other group.
-  void move_rows() {
-    std::vector<Bytes> keys;
-    kv::ShardMap map;
+  std::vector<kv::Row> read_rows(kv::ShardMap& map) {
+    std::vector<kv::Row> all;
     // The last node has a replica of both groups.
     s_.achieve(s_.size(), "a healthy node did not read its rows", [&](Node& node, Deadline) {
       map = node.coordinator().shards();
       for (const GroupId group : {kKeptGroup, kLostGroup}) {
         const auto rows = node.state().scan(group, kv::first_user_key(""), {}, SIZE_MAX);
         if (!rows) return false;
-        for (const kv::Row& row : *rows) keys.push_back(row.key);
+        all.insert(all.end(), rows->begin(), rows->end());
       }
       return true;
     });
-    if (keys.empty()) return;
-    const Bytes& key = keys[turns_.choose(keys.size())];
+    return all;
+  }
+
+  // Moves the whole shard that was written last, because the client will repeat its last writes.
+  void move_newest_row() {
+    kv::ShardMap map;
+    const std::vector<kv::Row> rows = read_rows(map);
+    if (rows.empty()) return;
+    const auto version = [](const kv::Row& row) { return row.value.version; };
+    const Bytes& key = std::ranges::max_element(rows, {}, version)->key;
+    change_shards(kv::MoveShard{map.range_of(key).from,
+                                map.group_of(key) == kKeptGroup ? kLostGroup : kKeptGroup});
+  }
+
+  // Splits a shard at a stored row, and gives one half to the other group.
+  void move_rows() {
+    kv::ShardMap map;
+    const std::vector<kv::Row> rows = read_rows(map);
+    if (rows.empty()) return;
+    const Bytes& key = rows[turns_.choose(rows.size())].key;
     const Bytes first = map.range_of(key).from;
     if (key != first) change_shards(kv::SplitShard{key});
     change_shards(kv::MoveShard{turns_.chance(500'000) ? first : key,
