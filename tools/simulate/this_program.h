@@ -36,13 +36,13 @@ using InputDigests = std::map<std::string, std::string>;
 // A gate of all scenarios gives this share to some of them, which divide it among themselves.
 struct TimeShare {
   enum class Start : std::uint8_t {
-    first,       // The gate is vacuous without them, and runs their first seeds twice.
-    early,       // Each has a seed within the first seconds.
-    one_by_one,  // They join as their share allows, so a short gate runs only some.
+    first,  // The gate is vacuous without them, and runs their first seeds twice.
+    early,  // Each has a seed within the first seconds.
+    dealt,  // Each has a seed within the default time, whatever their share is.
   };
 
   std::uint64_t percent = 0;
-  Start start = Start::one_by_one;
+  Start start = Start::dealt;
   std::vector<std::string> scenarios = {};  // Empty: all that no earlier row names.
 };
 

@@ -21,6 +21,8 @@ constexpr std::uint64_t kUsualSeedUs = 250'000;
 constexpr std::uint64_t kWeightOfPercent = 10'000;
 // The early scenarios join this far apart, so that even a very short gate has several storms.
 constexpr std::uint64_t kUsBetweenEarlyStarts = 500'000;
+// The dealt scenarios join after the early ones, while the rest has this much processor time.
+constexpr std::uint64_t kUsToDealAll = 60'000'000;
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -61,8 +63,7 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> spe
   if (claim && options.scenarios.empty()) divide_time(*claim);
 }
 
-// Each base and shard begins with another of the scenarios that join one by one, so that many
-// short gates reach them all.
+// Each base and shard deals another scenario first, so that many very short gates reach them all.
 void SeedSource::divide_time(const Claim& claim) {
   std::uint64_t early_start_us = 0;
   for (const TimeShare& row : claim.shares) {
@@ -79,14 +80,13 @@ void SeedSource::divide_time(const Claim& claim) {
       Share& share = *members[i];
       share.weight = row.percent * kWeightOfPercent * share.weight / all;
       share.start = row.start;
-      if (row.start == TimeShare::Start::early) {
-        early_start_us += kUsBetweenEarlyStarts;
-        share.wait_us = early_start_us * share.weight / (100 * kWeightOfPercent);
-      }
-      if (row.start != TimeShare::Start::one_by_one) continue;
+      if (row.start == TimeShare::Start::first) continue;
       const std::uint64_t first =
           hash64(options_.base) % count + options_.shard * count / options_.shards;
-      share.wait_us = ((first + i) % count + 1) * kUsualSeedUs / count;
+      if (row.start == TimeShare::Start::early) early_start_us += kUsBetweenEarlyStarts;
+      const std::uint64_t turn = row.start == TimeShare::Start::dealt ? (first + i) % count + 1 : 0;
+      const std::uint64_t start_us = early_start_us + turn * kUsToDealAll / count;
+      share.wait_us = start_us * share.weight / (100 * kWeightOfPercent);
     }
   }
 }

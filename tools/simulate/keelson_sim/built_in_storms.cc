@@ -17,15 +17,15 @@ std::vector<TimeShare> shares_of_gate() {
   using enum TimeShare::Start;
   return {
       // It has every workload and fault, and finds the widest range of bugs.
-      {57, first, {"storm"}},
+      {59, first, {"storm"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
-      {14, first, {"replaced_leader", "late_replies"}},
+      {15, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
-      {8, first, {"raft_walk"}},
+      {9, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
-      {8, early, {"calm_requests"}},
+      {6, early, {"calm_requests"}},
       // They reach the rare decisions of a repair ten times as often as the other runs.
-      {8, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
+      {6, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
       // Each has a promise about the leader probe, so no gate should end without it.
       {2,
        early,
@@ -33,8 +33,8 @@ std::vector<TimeShare> shares_of_gate() {
         "clock_drift", "transfer", "rolling_restart", "shared_port"}},
       // Its first seed checks every documented answer, and further ones add little.
       {1, early, {"calm_tours"}},
-      // The others seldom find a bug that `storm` misses.
-      {2, one_by_one}};
+      // The others seldom find a bug that `storm` misses, so one turn each is nearly all they get.
+      {2, dealt}};
 }
 
 }  // namespace
