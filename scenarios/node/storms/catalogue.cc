@@ -1,5 +1,5 @@
 // Every scenario over Keelson's node is one row of the table below. START HERE.
-// docs/internals/how-to-add.md shows how to add one.
+// docs/internals/how-to-add.md shows how to add one. Tested by tests/scenarios/script_test.cc.
 #include "scenarios/node/storms/catalogue.h"
 
 #include <algorithm>

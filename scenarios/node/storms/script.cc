@@ -1,3 +1,4 @@
+// Tested by tests/scenarios/script_test.cc.
 #include "scenarios/node/storms/script.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,5 @@
 // The scripts without faults, in which a request costs least.
+// Tested by tests/scenarios/script_test.cc.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -15,6 +15,7 @@
 #include "scenarios/faults/fault_names.h"
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
 #include "scenarios/stage/own_calls.h"
@@ -231,6 +232,8 @@ namespace {
 
 constexpr std::uint32_t kNeedsOfTest =
     kOpenServices | kNewestVersion | kReadableValues | kTrueDate | kOneEpoch | kKeptWrites;
+constexpr std::uint32_t kNeedsOfVerbs =
+    kUsualShape | kFixedMembers | kNoPlanner | kFixedShards | kFaultBudget;
 
 // The storm's own values are small, and meet several chunks only if those are tiny. A test's
 // ordinary object would then take many thousands of writes and messages.
@@ -307,6 +310,8 @@ struct UserStorm::State {
   }
 
   void make_draft() {
+    // Such a script chooses the members, and spends the fault budget.
+    if (!with_verbs.empty()) recipe.parts.needs |= kNeedsOfTest | kNeedsOfVerbs;
     StormOptions base = small_storm();
     for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
     const bool has_own_data = !base.clients.empty() && !has_rules_of_0_9;
@@ -316,6 +321,8 @@ struct UserStorm::State {
     draft = std::make_unique<StormDraft>(context, std::move(base), recipe.parts);
     if (has_own_data && !draft->has("small_chunks")) draft->configure(allow_ordinary_data);
     recipe.apply_to(*draft);
+    if (!with_verbs.empty()) draft->spare_durable_data();
+    draft->options.joiners += spare_nodes;
     if (!has_rules_of_0_9) election_timeout = recipe.election_timeout();
     if (recipe.options.liveness_bound == ClusterOptions().liveness_bound)
       draft->options.liveness_bound = stretched(recipe.options.liveness_bound, election_timeout);
@@ -335,6 +342,8 @@ struct UserStorm::State {
   std::deque<UserClient> during = {};
   std::deque<UserClient> after = {};
   std::vector<std::pair<std::string, std::function<bool()>>> invariants = {};
+  std::vector<std::function<void(ClusterScript&)>> with_verbs = {};
+  std::size_t spare_nodes = 0;
   std::size_t last_number = 0;
   std::size_t single_clients = 0;
   std::size_t workloads = 0;
@@ -353,8 +362,15 @@ class UserStorm::Scripts : public Episode {
  public:
   explicit Scripts(State& state) : state_(state), context_(state.context) {}
 
-  void before_faults() override { run_in_turn(state_.before); }
-
+  void before_faults() override {
+    run_in_turn(state_.before);
+    for (const auto& script : state_.with_verbs) {
+      verbs_.unwind_if_failed();
+      state_.running().oracles().start();
+      state_.running().oracles().follow_members();
+      script(verbs_);
+    }
+  }
   void play() override {
     state_.faults_began = context_.world.now();
     state_.faults->start();
@@ -405,6 +421,7 @@ class UserStorm::Scripts : public Episode {
 
   State& state_;
   RunContext& context_;
+  ClusterScript verbs_{*state_.draft, "script"};
 };
 
 // It keeps the storm going until each chosen fault has had its whole length.
@@ -468,6 +485,11 @@ void UserStorm::add_operations(const std::vector<OwnOperation>& operations,
 
 void UserStorm::after_faults(Script script) {
   state_before_run().add(state_->after, kFinalScripts, std::move(script));
+}
+
+void UserStorm::add_script(std::function<void(ClusterScript&)> script, std::size_t spare_nodes) {
+  state_before_run().with_verbs.push_back(std::move(script));
+  state_->spare_nodes += spare_nodes;
 }
 
 void UserStorm::add_invariant(std::string name, std::function<bool()> holds) {

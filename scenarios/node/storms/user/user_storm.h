@@ -17,6 +17,7 @@
 namespace keelson::scenarios {
 
 class Cluster;
+class ClusterScript;
 
 class UserStorm {
  public:
@@ -34,6 +35,9 @@ class UserStorm {
   void before_faults(Script script);
   void add_client(Script script);  // It begins with the faults, and again if it is killed.
   void after_faults(Script script);
+  // This script has the verbs of <keelson/cluster.h>. It follows those of before_faults(), and the
+  // random faults wait for its end. `spare_nodes` more machines run, and wait to be added.
+  void add_script(std::function<void(ClusterScript&)> script, std::size_t spare_nodes = 0);
   // `holds` is called every millisecond, from the first fault on. It must not wait.
   void add_invariant(std::string name, std::function<bool()> holds);
   // A call with this `error` counts as evidence, as a success does. "failed" and "unknown"

@@ -1,0 +1,126 @@
+#include "scenarios/node/storms/script.h"
+
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "scenarios/node/storms/catalogue.h"
+#include "scenarios/node/storms/released_names.h"
+#include "scenarios/node/storms/user/user_storm.h"
+#include "scenarios/stage/run.h"
+
+namespace keelson::scenarios {
+namespace {
+
+RunResult run_seed(std::uint64_t seed, const std::function<void(RunContext&)>& run) {
+  sim::Choices choices(seed);
+  return run_scenario({.name = "test", .promise = {}, .must_reach = {}, .run = run}, choices);
+}
+
+RunResult run_steps(const std::function<void(ClusterScript&)>& steps) {
+  return run_seed(1, [&](RunContext& context) {
+    StormDraft(context, {.nodes = 3, .groups = 1, .plan = FaultPlan()}, {}).run(steps);
+  });
+}
+
+std::string message_of(const RunResult& result) {
+  return result.failure.value_or(Failure()).message;
+}
+
+TEST(ScriptTest, AFailureUnwindsTheScriptAfterAllMachinesHaveStopped) {
+  constexpr Duration kSecond = std::chrono::seconds(1);
+  const std::pair<const char*, std::function<void(ClusterScript&)>> failures[] = {
+      {"test/required", [](ClusterScript& s) { s.require(false, "test", "required"); }},
+      {"liveness/never",
+       [&](ClusterScript& s) { s.await("never", "nothing", kSecond, [] { return false; }); }},
+      {"test/in a client",
+       [&](ClusterScript& s) {
+         s.as_client("no end", kSecond, [&](ClusterClient&) { s.fail("test", "in a client"); });
+       }},
+      {"test/of an oracle",
+       [&](ClusterScript& s) {
+         s.after(kSecond, [&s] { s.context().fail("test", "of an oracle"); });
+         s.sleep_until(s.now() + 2 * kSecond);
+       }},
+      {"liveness/a group did not change its members", [](ClusterScript& s) {
+         for (const std::size_t node : {1, 2}) s.strike_until(FaultKind::kill, {node}, "for good");
+         s.set_role(GroupId(0), 1, MemberRole::none);
+       }}};
+  for (const auto& [fingerprint, step] : failures) {
+    std::optional<bool> did_a_node_run;
+    const RunResult result = run_steps([&, &step = step](ClusterScript& s) {
+      const std::shared_ptr<void> on_exit(
+          nullptr, [&](void*) { did_a_node_run = s.machine(3).is_running(); });
+      s.start();
+      step(s);
+      ADD_FAILURE() << "the script went on";
+    });
+    EXPECT_EQ(result.failure.value_or(Failure()).fingerprint, fingerprint);
+    EXPECT_EQ(did_a_node_run, false) << fingerprint;
+  }
+}
+
+TEST(ScriptTest, ANodeGetsAnyRoleFromAnyOther) {
+  using enum MemberRole;
+  const RunResult result = run_steps([](ClusterScript& s) {
+    s.start();
+    s.hand_over(GroupId(0), 1);
+    for (const MemberRole role : {learner, none, learner, voter, voter, none, none, voter}) {
+      s.set_role(GroupId(0), 3, role);
+      const auto& members = s.cluster().node(1)->raft().core(GroupId(0)).committed_configuration();
+      EXPECT_EQ(members.find(NodeId(3)) != nullptr, role != none);
+      EXPECT_EQ(members.is_voter(NodeId(3)), role == voter);
+    }
+  });
+  EXPECT_EQ(message_of(result), "");
+  EXPECT_GT(result.counts.at("quorums recomputed"), 0U);
+}
+
+TEST(ScriptTest, ATestsScriptChangesMembersAndTheStormGoesOn) {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    bool has_ended = false;
+    const RunResult result = run_seed(seed, [&](RunContext& context) {
+      UserStorm storm(context, {.voters = 3});
+      const auto steps = [&](ClusterScript& s) {
+        const std::size_t old_leader = s.leader();
+        s.strike(FaultKind::isolate, {old_leader}, std::chrono::seconds(1));
+        s.set_role(GroupId(0), 4, MemberRole::voter);
+        s.set_role(GroupId(0), old_leader, MemberRole::none);
+        has_ended = true;
+      };
+      storm.add_script(steps, /*spare_nodes=*/1);
+      storm.run();
+    });
+    EXPECT_EQ(message_of(result), "") << seed;
+    EXPECT_TRUE(has_ended) << seed;
+  }
+}
+
+TEST(ScriptTest, ScriptsWithTheirOwnClustersHoldUnderTheClustersOracles) {
+  for (const char* const name : {"foreign_directory", "bootstrap_again", "lost_majority",
+                                 "s3_upgrade", "last_copy", "calm_requests", "calm_tours"}) {
+    for (std::uint64_t seed = 1; seed <= (name == std::string("calm_requests") ? 11 : 1); ++seed) {
+      const RunResult result = run_seed(seed, find_scenario(name)->run);
+      ASSERT_EQ(message_of(result), "") << name << " " << seed;
+      EXPECT_GT(result.counts.at("entries applied"), 0U) << name;
+    }
+  }
+}
+
+TEST(ScriptTest, ReleasedFunctionsFindTheirRows) {
+  std::set<std::string_view> names;
+  for (const Scenario& scenario : all_scenarios()) EXPECT_TRUE(names.insert(scenario.name).second);
+  const std::pair<std::vector<Scenario>, std::size_t> lists[] = {
+      {storms(), 10},         {disk_storms(), 9},   {membership_storms(), 7},
+      {shard_storms(), 2},    {growth_storms(), 8}, {transaction_storms(), 3},
+      {dynamodb_storms(), 6}, {s3_storms(), 4},     {sqs_storms(), 3}};
+  for (const auto& [list, size] : lists) EXPECT_EQ(list.size(), size);
+  for (const auto released : {admin_storm, bootstrap_storm, deleted_space, event_storm,
+                              foreign_directory, full_disks, lost_disks, lost_majority, lost_writes,
+                              probe_bounds, s3_upgrade, wandering_groups, without_leader}) {
+    EXPECT_EQ(names.erase(released().name), 1U);
+  }
+}
+
+}  // namespace
+}  // namespace keelson::scenarios
