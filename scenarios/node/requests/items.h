@@ -1,7 +1,7 @@
 // DynamoDB's values. An item is a value of the type "M".
 #pragma once
 
-#include "scenarios/node/requests/dice.h"
+#include "scenarios/node/requests/documents.h"
 
 namespace keelson::scenarios::requests {
 

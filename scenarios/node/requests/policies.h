@@ -1,7 +1,7 @@
 // Draws policies, and evaluates them as docs/node/access.md says.
 #pragma once
 
-#include "scenarios/node/requests/dice.h"
+#include "scenarios/node/requests/documents.h"
 
 namespace keelson::scenarios::requests {
 

@@ -14,7 +14,6 @@
 
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/clients/json_clients.h"
-#include "scenarios/node/oracles/data_loss.h"
 #include "scenarios/node/oracles/register_history.h"
 #include "scenarios/node/workloads/workload.h"
 #include "sim/choices.h"

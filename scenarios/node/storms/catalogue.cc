@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "scenarios/node/model/step.h"
+#include "scenarios/node/model/model.h"
 #include "scenarios/node/storms/scripts/scripts.h"
 #include "scenarios/node/walk/walk.h"
 #include "scenarios/node/workloads/operation_paths.h"

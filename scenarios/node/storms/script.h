@@ -16,7 +16,7 @@
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/storms/parts/draft.h"
-#include "scenarios/node/workloads/operator_calls.h"
+#include "scenarios/node/workloads/operator.h"
 
 namespace keelson::scenarios {
 

@@ -15,7 +15,6 @@
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/parts/adders.h"
-#include "scenarios/node/workloads/operator_calls.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {

@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "scenarios/node/oracles/data_loss.h"
+#include "scenarios/node/oracles/register_history.h"
 #include "scenarios/node/storms/parts/part.h"
 #include "scenarios/node/storms/storm.h"
 

@@ -3,8 +3,6 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/node/oracles/data_loss.h"
-
 namespace keelson::scenarios {
 
 namespace {
