@@ -39,8 +39,7 @@ std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
   }
   for (auto reign = reigns_.rbegin(); reign != reigns_.rend(); ++reign) {
     if (reign->node == probe.node || reign->term <= *own || reign->since > probe.end) continue;
-    const bool is_of_later_epoch = raft::epoch_of(reign->term) > raft::epoch_of(*own);
-    if (is_of_later_epoch && given_up_.contains(probe.node)) continue;
+    if (outlives(probe.node, *own, *reign)) continue;
     if (reign->since >= probe.start) {
       ++contested_200_;
       continue;
@@ -62,6 +61,10 @@ std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
     return fmt::format("{}, but no majority held an entry of its term {}", answered, own->value);
   }
   return std::nullopt;
+}
+
+bool ProbeClaim::outlives(NodeId machine, raft::Term term, const Reign& newer) const {
+  return given_up_.contains(machine) && raft::epoch_of(newer.term) > raft::epoch_of(term);
 }
 
 // It may have answered in any term that it led between the probe's start and end.

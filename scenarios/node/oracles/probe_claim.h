@@ -56,6 +56,8 @@ class ProbeClaim {
   // The operator has told a recovery that this machine is lost. If it runs after all, its old
   // majority may lead until it hears of the new epoch (core/recovery/recovery.h).
   void given_up(NodeId machine) { given_up_.insert(machine); }
+  // True if that is why `newer` does not make a leader of `term` on this machine stale.
+  bool outlives(NodeId machine, raft::Term term, const Reign& newer) const;
 
   // Says of a term whether an entry of it is durable on a majority, without which its leader does
   // not know what is committed. Once this is set, a 200 without such an entry breaks the claim.

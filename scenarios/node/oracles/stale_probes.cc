@@ -63,7 +63,9 @@ bool StaleProbes::is_stale_leader(NodeId node) const {
   Node* const running = cluster_.node(cluster_.number_of(node));
   if (running == nullptr || !running->coordinator().client().leads(GroupId(0))) return false;
   const std::optional<Reign> latest = claim_.latest();
-  return latest && latest->node != node && latest->term > running->coordinator().term();
+  const raft::Term term = running->coordinator().term();
+  return latest && latest->node != node && latest->term > term &&
+         !claim_.outlives(node, term, *latest);
 }
 
 }  // namespace keelson::scenarios
