@@ -1,4 +1,4 @@
-// Tested by tests/core/coordinator/transaction_test.cc and transaction_storms.cc.
+// Tested by tests/core/coordinator/transaction_test.cc and the storms of transactions.
 #include "core/coordinator/transaction.h"
 
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-// Tested by the scenarios of growth_storms.cc and tests/real/cluster/growth_test.py.
+// Tested by the scenarios of growth and tests/real/cluster/growth_test.py.
 #include "core/placement/agent.h"
 
 #include <utility>

@@ -1,4 +1,4 @@
-// Tested by tests/core/placement/planner_test.cc and the scenarios of growth_storms.cc.
+// Tested by tests/core/placement/planner_test.cc and the scenarios of growth.
 #include "core/placement/messages.h"
 
 #include "core/base/protobuf_record.h"

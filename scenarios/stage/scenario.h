@@ -36,7 +36,7 @@ struct RunContext {
   Report& report;
   Watcher* watcher = nullptr;  // Null: nobody looks on.
   RunLimits limits = {};
-  ConditionTrial* trial = nullptr;  // For the nodes of the run (condition_trial.h).
+  ConditionTrial* trial = nullptr;  // For the nodes of the run (batch_holds.h).
   ScriptedRun* script = nullptr;    // Null if the caller neither gives nor wants a script.
 
   // A promise is broken, now; as Report::fail.
