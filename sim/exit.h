@@ -14,6 +14,10 @@ struct Exit {
   bool is_disk_fault = false;  // It could not start because the disk has failed.
   // One of its processes has last got an error of the disk then. Only sim/kernel sets it.
   std::optional<sim::TrueTime> disk_error_at = {};
+  std::string disk_error = {};  // It names that call, its file and its time.
+  // It names the error with which a connection that the program had opened has failed in its last
+  // second. It is empty if the program has heard from anybody since.
+  std::string peer_error = {};
 };
 
 }  // namespace keelson::posix

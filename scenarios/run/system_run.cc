@@ -63,7 +63,12 @@ class SystemRun : public Deployment {
   SystemRun& operator=(const SystemRun&) = delete;
 
   void run() {
+    system_.recorder->explain_interruption = std::bind_front(&SystemRun::explain, this);
     if (boot() && get_ready() && run_storm() && recover() && system_.fit.has_tour) take_tour();
+    for (const scenarios::Finding& each : std::vector(system_.recorder->found())) {
+      if (!each.is_excused() && !context_.report.failed())  // The recorder has deferred it.
+        context_.fail(each.oracle, each.kind(), each.message, each.facts);
+    }
     threads_.wait_for_loops();
     sabotage_.note_last_exit(supervision_.last_exit_at);
     note_losses_beyond_ext4(context_, system_);
@@ -89,8 +94,10 @@ class SystemRun : public Deployment {
   }
 
   void note_struck_faults() {
-    list_struck_faults(context_.report, system_,
-                       storm_ ? storm_->faults() : std::vector<scenarios::NeededFault>());
+    scenarios::Failure* const failure = context_.report.failure_to_complete();
+    // A test that fails in the baseline is known to need none.
+    if (failure != nullptr && failure->facts.needs.proof != scenarios::NeededFaults::Proof::needed)
+      failure->facts.needs = faults_so_far();
     if (!storm_ || storm_->script().empty() || context_.script == nullptr) return;
     // A script must end within the length that the file sets.
     std::vector<std::string> lines = storm_->script();
@@ -136,6 +143,20 @@ class SystemRun : public Deployment {
   }
 
  private:
+  scenarios::NeededFaults faults_so_far() {
+    return struck_faults(context_.report.evidence(), system_,
+                         storm_ ? storm_->faults() : std::vector<scenarios::NeededFault>());
+  }
+
+  // No search follows, since each of its runs could take as long.
+  void explain(scenarios::Failure& failure) {
+    complete_evidence(context_, system_, storm_ ? storm_->tried_faults() : Counts());
+    scenarios::NeededFaults& needs = failure.facts.needs = faults_so_far();
+    if (!needs.faults.empty()) needs.proof = scenarios::NeededFaults::Proof::partial;
+    add_to_message(failure, last_lines());
+    for (const auto& extension : extensions_) add_to_message(failure, extension->last_lines());
+  }
+
   // Each phase returns false if the run has failed.
   bool boot() {
     if (auto* const record = scenarios::LineRecord::present) coverage_.emplace(system_, *record);

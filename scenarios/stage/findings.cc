@@ -22,6 +22,7 @@ void Findings::add(const Findings& other) {
     turns[test].seeds += more.seeds;
     turns[test].cut_short += more.cut_short;
   }
+  endless_seeds.insert(other.endless_seeds.begin(), other.endless_seeds.end());
   changed_tests = std::max(changed_tests, other.changed_tests);
 }
 

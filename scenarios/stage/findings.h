@@ -51,7 +51,7 @@ struct Diagnosis {
 // Counts the seeds that were to run a test.
 struct Turns {
   std::uint64_t seeds = 0;
-  std::uint64_t cut_short = 0;  // A failure has ended them, perhaps before the test began.
+  std::uint64_t cut_short = 0;  // A failure has given them their exit code, and may hide others.
 };
 
 struct Findings {
@@ -62,6 +62,7 @@ struct Findings {
   // The keys are the tests of parts (suite_part.h). The empty name is the whole command.
   std::map<std::string, Turns> turns = {};
   std::uint64_t changed_tests = 0;  // So many tests reach changed lines.
+  std::set<std::uint64_t> endless_seeds = {};  // Each has used up most of the time, and not ended.
 
   // The result does not depend on the order.
   void add(const Findings& other);

@@ -64,9 +64,11 @@ class Hearing {
   // A service that may retry its start can still be doing so when the storm begins.
   bool relies_on_restart() const {
     if (has(Sign::early_exit)) return has(Sign::may_retry_start);
-    return has(Sign::exit) && is_orderly(Sign::blames_network) &&
-           (has(Sign::after_fault) || has(Sign::may_retry_start) ||
-            (has(Sign::after_action) && has(Sign::blames_network)));
+    if (!has(Sign::exit) || !is_orderly(Sign::blames_network)) return false;
+    const bool has_lost_peer = has(Sign::blames_network) || has(Sign::lost_peer);
+    return (has(Sign::after_fault) && (has_lost_peer || has(Sign::blames_disk))) ||
+           (has(Sign::after_action) && has_lost_peer) ||
+           (has(Sign::may_retry_start) && (has_lost_peer || has(Sign::just_restarted)));
   }
 
   bool passes_on_reset() const {
@@ -202,8 +204,8 @@ constexpr ExcuseRow kExcuseRows[] = {
     {Rule::action, "action", &Hearing::was_stopped_by_action,
      "an orderly exit of a service that an `[[action]]` has stopped"},
     {Rule::restart, "restart", &Hearing::relies_on_restart,
-     "an orderly exit of a service after a fault has had an effect, and [a retry of its "
-     "start](deployments.md#alive)"},
+     "an orderly exit of a service whose [own words or errors](deployments.md#alive) tie it to a "
+     "fault, and a retry of its start"},
     {Rule::reset, "reset", &Hearing::passes_on_reset,
      "a command that only passes on [a reset connection](scenario-file.md#lost-replies)"},
     {Rule::list, "list", &Hearing::is_listed,
@@ -233,9 +235,8 @@ const ExcuseRow& row_of_rule(Rule rule) {
 
 // A long delay also loses the race that a short one does.
 bool has_same_need(const Finding& earlier, const Finding& now) {
-  return earlier.fails_anyway == now.fails_anyway &&
-         (earlier.need == now.need ||
-          (!is_narrow(earlier.need) && (!is_narrow(now.need) || now.need == need::kLongDelay)));
+  return earlier.need == now.need ||
+         (!is_narrow(earlier.need) && (!is_narrow(now.need) || now.need == need::kLongDelay));
 }
 
 double log_of_choices(std::uint64_t all, std::uint64_t chosen) {
@@ -272,6 +273,12 @@ bool is_among(std::span<const Finding> earlier, const Finding& finding, const Po
              is_listed_as(old.fingerprint, finding.fingerprint);
     });
   });
+}
+
+bool may_be_skipped(const Finding& finding, const Policy& policy) {
+  return accepts_bug(finding.decision.rule) && !finding.facts.test.empty() &&
+         std::ranges::none_of(finding.decision.entries,
+                              [&](const std::string& each) { return policy.is_flaky(each); });
 }
 
 // This is Fisher's exact test, for one side.

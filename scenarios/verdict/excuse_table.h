@@ -20,6 +20,10 @@ bool can_be_excused(const Finding& finding);
 // True if each cause of the finding is listed, or is that of an `earlier` one with the same need.
 bool is_among(std::span<const Finding> earlier, const Finding& finding, const Policy& policy);
 
+// Takes a failure of a baseline. True if it is accepted, and its test is not known to be flaky. A
+// flaky one must run, so that its rate can show a change that makes it always fail.
+bool may_be_skipped(const Finding& finding, const Policy& policy);
+
 // True if `now` is several times `then`, and chance explains that in under 1 of 1,000 cases. In a
 // divided suite, a rate also depends on which seeds the test got, so it takes more.
 bool is_far_more_frequent(sim::Rate now, sim::Rate then, bool is_divided);

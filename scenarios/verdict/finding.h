@@ -56,7 +56,11 @@ enum class Sign : std::uint8_t {
   trial,            // The tester has tried something that the user has not asked for.
   beside_stored,    // The run has replayed another, stored failure.
   ends_run,         // The run's later checks were not made.
-  may_end_steps,    // A launcher or a shell may have left out its later steps.
+  may_end_steps,    // Only the reports of 0.9.0 have it.
+
+  // --- how a service came to exit ---
+  lost_peer,       // Its last contact with the network was an error of a connection of its own.
+  just_restarted,  // It has hardly begun another life.
 };
 using Signs = std::set<Sign>;
 

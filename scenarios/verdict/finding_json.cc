@@ -33,7 +33,8 @@ BOOST_DESCRIBE_ENUM(Sign, tested_command, inside_command, crash, early_exit, exi
                     uncaught, admits_bug, memory_error, blames_disk, blames_network, timed_out,
                     does_not_compile, killed, disk_error, damaged_disk, reset, after_fault,
                     after_action, during_action, after_timeout, slow_requests, passes_when_fast,
-                    may_retry_start, one_power_loss, trial, beside_stored, ends_run, may_end_steps)
+                    may_retry_start, one_power_loss, trial, beside_stored, ends_run, may_end_steps,
+                    lost_peer, just_restarted)
 BOOST_DESCRIBE_ENUM(Question, slowness, need, diagnosis, earlier_build)
 BOOST_DESCRIBE_ENUM(Rule, none, trial, exit_code, may_crash, disk_error, stop, damage, action,
                     restart, reset, list, accept, slow_requests, timing, left_to_seeds, before)
@@ -45,10 +46,11 @@ BOOST_DESCRIBE_STRUCT(Finding, (Failure),
                        decision, key, seeds))
 BOOST_DESCRIBE_STRUCT(Ledger::Book, (), (findings, seen, too_frequent, as_frequent_before))
 BOOST_DESCRIBE_STRUCT(KnownCause, (), (fingerprint, cause, need))
-BOOST_DESCRIBE_STRUCT(Policy, (), (list, accepted))
+BOOST_DESCRIBE_STRUCT(Policy, (), (list, rates, accepted))
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
 BOOST_DESCRIBE_STRUCT(Turns, (), (seeds, cut_short))
-BOOST_DESCRIBE_STRUCT(Findings, (), (coverage, fingerprint_of_command, turns, changed_tests))
+BOOST_DESCRIBE_STRUCT(Findings, (),
+                      (coverage, fingerprint_of_command, turns, changed_tests, endless_seeds))
 
 namespace json = boost::json;
 

@@ -67,6 +67,11 @@ bool Policy::accepts_timing_assumptions() const {
   return std::ranges::count(list, kTimingAssumption, &KnownCause::fingerprint) > 0;
 }
 
+bool Policy::is_flaky(const std::string& entry) const {
+  const auto rate = rates.find(entry);
+  return rate != rates.end() && 3 * rate->second.failed <= 2 * rate->second.runs;
+}
+
 std::vector<KnownCause> Policy::unlisted(const Finding& finding) const {
   std::vector<KnownCause> causes = entries_for(finding);
   for (const KnownCause& entry : list)
@@ -76,7 +81,8 @@ std::vector<KnownCause> Policy::unlisted(const Finding& finding) const {
 
 std::string Policy::text() const {
   std::string lines;
-  for (const KnownCause& each : list) lines += each.text() + "\n";
+  for (const KnownCause& each : list)
+    lines += each.text() + (is_flaky(each.text()) ? " is flaky\n" : "\n");
   for (const programs::AcceptedFailure& each : accepted) lines += label_of(each) + "\n";
   return lines;
 }

@@ -66,6 +66,8 @@ struct Policy {
   bool stops_at_disk_error = false;
 
   bool accepts_timing_assumptions() const;
+  // True if the entry's rate is so low that a failure in every seed would be far more frequent.
+  bool is_flaky(const std::string& entry) const;
   // Returns those of entries_for() that the list does not cover.
   std::vector<KnownCause> unlisted(const Finding& finding) const;
   // Returns the entries and flags that decide how a run goes on.

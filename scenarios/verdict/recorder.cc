@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/check.h"
@@ -17,6 +18,12 @@ namespace {
 bool is_excused_by_caller(Report report, const Failure& failure) {
   report.fail(failure.oracle, Finding(failure).kind(), failure.message, failure.at, failure.facts);
   return !report.failed();
+}
+
+// A service that exits at each start breaks `alive`, whose report also has the files that it has
+// lost. So such an exit fails its run only at the end, if the service has come up after all.
+bool is_deferred(const Finding& finding) {
+  return !finding.is_excused() && finding.has(Sign::just_restarted);
 }
 
 }  // namespace
@@ -69,7 +76,7 @@ Finding Recorder::record(Finding finding) {
   if (report.failed() && !finding.has(Sign::tested_command)) return finding;
   finding.at = context_->world.now();
   finding = decided(std::move(finding));
-  if (finding.is_excused() || report.failed()) {
+  if (finding.is_excused() || report.failed() || is_deferred(finding)) {
     add(finding);
     return finding;
   }
@@ -98,10 +105,18 @@ void Recorder::end() {
   CHECK(context_ != nullptr);
   Report& report = context_->report;
   report.set_excuse({});
+  explain_interruption = {};
   if (const std::optional<Failure> failure = report.failure()) {
     Finding last = ending_.value_or(Finding());
     static_cast<Failure&>(last) = *failure;
     last.is_first = true;
+    const bool stays_down = last.oracle == promise::kAlive || last.oracle == promise::kReady ||
+                            last.oracle == promise::kAnswerWithin;
+    std::erase_if(found_, [&](const Finding& each) {
+      const bool is_last = is_deferred(each) && each.fingerprint == last.fingerprint;
+      if (is_last) std::tie(last.signs, last.at) = std::tie(each.signs, each.at);
+      return is_last || (is_deferred(each) && stays_down);
+    });
     // A test was decided by its own words, before the run added those of other programs.
     if (!last.has(Sign::tested_command)) {
       last.note(Sign::ends_run);

@@ -30,6 +30,10 @@ class Recorder {
   void end();
   const Policy& policy() const { return policy_; }
 
+  // A limit of real time ends the process in the middle of a run. This then adds to the failure
+  // what the run knows. It is empty between runs.
+  std::function<void(Failure&)> explain_interruption;
+
   // --- between runs ---
 
   // Returns those of the last run. The one that has ended it comes first.

@@ -30,8 +30,8 @@ struct Standstill {
 // A thread that was just woken still seems to wait, so the caller has to see this result twice.
 std::optional<Standstill> find_standstill(const sim::Machine& machine);
 
-// A thread *loops* if it has made very many system calls without waiting, and without moving data
-// to or from a file or the network. Simulated time would hardly pass, so each further call of that
+// A thread *loops* if it has made very many system calls without waiting, moving data or coming to
+// a new path. Simulated time would hardly pass, so each further call of that
 // thread takes a millisecond.
 class LoopWatcher {
  public:

@@ -40,6 +40,8 @@ class Observer {
   virtual void on_crash(const std::string& /*executable*/, const std::string& /*how*/) {}
   // The same with fields. The kernel calls both.
   virtual void on_process_crash(const ProcessCrash& /*crash*/) {}
+  // Any process is ending, with this status of waitpid(). A crash is reported first.
+  virtual void on_process_end(int /*process*/, int /*parent*/, int /*wait_status*/) {}
   // Other processes of the program still run when its first process ends.
   virtual void on_background() {}
   // The program has asked for a feature of Linux that the simulator lacks, such as "mount()". The

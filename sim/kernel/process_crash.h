@@ -23,6 +23,7 @@ struct ProcessCrash {
   std::function<std::vector<SourceLine>()> unwind = {};
   std::optional<sim::TrueTime> disk_error_at = {};  // It has last got an error of the disk then.
   int process = 0;
+  std::string disk_error = {};  // See posix::Exit.
 };
 
 }  // namespace keelson::packaged

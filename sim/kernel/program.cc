@@ -45,6 +45,9 @@ class ProgramObserver final : public Observer {
     next_->on_process_crash(crash);
     on_crash(crash.executable, crash.how);
   }
+  void on_process_end(int process, int parent, int wait_status) override {
+    next_->on_process_end(process, parent, wait_status);
+  }
   void on_host_trouble() override {
     if (callbacks_.on_host_trouble) callbacks_.on_host_trouble();
     next_->on_host_trouble();

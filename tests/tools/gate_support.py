@@ -13,7 +13,7 @@ from tests.support import commands
 from tests.tools.test_report_by_test import SUITE
 
 # The suite obeys GoogleTest's filter.
-FILTER = 'if (getenv("GTEST_FILTER") && !is(getenv("GTEST_FILTER") + 2)) continue;'
+FILTER = 'char* f = getenv("GTEST_FILTER"); if (f && (*f == \'-\' ? strstr(f, test) != 0 : !is(f + 2))) continue;'
 SOURCE = "#include <stdlib.h>\n" + SUITE.replace("*++argv)) {", "*++argv)) {" + FILTER)
 GATE = ("gate", "--shrink", "0", "--out", "out")
 

@@ -18,9 +18,9 @@ def test_recorded_failures_are_known_and_others_are_new(sim):
     assert "Added 1 line" in sim("accept", "out").stdout and "Added 0 lines" in sim("accept", "out").stdout
     assert (sim.folder / LIST).read_text().startswith("command/test S.gone  # bug 7\ncommand/test S.broken; says: ")
     assert report_of(sim, "merge", "out", expect=None)["failure_count"] == 0
-    sim(*GATE, "--seeds", "8", "--", "./suite", "broken")
+    assert "'S.broken' is skipped" in sim(*GATE, "--seeds", "8", "--", "./suite", "broken", expect=4).stdout
     text = sim(*GATE, "--seeds", "24", "--", "./suite", "broken", "race", expect=1).stdout
-    for line in ("new: S.race: ", "known: command/test S.broken;", "needs: no fault: 24 times"):
+    for line in ("new: S.race: ", "S.broken' is skipped", "'list' excused 1 failure"):
         assert text.count(line) == 1, text
     assert "--known none" in sim("run", "--known", "none", "--", "./suite", "broken", expect=1).stdout
 

@@ -19,6 +19,7 @@ QUICK = ("--jobs", "1", "--explain", "0")
 STOP = '[tolerates]\ndisk_errors = "stop"\n'
 UNTIL_ERROR = "while echo x >>/srv/log; do sleep 0.5; done 2>&-; "
 TRACEBACK = "echo 'Traceback (most recent call last):'; echo '%s'; exit 1"
+FATAL = "mkdir /srv/said 2>&- && echo FATAL: the sum is wrong && exit 1"
 COIN = "[ $(od -An -N1 -tu1 /dev/urandom) -ge 128 ]"
 
 
@@ -84,17 +85,11 @@ def test_a_failed_baseline_is_red_until_it_is_accepted(sim):
     assert "'accept' excused 1 failure, as in the baseline" in sim(*run, "--accept", "a", *command).stdout
 
 
-def test_the_steps_behind_an_accepted_test_did_not_hold(sim):
-    (sim.folder / "Makefile").write_text("check:\n\t@echo 'not ok 1 - a'; exit 1\n\tfalse\n")
-    assert "later steps of it had no turn" in sim("run", "--accept", "a", "--", "make").stdout
-
-
-@pytest.mark.parametrize("step, words", [
-    ("kill -SEGV $$$$", "SIGSEGV"), ("perl -e 'fork or exit; wait; kill SEGV, $$$$'", "SIGSEGV"),
-    ("exit 7", "Error 7")])
-def test_an_accepted_test_hides_no_failure_of_another_step(sim, step, words):
-    (sim.folder / "Makefile").write_text(f"check: a b\na:\n\t@echo 'not ok 1 - a'; exit 1\nb:\n\t@{step}\n")
-    assert words in sim("run", *QUICK, "--accept", "a", "--", "make", "-k", expect=1).stdout
+@pytest.mark.parametrize("flags", [(), ("-k",)])
+def test_an_accepted_test_that_cannot_be_skipped_leaves_a_gate_vacuous(sim, flags):
+    (sim.folder / "Makefile").write_text("check: a b\na:\n\t@echo 'not ok 1 - a'; exit 1\nb:\n\t@exit 7\n")
+    gate = (*GATE, *QUICK, "--seeds", "2", "--accept", "a")
+    assert "fix or skip 'a'" in sim(*gate, "--", "make", *flags, expect=4).stdout
 
 
 def test_an_excused_crash_shows_no_secret(sim):
@@ -130,16 +125,46 @@ def test_a_checkout_in_which_a_test_cannot_pass_excuses_nothing(sim, passes):
     assert "never passes before this change" in sim(*gate, expect=1).stdout
 
 
+BUGS = {"crash": "kill -SEGV $$", "hang": "sleep 10000", "wrong": "exit 1", "none": "true"}
+TAP = "sh {0}.sh && echo 'ok 1 - {0}' || {{ printf 'not ok 1 - {0}\\n# too late\\n'; false; }}"
+# Each row has a command, its flag to stop early, its file, the text around the tests, and a test that runs a script.
+RUNNERS = {
+    "sh": ("sh %s suite", "-e", "suite", "%sexit $code", TAP + " || {{ code=1; false; }}\n"),
+    "make": ("make -s -k %s", "-S", "Makefile", "%s", "check::\n\t" + TAP + "\n"),
+    "ctest": ("ctest --timeout 2 %s", "--stop-on-failure", "CTestTestfile.cmake", "%s", "add_test({0} sh {0}.sh)\n"),
+    "unittest": ("/usr/bin/python3 -B -m unittest %s", "-f", "test_a.py",
+                 "import os, unittest\nclass T(unittest.TestCase):\n%s",
+                 " def test{1}_{0}(self): assert not os.system('sh {0}.sh'), 'too late'\n"),
+    "Go": ("go test -vet=off %s ./...", "-failfast", "a_test.go", 'package a\nimport ("os/exec"; "testing")\n%s',
+           'func Test{1}_{0}(t *testing.T) {{ if exec.Command("sh", "{0}.sh").Run() != nil {{ t.Fatal("no") }} }}\n'),
+}
+UNBUILT = {"Go": ("b/b_test.go", "package b\nvar _ = undefined"), "unittest": ("test_b.py", "def (")}
+
+
 def drawn_suite(sim, draw, has_bug):
-    """Writes a suite whose test `old` fails in some seeds. Returns the arguments of its gate."""
-    old = f"if {COIN}; then echo 'ok 1 - old'; else printf 'not ok 1 - old\\n# too late\\n'; code=1; fi\n"
-    bug = draw.choice(["kill -SEGV $$", "sleep 10000", "printf 'not ok 2 - new\\n# too late\\n'; code=1"]) + "\n"
-    (sim.folder / "old").mkdir()
-    (sim.folder / "old" / "suite").write_text(old + "exit $code")
-    (sim.folder / "suite").write_text("".join(draw.sample([old, bug * has_bug], 2)) + "exit $code")
-    (sim.folder / "list").write_text(draw.choice(["command/test old", "command/test old; says: too late"]))
-    ways = [("--accept", "old"), ("--known", "list"), ("--before", "old", "--search", "100ms")]
-    return (*sum(draw.sample(ways, draw.randint(1, 3)), ()), "--timeout", "5s", "--", "sh", "suite")
+    """Writes a suite whose test `old` fails in some seeds or in all. Returns the arguments of its gate."""
+    runner = draw.choice(list(RUNNERS)[:sized(-1, None)])
+    command, stops, file, around, test = RUNNERS[runner]
+    names = ["first", *draw.sample(["old", "new"], 2)]
+    is_flaky = draw.choice([True, True, False])
+    kind = draw.choice(["crash", "hang", "wrong", "later step", "unbuilt"])
+    for folder, bug in (sim.folder, kind if has_bug else "none"), (sim.folder / "old", "none"):
+        files = {file: around % "".join(test.format(name, place) for place, name in enumerate(names)),
+                 "first.sh": "true & wait", "old.sh": COIN if is_flaky else "false", "new.sh": BUGS.get(bug, "true"),
+                 "later.sh": "exit 3" if bug == "later step" else "true", "go.mod": "module a\n"}
+        if bug == "unbuilt":
+            files.update([UNBUILT.get(runner, ("later.sh", "echo 'a.c:1:1: error: no' >&2; exit 1"))])
+        for name, text in files.items():
+            (folder / name).parent.mkdir(exist_ok=True)
+            (folder / name).write_text(text)
+    old = f"test{names.index('old')}_old"
+    old = {"unittest": f"{old} (test_a.T.{old})", "Go": "a." + old.capitalize()}.get(runner, "old")
+    (sim.folder / "list").write_text("command/test " + old)
+    ways = draw.sample([("--accept", old), ("--known", "list")], draw.randint(0 if is_flaky else 1, 2))
+    if not ways or draw.choice([True, False]):
+        ways.append(("--before", "old", "--search", "1s"))
+    line = command % draw.choice([stops, ""]) + draw.choice([" && sh later.sh", "; a=$?; sh later.sh && exit $a"])
+    return (*sum(ways, ()), "--timeout", "20s", "--", "sh", "-c", line)
 
 
 def drawn_server(sim, draw, has_bug):
@@ -147,22 +172,51 @@ def drawn_server(sim, draw, has_bug):
     end, keys = draw.choice([
         ("exit 1", ""), ("kill -ABRT $$", STOP), ("kill -TRAP $$", 'may_crash = ["SIGTRAP"]\n'),
         ("echo panic: old; exit 2", '[[accept]]\npromise = "program"\ntext = "old"\nreason = "known"\n')])
-    bug = draw.choice(["sh -c 'kill -ABRT $$'", ": >/run/hangs", "echo WRONG"])
+    bug = draw.choice(["sh -c 'kill -ABRT $$'", ": >/run/hangs", "echo WRONG", FATAL])
     sim.save(server(UNTIL_ERROR + end, later=bug if has_bug else ":") + keys)
     return ("--no-controls", "--scenario", "my.toml")
 
 
-@pytest.mark.parametrize("seed", range(sized(2, 30)))
+@pytest.mark.parametrize("seed", range(sized(3, 40)))
 @pytest.mark.parametrize("has_bug", [False, True])
 @pytest.mark.parametrize("drawn", [drawn_suite, drawn_server])
-def test_a_drawn_gate_is_red_exactly_if_it_has_a_bug(sim, drawn, has_bug, seed):
+def test_a_drawn_gate_is_never_green_with_a_bug_and_never_red_without(sim, drawn, has_bug, seed):
     draw = random.Random(seed)
     arguments = drawn(sim, draw, has_bug)
     shards = draw.randint(1, 2)
     flags = (*GATE, *QUICK, "--seeds", "3", "--base", str(seed), "--twice", draw.choice(["0", "100"]))
     ends = [sim(*flags, "--shard", f"{shard}/{shards}", *arguments, expect=None) for shard in range(shards)]
-    for done in *ends, sim("merge", "out", expect=None):
-        assert done.returncode in ([1] if has_bug else [0, 4]), done.output
+    merged = sim("merge", "out", expect=None)
+    # Only `merge` knows whether shards are vacuous. An accepted test that fails in each seed may hide the bug.
+    hides_bug = "fix or skip" in merged.stdout
+    for done in [merged] if has_bug and shards > 1 else [*ends, merged]:
+        assert done.returncode in ([4 if hides_bug else 1] if has_bug else [0, 4]), done.output
+
+
+def test_the_luck_of_a_baseline_does_not_make_an_old_failure_new(sim):
+    folders = [sim.folder / str(draws) for draws in range(4)]
+    for folder in folders:
+        folder.mkdir()
+        (folder / "suite").write_text(f"{COIN}; " * int(folder.name) +
+                                      f"true & {COIN} || {{ echo 'not ok 1 - a'; exit 1; }}")
+    lucks = set()
+    for before, sim.folder in zip(folders, folders[1:]):
+        report = report_of(sim, *GATE, *QUICK, "--seeds", "6", "--base", "a", "--before", before, "--", "sh", "suite")
+        lucks.add("baseline" in [each["origin"] for each in report["scenarios"][0]["ledger"]["findings"].values()])
+    assert lucks == {True, False}
+
+
+@pytest.mark.parametrize("end", ["echo panic: no page; exit 2", "kill -SEGV $$"])
+def test_a_report_names_the_last_error_of_the_disk(sim, end):
+    sim.save(server(UNTIL_ERROR + end))
+    text = sim("run", "my.toml", *QUICK, expect=1).stdout
+    assert "write() of /srv/log failed with EIO at 1." in text and "no fault explains" not in text
+
+
+def test_a_run_that_reaches_its_limit_names_its_faults_and_last_lines(sim):
+    sim.save(server(UNTIL_ERROR + "echo trying again; while :; do cat /dev/null; done").replace('"8s"', '"1h"'))
+    text = sim("run", "my.toml", *QUICK, "--limit", "1s", expect=1).stdout
+    assert "'stuck'" in text and "write_error on n1" in text and "trying again" in text
 
 
 def test_a_report_of_an_earlier_release_is_merged_and_accepted(sim):

@@ -56,12 +56,6 @@ scenarios::Baseline summarize(const RunRecord& record, const scenarios::Chances&
     baseline.warnings.push_back("a result came from a cache, so switch that off: " +
                                 tests.cached_line);
   }
-  if (plain_file_name(test.program.path) == "cargo" && !tests.failed.empty() &&
-      std::ranges::count(test.program.arguments, "--no-fail-fast") == 0) {
-    baseline.warnings.emplace_back(
-        "cargo stops at the first program with a failed test, so later ones have no turn; add "
-        "--no-fail-fast");
-  }
   if (record.seems_to_buffer) {
     baseline.warnings.emplace_back(
         "the command printed all its lines at once; if it buffers them, the check misses what it "
@@ -102,8 +96,7 @@ void add_warnings_about_code(const RunOrders& orders, scenarios::Baseline& basel
 // A test may print such an error too. pytest counts a file that it cannot load as a failed test.
 bool does_not_compile(const RunRecord& record, const scenarios::Chances& chances) {
   const TestResults& tests = record.tests;
-  const bool has_loaded_none =
-      tests.formats.contains("pytest") && tests.has_stopped_early && tests.count == 0;
+  const bool has_loaded_none = tests.formats.contains("pytest") && tests.count == 0;
   // `go test` runs the other packages all the same.
   const bool may_be_race =
       chances.count(scenarios::ChanceKind::thread) > 0 && !tests.formats.contains("Go");
@@ -221,12 +214,64 @@ class BaselineRuns {
   RunRecord& record_ = state_.record;
 };
 
+// A filter may remove other tests of a similar name too, and some runners fail if none is left.
+bool lacks_only(const std::vector<SkippedTest>& tests, const RunRecord& before,
+                const RunRecord& after) {
+  const auto is_left = [&](const scenarios::Finding& each) {
+    return std::ranges::count(tests, each.facts.test, &SkippedTest::name) > 0;
+  };
+  const bool are_counted = before.tests.is_count_known || after.tests.is_count_known;
+  return after.has_ended && std::ranges::none_of(after.found, is_left) &&
+         after.tests.left_out <= before.tests.left_out + tests.size() &&
+         (!are_counted ||
+          (after.tests.count > 0 && after.tests.count + tests.size() >= before.tests.count));
+}
+
+// An accepted test that fails would explain the exit code, whatever else is wrong. So the baseline
+// is repeated without it. Returns the failures of the skipped tests.
+std::vector<scenarios::Finding> skip_accepted_tests(const CommandState& fresh, CommandState& state,
+                                                    const std::function<void()>& repeat) {
+  constexpr int kMostRounds = 20;  // A runner that stops early shows one test in each.
+  const scenarios::Policy policy = state.orders.earlier.recorder->policy();
+  std::vector<scenarios::Finding> failures;
+  for (int round = 0; round < kMostRounds && state.record.all_failures.may_hide_others; ++round) {
+    std::vector<SkippedTest> more;
+    for (const scenarios::Finding& each : state.record.found) {
+      if (!may_be_skipped(each, policy)) continue;
+      const TestResults::Test test = test_of(state.record, each);
+      more.push_back({test.name, test.short_name.empty() ? test.name : test.short_name,
+                      std::string(test.format)});
+    }
+    // A test of ctest may be a whole program, whose other tests must stay.
+    if (std::ranges::count(more, "ctest", &SkippedTest::format) < std::ssize(more))
+      std::erase_if(more, [](const SkippedTest& each) { return each.format == "ctest"; });
+    if (more.empty()) break;
+    const CommandState before = std::exchange(state, fresh);
+    state.test = before.test;
+    state.test.skipped.insert(state.test.skipped.end(), more.begin(), more.end());
+    skip_by_variables(state.test.program, more);
+    repeat();
+    if (!lacks_only(more, before.record, state.record)) {
+      state = before;
+      break;
+    }
+    std::ranges::copy_if(before.record.found, std::back_inserter(failures),
+                         [&](const scenarios::Finding& each) {
+                           return std::ranges::count(more, each.facts.test, &SkippedTest::name) > 0;
+                         });
+  }
+  return failures;
+}
+
 }  // namespace
 
 CommandBaseline make_baseline(CommandState& state, CommandDate* date,
                               const scenarios::Search::Run& run) {
-  const VariableValues given = state.test.program.environment;
-  BaselineRuns(state, date, run).run();
+  const CommandState fresh = state;
+  const auto run_baseline = [&] { BaselineRuns(state, date, run).run(); };
+  run_baseline();
+  std::vector<scenarios::Finding> of_skipped;
+  if (date != nullptr) of_skipped = skip_accepted_tests(fresh, state, run_baseline);
   const RunRecord& record = state.record;
   CommandBaseline baseline{
       .summary = summarize(record, state.chances, state.test),
@@ -241,16 +286,27 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
       .has_run_tests = record.has_ended && (record.tests.count > 0 || !record.tests.is_count_known),
       .calls = record.system_calls,
       .format = format_to_list(record.tests.formats),
-      .survey = record.survey};
+      .survey = record.survey,
+      .skipped = state.test.skipped,
+      .length_ns = record.length.count()};
   add_warnings_about_code(state.orders, baseline.summary);
   // A test program of Go prints only "PASS".
   if (baseline.format.empty() && state.test.program.path.ends_with(".test")) baseline.format = "Go";
   std::ranges::set_difference(
-      state.test.program.environment, given,
+      state.test.program.environment, fresh.test.program.environment,
       std::inserter(baseline.added_variables, baseline.added_variables.end()));
   for (const auto& [fingerprint, test] : record.failures)
     baseline.failing_anyway.insert(fingerprint);
   baseline.failures = record.found;
+  // Only a whole seed that passes can show what an accepted failure has stopped or hidden.
+  for (const scenarios::Finding& each : record.found)
+    baseline.all_failures.have_ended_run |=
+        record.all_failures.may_hide_others && accepts_bug(each.decision.rule);
+  for (const scenarios::Finding& each : of_skipped) {
+    baseline.failures.push_back(each);
+    baseline.summary.warnings.push_back(fmt::format(
+        "the accepted test '{}' is skipped, since it fails without faults", each.facts.test));
+  }
   for (scenarios::Finding& each : baseline.failures) {
     each.fails_anyway = each.has(scenarios::Sign::tested_command);
     each.note(scenarios::Sign::does_not_compile,
@@ -271,6 +327,9 @@ void CommandState::adopt(const CommandBaseline& baseline) {
   orders.may_skip_to_new_year = baseline.may_skip_to_new_year;
   orders.threads = {.known = baseline.places, .uses_places = baseline.uses_places};
   orders.timed_sites = baseline.timed_sites;
+  orders.usual_calls = baseline.calls;
+  orders.usual_length = Duration(baseline.length_ns);
+  test.skipped = baseline.skipped;
   orders.survey.reset();
   chances = scenarios::Chances::of_lists(baseline.chances);
   ports = baseline.ports;

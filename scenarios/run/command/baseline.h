@@ -34,6 +34,8 @@ struct CommandBaseline {
   std::string format = {};  // It is the result of format_to_list().
   Survey survey = {};
   std::set<std::string> files = {};
+  std::vector<SkippedTest> skipped = {};
+  std::int64_t length_ns = 0;
 };
 
 // The runs of a command read and write this.

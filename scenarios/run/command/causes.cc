@@ -143,6 +143,13 @@ std::vector<std::string> CauseReader::causes_of(const TestResults::Test& test) {
   return {causes.begin(), causes.end()};
 }
 
+bool CauseReader::has_failed_check(const TestResults::Test& test) {
+  constexpr std::string_view kChecks[] = {"*`*.Error*", "*`*.Fatal*", "*`*assert.*",
+                                          "*`*require.*"};
+  return std::ranges::any_of(failed_checks(lines_before_logs(test.long_output), test.name),
+                             [&](const std::string& each) { return is_one_of(each, kChecks); });
+}
+
 // A test of Go or GoogleTest goes on after a failed check, so a known one must not hide the next.
 CauseReader::Lines CauseReader::failed_checks(const Lines& lines, const std::string& test) {
   Lines checks;

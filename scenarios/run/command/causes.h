@@ -23,6 +23,8 @@ class CauseReader {
 
   // The result is sorted, and not empty.
   std::vector<std::string> causes_of(const TestResults::Test& test);
+  // A test of Go prints its logs like its failures, so only the source can tell.
+  bool has_failed_check(const TestResults::Test& test);
 
  private:
   using Lines = std::vector<std::string>;

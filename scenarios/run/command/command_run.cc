@@ -10,9 +10,11 @@
 #include "scenarios/run/command/stored_preemptions.h"
 #include "scenarios/run/command/verdict.h"
 #include "scenarios/run/deployment/exits.h"
+#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
+#include "scenarios/stage/secrets.h"
 #include "sim/kernel/channel.h"
 #include "sim/stream_table.h"
 
@@ -23,24 +25,26 @@ namespace {
 class LastCrash : public packaged::Observer {
  public:
   void on_process_crash(const packaged::ProcessCrash& crash) override {
-    last_crash = fmt::format("{} {}", plain_file_name(crash.executable), crash.how);
-    facts_of_crash = {};
-    add_facts_of(crash, facts_of_crash);
+    last_crash = {plain_file_name(crash.executable) + " " + crash.how, kind_of(crash, "")};
+    add_facts_of(crash, last_crash.facts);
   }
 
-  std::string last_crash;
-  scenarios::FailureFacts facts_of_crash;
+  Death last_crash;
 };
 
 // Follows one try of the command, and hands its calls to the faults.
 class CommandWatch final : public LastCrash {
  public:
-  CommandWatch(const std::string& folder, const std::string& package)
-      : processes(folder), output(folder, package) {}
+  CommandWatch(const TestedCommand& test, const sim::SimDisk& disk)
+      : processes(test.program.working_directory),
+        output(test.program.working_directory, test.package),
+        tests(test, disk, processes) {}
 
   void on_output(int descriptor, BytesView bytes) override {
     output.set_waiting(is_waiting());
     output.add(descriptor, bytes);
+    last_lines.add(bytes);
+    has_progressed |= writes_so_far.insert(hash64(bytes)).second;
     if (survey != nullptr) survey->on_output(descriptor, bytes);
     if (descriptor != 1 || !keeps_output) return;
     ++writes;
@@ -59,11 +63,10 @@ class CommandWatch final : public LastCrash {
   }
   void on_process_crash(const packaged::ProcessCrash& crash) override {
     LastCrash::on_process_crash(crash);
-    // A test may crash its child on purpose. Only a fork can crash before its first call.
-    const CommandProcesses::Known* const process = processes.find(crash.process);
-    if (process == nullptr || process->has_working_ancestor) return;
-    crashed_steps.emplace_back(scenarios::promise::kCommand, kind_of(crash, ""),
-                               "in the command, " + last_crash, facts_of_crash);
+    tests.on_crash(crash.process, last_crash);
+  }
+  void on_process_end(int process, int parent, int wait_status) override {
+    tests.on_end(process, parent, wait_status);
   }
   bool watches_file_calls() const override { return power_loss != nullptr; }
   void on_file_call(const packaged::FileCall& call, bool is_after) override {
@@ -71,6 +74,7 @@ class CommandWatch final : public LastCrash {
   }
   bool watches_changes() const override { return true; }
   void on_change(const std::string& path) override {
+    has_progressed = true;
     if (path.ends_with(".xml") || path.ends_with(".XML")) xml_files.insert(path);
     if (survey != nullptr) survey->on_change(path);
   }
@@ -88,11 +92,14 @@ class CommandWatch final : public LastCrash {
 
   CommandProcesses processes;
   TestOutput output;
+  TestProcesses tests;
+  LastLines last_lines;
   std::string printed;  // The end of its standard output.
   std::uint64_t writes = 0;
   std::uint64_t calls = 0;
   std::set<std::string> xml_files;
-  std::vector<scenarios::Finding> crashed_steps;
+  bool has_progressed = true;  // It has printed something new, or changed a file.
+  std::set<std::uint64_t> writes_so_far;
 };
 
 bool has_only_shared_faults(const System& system) {
@@ -143,6 +150,7 @@ class CommandRun final : public Extension {
 
   void prepare(const sim::Machine& machine, packaged::Program& /*program*/) override {
     if (&machine != &machine_) return;
+    if (watch_) packaged::watch_places(machine, watch_->tests);
     packaged::watch_places(machine, self_timing_);
     packaged::keep_stacks_of_panics(machine, panic_stacks_);
     if (races_) races_->watch(machine);
@@ -151,13 +159,18 @@ class CommandRun final : public Extension {
 
   void on_storm() override {
     if (is_running_ && record_.is_alone)
-      hang_watch_.look([running = running_] { running->cancel(); });
+      hang_watch_.look(is_overdue(), [running = running_] { running->cancel(); });
     if (is_running_ && power_loss_) power_loss_->on_time_passing();
     if (!watch_) draw_time_of_day();
     if (!is_running_ && !is_over_) start_command();
   }
 
   bool needs_more_storm() override { return is_running_; }
+
+  std::string last_lines() const override {
+    const std::string lines = watch_ ? watch_->last_lines.show("the command") : "";
+    return scenarios::without_secrets(lines, test_.program.environment);
+  }
 
   void on_healed() override {
     if (!machine_.is_running()) machine_.restart();  // The nemesis restarts only its own machines.
@@ -173,6 +186,19 @@ class CommandRun final : public Extension {
   }
 
  private:
+  // Waiting is cheap, and gets the whole timeout. But a test that polls would take minutes of real
+  // time for that. Tests often wait for a minute before they give up by themselves.
+  bool is_overdue() {
+    constexpr Duration kLeastPatience = std::chrono::seconds(70);
+    constexpr std::uint64_t kLeastCalls = 200'000;
+    constexpr int kBaselines = 10;
+    const sim::TrueTime now = context_.world.now();
+    if (std::exchange(watch_->has_progressed, false)) progress_ = {now, watch_->calls};
+    return !test_.has_own_timeout && orders_.usual_calls > 0 &&
+           now - progress_.first > kLeastPatience + kBaselines * orders_.usual_length &&
+           watch_->calls - progress_.second > kLeastCalls + kBaselines * orders_.usual_calls;
+  }
+
   bool is_users(const packaged::WatchedThread& thread) const {
     return watch_ &&
            !watch_->processes.is_tool(thread.process.executable, thread.process.command_line);
@@ -218,7 +244,7 @@ class CommandRun final : public Extension {
   }
 
   void start_command() {
-    watch_ = std::make_shared<CommandWatch>(test_.program.working_directory, test_.package);
+    watch_ = tries_.emplace_back(std::make_shared<CommandWatch>(test_, machine_.disk()));
     watch_->keeps_output = test_.check.has_value();
     watch_->is_waiting = std::bind_front(&CommandRun::is_waiting_for_aws, this);
     if (power_loss_) watch_->power_loss = &*power_loss_;
@@ -276,31 +302,14 @@ class CommandRun final : public Extension {
            .last_crash = watch_->last_crash,
            .tests = record_.tests,
            .was_waiting = is_waiting_for_aws(),
-           .facts_of_crash = watch_->facts_of_crash,
            .is_silent_since_reset = is_silent_since_reset(deployment_, test_.machine, started_at_),
-           .has_steps = watch_->processes.has_steps()});
-      if (result.exit_code != 0) record_crashed_steps();
+           .deaths = watch_->tests.deaths()});
     }
     has_finished_ = result.succeeded();
     if (has_verdict && power_loss_ && !context_.report.failed()) power_loss_->on_exit();
     // Without a check, a command that a fault has ended is tried again.
     is_over_ = has_verdict || test_.check;
     if (is_over_) deployment_.end_storm();
-  }
-
-  // A failed test explains the exit code of `make -k`, which then hides the crash of another step.
-  void record_crashed_steps() {
-    const CommandProcesses& processes = watch_->processes;
-    if (record_.tests.failed.empty() || record_.all_failures.have_ended_run ||
-        !processes.has_steps() || processes.has_run("ctest"))
-      return;
-    for (scenarios::Finding& step : watch_->crashed_steps) {
-      step.note(scenarios::Sign::tested_command);
-      step.is_unfinished = true;
-      step.fails_anyway = orders_.earlier.of_baseline.contains(step.fingerprint);
-      step = orders_.earlier.recorder->record(step);
-      if (!step.is_excused()) record_.failures.emplace(step.fingerprint, step);
-    }
   }
 
   void complete_record() {
@@ -313,6 +322,7 @@ class CommandRun final : public Extension {
     if (survey_) record_.survey = survey_->finish();
     record_.has_ended = true;
     record_.system_calls = watch_->calls;
+    record_.length = context_.world.now() - started_at_;
     record_.calls_of_baseline = orders_.threads.known.calls;
     record_.tests = watch_->output.finish();
     record_.processes = watch_->processes.count();
@@ -324,8 +334,7 @@ class CommandRun final : public Extension {
   void check_ended(const CommandResult& result) {
     Ending ending{.promise = scenarios::promise::kCheck,
                   .result = result,
-                  .last_crash = check_watch_->last_crash,
-                  .facts_of_crash = check_watch_->facts_of_crash};
+                  .last_crash = check_watch_->last_crash};
     if (power_loss_ && !power_loss_->moment().empty()) {
       ending.prelude = fmt::format("the power failed {}, and then ", power_loss_->moment());
       ending.losses = record_.losses = power_loss_->losses();
@@ -366,7 +375,9 @@ class CommandRun final : public Extension {
   sim::TrueTime started_at_;
   std::string panic_stacks_;
   std::function<std::uint32_t()> preemption_rate_;
+  std::vector<std::shared_ptr<CommandWatch>> tries_;  // The kernel may still know each.
   std::shared_ptr<CommandWatch> watch_;  // Null until the command starts.
+  std::pair<sim::TrueTime, std::uint64_t> progress_;  // The last was then, after so many calls.
   const std::shared_ptr<LastCrash> check_watch_ = std::make_shared<LastCrash>();
   bool is_running_ = false;    // The command or the check runs now.
   bool is_over_ = false;       // The command will not start again.
@@ -374,6 +385,17 @@ class CommandRun final : public Extension {
 };
 
 }  // namespace
+
+TestResults::Test test_of(const RunRecord& record, const scenarios::Finding& finding) {
+  const std::string& name = finding.facts.test;
+  for (const auto* tests :
+       {&record.tests.failed, &record.tests.unfinished, &record.tests.parents}) {
+    const auto test = std::ranges::find(*tests, name, &TestResults::Test::name);
+    if (test != tests->end()) return *test;
+  }
+  // The only other source of a name is the stack of a goroutine.
+  return {.name = name, .short_name = name, .format = "Go"};
+}
 
 std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,
                                             RunOrders& orders, RunRecord& record) {

@@ -32,6 +32,9 @@ struct RunOrders {
   RaceOrders threads = {};
   TimedSites timed_sites = {};
   std::optional<SurveyOrder> survey = {};
+  // The baseline has taken so much. Both are 0 until it has ended.
+  std::uint64_t usual_calls = 0;
+  Duration usual_length = {};
 };
 
 // What a run tells the search.
@@ -52,10 +55,14 @@ struct RunRecord {
   std::vector<FileLoss> losses = {};
   scenarios::RequestRecord requests = {};
   std::uint64_t system_calls = 0;
+  Duration length = {};
   std::uint64_t calls_of_baseline = 0;
   AllFailures all_failures = {};  // They are those of the command, and not of its check.
   Survey survey = {};
 };
+
+// REQUIRES: the finding names a test.
+TestResults::Test test_of(const RunRecord& record, const scenarios::Finding& finding);
 
 // The arguments outlive the result.
 std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,

@@ -9,15 +9,18 @@
 
 namespace keelson::programs {
 
-void HangWatch::look(const std::function<void()>& kill) {
+void HangWatch::look(bool is_overdue, const std::function<void()>& kill) {
   // While other threads run, one of them may be a watchdog that expects the deadlock.
   constexpr Duration kPatienceWithCircle = std::chrono::minutes(2);
   if (hang_ || !machine_.is_running()) return;
   const std::optional<packaged::Standstill> seen = packaged::find_standstill(machine_);
-  if (std::exchange(last_seen_, seen) != seen || !seen) return;
-  if (!seen->is_total && machine_.world().now() - seen->since < kPatienceWithCircle) return;
-  machine_.spawn("deadlock", [this, kill](Env&) {
+  const bool is_deadlock =
+      std::exchange(last_seen_, seen) == seen && seen &&
+      (seen->is_total || machine_.world().now() - seen->since >= kPatienceWithCircle);
+  if (!is_deadlock && !is_overdue) return;
+  machine_.spawn("deadlock", [this, kill, is_overdue](Env&) {
     explain();
+    if (hang_) hang_->is_overdue = is_overdue;
     kill();
   });
 }

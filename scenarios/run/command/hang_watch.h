@@ -13,6 +13,7 @@ namespace keelson::programs {
 struct Hang {
   std::optional<sim::TrueTime> deadlocked_at = {};
   ExplainedHang threads = {};
+  bool is_overdue = false;
 };
 
 class HangWatch {
@@ -22,8 +23,8 @@ class HangWatch {
       : machine_(machine), processes_(std::move(folder)) {}
 
   // Call it now and then, on a machine that nothing else can wake. It calls `kill` once it has
-  // explained a deadlock.
-  void look(const std::function<void()>& kill);
+  // explained a deadlock, or a command that is overdue.
+  void look(bool is_overdue, const std::function<void()>& kill);
   // Call it in a fiber of the machine, before the command is killed. Suspends.
   void explain();
 

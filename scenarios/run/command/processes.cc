@@ -88,16 +88,6 @@ bool CommandProcesses::is_own(std::string_view path) const {
   return path.find("/.") == path.npos && path.find("/node_modules/") == path.npos;
 }
 
-bool CommandProcesses::has_steps() const {
-  constexpr const char* kWrappers[] = {"timeout", "time"};
-  constexpr const char* kThatGoOn[] = {"go", "ctest"};
-  for (const auto& [id, process] : known_) {
-    if (!matches_any(process.name, kWrappers))
-      return process.only_waits && !matches_any(process.name, kThatGoOn);
-  }
-  return false;
-}
-
 std::uint64_t CommandProcesses::tools() const {
   return std::ranges::count_if(known_, [](const auto& each) { return each.second.is_tool; });
 }

@@ -44,8 +44,6 @@ class CommandProcesses {
   bool has_run(const std::string& name) const { return started_.contains(name); }
   std::uint64_t count() const { return known_.size(); }
   std::uint64_t tools() const;
-  // True if a launcher or a shell has started the tests. It may stop at the first that fails.
-  bool has_steps() const;
 
  private:
   bool is_own(std::string_view path) const;

@@ -5,7 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
+#include "scenarios/run/command/processes.h"
 #include "scenarios/run/deployment/file_name.h"
 
 namespace keelson::programs {
@@ -101,7 +104,161 @@ bool has_finer_filter(const packaged::Program& command, std::string_view format)
   return false;
 }
 
+// Groups the names by their first `part`. Each keeps its rest.
+std::map<std::string, FilterWords> by_start(const FilterWords& names,
+                                            std::size_t (*part)(const std::string&)) {
+  std::map<std::string, FilterWords> rests;
+  for (const std::string& name : names)
+    rests[name.substr(0, part(name))].push_back(name.substr(std::min(part(name), name.size())));
+  return rests;
+}
+
+std::size_t first_letter(const std::string& name) {
+  std::size_t size = 1;
+  while (size < name.size() && (name[size] & 0xc0) == 0x80) ++size;
+  return size;
+}
+
+// Go 1.19 and unittest can only select, so they get patterns for all other names. Such a name ends
+// early, or has another letter, or differs further on.
+std::string expression_for_others(const FilterWords& names) {
+  std::string letters;
+  std::string further = std::ranges::count(names, "") > 0 ? "" : "|$";
+  for (const auto& [letter, rests] : by_start(names, first_letter)) {
+    letters += letter == "-" ? "\\-" : as_regular_expression(letter);
+    if (!letter.empty())
+      further += "|" + as_regular_expression(letter) + expression_for_others(rests);
+  }
+  return "(" + (letters.empty() ? "." : "[^" + letters + "]") + further + ")";
+}
+
+std::string others_of_go(const FilterWords& names, const std::string& above = "") {
+  FilterWords own;
+  std::string below;
+  for (auto [name, rests] :
+       by_start(names, [](const std::string& each) { return each.find('/'); })) {
+    own.push_back(name);
+    if (std::ranges::count(rests, "") > 0) continue;
+    for (std::string& rest : rests) rest.erase(0, 1);
+    below += "|" + others_of_go(rests, fmt::format("{}^{}$/", above, as_regular_expression(name)));
+  }
+  return above + "^" + expression_for_others(own) + below;
+}
+
+// unittest takes a pattern without a star for a part of the name, so "[a*]" stands for a last "a".
+void add_others_of_unittest(const FilterWords& names, const std::string& start, FilterWords& all) {
+  std::string letters;
+  for (const auto& [letter, rests] : by_start(names, first_letter)) {
+    if (letter.empty()) continue;
+    letters += letter;
+    if (std::ranges::count(rests, "") == 0) all.push_back(fmt::format("{}[{}*]", start, letter));
+    add_others_of_unittest(rests, start + letter, all);
+  }
+  all.push_back(start + (letters.empty() ? "?*" : "[!" + letters + "]*"));
+}
+
+// Node also runs a test if one of its groups matches, alone or joined to those around it.
+void add_groups_of_node(std::string name, FilterWords& names) {
+  names.emplace_back("<root>");
+  std::string joined;
+  for (std::size_t at = 0; (at = name.find(" > ")) != name.npos;) {
+    name.erase(0, at + 3);
+    names.push_back(name.substr(0, name.find(" > ")));
+    names.push_back(joined += (joined.empty() ? "" : " ") + names.back());
+  }
+}
+
+FilterWords arguments_to_skip(std::string_view format, FilterWords names) {
+  if (format == "Go") return {"-test.run=" + others_of_go(names)};
+  if (format == "ctest") return {"-E", "^" + ending_in_one_of(names)};
+  if (format == "minitest") return {"--exclude=/^" + ending_in_one_of(names) + "/"};
+  if (format == "cargo") {
+    names = each_after("--skip", names);
+    names.emplace_back("--exact");
+    return names;
+  }
+  // The other runners join the groups and the test with blanks.
+  for (std::string& name : names) {
+    if (format == "unittest") name = pattern_of_unittest(name).substr(1);
+    const std::string_view arrow = format == "Jest" ? "› " : format == "Vitest" ? "> " : "\n";
+    if (format == "Vitest") name.erase(0, name.find(arrow));
+    for (std::size_t at = 0; (at = name.find(arrow)) != name.npos;) name.erase(at, arrow.size());
+  }
+  const std::string others = "^(?! ?" + ending_in_one_of(names) + ")";
+  if (format == "Mocha") return {"--grep", others};
+  if (format == "RSpec") return {"-E", others};
+  if (format == "Jest" || format == "Vitest") return {"-t", others};
+  if (format != "unittest") return {"--test-name-pattern=" + others};
+  FilterWords patterns;
+  add_others_of_unittest(names, "", patterns);
+  return each_after("-k", patterns);
+}
+
+// The patterns are those of a shell.
+struct RunnerSigns {
+  std::set<std::string_view> formats;
+  const char* command_line;  // It has the executable's path, and a blank after each word.
+  std::vector<const char*> filters;
+  bool is_plain_script = false;
+};
+
+const RunnerSigns kRunnerSigns[] = {
+    {{"ctest"}, "*/ctest *", {"-E*", "--exclude-regex*", "--build-and-test", "-S"}},
+    {{"unittest"}, "*/python* -m unittest *", {"-k*"}},
+    {{"unittest"}, "*/python* *.py *", {"-k*", "-m"}, true},
+    {{"Jest"}, "*/node* */jest[ .]*", {"-t", "--testNamePattern*"}},
+    {{"Vitest"}, "*/node* */vitest[ .]*", {"-t", "--testNamePattern*"}},
+    {{"Mocha"}, "*/node* *[/_]mocha[ .]*", {"-[gfi]", "--grep*", "--fgrep*"}},
+    {{"node --test", "TAP"}, "*/node* --test *", {"--test-name-pattern*"}},
+    {{"RSpec"}, "*/ruby* */rspec *", {"-[eE]", "--example*"}},
+    {{"minitest"}, "*/ruby* *.rb *", {"-e", "--exclude*"}, true},
+    {{"Go"}, "/*.test *", {"-test.run*"}},
+    {{"cargo"}, "*/deps/*", {"--exact"}}};
+
 }  // namespace
+
+void skip_by_variables(packaged::Program& command, const std::vector<SkippedTest>& tests) {
+  for (const SkippedTest& test : tests) {
+    if (test.name.find(".py::") != test.name.npos && test.name.find('\'') == test.name.npos)
+      command.environment["PYTEST_ADDOPTS"] += " '--deselect=" + test.name + "'";
+    if (test.format != "GoogleTest") continue;
+    std::string& filter = command.environment["GTEST_FILTER"];
+    filter += (filter.find('-') == filter.npos ? "-" : ":") + test.short_name;
+  }
+}
+
+void skip_by_arguments(const std::string& executable, std::vector<std::string>& arguments,
+                       bool is_command, const std::string& package,
+                       const std::vector<SkippedTest>& tests) {
+  const std::string line =
+      fmt::format("{} {} ", executable, fmt::join(std::span(arguments).subspan(1), " "));
+  for (const RunnerSigns& runner : kRunnerSigns) {
+    const std::string_view format = *runner.formats.begin();
+    // A launcher may have the path of a test program among its arguments.
+    const bool is_built = format == "Go" || format == "cargo";
+    const auto is_filter = [&](const std::string& each) {
+      return matches_any(each, runner.filters);
+    };
+    if (!matches_any(is_built ? executable + " " : line, {&runner.command_line, 1}) ||
+        (runner.is_plain_script && !is_command) || std::ranges::any_of(arguments, is_filter))
+      continue;
+    FilterWords names;
+    for (const SkippedTest& test : tests) {
+      // ctest may have a test for each of GoogleTest's, with the same name.
+      const bool is_its =
+          test.format.empty() || format == "ctest" || runner.formats.contains(test.format);
+      const bool is_here = !is_built || test.name == test.short_name ||
+                           test.name == package + (format == "Go" ? "." : "::") + test.short_name;
+      if (is_its && is_here) names.push_back(test.short_name);
+      if (is_its && format == "TAP") add_groups_of_node(test.name, names);
+    }
+    if (names.empty()) continue;
+    const FilterWords more = arguments_to_skip(format, names);
+    arguments.insert(format == "TAP" ? arguments.begin() + 1 : arguments.end(), more.begin(),
+                     more.end());
+    return;
+  }
+}
 
 std::optional<packaged::Program> with_only_tests(packaged::Program command, std::string_view format,
                                                  std::vector<std::string> names,
@@ -109,6 +266,7 @@ std::optional<packaged::Program> with_only_tests(packaged::Program command, std:
   if (has_finer_filter(command, format)) return std::nullopt;
   for (std::string& name : names) name = as_filter_knows_it(format, name);
   const std::string program = plain_file_name(command.path);
+  if (format == "cargo") std::erase(command.arguments, "--exact");  // It must not come twice.
   // A variable also gets through scripts and Makefiles.
   if (format == "GoogleTest") {
     command.environment["GTEST_FILTER"] = fmt::to_string(fmt::join(names, ":"));

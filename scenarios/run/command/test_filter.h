@@ -1,4 +1,4 @@
-// Makes a command run only some of its tests, or name each test that ends.
+// Makes a command run only some of its tests, skip some, or name each test that ends.
 //
 // A script may still ignore these changes, so the caller must check their effect.
 #pragma once
@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/run/command/tested_command.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {
@@ -22,6 +23,14 @@ std::optional<packaged::Program> with_only_tests(packaged::Program command, std:
 std::optional<packaged::Program> with_only_files(packaged::Program command, std::string_view format,
                                                  const std::vector<std::string>& files,
                                                  const std::vector<std::string>& other_files);
+
+// pytest and GoogleTest are told by a variable.
+void skip_by_variables(packaged::Program& command, const std::vector<SkippedTest>& tests);
+// The other runners are told as they start, unless they have a filter that ours would replace. Only
+// the command itself is taken for a runner if it is a plain script. `package` may be empty.
+void skip_by_arguments(const std::string& executable, std::vector<std::string>& arguments,
+                       bool is_command, const std::string& package,
+                       const std::vector<SkippedTest>& tests);
 
 // Returns what to add to a runner that is about to start, if its arguments tell which one it is,
 // and it does not name each test by itself.

@@ -55,7 +55,7 @@ const std::vector<TestFormat> kTestFormats = {
   {"pytest", {
     {"=% FAILURES =%", opens_section}, {"=% ERRORS =%", opens_section},
     {"=% short test summary info =%", opens_section},
-    {"_ _ _ *", is_output}, {"!% stopping after *", gives_up}, {"!% Interrupted: *", gives_up},
+    {"_ _ _ *", is_output}, {"!% stopping after *", separates}, {"!% Interrupted: *", separates},
     {"_% ERROR at % of {*} _%", fails_below, kInSection},
     {"_% ERROR collecting {*} _%", fails_below, kInSection},
     {"_% {*} _%", fails_below, kInSection}, {"_ {*} _", fails_below, kInSection},
@@ -69,7 +69,7 @@ const std::vector<TestFormat> kTestFormats = {
     {"@ failed, {@} passed* in @.@s*", counts},
     {"*@ passed*, {@} rerun* in @.@s*", counts_retries},
     {"=% * in @.@s*=", none_ran}, {"no tests ran in *", none_ran}, {"@ skipped* in @.@s", none_ran},
-    {"=% * =%", closes_section}}},
+    {"=% * =%", closes_section}, {"*{@} deselected* in @.@s*", counts_left_out}}},
   {"unittest", {
     {"======================================================================", opens_section},
     {"FAIL: {% (%)}*", fails_below, kInSection}, {"ERROR: {% (%)}*", fails_below, kInSection},
@@ -148,7 +148,7 @@ const std::vector<TestFormat> kTestFormats = {
     {"# cancelled {@}", counts}, {"# Subtest: {*}", opens_group},
     {"location: '{*}:@:@'", file_of_last},
     {"failureType: 'subtestsFailed'", was_a_suite}, {"# Subtest*", separates},
-    {"1..{@}", plans}, {"Bail out!*", gives_up}}},
+    {"1..@", separates}, {"Bail out!*", separates}}},
   {"prove", {
     {"#~Failed test '{*}'", fails_below}, {"# Looks like *", separates},
     {"#~at {*} line @.", file_of_last},
@@ -162,7 +162,7 @@ const std::vector<TestFormat> kTestFormats = {
     {"%:@: fatal error: *", does_not_compile}, {"collect2: error: *", does_not_compile},
     {"%: error: linker command failed*", does_not_compile}, {"%: error TS@: *", does_not_compile},
     {"%.go:@:@: *", does_not_compile}, {"*SyntaxError: *", does_not_compile},
-    {"*IndentationError: *", does_not_compile}, {"make: % [*] Error @", step_failed},
+    {"*IndentationError: *", does_not_compile},
     {"{//%}~FLAKY, failed in *", was_retried}}},
 };
 // clang-format on

@@ -30,15 +30,13 @@ enum class LineMeaning : std::uint8_t {
   // These name nothing.
   counts_skipped,  // So many of the counted tests have not run.
   counts_retries,
-  counts,       // So many more tests have run.
-  some_passed,  // The number of tests is not known.
-  none_ran,     // This part of the suite has no test that ran, unless another line counts some.
-  cached,       // An earlier result is repeated.
-  was_a_suite,  // The last failure only sums up others.
-  plans,        // So many tests are to run.
-  gives_up,     // The remaining tests will not run.
+  counts_left_out,  // A filter has removed so many.
+  counts,           // So many more tests have run.
+  some_passed,      // The number of tests is not known.
+  none_ran,         // This part of the suite has no test that ran, unless another line counts some.
+  cached,           // An earlier result is repeated.
+  was_a_suite,      // The last failure only sums up others.
   does_not_compile,
-  step_failed,  // A launcher says so of one of its steps.
   opens_section,
   panics,  // It opens a section, and is also output.
   closes_section,

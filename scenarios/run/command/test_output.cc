@@ -121,7 +121,8 @@ void read_junit_case(pugi::xml_node test, TestResults& results) {
 
 bool is_count(LineMeaning meaning) {
   using enum LineMeaning;
-  return meaning == counts || meaning == counts_skipped || meaning == counts_retries;
+  return meaning == counts || meaning == counts_skipped || meaning == counts_retries ||
+         meaning == counts_left_out;
 }
 
 // A test may be printed and also be in a file, or be read by two formats.
@@ -161,8 +162,6 @@ class TestOutput::Reader {
       const std::optional<std::string_view> marked = match_line(rule.pattern, text);
       if (!marked) continue;
       is_in_section_ |= rule.meaning == LineMeaning::panics;
-      results_.has_stopped_early |=
-          rule.meaning == LineMeaning::panics || rule.meaning == LineMeaning::gives_up;
       if (rule.meaning == LineMeaning::is_output || rule.meaning == LineMeaning::panics) break;
       apply(rule.meaning, std::string(*marked), text, has_matched);
       has_matched = true;
@@ -177,14 +176,13 @@ class TestOutput::Reader {
     found.is_count_known |= has_uncounted_tests_ && has_only_skipped();
     if (found.count > 0 || has_uncounted_tests_ || has_passes_ || !failed_.empty())
       found.formats.insert(format_->name);
-    found.has_stopped_early |= !failed_.empty() && numbered_ < planned_;
     for (const Failed& each : failed_) {
       // Go also reports the test around a subtest.
       const std::string below = each.name + "/";
       const auto is_part = [&](const Failed& other) { return other.name.starts_with(below); };
-      if (std::ranges::any_of(failed_, is_part)) continue;
-      found.failed.push_back({each.name, each.output.text(), each.short_name, format_->name,
-                              each.was_retried, each.was_waiting, each.output.searched.text()});
+      (std::ranges::any_of(failed_, is_part) ? found.parents : found.failed)
+          .push_back({each.name, each.output.text(), each.short_name, format_->name,
+                      each.was_retried, each.was_waiting, each.output.searched.text()});
     }
     for (const auto& [name, output] : running_) {
       found.unfinished.push_back({joined(file_, name), output.text(), name, format_->name});
@@ -258,14 +256,12 @@ class TestOutput::Reader {
     if (meaning == counts_skipped) skipped_ += number;
     if (meaning == is_skipped) ++skipped_;
     if (meaning == one_passed) ++passed_;
-    if (meaning == plans) planned_ += number;
-    if (line.starts_with("ok") || line.starts_with("not ok")) ++numbered_;
+    if (meaning == counts_left_out) results_.left_out += number;
     if (meaning == cached) results_.cached_line = line;
     if (meaning == counts_retries && failed_.empty()) {
       apply_to_test(was_retried, "(unnamed; run pytest with -v)", line);
     }
     results_.has_error_of_compiler |= meaning == does_not_compile;
-    if (meaning == step_failed) ++results_.failed_steps;
     has_counts_ |= meaning == counts;
     has_passes_ |= meaning == passes;
     has_uncounted_tests_ |= meaning == some_passed;
@@ -353,8 +349,6 @@ class TestOutput::Reader {
   std::string heading_;               // The beginning of a name that has several lines.
   std::uint64_t passed_ = 0;
   std::uint64_t skipped_ = 0;
-  std::uint64_t planned_ = 0;  // These two count the lines of TAP.
-  std::uint64_t numbered_ = 0;
   bool has_counts_ = false;
   bool has_passes_ = false;
   bool is_in_section_ = false;
@@ -412,12 +406,12 @@ TestResults TestOutput::finish() {
   const auto add_results = [&](const TestResults& more) {
     add_new_tests(more.failed, all.failed);
     add_new_tests(more.unfinished, all.unfinished);
+    add_new_tests(more.parents, all.parents);
     all.count = std::max(all.count, more.count);  // One framework may run another.
     all.is_count_known |= more.is_count_known || more.count > 0;
     all.formats.insert(more.formats.begin(), more.formats.end());
-    all.has_stopped_early |= more.has_stopped_early;
     all.has_error_of_compiler |= more.has_error_of_compiler;
-    all.failed_steps += more.failed_steps;
+    all.left_out += more.left_out;
     if (all.cached_line.empty()) all.cached_line = more.cached_line;
   };
   for (const Reader& reader : readers_) add_results(reader.results());

@@ -28,9 +28,9 @@ struct TestResults {
   bool is_count_known = false;              // If it is, 0 means that no test ran.
   std::string cached_line = {};             // A line that repeats an earlier result.
   std::set<std::string_view> formats = {};  // Tests have run in these.
-  bool has_stopped_early = false;           // The runner has left out the tests after a failure.
   bool has_error_of_compiler = false;
-  std::uint64_t failed_steps = 0;
+  std::uint64_t left_out = 0;      // A filter has removed so many, as far as the output says.
+  std::vector<Test> parents = {};  // Their subtests have failed, and perhaps nothing else.
 };
 
 class TestOutput {

@@ -21,19 +21,6 @@ namespace {
 constexpr std::uint64_t kSuitesToFailAlone = 6;  // The search for a test's seed may cost so many.
 constexpr std::uint64_t kSeedsToFailAlone = 64;
 
-// Returns nothing if the command has failed as a whole.
-std::optional<TestResults::Test> failed_test_in(const RunRecord& record,
-                                                const std::string& fingerprint) {
-  const auto failure = record.failures.find(fingerprint);
-  if (failure == record.failures.end() || failure->second.facts.test.empty()) return std::nullopt;
-  const std::string& name = failure->second.facts.test;
-  const auto& tests = failure->second.is_unfinished ? record.tests.unfinished : record.tests.failed;
-  const auto test = std::ranges::find(tests, name, &TestResults::Test::name);
-  if (test != tests.end()) return *test;
-  // The only other source of a name is the stack of a goroutine.
-  return TestResults::Test{.name = name, .short_name = name, .format = "Go"};
-}
-
 // Searches the seeds for the failure. Hundreds of delays tend to depend on each other, so that few
 // can be dropped. A seed that has fewer is cheaper to find.
 std::optional<ExperimentResult> simple_failure(const std::string& fingerprint,
@@ -111,8 +98,13 @@ class CommandSearch final : public scenarios::Search {
     all.coverage = struck_chances(suite_.whole().state, state());
     const Suite::Part& part = suite_.present();
     const bool is_alone = part.is_filtered && part.tests.size() == 1;
+    // If the baseline has passed, and as many tests have run now, a failed one has stopped nothing.
+    const bool has_run_all = !suite_.whole().baseline.all_failures.may_hide_others &&
+                             all.baseline.tests > 0 && record.tests.count >= all.baseline.tests;
+    const AllFailures& failures = record.all_failures;
+    const bool is_short = failures.have_ended_run || (failures.may_hide_others && !has_run_all);
     for (const std::string& test : part.tests)
-      all.turns[test] = {1, record.all_failures.have_ended_run && !is_alone ? 1U : 0U};
+      all.turns[test] = {1, is_short && !is_alone ? 1U : 0U};
     return all;
   }
 
@@ -205,9 +197,9 @@ class CommandSearch final : public scenarios::Search {
   // Returns true if the following runs have only that test, and are much shorter for it. The
   // choices of the whole suite mean nothing there. Under AWS, its runs explain many tests at once.
   bool turn_to_failed_test(const RunRecord& whole, const std::string& fingerprint, const Run& run) {
-    const std::optional<TestResults::Test> test = failed_test_in(whole, fingerprint);
-    if (!test || whole.has_aws || whole.system_calls < kCallsOfLongSuite ||
-        suite_.present().is_filtered || !suite_.turn_to_test(*test, run))
+    const scenarios::Finding& failure = whole.failures.at(fingerprint);
+    if (failure.facts.test.empty() || whole.has_aws || whole.system_calls < kCallsOfLongSuite ||
+        suite_.present().is_filtered || !suite_.turn_to_test(test_of(whole, failure), run))
       return false;
     const CommandBaseline& baseline = suite_.present().baseline;
     return baseline.failing_anyway.empty() && 2 * baseline.calls <= whole.system_calls;

@@ -11,6 +11,13 @@
 
 namespace keelson::programs {
 
+// The fields are those of TestResults::Test.
+struct SkippedTest {
+  std::string name;
+  std::string short_name;
+  std::string format;
+};
+
 struct TestedCommand {
   std::string machine;
   packaged::Program program;
@@ -24,6 +31,8 @@ struct TestedCommand {
   // These two are for a test program that runs without its launcher (suite/test_programs.h).
   std::string package = {};
   int exit_code_of_failure = 0;
+  bool has_own_timeout = false;  // Otherwise a run also ends far beyond its baseline.
+  std::vector<SkippedTest> skipped = {};
 };
 
 // Adds the test with its machine, and the search (scenarios/stage/search.h) that aims its faults.

@@ -65,7 +65,7 @@ scenarios::FailureFacts facts_of_whole(const Ending& ending) {
   scenarios::FailureFacts said =
       facts_of_command("the " + ending.promise, "", ending.result.output);
   if (!has_crashed(ending)) return said;
-  scenarios::FailureFacts facts = ending.facts_of_crash;
+  scenarios::FailureFacts facts = ending.last_crash.facts;
   facts.reason = said.reason;
   facts.output = said.output;
   if (facts.place.empty()) facts.place = said.place;
@@ -81,6 +81,11 @@ std::vector<std::string> causes_of_hang(const Ending& ending) {
   return causes;
 }
 
+std::string cause_of_crash(const scenarios::FailureFacts& facts) {
+  return as_cause(fmt::format("a crash {} {}", facts.signal,
+                              facts.stack.empty() ? "" : scenarios::gist_of(facts.stack.front())));
+}
+
 std::vector<std::string> causes_of_end(const Finding& test, const Ending& ending,
                                        CauseReader& reader) {
   // Go ends a test that hangs with a panic, whose stacks may push its reason out of the output.
@@ -89,11 +94,7 @@ std::vector<std::string> causes_of_end(const Finding& test, const Ending& ending
                              (reason.empty() || reason.starts_with("panic: test timed out") ||
                               reason.starts_with("fatal error: all goroutines are asleep"));
   if (is_late(ending.result) || is_hang_of_go) return causes_of_hang(ending);
-  if (has_crashed(ending) && reason.empty()) {
-    const auto& stack = test.facts.stack;
-    return {as_cause(fmt::format("a crash {} {}", test.facts.signal,
-                                 stack.empty() ? "" : scenarios::gist_of(stack.front())))};
-  }
+  if (has_crashed(ending) && reason.empty()) return {cause_of_crash(test.facts)};
   // The rest of the output may belong to other tests.
   const std::string& output = ending.result.output;
   const std::size_t panic = output.rfind("\npanic: ");
@@ -107,11 +108,13 @@ Finding failure_of_whole(const Ending& ending, const TestedCommand& test) {
   const CommandResult& result = ending.result;
   std::string how =
       is_late(result) ? "did not finish within " + scenarios::say(test.timeout) : describe(result);
+  if (ending.hang.is_overdue)
+    how = "made no progress for far longer than its baseline took (--timeout gives it more time)";
   if (const auto& at = ending.hang.deadlocked_at) {
     how = "has been deadlocked since " + scenarios::say(sim::TrueTime{at->ns / 1000 * 1000});
   }
   std::string reason = scenarios::stated_reason(result.output);
-  if (reason.empty() && has_crashed(ending)) reason = ending.last_crash;
+  if (reason.empty() && has_crashed(ending)) reason = ending.last_crash.how;
   const scenarios::FailureFacts facts = facts_of_whole(ending);
   Finding whole(ending.promise,
                 is_late(result) ? "timeout" : how + scenarios::reason_suffix(result.output),
@@ -173,6 +176,36 @@ Finding failure_of_test(const TestResults::Test& test, const Ending& ending, Cau
   return finding;
 }
 
+// The runner has only said that the test failed.
+void add_death(const Death& death, Finding& test) {
+  test.fingerprint = fmt::format("{}/unfinished test {}", test.oracle, test.facts.test);
+  test.is_unfinished = true;
+  add_to_message(test, "\n  It did not finish: " + death.how);
+  test.facts.program = death.facts.program;
+  test.facts.signal = death.facts.signal;
+  test.facts.stack = death.facts.stack;
+  if (!death.facts.place.empty()) test.facts.place = death.facts.place;
+  if (death.facts.signal != "SIGABRT")  // A program says why it aborts.
+    test.facts.causes = {death.kind.empty() ? "a hang" : cause_of_crash(death.facts)};
+}
+
+std::vector<Finding> failures_of_tests(const Ending& ending, CauseReader& reader) {
+  const TestResults& tests = ending.tests;
+  std::vector<Finding> failures;
+  for (const TestResults::Test& test : tests.failed) {
+    Finding& failure = failures.emplace_back(failure_of_test(test, ending, reader));
+    const auto death = std::ranges::find(ending.deaths, test.short_name, &Death::test);
+    if (death != ending.deaths.end() &&
+        std::ranges::count(tests.unfinished, test.name, &TestResults::Test::name) == 0)
+      add_death(*death, failure);
+  }
+  for (const TestResults::Test& test : tests.parents) {
+    if (reader.has_failed_check(test)) failures.push_back(failure_of_test(test, ending, reader));
+  }
+  std::ranges::stable_partition(failures, &Finding::is_unfinished);
+  return failures;
+}
+
 // Returns the failures of a command that has not succeeded, apart from those that its tests report.
 std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
                                      CauseReader& reader) {
@@ -198,12 +231,16 @@ std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
       finding.note(Sign::timed_out, whole.has(Sign::timed_out));
     }
   }
-  // With `make -k`, a failed test explains only one of the steps that have failed.
   const bool is_unexplained =
-      tests.failed.size() < std::max<std::uint64_t>(tests.failed_steps, 1) ||
-      !tests.unfinished.empty() || whole.is_unfinished;
+      tests.failed.empty() || !tests.unfinished.empty() || whole.is_unfinished;
   if (failures.empty() && is_unexplained) failures.push_back(whole);
   for (Finding& each : failures) each.facts.causes = causes_of_end(each, ending, reader);
+  if (!failures.empty()) return failures;
+  for (const Death& death : ending.deaths) {
+    if (!death.test.empty() || death.kind.empty()) continue;
+    failures.emplace_back(ending.promise, death.kind, "in the command, " + death.how, death.facts)
+        .is_unfinished = true;
+  }
   return failures;
 }
 
@@ -243,10 +280,10 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
   record.findings.fingerprint_of_command = cleaned(whole.fingerprint);
   std::vector<Finding> failures;
   if (!has_succeeded) failures = failures_of_end(ending, whole, *earlier.reader);
-  for (const TestResults::Test& each : ending.tests.failed)
-    failures.push_back(failure_of_test(each, ending, *earlier.reader));
+  std::ranges::move(failures_of_tests(ending, *earlier.reader), std::back_inserter(failures));
   const bool is_check = ending.promise == scenarios::promise::kCheck;
   for (Finding& each : failures) {
+    if (ending.result.had_disk_error) add_to_message(each, ending.result.last_error);
     each.facts.machines = {test.machine};
     if (each.facts.program.empty())
       each.facts.program = (test.check && is_check ? *test.check : test.program).path;
@@ -255,7 +292,6 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
     each.note(Sign::tested_command);
     each.note(Sign::gave_up, test.check && !is_check && !each.is_unfinished);
     each.note(Sign::ends_run, test.check && !is_check);
-    each.note(Sign::may_end_steps, ending.has_steps && !has_succeeded);
   }
   compare_with_baseline(failures, earlier.of_baseline);
 
@@ -274,8 +310,13 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
     all.fingerprints.insert(each.fingerprint);
     // After an error that it was right to pass on, a command with a check is tested by that.
     if (each.decision.rule == scenarios::Rule::disk_error) continue;
-    all.have_ended_run |= ending.tests.has_stopped_early || each.is_unfinished ||
-                          (each.facts.test.empty() && ending.tests.count == 0);
+    all.have_ended_run |=
+        each.is_unfinished || (each.facts.test.empty() && ending.tests.count == 0);
+    // Slow requests may fail some test in every seed, and the baseline has none of them.
+    const bool is_slow =
+        record.has_aws && (each.has(Sign::timed_out) || each.has(Sign::after_timeout));
+    all.may_hide_others |=
+        !has_succeeded && !is_slow && each.decision.rule != scenarios::Rule::reset;
   }
   return all;
 }

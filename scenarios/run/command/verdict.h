@@ -11,6 +11,7 @@
 #include "scenarios/run/command/file_history.h"
 #include "scenarios/run/command/hang_watch.h"
 #include "scenarios/run/command/test_output.h"
+#include "scenarios/run/command/test_processes.h"
 #include "scenarios/run/command/tested_command.h"
 #include "scenarios/run/deployment/command.h"
 #include "scenarios/stage/findings.h"
@@ -22,15 +23,14 @@ namespace keelson::programs {
 struct Ending {
   std::string promise;  // "command" or "check".
   CommandResult result;
-  std::string last_crash;
+  Death last_crash;
   TestResults tests = {};
   std::string prelude = {};  // The message begins with it.
   std::vector<FileLoss> losses = {};
   Hang hang = {};            // Its threads may also be those of a Go program that has panicked.
   bool was_waiting = false;  // It ended while the latest request was being delayed.
-  scenarios::FailureFacts facts_of_crash = {};     // They belong to `last_crash`.
   std::optional<bool> is_silent_since_reset = {};  // See checks.h.
-  bool has_steps = false;                          // See CommandProcesses.
+  std::vector<Death> deaths = {};                  // See TestProcesses.
 };
 
 // The verdict compares failures with these.
@@ -44,6 +44,7 @@ struct EarlierFailures {
 struct AllFailures {
   std::set<std::string> fingerprints = {};
   bool have_ended_run = false;  // Some tests may not have begun.
+  bool may_hide_others = false;  // They explain the exit code, which so says nothing of the rest.
 };
 
 struct RunRecord;

@@ -45,6 +45,7 @@ class Execution {
     const Runner::End end = runner.run(env, machine, host, std::move(program));
     result_.exit_code = end.exit_code;
     result_.had_disk_error = end.had_disk_error;
+    result_.last_error = end.last_error;
     kill_ = nullptr;
     // A machine that shuts down sends SIGTERM to commands, too. That is not their failure.
     if (!env.stop_requested.is_set()) result_.end = killed_as_.value_or(CommandResult::End::exited);

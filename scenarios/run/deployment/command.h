@@ -27,7 +27,8 @@ struct CommandResult {
   std::string output;  // The last 64 KiB of standard output and standard error, as written.
   // It counts as cancelled, because it has only reported that the storm reset its connection.
   bool passed_on_error = false;
-  bool had_disk_error = false;  // See Runner::End.
+  bool had_disk_error = false;  // These two are as in Runner::End.
+  std::string last_error = {};
 
   bool succeeded() const { return end == End::exited && exit_code == 0; }
 };

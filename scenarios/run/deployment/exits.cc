@@ -32,6 +32,8 @@ constexpr std::string_view kUncaughtMarks[] = {"\nNode.js v", "Unhandled excepti
 // With these, a program says that it has a bug. No other word of the message can excuse that.
 constexpr std::string_view kBugMarks[] = {"assert", "panic", "check failed", "fatal error",
                                           "trap: "};
+// Those words are too common for a line that is no panic. A program may say this and just exit.
+constexpr std::string_view kBugMarkOfAnyLine = "invariant";
 
 // C libraries and runtimes say this when a program has misused memory, which is never on purpose.
 constexpr std::string_view kMemoryMarks[] = {"double free",          "free(): ",
@@ -77,11 +79,16 @@ constexpr std::string_view kNetworkErrors[] = {"connection refused",
                                                "connection lost",
                                                "can't connect"};
 
-// A program that exits on purpose with one of these in its last line gets no warning.
-constexpr std::string_view kPeerMarks[] = {"connect",   "econn",    "epipe",       "broken pipe",
-                                           "timed out", "timeout",  "timedout",    "deadline",
-                                           "unreach",   "no route", "unavailable", "unexpected eof",
-                                           ": eof",     "resolve",  "leader",      "quorum"};
+// A program that exits on purpose with one of these in its last line has lost a peer, or the time
+// that it shares with its peers.
+constexpr std::string_view kPeerMarks[] = {
+    "connect",   "econn",     "epipe",       "broken pipe", "timed out",   "timeout",
+    "timedout",  "deadline",  "unreach",     "no route",    "unavailable", "unexpected eof",
+    ": eof",     "resolve",   "leader",      "quorum",      "heartbeat",   "expired",
+    "gone away", "went away", "not respond", "no response", "clock"};
+
+constexpr std::string_view kErrorMarks[] = {"error", "fatal", "fail", "cannot", "could not"};
+constexpr std::string_view kFarewells[] = {"exit", "shut", "stop", "bye", "giving up", "terminat"};
 
 template <std::size_t kSize>
 bool has_any(std::string_view text, const std::string_view (&marks)[kSize]) {
@@ -123,6 +130,17 @@ std::string wrapped_errors_in(std::string_view last_words) {
   return errors;
 }
 
+// A program may name its error, and then say bye.
+std::string last_lines_with_reason(std::string_view last_words) {
+  std::string lines;
+  for (const std::string& line : last_lines_in(last_words, 4)) {
+    const std::string words = scenarios::in_lower_case(line);
+    lines += words + "\n";
+    if (!has_any(words, kFarewells) || has_any(words, kErrorMarks)) break;
+  }
+  return lines;
+}
+
 bool admits_bug(const scenarios::StatedReason& reason) {
   return has_any(scenarios::in_lower_case(reason.words), kBugMarks);
 }
@@ -151,8 +169,11 @@ std::string LastWords::text(sim::TrueTime now) const {
   return text;
 }
 
+std::string say_last_error(const std::string& error) {
+  return error.empty() ? "" : "\n  the last error that it got: " + error;
+}
+
 std::string cause_suffix(std::string_view last_words) {
-  constexpr std::string_view kErrorMarks[] = {"error", "fatal", "fail", "cannot", "could not"};
   std::string suffix = scenarios::reason_suffix(last_words);
   if (!scenarios::stated_reason(last_words).empty()) return suffix;
   for (const std::string& line : last_lines_in(last_words, 4)) {
@@ -183,15 +204,17 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
   for (const std::string& line :
        last_lines_in(last_words, exit_code == 0 || exit_code > 128 ? 100 : 1))
     last_lines += "\n" + line;
+  const std::string said = is_uncaught ? "" : last_lines_with_reason(last_words);
   scenarios::Finding read;
   read.note(Sign::uncaught, is_uncaught);
-  read.note(Sign::admits_bug, admits_bug(reason) || is_by({SIGABRT, SIGILL, SIGTRAP}));
+  read.note(Sign::admits_bug, admits_bug(reason) || said.find(kBugMarkOfAnyLine) != said.npos ||
+                                  is_by({SIGABRT, SIGILL, SIGTRAP}));
   read.note(Sign::memory_error,
             has_any(in_lower_case(last_lines), kMemoryMarks) || is_by({SIGSEGV, SIGBUS, SIGFPE}));
   read.note(Sign::blames_disk,
-            has_any(in_lower_case(error + wrapped_errors_in(last_words)), kDiskMarks));
+            has_any(in_lower_case(error + wrapped_errors_in(last_words)) + said, kDiskMarks));
   read.note(Sign::blames_network,
-            is_uncaught ? is_network_exception(error) : has_any(in_lower_case(error), kPeerMarks));
+            is_uncaught ? is_network_exception(error) : has_any(said, kPeerMarks));
   read.note(Sign::killed, is_by({SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM}));
   return read.signs;
 }
@@ -202,11 +225,11 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
   const std::string what =
       fmt::format("{} ended by itself with exit code {}", exit.name, exit.code);
   const std::string gist = scenarios::reason_suffix(exit.last_words);
-  scenarios::Finding finding(scenarios::promise::kProgram,
-                             fmt::format("exit code {}{}", exit.code, gist),
-                             fmt::format("{}, which no fault explains{}{}{}", what,
-                                         reason.empty() ? "" : ": ", reason, exit.last_lines),
-                             exit.facts, exit.signs);
+  scenarios::Finding finding(
+      scenarios::promise::kProgram, fmt::format("exit code {}{}", exit.code, gist),
+      fmt::format("{}{}{}{}{}{}", what, exit.last_error.empty() ? ", which no fault explains" : "",
+                  reason.empty() ? "" : ": ", reason, exit.last_error, exit.last_lines),
+      exit.facts, exit.signs);
   finding.signs.merge(signs_in(exit.last_words, exit.code));
   finding.note(Sign::exit);
   finding.note(Sign::after_fault, exit.follows_fault);

@@ -37,7 +37,11 @@ struct ErrorExit {
   bool follows_fault = false;  // A fault has had an effect somewhere in the system.
   scenarios::FailureFacts facts = {};
   scenarios::Signs signs = {};  // They say what else has happened to the service.
+  std::string last_error = {};  // See say_last_error().
 };
+
+// Takes posix::Exit::disk_error or the like, and returns a line for a message, or an empty text.
+std::string say_last_error(const std::string& error);
 
 // Works like reason_suffix(), but has both lines if a program names its error and then says bye.
 std::string cause_suffix(std::string_view last_words);

@@ -28,6 +28,9 @@ class Extension {
   // Asked when the storm's time is over, and then every 500 ms. It goes on while one returns true.
   virtual bool needs_more_storm() { return false; }
 
+  // It works like Deployment::last_lines(), and may be called at any moment.
+  virtual std::string last_lines() const { return ""; }
+
   // These work like those of Clients. A burst comes during the storm, and the tour after on_end().
   virtual void begin_burst(std::size_t /*writes*/) {}
   virtual bool is_bursting() const { return false; }

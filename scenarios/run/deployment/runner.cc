@@ -165,7 +165,9 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
   return {.exit_code = exit.status,
           .last_line = std::move(last_line),
           .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed(),
-          .had_disk_error = exit.is_disk_fault || is_recent(exit.disk_error_at, now, system_)};
+          .had_disk_error = exit.is_disk_fault || is_recent(exit.disk_error_at, now, system_),
+          .last_error = say_last_error(exit.disk_error.empty() ? exit.peer_error : exit.disk_error),
+          .has_lost_peer = !exit.peer_error.empty()};
 }
 
 void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash, Printed& printed) {
@@ -183,11 +185,13 @@ void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash,
   packaged::ProcessCrash shown = crash;
   if (system_.may_crash) shown.unwind = {};  // No report would have the stack, which takes time.
   add_facts_of(shown, facts);
-  scenarios::Finding finding(scenarios::promise::kProgram, kind_of(crash, reason),
-                             fmt::format("{}: {}: {}{}; it printed {}", host.name, crash.executable,
-                                         crash.how, says_more ? ": " + reason : "",
-                                         last_line.empty() ? "nothing" : "last: " + last_line),
-                             std::move(facts), signs_in(printed.within(kAftermath)));
+  scenarios::Finding finding(
+      scenarios::promise::kProgram, kind_of(crash, reason),
+      fmt::format("{}: {}: {}{}; it printed {}{}", host.name, crash.executable, crash.how,
+                  says_more ? ": " + reason : "",
+                  last_line.empty() ? "nothing" : "last: " + last_line,
+                  say_last_error(crash.disk_error)),
+      std::move(facts), signs_in(printed.within(kAftermath)));
   finding.note(Sign::crash);
   // A program stops itself with one of these three.
   finding.note(Sign::memory_error,

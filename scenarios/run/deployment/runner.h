@@ -53,6 +53,8 @@ class Runner {
     std::string last_line;        // That it printed.
     bool is_excused = false;      // It ended with a crash that is recorded, and excused.
     bool had_disk_error = false;  // One of its processes has recently got one.
+    std::string last_error = {};  // See say_last_error().
+    bool has_lost_peer = false;   // See posix::Exit::peer_error.
   };
   // Runs a program on the machine of `host` until it ends. Suspends. A crash of any of its
   // processes fails the run.

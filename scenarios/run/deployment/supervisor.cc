@@ -206,7 +206,7 @@ Supervisor::Exit Supervisor::run_service(Env& env, State& state) {
     helpers.spawn("post_start",
                   [this, &env, &state, is_first] { run_hooks(env, state, is_first); });
   }
-  state.has_started = true;
+  state.is_restart = std::exchange(state.has_started, true);
   state.is_healthy = false;
   state.failed_checks = 0;
   state.output_since_start = {};
@@ -216,11 +216,8 @@ Supervisor::Exit Supervisor::run_service(Env& env, State& state) {
   start_checking(state);
   const bool is_setup = service.once && shared_.phase == Phase::starting;
   if (is_setup) ++shared_.running_setups;
-  const Runner::End end = shared_.runner.run(env, machine_, host_, std::move(program));
+  static_cast<Runner::End&>(exit) = shared_.runner.run(env, machine_, host_, std::move(program));
   if (is_setup) --shared_.running_setups;
-  exit.code = end.exit_code;
-  exit.is_recorded = end.is_excused;
-  exit.had_disk_error = end.had_disk_error;
   state.runs_in = 0;
   state.is_healthy = false;
   if (service.once) provisions_.adopt_changes();
@@ -250,7 +247,7 @@ bool Supervisor::is_finished_job(const State& state) const {
 
 bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
   const Service& service = state.service;
-  const bool leaves_processes = exit.code == 0 && exit.left_processes && !service.once;
+  const bool leaves_processes = exit.exit_code == 0 && exit.left_processes && !service.once;
   const bool has_forked = leaves_processes && !may_be_job(service);
   if (leaves_processes && !has_forked) {
     shared_.context.report.warn(fmt::format(
@@ -258,7 +255,7 @@ bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
         "keep it in the foreground.",
         name_of(state)));
   }
-  const bool is_clean = exit.code == 0 && service.restart != Restart::always && !has_forked;
+  const bool is_clean = exit.exit_code == 0 && service.restart != Restart::always && !has_forked;
   if (is_clean && is_finished_job(state)) {
     env.log.event("supervisor", name_of(state) + " has completed");
     state.has_completed = true;
@@ -269,7 +266,7 @@ bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
   state.probation = std::max(state.probation, std::clamp<Duration>(2 * lifetime, 1s, kStableAfter));
   state.short_lives = lifetime < kStableAfter ? state.short_lives + 1 : 0;
   record_exit(state, exit, has_forked);
-  const std::string how = fmt::format("ended by itself with exit code {}", exit.code);
+  const std::string how = fmt::format("ended by itself with exit code {}", exit.exit_code);
   env.log.event("supervisor", fmt::format("{} {}", name_of(state), how));
   if (!back_off(env, state)) return false;
   // A machine goes down with its only program, and the nemesis starts it again.
@@ -306,12 +303,12 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   scenarios::RunContext& context = shared_.context;
   const std::string name = name_of(state);
   const std::string words = state.last_words.text(context.world.now());
-  const std::string how = fmt::format("ended by itself with exit code {}", exit.code);
+  const std::string how = fmt::format("ended by itself with exit code {}", exit.exit_code);
   const std::string what = fmt::format("{}: {} {}", name, service.program.path, how);
   const std::string last_lines = state.output_since_start.show(name);
   const char* const hint = has_forked ? kBackgroundHint : "";
   state.trouble = fmt::format("it {}{}", how, hint);
-  state.last_exit = fmt::format("exit code {}{}{}", exit.code, cause_suffix(words), hint);
+  state.last_exit = fmt::format("exit code {}{}{}", exit.exit_code, cause_suffix(words), hint);
   scenarios::FailureFacts facts = facts_of_command(name, host_.name, words);
   facts.program = service.program.path;
   facts.output = {state.output_since_start.quote(name)};
@@ -328,20 +325,23 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
     (void)record_finding(context, system, std::move(finding));
     return;
   }
-  if (exit.code == 0 || exit.is_recorded) return;
+  if (exit.exit_code == 0 || exit.is_excused) return;
   scenarios::Signs signs;
   if (shared_.signs_of_actions) signs = shared_.signs_of_actions(host_.name);
   if (exit.had_disk_error) signs.insert(Sign::disk_error);
+  if (exit.has_lost_peer) signs.insert(Sign::lost_peer);
+  if (state.is_restart && state.short_lives > 0) signs.insert(Sign::just_restarted);
   if (shared_.explains_exit && shared_.explains_exit(*this)) signs.insert(Sign::damaged_disk);
   report_exit(context,
               {.service = service,
                .name = name,
-               .code = exit.code,
+               .code = exit.exit_code,
                .last_words = words,
                .last_lines = last_lines,
                .follows_fault = has_fault_had_effect(context.world, "operator.action"),
                .facts = facts,
-               .signs = signs},
+               .signs = signs,
+               .last_error = exit.last_error},
               system);
 }
 

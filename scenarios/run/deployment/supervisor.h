@@ -110,6 +110,7 @@ class Supervisor {
   struct State {
     const Service& service;
     bool has_started = false;
+    bool is_restart = false;
     bool has_completed = false;
     bool is_healthy = false;
     // The machine's incarnation in which the program, or the fiber that checks it, runs; else 0.
@@ -129,11 +130,8 @@ class Supervisor {
     std::set<std::uint16_t> noted_ports = {};
     bool awaits_hooks = false;  // Its `post_start` hooks have not yet run to their end once.
   };
-  struct Exit {
-    int code = 0;
+  struct Exit : Runner::End {
     bool left_processes = false;
-    bool is_recorded = false;  // A crash has ended it, which is a finding already.
-    bool had_disk_error = false;
   };
 
   void run_machine(Env& env, Duration delay);

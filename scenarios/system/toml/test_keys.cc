@@ -128,6 +128,7 @@ void read_test(const Keys& file, const std::filesystem::path& beside, System& sy
   TestedCommand test{.machine = host.name, .program = read_test_program(keys, "command", host)};
   if (keys.has("check")) test.check = read_test_program(keys, "check", host);
   test.timeout = keys.time("timeout", test.timeout);
+  test.has_own_timeout = keys.has("timeout");
   test.has_other_machines = !is_alone;
   if (is_alone) set_defaults_of_lone_test(test, system);
   // Preemption makes a threaded SDK several times as costly, and AWS's faults need many seeds.

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <optional>
 
 #include "core/base/check.h"
@@ -22,6 +23,8 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/core/memory_use.h"
 #include "sim/kernel/files/walk.h"
+#include "sim/kernel/network/socket.h"
+#include "sim/kernel/tracing/memory.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
@@ -187,6 +190,21 @@ Outcome handle_watched_call(Thread& thread, const Arguments& call) {
   return outcome;
 }
 
+// Returns "pread64() of /data/log failed with EIO at 2.104 s".
+std::string say_error(Thread& thread, const Arguments& call, Outcome outcome) {
+  const std::size_t position = system_call(call.number).arguments.find('s');
+  const auto file = thread.process.descriptors.find(call.as_int(0));
+  std::string path = file && !file->can_be_polled() ? file->name() : "";
+  if (position != std::string_view::npos)
+    path = read_text(thread.tracee(), call[position]).value_or("");
+  const char* const error = outcome < 0 ? strerrorname_np(static_cast<int>(-outcome)) : nullptr;
+  const std::int64_t ms = thread.kernel.machine.world().now().ns / 1'000'000;
+  return fmt::format("{}(){}{} {}{} at {}.{:03} s", name_of_call(call.number),
+                     path.empty() ? "" : " of ", path,
+                     error != nullptr ? "failed with " : "was cut short",
+                     error != nullptr ? error : "", ms / 1000, ms % 1000);
+}
+
 // A short write and an asynchronous one tell of an error without returning it.
 void note_disk_error(Thread& thread, const Arguments& call, Outcome outcome, sim::TrueTime began) {
   constexpr long kQuietCalls[] = {SYS_write,    SYS_pwrite64, SYS_writev,    SYS_pwritev,
@@ -196,9 +214,43 @@ void note_disk_error(Thread& thread, const Arguments& call, Outcome outcome, sim
   // A whole write may have waited for a pipe or a socket, while another program got the error.
   if (!error_at || (call.number == SYS_write && outcome == static_cast<Outcome>(call.values[2])))
     return;
-  if (outcome == -EIO || outcome == -ENOSPC ||
-      (*error_at >= began && std::ranges::count(kQuietCalls, call.number) > 0))
-    thread.process.disk_error_at = thread.process.job.disk_error_at = machine.world().now();
+  if (outcome != -EIO && outcome != -ENOSPC &&
+      (outcome < 0 || *error_at < began || std::ranges::count(kQuietCalls, call.number) == 0))
+    return;
+  Process& process = thread.process;
+  process.disk_error_at = process.job.disk_error_at = machine.world().now();
+  process.disk_error = process.job.disk_error = say_error(thread, call, outcome);
+}
+
+// Only a connection that the program has opened leads to a peer that it may need. A server must
+// outlive its clients.
+void note_peer_error(Thread& thread, const Arguments& call, Outcome outcome, sim::TrueTime began) {
+  constexpr long kReceives[] = {SYS_read,     SYS_readv,  SYS_recvfrom, SYS_recvmsg,
+                                SYS_recvmmsg, SYS_accept, SYS_accept4};
+  constexpr long kOthers[] = {SYS_write,   SYS_writev,  SYS_sendto,
+                              SYS_sendmsg, SYS_connect, SYS_getsockopt};
+  constexpr Outcome kErrors[] = {-ECONNREFUSED, -ECONNRESET,   -ECONNABORTED, -EPIPE,
+                                 -ETIMEDOUT,    -EHOSTUNREACH, -ENETUNREACH};
+  constexpr Duration kSilence = std::chrono::milliseconds(100);
+  const bool receives = std::ranges::count(kReceives, call.number) > 0;
+  if (!receives && std::ranges::count(kOthers, call.number) == 0) return;
+  const auto socket = thread.process.descriptors.find_as<Socket>(call.as_int(0));
+  if (!socket) return;
+  Job& job = thread.process.job;
+  const sim::TrueTime now = thread.kernel.machine.world().now();
+  socket->is_outgoing |= call.number == SYS_connect;
+  if (call.number == SYS_getsockopt && call[1] == SOL_SOCKET && call[2] == SO_ERROR && outcome == 0)
+    outcome = -read_value<int>(thread.tracee(), call[3]).value_or(0);
+  if (outcome > 0) job.heard_at = receives ? std::optional(now) : std::nullopt;
+  if (outcome > 0 && receives) job.peer_error.clear();
+  // A reply may well end with the end of its connection.
+  const bool is_closed =
+      receives && outcome == 0 && (!job.heard_at || now - *job.heard_at > kSilence);
+  const bool is_late = (outcome == -EAGAIN || outcome == -EINPROGRESS) && now - began > kSilence;
+  if (!socket->is_outgoing || !(is_closed || is_late || std::ranges::count(kErrors, outcome) > 0))
+    return;
+  job.peer_error = say_error(thread, call, outcome);
+  job.peer_error_at = now;
 }
 
 void record(Thread& thread, const Arguments& call, Outcome outcome,
@@ -303,6 +355,7 @@ Outcome dispatch_call(Thread& thread, const Arguments& call) {
   thread.kernel.disk_error_of_caller = thread.process.job.disk_error_at;
   const Outcome outcome = handle_watched_call(thread, call);
   note_disk_error(thread, call, outcome, began);
+  note_peer_error(thread, call, outcome, began);
   account_after(thread, call, outcome);
   record(thread, call, outcome, text_before);
   return outcome;

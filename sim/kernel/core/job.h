@@ -13,6 +13,10 @@ struct Job {
   int first_process = 0;
   posix::Exit exit = {};
   std::optional<sim::TrueTime> disk_error_at = {};  // It is the latest of all its processes.
+  std::string disk_error = {};                      // These two are as in posix::Exit.
+  std::string peer_error = {};
+  sim::TrueTime peer_error_at = {};
+  std::optional<sim::TrueTime> heard_at = {};  // It has received data then, and sent none since.
 };
 
 }  // namespace keelson::packaged

@@ -197,6 +197,7 @@ void Process::end(int wait_status, std::string why) {
   is_ending_ = true;
   wait_status_ = wait_status;
   why_ = std::move(why);
+  job.observer.on_process_end(id, parent, wait_status);
   // A fiber cannot unwind itself. The process may be gone before that other fiber runs.
   kernel.spawn("end of process", [&its_kernel = kernel, its_id = id] {
     if (Process* const process = its_kernel.find_process(its_id)) process->release();
@@ -228,7 +229,7 @@ void Process::end_here(int wait_status, std::string why) {
 void Process::crash_here(int signal, const std::string& why) {
   if (!is_ending_)
     job.observer.on_process_crash(
-        {executable, name_of_signal(signal), why, {}, {}, disk_error_at, id});
+        {executable, name_of_signal(signal), why, {}, {}, disk_error_at, id, disk_error});
   end_here(signal, why);
 }
 
@@ -237,8 +238,8 @@ void Process::crash_here(int signal, const std::string& why, Thread& thread,
   CHECK(&thread.process == this);
   const auto unwind = [&] { return kernel.upper.stack_of(thread); };
   if (!is_ending_)
-    job.observer.on_process_crash(
-        {executable, name_of_signal(signal), why, instruction, unwind, disk_error_at, id});
+    job.observer.on_process_crash({executable, name_of_signal(signal), why, instruction, unwind,
+                                   disk_error_at, id, disk_error});
   end_here(signal, why);
 }
 

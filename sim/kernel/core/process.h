@@ -113,6 +113,7 @@ class Process {
   const int id;
   int parent = 1;
   std::optional<sim::TrueTime> disk_error_at;  // It has last got an error of the disk then.
+  std::string disk_error;                      // See posix::Exit.
   int group;
   int session;
   Credentials credentials;

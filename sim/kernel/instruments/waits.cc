@@ -7,10 +7,13 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 
 #include "core/base/check.h"
+#include "sim/kernel/calls/table.h"
 #include "sim/kernel/channel.h"
 #include "sim/kernel/core/job.h"
+#include "sim/kernel/descriptors/pipe.h"
 #include "sim/kernel/files/regular_file.h"
 #include "sim/kernel/hangs.h"
 #include "sim/kernel/instruments/process_code.h"
@@ -135,25 +138,13 @@ std::string say_wait(Thread& thread, const std::vector<SourceLine>& stack, const
                      has_file ? " on " + file->name() : "", limit);
 }
 
-// Printing is no progress, since a loop may well log its error in each round.
-bool may_move_data(const Thread& thread) {
-  constexpr long kTransfers[] = {SYS_read,     SYS_readv,   SYS_pread64,  SYS_preadv,
-                                 SYS_write,    SYS_writev,  SYS_pwrite64, SYS_pwritev,
-                                 SYS_recvfrom, SYS_recvmsg, SYS_recvmmsg, SYS_sendfile,
-                                 SYS_sendto,   SYS_sendmsg, SYS_sendmmsg};
-  if (std::ranges::count(kTransfers, thread.tracee().call_number()) == 0) return false;
-  const auto descriptor = static_cast<int>(thread.tracee().call_arguments()[0]);
-  const DescriptorTable& open = thread.process.descriptors;
-  return open.find_as<RegularFile>(descriptor) || open.find_as<InetSocket>(descriptor);
-}
-
 class LoopHooks final : public ThreadHooks {
  public:
   Taken on_call(Thread& thread) override {
     if (thread.calls < kUnwatchedCalls) return Taken::no;
     Row& row = rows_[thread.id];
     row.call_began = thread.kernel.clocks.now();
-    row.may_move_data = may_move_data(thread);
+    row.least_progress = least_progress(thread, row);
     return Taken::no;
   }
 
@@ -164,7 +155,7 @@ class LoopHooks final : public ThreadHooks {
     Kernel& kernel = thread.kernel;
     Row& row = rows_[thread.id];
     const bool has_waited = kernel.clocks.now() - row.call_began >= kShortestWait;
-    if (has_waited || (row.may_move_data && thread.last_outcome > 0)) row = {};
+    if (has_waited || thread.last_outcome >= row.least_progress) row = {};
     if (++row.calls < kUnwatchedCalls) return;
     const auto most = watcher->calls_of_loop(kernel.machine, thread.process.job.program.name);
     if (!most || row.calls < *most) return;
@@ -176,14 +167,50 @@ class LoopHooks final : public ThreadHooks {
 
  private:
   static constexpr std::uint64_t kUnwatchedCalls = 1000;  // So most threads cost nothing here.
+  static constexpr Outcome kNoProgress = INT64_MAX;
 
-  // A thread's calls since it last waited or moved data.
+  // A thread's calls since it last waited or made progress.
   struct Row {
     std::uint64_t calls = 0;
     Duration slowed = {};
     Instant call_began = {};
-    bool may_move_data = false;
+    Outcome least_progress = kNoProgress;  // It belongs to the present call.
+    bool has_sent_byte = false;
   };
+
+  // Returns the least outcome with which the call has made progress. Printing is none, since a loop
+  // may well log its error in each round.
+  Outcome least_progress(const Thread& thread, Row& row) {
+    constexpr long kReads[] = {SYS_read,     SYS_readv,   SYS_pread64,  SYS_preadv,
+                               SYS_recvfrom, SYS_recvmsg, SYS_recvmmsg, SYS_splice};
+    constexpr long kWrites[] = {SYS_write,   SYS_writev,   SYS_pwrite64,
+                                SYS_pwritev, SYS_sendfile, SYS_sendto,
+                                SYS_sendmsg, SYS_sendmmsg, SYS_copy_file_range};
+    const long number = thread.tracee().call_number();
+    const auto arguments = thread.tracee().call_arguments();
+    const bool reads = std::ranges::count(kReads, number) > 0;
+    if (!reads && std::ranges::count(kWrites, number) == 0)
+      return row.calls >= kUnwatchedCalls && names_new_path(thread) ? -ENOENT : kNoProgress;
+    const auto descriptor = static_cast<int>(arguments[0]);
+    const DescriptorTable& open = thread.process.descriptors;
+    if (open.find_as<RegularFile>(descriptor) || open.find_as<InetSocket>(descriptor)) return 1;
+    if (descriptor == 2 || !(open.find_as<PipeEnd>(descriptor) || open.find_as<Socket>(descriptor)))
+      return kNoProgress;
+    // An event loop wakes itself with one byte, but a shell also reads its input so.
+    row.has_sent_byte |= !reads;
+    return row.has_sent_byte ? 2 : 1;
+  }
+
+  bool names_new_path(const Thread& thread) {
+    constexpr std::size_t kMostPaths = 100'000;
+    const Tracee& tracee = thread.tracee();
+    const std::size_t position = system_call(tracee.call_number()).arguments.find('s');
+    if (position == std::string_view::npos) return false;
+    if (paths_.size() == kMostPaths) paths_.clear();
+    return paths_.insert(read_text(tracee, tracee.call_arguments()[position]).value_or("")).second;
+  }
+
+  std::set<std::string> paths_;
   std::map<int, Row> rows_;
 };
 

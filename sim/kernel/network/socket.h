@@ -99,6 +99,7 @@ class Socket : public Description {
   const std::uint64_t inode;
   const uid_t owner;
   SocketOptions options;
+  bool is_outgoing = false;  // The program has called connect() on it.
 
  protected:
   static constexpr std::uint32_t kReadEvents = 0x41;    // EPOLLIN | EPOLLRDNORM

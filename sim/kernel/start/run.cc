@@ -18,6 +18,8 @@
 #include "sim/kernel/processes/exec.h"
 #include "sim/kernel/processes/users.h"
 #include "sim/kernel/program.h"
+#include "sim/machine.h"
+#include "sim/world.h"
 
 namespace keelson::packaged {
 
@@ -254,6 +256,9 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   kernel->files().write_back();
   job.exit.is_disk_fault = start_error == EIO;
   job.exit.disk_error_at = job.disk_error_at;
+  job.exit.disk_error = job.disk_error;
+  if (machine.world().now() - job.peer_error_at <= std::chrono::seconds(1))
+    job.exit.peer_error = job.peer_error;
   return std::move(job.exit);
 }
 

@@ -83,16 +83,42 @@ def test_an_error_without_any_fault_fails_the_run(sim):
 
 
 @pytest.mark.parametrize("words, keys, fault, warning", [
-    ("giving up", "", "slow_machine", "n1 ended by itself with exit code 1: giving up. It was restarted."),
+    ("connection refused\\ngiving up", "", "slow_machine", None),
     (PYTHON % "ConnectionResetError: reset", "", "slow_machine", "ConnectionResetError"),
     ("connection refused", 'restart = "never"\n', "slow_machine", "It has no restart policy"),
     ("connection refused", "", "slow_machine", None),
-], ids=["unknown", "uncaught", "no policy", "lost peer"])
+], ids=["farewell", "uncaught", "no policy", "lost peer"])
 def test_an_exit_that_a_fault_may_explain_is_at_most_a_warning(sim, words, keys, fault, warning):
     busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
     done = sim.run(N1 + exits_once(words) + keys + busy + storm(fault))
     assert done.returncode == 0, done.output
     assert warning in done.stdout if warning else "ended by itself" not in done.stdout
+
+
+@pytest.mark.parametrize("words, keys", [
+    ("giving up", ""), ("giving up", 'restart = "on_failure"\n'), ("FATAL: invariant violated: two leaders", ""),
+    ("error: connection reset\\nFATAL: the sum is wrong, exiting", "")])
+def test_a_fault_alone_explains_no_exit(sim, words, keys):
+    busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
+    assert sim.failure(N1 + exits_once(words) + keys + busy + storm("slow_machine"))["oracle"] == "program"
+
+
+SERVES = "$l = IO::Socket::INET->new(LocalPort => 80, Listen => 5, ReuseAddr => 1); $s = $l->accept; "
+CALLS = "select(undef, undef, undef, 0.1) until $s = IO::Socket::INET->new(q(%s:80)); "
+
+
+def perl(script):
+    return f"program = '/usr/bin/perl'\narguments = ['-MIO::Socket::INET', '-e', '{script}']\nready = 'true'\n"
+
+
+@pytest.mark.parametrize("own, peer, pause, code", [
+    (CALLS % "n2", SERVES, 0, 0), (CALLS % "n2", SERVES, 2, 1), (SERVES, CALLS % "n1", 0, 1),
+], ids=["its peer", "long ago", "its client"])
+def test_an_exit_in_unknown_words_needs_a_failed_connection_of_its_own(sim, own, peer, pause, code):
+    first = f"mkdir q(/srv/ran) or sleep 999; {own} <$s>; sleep {pause}; die qq(kaputt\\n)"
+    done = sim.run(N1 + perl(first) + '[[machine]]\nname = "n2"\n' + perl(peer + "sleep 999") +
+                   '[storm]\nlength = "5s"\nfaults = []\nscript = ["at 1s: kill n2 for 1s"]\n')
+    assert done.returncode == code and "kaputt" in done.stdout, done.output
 
 
 def test_a_finished_job_does_not_run_again(sim):

@@ -8,6 +8,7 @@ from tests.scenarios.programs.harness_support import IDLE, NEEDS_X86, command_li
 from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, shell
 from tests.scenarios.programs.small_store import CLIENT, store
 from tests.support import commands
+from tests.support.campaign import IS_CAMPAIGN
 
 pytestmark = NEEDS_X86
 LOOP = """#include <unistd.h>
@@ -25,6 +26,18 @@ def test_a_loop_over_system_calls_has_its_own_stack(sim, limit):
     failure = sim.failure(IDLE + MACHINE + 'program = "server"\n[storm]\nlength = "2s"\nfaults = []\n',
                           "--limit", limit)
     assert failure["oracle"] == "stuck" and "retry at" in failure["message"] and "of n1" not in failure["message"]
+
+
+@pytest.mark.skipif(not IS_CAMPAIGN, reason="each makes 400,000 system calls")
+@pytest.mark.parametrize("job, is_stuck", [
+    ("chdir q(/dev/) . sprintf(q(%b), $_) =~ s|0|/|gr =~ s|1|./|gr for 1 .. 4e5", False),
+    ("chdir q(/dev/) for 1 .. 4e5", True),
+    ("pipe R, W; syswrite(W, q(ab)), sysread(R, $x, 2) for 1 .. 2e5", False),
+    ("pipe R, W; syswrite(W, q(a)), sysread(R, $x, 2) for 1 .. 2e5", True)])
+def test_a_long_job_that_makes_progress_is_not_stuck(sim, job, is_stuck):
+    script = f"program = '/usr/bin/perl'\narguments = ['-e', 'sleep 1; {job}; sleep 999']\n"
+    done = sim.run(MACHINE + script + '[storm]\nlength = "9s"\nfaults = []\n', "--explain", "0")
+    assert done.returncode == is_stuck and ("'stuck'" in done.stdout) == is_stuck, done.output
 
 
 def test_a_server_that_stays_down_has_its_lost_files_and_not_the_threads_of_others(sim):

@@ -62,7 +62,7 @@ std::vector<ExcusableCase> excusable_cases() {
            [](Policy& policy) { policy.stops_at_disk_error = true; }},
           {Rule::damage, exit, {Sign::damaged_disk}},
           {Rule::action, exit, {Sign::after_action, Sign::during_action}},
-          {Rule::restart, exit, {Sign::after_fault, Sign::may_retry_start}},
+          {Rule::restart, exit, {Sign::after_fault, Sign::may_retry_start, Sign::lost_peer}},
           {Rule::reset, of_test("sum", "connection reset", {Sign::reset})},
           {Rule::list,
            of_test("sum", "`no errors` <- KeyError"),
@@ -89,8 +89,6 @@ std::vector<ExcusableCase> excusable_cases() {
 
 // A server and a suite each crash, hang, and give wrong results.
 std::vector<Finding> unrelated_bugs() {
-  Finding always = of_test("sum", "an old race");
-  always.fails_anyway = true;
   return {of_server("program", "double free", {Sign::crash, Sign::memory_error}, "SIGABRT"),
           of_server("program", "nil pointer", {Sign::exit, Sign::uncaught, Sign::memory_error}),
           of_server("answer within", "silence", {}),
@@ -99,8 +97,7 @@ std::vector<Finding> unrelated_bugs() {
           of_test("shop.mean", "a crash", {}, true),
           of_test("hasty", "a hang", {}, true),
           of_test("hasty", "too late"),
-          of_test("sum", "`no errors` <- IndexError"),
-          always};
+          of_test("sum", "`no errors` <- IndexError")};
 }
 
 // The earlier build has only the old race.

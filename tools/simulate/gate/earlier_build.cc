@@ -136,8 +136,7 @@ bool EarlierBuild::can_pass(const Finding& finding) {
   const auto stops_it = [&](const Finding& old) {
     return old.origin == scenarios::Origin::seed &&
            (is_same_kind(old, finding) ||
-            (!old.is_excused() && (old.is_unfinished || old.facts.test.empty() ||
-                                   old.has(scenarios::Sign::may_end_steps))));
+            (!old.is_excused() && (old.is_unfinished || old.facts.test.empty())));
   };
   bool& has_passed = can_pass_[finding.fingerprint];
   OrderedRuns runs(pool_);
@@ -276,7 +275,7 @@ void EarlierBuild::examine(Summary& summary) {
   repeat_seeds(findings);
   std::map<std::vector<scenarios::KnownCause>, Finding> sought;
   for (const Finding& each : findings) {
-    if (!each.is_excused() && !is_old(each) && !each.fails_anyway && can_pass(each))
+    if (!each.is_excused() && !is_old(each) && can_pass(each))
       sought.emplace(entries_for(each), each);
   }
   const std::int64_t share_ms =

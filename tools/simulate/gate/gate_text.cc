@@ -59,11 +59,8 @@ std::string bound(const Summary& each, const GateReport& report, ExitCode whole)
   if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
   if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
   if (const std::uint64_t excused = std::min(each.ledger.totals().accepted, each.seeds)) {
-    return fmt::format("held, apart from accepted failures in {}; {} passed{}",
-                       counted(excused, "seed"), each.seeds - excused,
-                       std::ranges::any_of(report.scenarios, may_lack_steps)
-                           ? "; any steps behind those had no turn"
-                           : "");
+    return fmt::format("held, apart from accepted failures in {}; {} passed",
+                       counted(excused, "seed"), each.seeds - excused);
   }
   if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
   return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",

@@ -55,7 +55,6 @@ TestedBuild::TestedBuild(const GateOptions& options, const std::vector<ScenarioS
   digest = digest_of_builds(builds);
   for (const ScenarioSpec& spec : specs) {
     const Outcome& build = builds[spec.name()];
-    plans.push_back(plan_of_shard(options, spec, build.parts));
     if (!options.before.empty() && spec.is_described() && is_present_code)
       is_present_code = check_is_present_code(spec, options.before, build.files_of_baseline);
     Summary summary;
@@ -65,6 +64,10 @@ TestedBuild::TestedBuild(const GateOptions& options, const std::vector<ScenarioS
       compiles = false;
       summary.notes.insert("the command does not compile, so the gate ran no seed");
     }
+    // If the earlier build excuses the baseline's failure, only whole seeds show what that hides.
+    const bool stays_whole = summary.has_failed() && !options.before.empty();
+    plans.push_back(
+        plan_of_shard(options, spec, stays_whole ? decltype(build.parts)() : build.parts));
     if (summary.has_failed()) failed.push_back(std::move(summary));
   }
 }

@@ -149,11 +149,6 @@ std::vector<std::string> warnings_of(const Summary& summary) {
                            : fmt::format("{} ({} of {} seeds)", sentence, runs, summary.seeds));
   }
   if (summary.has_failed()) return warnings;
-  if (may_lack_steps(summary) && !say_no_turn(summary)) {
-    warnings.emplace_back(
-        "the command fails with an accepted test, so any later steps of it had no turn, and did "
-        "not hold; skip that test, or give each step its own gate");
-  }
   if (summary.scenario.is_test() || summary.scenario.is_chosen_storm())
     std::ranges::move(doubtful_wishes(summary.counts, summary.seeds), std::back_inserter(warnings));
   std::ranges::move(warnings_about_turns(summary), std::back_inserter(warnings));
@@ -173,7 +168,10 @@ std::vector<std::string> warnings_of(const Summary& summary) {
     warnings.push_back(listed(idle) + " never had an effect");
   }
   for (const auto& [entry, runs] : evidence.accepted) {
-    if (runs > 0) continue;
+    const auto has_it = [&label = entry](const auto& each) {
+      return each.decision.entries.contains(label);
+    };
+    if (runs > 0 || !summary.ledger.all(has_it).empty()) continue;
     warnings.push_back(
         fmt::format("no failure matched the accepted {}{}", entry,
                     summary.seeds < kSeedsToMissAnEntry ? "" : "; remove it if the bug is fixed"));

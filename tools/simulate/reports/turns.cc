@@ -61,24 +61,25 @@ std::string say_rate(const scenarios::Finding& kind, const Summary& summary) {
                      counted(turns > 0 ? turns : summary.seeds, "seed"), kind.seed);
 }
 
-// The parts of a suite are only those that the baseline has come to.
-bool may_lack_steps(const Summary& summary) {
-  std::uint64_t seeds = 0;
-  for (const auto& [key, each] : summary.ledger.book().findings) {
-    if (!each.has(scenarios::Sign::may_end_steps) || !accepts_bug(each.decision.rule)) continue;
-    if (each.origin == scenarios::Origin::seed) seeds += each.seeds;
-    if (each.origin == scenarios::Origin::baseline && is_divided(summary)) return true;
-  }
-  return seeds > 0 && seeds >= summary.seeds;
-}
-
 std::optional<std::string> say_no_turn(const Summary& summary) {
+  if (summary.findings && !summary.findings->endless_seeds.empty()) {
+    return fmt::format(
+        "seed {} used up most of the time and did not end; run it alone, as it may hang",
+        *summary.findings->endless_seeds.begin());
+  }
   const TurnsByTest& turns = turns_in(summary);
   if (std::ranges::none_of(turns, [](const auto& each) { return each.second.cut_short > 0; }) ||
       std::ranges::any_of(turns, [](const auto& each) { return has_run_through(each.second); }))
     return std::nullopt;
-  return "an accepted failure ended the command in every seed, so any tests behind it had no turn; "
-         "fix it, or skip its test";
+  std::set<std::string> tests;
+  for (const auto& [key, each] : summary.ledger.book().findings) {
+    if (accepts_bug(each.decision.rule) && each.origin == scenarios::Origin::seed &&
+        !each.facts.test.empty())
+      tests.insert("'" + each.facts.test + "'");
+  }
+  return "an accepted failure ended the command in every seed, so any tests behind it had no "
+         "turn; " +
+         (tests.empty() ? "fix it" : "fix or skip " + listed({tests.begin(), tests.end()}));
 }
 
 std::vector<std::string> warnings_about_turns(const Summary& summary) {
@@ -86,8 +87,7 @@ std::vector<std::string> warnings_about_turns(const Summary& summary) {
   if (summary.has_failed() || say_no_turn(summary)) return {};
   if (!is_divided(summary) && whole.cut_short > 0) {
     return {fmt::format(
-        "an accepted failure ended the command early in {} of {}; any tests behind it had no turn "
-        "there",
+        "an accepted failure may have ended the command early in {} of {}, which did not hold",
         whole.cut_short, counted(whole.seeds, "seed"))};
   }
   if (!is_divided(summary) || has_run_through(whole)) return {};

@@ -23,9 +23,7 @@ sim::Rate rate_of_failure(const Summary& summary, const std::string& fingerprint
 // Returns "3 of 40 seeds, such as seed 7", or "the baseline".
 std::string say_rate(const scenarios::Finding& kind, const Summary& summary);
 
-// True if a failure of every run is excused, and a launcher may have stopped at it.
-bool may_lack_steps(const Summary& summary);
-// Returns a sentence if an accepted failure has kept tests from running in every seed.
+// Returns a sentence if accepted failures or an endless seed have kept the tests from their turns.
 std::optional<std::string> say_no_turn(const Summary& summary);
 std::vector<std::string> warnings_about_turns(const Summary& summary);
 // Returns a line that says how the seeds were shared, or an empty text.

@@ -51,6 +51,11 @@ std::int64_t since_ns(WallClock::time_point start) {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(WallClock::now() - start).count();
 }
 
+// The seeds of one part run the same tests.
+std::string part_of(const Job& job) {
+  return fmt::format("{} {}", job.scenario.name(), scenarios::seed_in_part_of(job.seed, 0));
+}
+
 // A job on its way: waits for its second run where every seed runs in two processes.
 struct InFlight {
   Job job;
@@ -294,6 +299,8 @@ class Campaign {
     if (outcome.is_cut_off) return on_cut_off(done);
     if (!done.first) processor_ns_[outcome.scenario.name()] += outcome.processor_ns;
     longest_run_ns_ = std::max(longest_run_ns_, since_ns(done.began));
+    std::int64_t& of_part = longest_of_parts_[part_of(done.job)];
+    of_part = std::max(of_part, since_ns(done.began));
     if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
     if (!done.first && needs_second_run(outcome, done.number)) {
       done.job.may_print = done.job.wants_needs = false;
@@ -343,6 +350,7 @@ class Campaign {
   void count(const Outcome& outcome) {
     summary_of(outcome.scenario).add(outcome);
     summary_of(outcome.scenario).add_parts_of(outcome.seed);
+    if (auto& all = summary_of(outcome.scenario).findings) all->endless_seeds.erase(outcome.seed);
     ++jobs_done_;
     if (outcome.failure && outcome.findings)
       cheapest_failure_ns_ = std::min(cheapest_failure_ns_.value_or(INT64_MAX), outcome.wall_ns);
@@ -359,6 +367,11 @@ class Campaign {
       return count(*done.first);
     }
     const std::int64_t ns = since_ns(done.began);
+    // Such a seed may be slow but sound, so it is not red. A busy host changes neither proportion.
+    auto& findings = summary_of(done.job.scenario).findings;
+    const std::int64_t usual_ns = longest_of_parts_[part_of(done.job)];
+    if (findings && usual_ns > 0 && ns > 10 * usual_ns + 2'000'000'000 && 2 * ns > since_ns(start_))
+      return static_cast<void>(findings->endless_seeds.insert(done.job.seed));
     if (ns < std::max<std::int64_t>(5 * longest_run_ns_, 1'000'000'000)) return;
     unfinished_[done.job.scenario.name()] = fmt::format(
         "seed {} was cut off after {} s, far longer than the others took; run it alone, as it may "
@@ -458,6 +471,7 @@ class Campaign {
   std::map<std::string, std::string> unfinished_;
   std::set<std::string> covered_;
   std::int64_t longest_run_ns_ = 0;
+  std::map<std::string, std::int64_t> longest_of_parts_;
   bool has_work_after_seeds_ = false;
   std::uint64_t jobs_given_ = 0;
   std::uint64_t jobs_done_ = 0;

@@ -133,6 +133,9 @@ struct RunInProgress {
                                            .fingerprint = crash->oracle + "/" + crash->kind,
                                            .at = choices.now()};
       outcome.failure->facts.causes = crash->causes;
+      const scenarios::Recorder* const recorder = recorder_of(scenario);
+      if (is_stuck && recorder != nullptr && recorder->explain_interruption)
+        recorder->explain_interruption(*outcome.failure);
       // The programs of a scenario file are processes of their own, so this crash is not theirs.
       if (job.scenario.is_described() && !is_stuck) {
         outcome.failure->oracle = scenarios::kSimulatorFault;

@@ -51,7 +51,8 @@ BOOST_DESCRIBE_STRUCT(KnownPlaces, (),
 BOOST_DESCRIBE_STRUCT(TimedSites::Site, (), (plain_reads, where, scales))
 BOOST_DESCRIBE_STRUCT(TimedSites, (),
                       (slow, rejected, are_counted, needs_another_try, had_long_round))
-BOOST_DESCRIBE_STRUCT(AllFailures, (), (fingerprints, have_ended_run))
+BOOST_DESCRIBE_STRUCT(AllFailures, (), (fingerprints, have_ended_run, may_hide_others))
+BOOST_DESCRIBE_STRUCT(SkippedTest, (), (name, short_name, format))
 BOOST_DESCRIBE_STRUCT(BuiltFile, (), (attributes, stored_as))
 BOOST_DESCRIBE_STRUCT(ListedTest, (), (name, file, calls, is_active, reaches_change))
 BOOST_DESCRIBE_STRUCT(TestList, (), (format, tests, calls_of_start, calls, is_usable, is_of_files))
@@ -66,7 +67,7 @@ BOOST_DESCRIBE_STRUCT(Survey, (),
 BOOST_DESCRIBE_STRUCT(CommandBaseline, (),
                       (summary, epoch_ms, may_skip_to_new_year, added_variables, chances, places,
                        uses_places, timed_sites, ports, failing_anyway, all_failures, failures,
-                       has_run_tests, calls, format, survey, files))
+                       has_run_tests, calls, format, survey, files, skipped, length_ns))
 
 namespace {
 

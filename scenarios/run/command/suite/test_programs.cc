@@ -20,23 +20,15 @@ std::vector<std::string> zero_ended_words(std::string_view text) {
   return words;
 }
 
-// The first line of the linker's input names the package.
-std::string package_of_go(const std::string& executable, const sim::SimDisk& disk) {
-  const std::string folder = executable.substr(1, executable.rfind('/'));
-  const std::string text = disk.read_visible(folder + "importcfg.link").value_or("");
-  return std::string(
-      match_line("packagefile {%}.test=*", text.substr(0, text.find('\n'))).value_or(""));
-}
-
 std::optional<TestProgram> recognize(const std::string& path, const std::string& launcher,
                                      const std::string& compiled, const sim::SimDisk& disk) {
   const std::string name = plain_file_name(path);
   if (launcher == "go" && name.ends_with(".test")) {
-    const std::string package = package_of_go(path, disk);
+    const std::string package = package_of(path, disk);
     if (!package.empty()) return TestProgram{"Go", package};
   }
   if (launcher == "cargo" && path.ends_with("/deps/" + name))
-    return TestProgram{"cargo", name.substr(0, name.find('-'))};
+    return TestProgram{"cargo", package_of(path, disk)};
   // ctest gives the tests names of its own.
   if (launcher != "ctest" && compiled.find("[ RUN      ] ") != compiled.npos)
     return TestProgram{"GoogleTest"};
@@ -69,6 +61,16 @@ constexpr const char* kFunctionThatRunsPackage = R"(run() {
 )";
 
 }  // namespace
+
+// The first line of the input of Go's linker names the package.
+std::string package_of(const std::string& executable, const sim::SimDisk& disk) {
+  const std::string name = plain_file_name(executable);
+  if (executable.ends_with("/deps/" + name)) return name.substr(0, name.find('-'));
+  const std::string folder = executable.substr(1, executable.rfind('/'));
+  const std::string text = disk.read_visible(folder + "importcfg.link").value_or("");
+  return std::string(
+      match_line("packagefile {%}.test=*", text.substr(0, text.find('\n'))).value_or(""));
+}
 
 // The folder is where 0.8.0 has put compiled programs.
 std::string TestProgram::name() const {

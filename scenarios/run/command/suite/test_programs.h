@@ -30,6 +30,9 @@ struct TestProgram {
   TestedCommand in_place_of(TestedCommand launcher) const;
 };
 
+// Returns the package of a test program that `go test` or cargo has built, or an empty text.
+std::string package_of(const std::string& executable, const sim::SimDisk& disk);
+
 struct TestPrograms {
   std::vector<TestProgram> all = {};
   // Only the command itself runs these.

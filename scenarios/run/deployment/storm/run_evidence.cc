@@ -38,20 +38,16 @@ void complete_evidence(scenarios::RunContext& context, const System& system,
   }
 }
 
-void list_struck_faults(scenarios::Report& report, const System& system,
-                        std::vector<scenarios::NeededFault> of_storm) {
-  scenarios::Failure* const failure = report.failure_to_complete();
-  // A test that fails in the baseline is known to need none.
-  if (failure == nullptr || failure->facts.needs.proof == scenarios::NeededFaults::Proof::needed)
-    return;
-  for (const auto& [name, count] : report.evidence().faults) {
+scenarios::NeededFaults struck_faults(const scenarios::Evidence& evidence, const System& system,
+                                      std::vector<scenarios::NeededFault> of_storm) {
+  for (const auto& [name, count] : evidence.faults) {
     if (count > 0 && std::ranges::count(of_storm, name, &scenarios::NeededFault::name) == 0)
       of_storm.insert(of_storm.end(), count, {name});
   }
   using enum scenarios::NeededFaults::Proof;
-  failure->facts.needs = {.proof = of_storm.empty() ? needed : struck,
-                          .faults = std::move(of_storm),
-                          .script_lines = system.script.size()};
+  return {.proof = of_storm.empty() ? needed : struck,
+          .faults = std::move(of_storm),
+          .script_lines = system.script.size()};
 }
 
 }  // namespace keelson::programs

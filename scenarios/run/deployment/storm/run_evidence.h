@@ -11,9 +11,9 @@ namespace keelson::programs {
 void complete_evidence(scenarios::RunContext& context, const System& system,
                        scenarios::Evidence::Counts tried);
 
-// Gives the run's failure the faults of the storm, and those that only the evidence has:
+// Returns the faults of the storm, and those that only the evidence has:
 // conditions, faults of AWS, and the power loss of a command. REQUIRES: the evidence is complete.
-void list_struck_faults(scenarios::Report& report, const System& system,
-                        std::vector<scenarios::NeededFault> of_storm);
+scenarios::NeededFaults struck_faults(const scenarios::Evidence& evidence, const System& system,
+                                      std::vector<scenarios::NeededFault> of_storm);
 
 }  // namespace keelson::programs

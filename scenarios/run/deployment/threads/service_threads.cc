@@ -65,8 +65,8 @@ void ServiceThreads::on_loop(const sim::Machine& machine, int thread, Duration l
   const bool serves = answered_at_ && context.world.now() - *answered_at_ < longest;
   if (length < longest || serves || context.report.failed()) return;
   context.fail(scenarios::promise::kStuck, "a service loops",
-               fmt::format("thread {} of {} has looped over system calls for {}, without waiting "
-                           "and without moving data to or from a file or the network",
+               fmt::format("thread {} of {} has looped over system calls for {}, without waiting, "
+                           "moving data or coming to a new path",
                            thread, machine.name(), scenarios::say(longest)));
 }
 

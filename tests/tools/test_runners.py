@@ -1,0 +1,174 @@
+"""An accepted test hides nothing: real runners skip it, and the kernel says how their processes end."""
+
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+
+from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
+from tests.support.campaign import IS_CAMPAIGN
+from tests.tools.gate_support import GATE, build, report_of
+
+pytestmark = NEEDS_X86
+QUICK = ("--jobs", "1", "--explain", "0")
+LIST = "keelson-known.txt"
+PYTHON = "import unittest\nclass T(unittest.TestCase):\n%s\nif __name__ == '__main__': unittest.main()\n"
+METHOD = " def test_{0}(self): assert {1} == 1\n"
+JS = "it('{0}', () => {{ if (!{1}) throw Error('no') }})\n"
+GO = 'package shop\nimport "testing"\n%s'
+# Each row has a command, its file, the text around the tests, a test, and the name of `b`.
+RUNNERS = {
+    "unittest": ("/usr/bin/python3 -m unittest -f", "test_a.py", PYTHON, METHOD, "T.test_b)"),
+    "a script of unittest": ("/usr/bin/python3 test_a.py -f", "test_a.py", PYTHON, METHOD, "T.test_b)"),
+    "ctest": ("ctest --stop-on-failure", "CTestTestfile.cmake", "%s", "add_test({0} test {1} = 1)\n", "b"),
+}
+SLOW_RUNNERS = {
+    "Go": ("go test -vet=off -failfast", "a_test.go", GO,
+           'func Test_{0}(t *testing.T) {{ if {1} != 1 {{ t.Fatal("no") }} }}\n', "Test_b"),
+    "subtests of Go": ("go test -vet=off -failfast", "a_test.go", GO % "func TestA(t *testing.T) {\n%s}\n",
+                       't.Run("é-{0}", func(t *testing.T) {{ if {1} != 1 {{ t.Fatal("no") }} }})\n', "é-b"),
+    "cargo": ("cargo test --offline --lib", "lib.rs", "%s", "#[test] fn {0}() {{ assert_eq!({1}, 1) }}\n", "::b"),
+    "node": ("node --test", "a.test.js", "const {describe, it} = require('node:test')\ndescribe('t', () => {\n%s})",
+             JS, "b"),
+    "Mocha": ("mocha --bail a.js", "a.js", "describe('t', () => {\n%s})", JS, "t b"),
+    "Jest": ("jest", "a.test.js", "describe('t', () => {\n%s})", JS, "› b"),
+    "Vitest": ("vitest run --globals", "a.test.js", "describe('t', () => {\n%s})", JS, "> b"),
+    "RSpec": ("rspec --fail-fast a.rb", "a.rb", "describe('t') {\n%s}", "it('{0}') {{ expect({1}).to eq 1 }}\n", "t b"),
+    "minitest": ("ruby a.rb", "a.rb", "require 'minitest/autorun'\nclass T < Minitest::Test\n%send",
+                 "def test_{0}; assert_equal 1, {1}; end\n", "test_b"),
+}
+PROJECT = {"go.mod": "module shop\n", "package.json": "{}",
+           "Cargo.toml": '[package]\nname = "shop"\nversion = "0.1.0"\n[lib]\npath = "lib.rs"\n'}
+
+
+def write(sim, files):
+    for name, text in files.items():
+        (sim.folder / name).parent.mkdir(exist_ok=True)
+        (sim.folder / name).write_text(text)
+
+
+def failed_tests(sim, *arguments, expect):
+    findings = report_of(sim, "run", *QUICK, *arguments, expect=expect)["ledger"]["findings"].values()
+    return {each["fingerprint"]: each for each in findings if each["decision"]["rule"] == "none"}
+
+
+@pytest.mark.parametrize("runner", [*RUNNERS, *(SLOW_RUNNERS if IS_CAMPAIGN else [])])
+def test_a_runner_skips_the_accepted_test_and_no_other(sim, runner):
+    command, file, around, test, name = (RUNNERS | SLOW_RUNNERS)[runner]
+    if not shutil.which(command.split()[0]):
+        pytest.skip(f"{runner} is not installed")
+    flags = ("--accept", name, "--faults", "none", "--", *command.split())
+    write(sim, {**PROJECT, file: around % (test.format("a", 1) + test.format("b", 0) + test.format("bc", 1))})
+    text = sim("run", *QUICK, *flags).stdout
+    assert f"{name}' is skipped" in text and "no turn" not in text and "no failure matched" not in text
+    write(sim, {file: around % (test.format("a", 1) + test.format("b", 0) + test.format("bc", 0))})
+    [failed] = failed_tests(sim, *flags, expect=1)
+    assert "bc" in failed
+
+
+@pytest.mark.parametrize("later, code, words", [("c", 1, "test_c' failed"), ("bc", 4, "skip 'test_a.py::test_b'")])
+def test_pytest_skips_a_test_unless_its_filter_would_take_another_along(sim, later, code, words):
+    write(sim, {"test_a.py": f"def test_a(): pass\ndef test_b(): assert 0\ndef test_{later}(): assert 0\n"})
+    command = ("--env", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "--", "/usr/bin/python3", "-m", "pytest", "-x")
+    assert words in sim("run", *QUICK, "--accept", "test_b", *command, expect=code % 4).stdout
+
+
+@pytest.mark.skipif(not IS_CAMPAIGN, reason="Go compiles slowly")
+@pytest.mark.parametrize("other, words", [
+    ('func TestB(t *testing.T) { t.Fatal("no") }', "shop/other.TestB"), ("var _ = undefined(testing.Short)", "build")])
+def test_go_skips_a_test_only_in_its_package(sim, other, words):
+    write(sim, {**PROJECT, "a_test.go": GO % 'func TestA(*testing.T) {}\nfunc TestB(t *testing.T) { t.Fatal("no") }',
+                "other/a_test.go": GO % other})
+    assert words in sim("run", *QUICK, "--accept", "shop.TestB", "--", "go", "test", "./...", expect=1).stdout
+
+
+@pytest.mark.parametrize("statement, code", [('t.Error("no")', 1), ('t.Log("no")', 0)])
+def test_an_accepted_subtest_hides_no_check_of_its_parent(sim, statement, code):
+    write(sim, {"a_test.go": statement, "said": "--- FAIL: TestA (0s)\n a_test.go:1: no\n --- FAIL: TestA/b (0s)\n"})
+    sim("run", *QUICK, "--accept", "TestA/b", "--", "sh", "-c", "cat said; exit 1", expect=code)
+
+
+def test_the_skip_gets_through_make_and_its_later_steps_count(sim):
+    write(sim, {"CTestTestfile.cmake": "add_test(a true)\nadd_test(b false)", "Makefile": "all:\n\tctest\n\texit 7"})
+    assert "Error 7" in sim("run", *QUICK, "--accept", "b", "--", "make", expect=1).stdout
+
+
+def test_a_listed_flake_is_not_skipped_when_it_begins_to_fail_always(sim):
+    write(sim, {"CTestTestfile.cmake": "add_test(a true)\nadd_test(b false)", LIST: "command/test b; rate: 3 of 140"})
+    assert "far more frequent" in sim(*GATE, *QUICK, "--seeds", "6", "--", "ctest", expect=1).stdout
+
+
+# Each row has a test's script, and the cause of its unfinished test. Otherwise it has only failed.
+ENDS = {
+    "a crash": ("kill -SEGV $$", "a crash SIGSEGV"),
+    "a crash below a shell": ("sh -c 'kill -SEGV $$'; exit $?", "a crash SIGSEGV"),
+    "a hang": ("sleep 100", "a hang"),
+    "a hang below timeout": ("timeout 1 sleep 100; exit $?", "a hang"),
+    "an expected crash": ("sh -c 'kill -SEGV $$'; exit 1", None),
+    "a high exit code": ("echo '***Exception: SegFault'; exit 139", None),
+}
+# The second is how Automake starts a test. Both hide their names from a filter.
+LAUNCHERS = {"ctest": "ctest -j2 -E none | cat; exit 8", "Automake": "sh test-driver --test-name b -- sh test"}
+
+
+@pytest.mark.parametrize("launcher", LAUNCHERS.values(), ids=LAUNCHERS)
+@pytest.mark.parametrize("script, cause", ENDS.values(), ids=ENDS)
+def test_the_kernel_says_how_a_test_has_ended(sim, launcher, script, cause):
+    write(sim, {"test": script, "test-driver": 'shift 3; timeout 5 "$@" >log 2>&1 || echo FAIL: b; exit 1',
+                "CTestTestfile.cmake": "add_test(b sh test)\nadd_test(a sleep 2)\n"
+                                       "set_tests_properties(b PROPERTIES TIMEOUT 5)"})
+    failed = failed_tests(sim, "--accept", "b", "--", "sh", "-c", launcher, expect=1 if cause else 0)
+    assert not cause or failed["command/unfinished test b"]["facts"]["causes"][0].startswith(cause)
+
+
+@pytest.mark.parametrize("command, code", [("prove -v -e sh a.t b.t", 1), ("sh b.t; sh a.t", 0)])
+def test_a_crash_beside_an_accepted_test_is_red_under_a_runner_and_not_in_a_script(sim, command, code):
+    write(sim, {"a.t": "echo 1..1; echo 'not ok 1 - a'; exit 1", "b.t": "kill -SEGV $$"})
+    assert ("SIGSEGV" in "".join(failed_tests(sim, "--accept", "a", "--", "sh", "-c", command, expect=code))) == code
+
+
+# In some seeds it polls for two simulated minutes, or for ever.
+POLLS = r"""
+#include <stdio.h>
+#include <sys/random.h>
+#include <unistd.h>
+int main(void) {
+  unsigned luck, usual = 0;
+  getrandom(&luck, sizeof luck, 0);
+  if (fscanf(fopen("usual", "r"), "%u", &usual) < 1) return printf("%u\n", luck), 1;
+  for (int i = 0; luck != usual && GOES_ON; ++i) {
+    usleep(PAUSE);
+    if (i % 20000 == 0) printf("%d\n", SAID), fflush(stdout);
+  }
+}
+"""
+
+
+def build_poller(sim, goes_on, pause, said):
+    build(sim.folder, POLLS.replace("GOES_ON", goes_on).replace("PAUSE", pause).replace("SAID", said))
+    write(sim, {"usual": ""})
+    findings = report_of(sim, "run", *QUICK, "--", "./suite", expect=1)["ledger"]["findings"].values()
+    write(sim, {"usual": next(each["facts"]["reason"] for each in findings if each["origin"] == "baseline")})
+
+
+def test_a_run_that_polls_far_beyond_its_baseline_has_hung(sim):
+    build_poller(sim, "1", "350", "0")
+    [hang] = failed_tests(sim, "--", "./suite", expect=1).values()
+    assert hang["fingerprint"] == "command/timeout" and hang["at"]["ns"] < 100e9 and "main at" in hang["message"]
+
+
+@pytest.mark.parametrize("goes_on, pause, said, flags", [
+    ("i < 600", "1000000", "0", ()),
+    *[("i < 300000", "400", "i", ()), ("i < 300000", "400", "0", ("--timeout", "5m"))] * IS_CAMPAIGN])
+def test_a_run_that_waits_or_makes_progress_gets_its_whole_timeout(sim, goes_on, pause, said, flags):
+    build_poller(sim, goes_on, pause, said)
+    assert re.search(r" \d{3}\.\d+ virtual seconds", sim("run", *QUICK, *flags, "--", "./suite").stdout)
+
+
+@pytest.mark.skipif(not IS_CAMPAIGN, reason="it takes all of --time")
+def test_a_gate_that_has_spent_its_time_in_one_seed_is_vacuous(sim):
+    build_poller(sim, "luck % 4 == 0", "1", "i")
+    done = sim(*GATE, *QUICK, "--base", "a", "--time", "20s", "--", "sh", "-c", "true & ./suite", expect=4)
+    assert "used up most of the time" in done.stdout
+    sim("merge", Path("out"), expect=4)
