@@ -74,8 +74,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
   };
   TRY(const bool serves, node.start(hooks.on_waiting));
   if (!serves) return end();
-  node.value_repair().name_keys_by(
-      std::bind_front(admin::name_of_row, std::cref(env.clock), std::ref(node.coordinator())));
+  node.value_repair().name_keys_by(admin::row_names(env.clock, node.coordinator()));
 
   control = std::make_unique<admin::NodeControl>(env, node, hooks.disk_size);
   listener = std::make_unique<admin::AdminListener>(

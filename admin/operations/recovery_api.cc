@@ -2,6 +2,7 @@
 #include "admin/operations/recovery_api.h"
 
 #include <algorithm>
+#include <array>
 #include <boost/json.hpp>
 
 #include "admin/cluster/operator_request.h"
@@ -9,6 +10,8 @@
 #include "admin/requests/json_body.h"
 #include "admin/requests/key_text.h"
 #include "core/recovery/advice.h"
+#include "core/recovery/doubts.h"
+#include "core/recovery/recovery.h"
 
 namespace keelson::admin {
 
@@ -52,6 +55,22 @@ json::array ways_json(const recovery::Survey& survey) {
   return ways;
 }
 
+json::object replica_json(const recovery::Replica& replica, const recovery::Survey& survey) {
+  json::object facts{{"node", to_string(replica.node)},
+                     {"term", replica.last_term.value},
+                     {"index", replica.last_index.value},
+                     {"is_damaged", replica.is_damaged || replica.lacks_entries},
+                     {"unreadable_entries", replica.unreadable_entries}};
+  if (!replica.is_damaged) return facts;
+  json::value& state = facts["unreadable_state"];
+  const std::vector<kv::KeyRange> ranges = survey.unreadable(replica.group);
+  if (ranges == std::vector<kv::KeyRange>(1)) return facts;
+  const auto rows = std::ranges::count_if(
+      ranges, [](const kv::KeyRange& one) { return one == recovery::range_of_key(one.from); });
+  state = json::object{{"rows", rows}, {"ranges", std::ssize(ranges) - rows}};
+  return facts;
+}
+
 json::object lost_group_json(GroupId group, const recovery::Survey& survey,
                              const kv::ShardMap& map) {
   json::object lost{{"id", to_string(group)},
@@ -62,10 +81,7 @@ json::object lost_group_json(GroupId group, const recovery::Survey& survey,
     for (const NodeId id : best->configuration.nodes()) {
       if (best->configuration.is_voter(id)) voters.emplace_back(to_string(id));
     }
-    lost["replica"] = json::object{{"node", to_string(best->node)},
-                                   {"term", best->last_term.value},
-                                   {"index", best->last_index.value},
-                                   {"is_damaged", best->is_damaged || best->lacks_entries}};
+    lost["replica"] = replica_json(*best, survey);
   }
   lost["loses"] = name_of_loss(loss_of_recovery(survey, group));
   lost["voters"] = std::move(voters);
@@ -87,11 +103,17 @@ json::object repair_json(recovery::Recovery& recovery, const recovery::Survey& s
                          Deadline deadline) {
   constexpr const char* kStates[] = {"none", "due", "done"};
   constexpr Duration kPatience = std::chrono::seconds(1);
-  json::object repair{{"state", "unknown"}, {"findings", json::array()}};
+  json::object repair{
+      {"state", "unknown"}, {"waits_for_acceptance", false}, {"findings", json::array()}};
   if (survey.leader(GroupId(0)) == nullptr || survey.is_lost(GroupId(0))) return repair;
-  const auto report =
-      recovery.repairs().report(std::min(deadline, Deadline::in(recovery.clock(), kPatience)));
+  const Deadline soon = std::min(deadline, Deadline::in(recovery.clock(), kPatience));
+  const auto report = recovery.repairs().report(soon);
   if (!report) return repair;
+  // A shard with gaps cannot leave its group, and after a recovery it serves nothing until it has.
+  if (const auto& move = survey.newest_map().move(); move && !move->is_switched) {
+    const auto gaps = recovery.losses().gaps_in(move->range, soon);
+    repair["waits_for_acceptance"] = gaps && !gaps->ranges.empty();
+  }
   repair["state"] = kStates[static_cast<std::size_t>(report->state)];
   for (const recovery::Finding& finding : report->findings) {
     repair["findings"].as_array().push_back(json::object{{"kind", finding.kind},
@@ -105,7 +127,9 @@ json::object repair_json(recovery::Recovery& recovery, const recovery::Survey& s
 }
 
 Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline deadline) {
-  const recovery::Survey survey = recovery.survey(deadline);
+  recovery::Survey survey = recovery.survey(deadline);
+  // An examination reads all rows in the background, so it is only asked for if it matters.
+  if (!advise(survey).groups.empty()) survey = recovery.survey(deadline, /*examines=*/true);
   json::array answered;
   json::array silent;
   json::array without_leader;
@@ -149,13 +173,32 @@ OrRefusal<std::set<Id>> ids_in(const JsonBody& body, std::string_view name,
   return ids;
 }
 
+bool is_only_field(const JsonBody& body, std::string_view name) {
+  return std::ranges::all_of(
+      std::array{"accept_data_loss", "accept_lost_values", "discard", "lost", "repair"},
+      [&](const char* other) { return other == name || body.find(other) == nullptr; });
+}
+
 OrRefusal<void> expect_only_flag(const JsonBody& body, std::string_view name) {
-  TRY(bool is_alone, body.flag(name));
-  for (const char* const other : {"accept_data_loss", "accept_lost_values", "lost", "repair"}) {
-    is_alone = is_alone && (other == name || body.find(other) == nullptr);
+  TRY(const bool is_set, body.flag(name));
+  if (is_set && is_only_field(body, name)) return {};
+  return bad_field(name, "must be true, and the only field");
+}
+
+api::HttpResponse discard_stray(recovery::Recovery& recovery, const JsonBody& body,
+                                Deadline deadline) {
+  TRY(const std::string id, body.text("discard"));
+  if (!is_only_field(body, "discard")) return bad_field("discard", "must be the only field");
+  const auto report = recovery.repairs().report(deadline);
+  if (!report) return explain_error(report.error());
+  const auto is_stray = [&](const recovery::Finding& finding) {
+    return finding.what == "record_lost" && finding.name == id;
+  };
+  if (std::ranges::none_of(report->findings, is_stray)) {
+    return bad_field("discard", "must be an id that the last repair lists without a record");
   }
-  if (!is_alone) return bad_field(name, "must be true, and the only field");
-  return {};
+  const auto requested = recovery.repairs().request(deadline, id);
+  return requested ? no_content() : explain_error(requested.error());
 }
 
 api::HttpResponse request_repair(recovery::Recovery& recovery, const JsonBody& body,
@@ -183,8 +226,9 @@ api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRe
     const auto losses = describe_losses(recovery, deadline);
     return losses ? json_answer(200, *losses) : explain_error(losses.error());
   }
-  TRY(const JsonBody body,
-      JsonBody::of(request, {"accept_data_loss", "accept_lost_values", "lost", "repair"}));
+  TRY(const JsonBody body, JsonBody::of(request, {"accept_data_loss", "accept_lost_values",
+                                                  "discard", "lost", "repair"}));
+  if (body.find("discard") != nullptr) return discard_stray(recovery, body, deadline);
   if (body.find("accept_lost_values") != nullptr)
     return accept_lost_values(recovery, body, deadline);
   if (body.find("repair") != nullptr) return request_repair(recovery, body, deadline);

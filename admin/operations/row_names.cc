@@ -3,12 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <memory>
+
 #include "admin/operations/owner_names.h"
 #include "admin/requests/key_text.h"
 #include "core/http/http.h"
+#include "core/node/row_kinds.h"
 #include "core/s3/store/bucket_keys.h"
 #include "core/s3/store/records.h"
-#include "core/sqs/store/queue_keys.h"
 
 namespace keelson::admin {
 
@@ -36,32 +38,43 @@ std::string objects_of_chunk(kv::Store& store, const std::string& bucket, BytesV
   return names;
 }
 
-}  // namespace
-
-std::string name_of_row(const Clock& clock, kv::Store& store, BytesView key) {
-  const Deadline deadline = Deadline::in(clock, std::chrono::seconds(1));
+std::string name_of_row(OwnerNames& names, kv::Store& store, BytesView key, Deadline deadline) {
   const KeyOwner owner = owner_of(key);
   const OwnerId id(owner.kind, owner.id);
-  OwnerNames names(clock, store);
   names.look_up({id}, deadline);
-  const std::string name = names.name_of(id);
-  if (name.empty()) return "key " + key_text(key);
-  const BytesView part = known_part(key);
+  const std::string name = names.name_of(id).empty() ? to_hex(owner.id) : names.name_of(id);
+  const auto [kind, rest] = kind_of_row(key);
+  std::string part = to_hex(rest);
   if (owner.kind == KeyOwner::Kind::bucket) {
-    const std::string objects =
-        part.empty() ? objects_of_chunk(store, name, key, deadline) : name_of_object(name, part);
-    return objects.empty() ? fmt::format("key {} of bucket {}", key_text(key), name) : objects;
+    std::string objects = objects_of_chunk(store, name, key, deadline);
+    if (!objects.empty()) return objects;
+    // In the keys of versions and uploads, a NUL follows the object's key.
+    const BytesView object = known_part(key).empty() ? rest.substr(0, rest.find('\0')) : rest;
+    part = api::percent_encode(object, /*keep_slash=*/true);
+  } else if (!known_part(key).empty()) {
+    part = key_text(names.words_of(key));
+  } else if (owner.kind == KeyOwner::Kind::none) {
+    part = key_text(rest);
   }
-  if (!part.empty()) return fmt::format("item {}: {}", name, key_text(names.words_of(key)));
-  if (owner.kind == KeyOwner::Kind::queue && holds_client_data(key)) {
-    return fmt::format("a message of queue {} (row {})", name,
-                       to_hex(key.substr(api::sqs::kKindAt + 1)));
-  }
-  if (holds_client_data(key)) {
-    return fmt::format("a stream record of table {} (row {:016x})", name, hash64(key));
-  }
-  return fmt::format("key {} of {} {}", key_text(key),
-                     owner.kind == KeyOwner::Kind::table ? "table" : "queue", name);
+  return fmt::format(fmt::runtime(kind.words), name, part);
+}
+
+}  // namespace
+
+// A loss may have many rows, so the catalogues are read once a second. A repair may restore them.
+std::function<std::string(BytesView key)> row_names(const Clock& clock, kv::Store& store) {
+  constexpr Duration kSecond = std::chrono::seconds(1);
+  return [&clock, &store, kSecond, known = std::shared_ptr<OwnerNames>(),
+          renew_at = clock.now()](BytesView key) mutable {
+    const bool renews = clock.now() >= renew_at;
+    const auto names = renews ? std::make_shared<OwnerNames>(clock, store) : known;
+    std::string name = name_of_row(*names, store, key, Deadline::in(clock, kSecond));
+    if (renews) {
+      known = names;
+      renew_at = clock.now() + kSecond;
+    }
+    return name;
+  };
 }
 
 }  // namespace keelson::admin

@@ -18,12 +18,6 @@ bool RepairPass::is_in_doubt(const kv::KeyRange& range) const {
   });
 }
 
-bool RepairPass::has_gaps(const kv::KeyRange& range) const {
-  return std::ranges::any_of(ground_.shards, [&](const RepairedShard& shard) {
-    return shard.has_gaps && shard.range.intersects(range);
-  });
-}
-
 bool RepairPass::is_torn(const kv::KeyRange& range) const {
   std::set<std::uint64_t> groups;
   for (const RepairedShard& shard : ground_.shards) {

@@ -31,7 +31,6 @@ struct RepairedShard {
   kv::KeyRange range;
   std::uint64_t group = 0;
   bool is_in_doubt = false;  // Its group may have lost writes.
-  bool has_gaps = false;     // Its group has lost single rows, which were damaged.
 };
 
 struct RepairGround {
@@ -42,6 +41,9 @@ struct RepairGround {
   std::function<Result<Deadline>()> next_step;
   // Records a finding durably. `item` names a part, such as an object or an index, or is empty.
   std::function<Result<void>(const Damage&, std::string_view name, std::string_view item)> report;
+  // True if a recovery could not save some rows of the range. It is empty if there are none.
+  std::function<bool(const kv::KeyRange&)> has_gaps = {};
+  std::string discarded = {};  // An operator gives up the table or queue with this id.
 };
 
 // All functions that return a Result suspend, and fail with the errors of the store.
@@ -57,7 +59,11 @@ class RepairPass {
   bool is_in_doubt(const kv::KeyRange& range) const;
   // True if the range is in doubt and lies in several groups, so its own rows may disagree.
   bool is_torn(const kv::KeyRange& range) const;
-  bool has_gaps(const kv::KeyRange& range) const;
+  bool has_gaps(const kv::KeyRange& range) const {
+    return ground_.has_gaps && ground_.has_gaps(range) && is_in_doubt(range);
+  }
+  bool may_disagree(const kv::KeyRange& range) const { return is_torn(range) || has_gaps(range); }
+  bool is_discarded(std::string_view id) const { return id == ground_.discarded; }
 
   Result<void> report(const Damage& damage, std::string_view name, std::string_view item = {}) {
     return ground_.report(damage, name, item);

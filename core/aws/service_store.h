@@ -101,8 +101,10 @@ class ServiceStore {
   }
   // True if an operator lets readers pass this version of a row, whose value is lost.
   Outcome<bool> is_loss_accepted(BytesView key, std::uint64_t version, Deadline deadline) {
-    KEELSON_TRY(const Values found, get({kv::acceptance_key(key)}, deadline));
-    return kv::is_accepted(found[0], version);
+    KEELSON_TRY(const Values found,
+                get_around_lost({kv::accepted_versions_key(), kv::acceptance_key(key)}, deadline));
+    return (found[0] && kv::LostVersions::of(found[0]->value).contains(version)) ||
+           (found[1] && found[1]->version >= version);
   }
   // A batch without a token is given one.
   Outcome<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) {

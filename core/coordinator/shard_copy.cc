@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "core/kv/lost_value.h"
+#include "core/kv/gaps.h"
 #include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
 
@@ -30,8 +30,10 @@ Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& sta
                                            const ShardMove& move, const KeyRange& range,
                                            std::size_t limit) {
   if (raft::epoch_of(state.label(move.source).term) != raft::Epoch()) {
-    TRY(const auto gaps, state.scan_sizes(move.source, kGapsRow, end_of(kGapsRow), 1));
-    if (!gaps.empty()) return Error{ErrorCode::unavailable, "the group's gaps are not accepted"};
+    TRY(const auto gaps, state.scan(move.source, kGapsRow, end_of(kGapsRow), 1));
+    if (!gaps.empty() && Gaps::of(gaps.front().value).intersects(move.range)) {
+      return Error{ErrorCode::unavailable, "the shard's gaps are not accepted"};
+    }
   }
   TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
   if (std::ranges::none_of(rows, &Row::is_lost)) return rows;

@@ -42,9 +42,12 @@ bool has_lost_vote(const raft::Member& member, Incarnation incarnation) {
   return member.regains_vote || (member.is_voter && member.incarnation != incarnation);
 }
 
-// A node keeps the state of a group until it is told of its removal, whatever its own log says.
-bool has_state_of(const raft::RaftNode& raft, GroupId id) {
-  return raft.has_group(id) && raft.last_applied(id).value > 0 && !raft.core(id).needs_snapshot();
+// A node keeps the state of a group until it is told of its removal, whatever its own log says. One
+// that has lost its state or its disk has forgotten that it was told, and would seem to lag.
+bool may_be_member(const raft::RaftNode& raft, GroupId id) {
+  if (!raft.has_group(id)) return false;
+  const raft::Raft& core = raft.core(id);
+  return !core.is_removed() || (raft.last_applied(id).value > 0 && !core.needs_snapshot());
 }
 
 }  // namespace
@@ -159,10 +162,10 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
     const bool is_member = !coordinator_.client().is_outside(id);
     const auto leader = reachable_leader(id);
     if (leader && is_member) group.led_at = env_.clock.now();
-    if (leader && (is_member || !group.is_confirmed)) asked[*leader].push_back(id);
+    if (leader && (may_be_member(raft_, id) || !group.is_confirmed)) asked[*leader].push_back(id);
     // Nobody tells a node that was removed while it was away, and a learner does not even notice
     // that its leader is gone. So the other nodes are asked in turn.
-    if ((is_member || has_state_of(raft_, id)) &&
+    if (may_be_member(raft_, id) &&
         (!leader || !raft_.core(id).configuration().is_voter(config_.node_id))) {
       const NodeId other = others[round_ % others.size()];
       if (other != leader) asked[other].push_back(id);
@@ -218,10 +221,10 @@ void Readiness::take(const Standing& standing) {
   } else if (now >= group.due_since + patience_) {
     group.is_confirmed = false;
   }
-  if (standing.is_member) return;
-  if (coordinator_.client().is_outside(id) && !has_state_of(raft_, id)) return;
+  if (standing.is_member || !may_be_member(raft_, id)) return;
   if (standing.term >= raft_.core(id).current_term()) {
-    raft_.note_removal(id, standing.configuration);
+    // The first configuration has the index 0, which would mean that there is no news.
+    raft_.note_removal(id, std::max(standing.configuration, raft::LogIndex(1)));
   }
 }
 

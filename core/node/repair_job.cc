@@ -8,7 +8,6 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
-#include "core/kv/lost_value.h"
 #include "core/runtime/knob.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
@@ -22,6 +21,8 @@ namespace {
 // its item, which only the node's log has then.
 constexpr Knob<std::size_t> kFindingsWithItemsMax{"node.repair_job.findings_with_items_max", 1000,
                                                   2};
+
+constexpr api::Damage kRowsLost{"group", "rows_lost", true, "the recovery could not save"};
 
 // If shards may have moved since the loss, any of them may come from a recovered group, and any two
 // may have been in different groups.
@@ -99,20 +100,17 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   };
   const kv::ShardMap map = coordinator_.shards();
   TRY(const bool has_moved, may_have_moved(order, map));
-  std::vector<api::RepairedShard> shards = shards_to_repair(map, order, has_moved);
-  for (api::RepairedShard& shard : shards) {
-    const GroupId group = map.group_of(shard.range.from);
-    if (!order.recovered.contains(group)) continue;
-    TRY(const Deadline deadline, next_step(order));
-    TRY(const auto gaps,
-        coordinator_.client().read(group, {.keys = {Bytes(kv::kGapsRow)}}, deadline));
-    shard.has_gaps = gaps.values.at(0).has_value();
-  }
+  TRY(const auto gaps, read_gaps(order, map));
+  const auto has_gaps = [&](const kv::KeyRange& range) {
+    return std::ranges::any_of(gaps, [&](const auto& of) { return of.second.intersects(range); });
+  };
   api::RepairPass pass({.store = store_,
                         .random = env_.random,
-                        .shards = std::move(shards),
+                        .shards = shards_to_repair(map, order, has_moved),
                         .next_step = [&] { return next_step(order); },
-                        .report = note});
+                        .report = note,
+                        .has_gaps = has_gaps,
+                        .discarded = order.discarded});
   // A full disk gets space only from the collectors. So what they wait for may use the reserve.
   // Indexes may need more than that, so they come last, and wait for the collectors instead.
   if (!repairs_.are_collectors_released(order)) {
@@ -121,9 +119,26 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
     pass.use_reserve(false);
     repairs_.release_collectors(order);
   }
+  for (const auto& [group, of_group] : gaps) {
+    for (const kv::KeyRange& gap : of_group.ranges) {
+      TRY(note(kRowsLost, to_string(group), losses_.name_of(gap)));
+    }
+  }
   TRY(api::dynamodb::repair_indexes(pass));
   TRY(const Deadline last, next_step(order));
   return repairs_.finish(order, last);
+}
+
+// The pass needs no group without keys, so it does not wait for one.
+Result<std::map<GroupId, kv::Gaps>> RepairJob::read_gaps(const recovery::RepairOrder& order,
+                                                         const kv::ShardMap& map) {
+  std::map<GroupId, kv::Gaps> gaps;
+  for (const GroupId group : order.recovered) {
+    if (std::ranges::count(map.shards(), group, &kv::Shard::group) == 0) continue;
+    TRY(const Deadline deadline, next_step(order));
+    TRY(gaps[group], losses_.gaps_since(group, order.last_end, deadline));
+  }
+  return gaps;
 }
 
 // A recovery stores the version of the map in each group that it resets, as that group's newest

@@ -5,12 +5,13 @@
 // through CollectorStore, which refuses them meanwhile.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "core/aws/repair_pass.h"
-#include "core/recovery/repairs.h"
+#include "core/recovery/losses.h"
 
 namespace keelson {
 
@@ -23,12 +24,13 @@ class RepairJob {
 
   // The references outlive this object.
   RepairJob(Env& env, Options options, kv::Coordinator& coordinator, kv::Store& store,
-            recovery::Repairs& repairs)
+            recovery::Repairs& repairs, recovery::Losses& losses)
       : env_(env),
         options_(options),
         coordinator_(coordinator),
         store_(store),
         repairs_(repairs),
+        losses_(losses),
         fibers_(env.scheduler) {}
 
   void start();
@@ -39,6 +41,8 @@ class RepairJob {
   Result<void> run_pass(const recovery::RepairOrder& order);
   // False if the shard map is known to be the one that the groups were recovered with.
   Result<bool> may_have_moved(const recovery::RepairOrder& order, const kv::ShardMap& map);
+  Result<std::map<GroupId, kv::Gaps>> read_gaps(const recovery::RepairOrder& order,
+                                                const kv::ShardMap& map);
   Result<Deadline> next_step(const recovery::RepairOrder& order) const;
   Result<void> report(recovery::Finding finding, Deadline deadline);
 
@@ -47,6 +51,7 @@ class RepairJob {
   kv::Coordinator& coordinator_;
   kv::Store& store_;
   recovery::Repairs& repairs_;
+  recovery::Losses& losses_;
   std::set<std::string> reported_;  // The findings that this attempt has stored.
   std::string last_failure_;
   // The version of the shard map when this node first tried the pass that is due. A second

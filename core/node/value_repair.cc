@@ -7,6 +7,7 @@
 
 #include "core/base/packed.h"
 #include "core/kv/command.h"
+#include "core/kv/lost_value.h"
 #include "core/node/scrub.h"
 #include "core/placement/checked_file.h"
 #include "core/raft/protocol_version.h"
@@ -123,6 +124,7 @@ void ValueRepair::run() {
   recall_damage();
   Instant retry_at = env_.clock.now();
   while (true) {
+    wait_for_recoveries();
     const Instant begun = env_.clock.now();
     const bool retries = begun >= retry_at;
     store_damage();
@@ -131,21 +133,11 @@ void ValueRepair::run() {
       if (!retries && unrepaired_.contains(value.key)) continue;
       damage.try_again(group, value);
       tried.insert(value.key);
-      env_.scheduler.sleep_for(Duration(1));
+      // Without a copy to look for, an attempt takes next to no time.
+      value.body.place.segment == 0 ? pause_now_and_then() : env_.scheduler.sleep_for(Duration(1));
     }
     for (const GroupId group : groups_in(damage.values())) hand_over_to_older_peer(group);
-    std::map<Bytes, std::string> left;
-    for (const auto& [group, value] : damage.values()) {
-      const auto known = unrepaired_.find(value.key);
-      if (tried.contains(value.key)) {
-        const std::string& name = left[value.key] = name_of(value.key);
-        if (known != unrepaired_.end()) continue;
-        env_.log.event("kv", damage.file_error(value).value_or("finds no good copy of " + name));
-      } else if (known != unrepaired_.end()) {
-        left.insert(*known);
-      }
-    }
-    unrepaired_ = std::move(left);
+    for (const GroupId group : name_unrepaired(tried)) find_all_lost(group);
     store_damage();
     const Instant now = env_.clock.now();
     if (retries) retry_at = now + 2 * config_.election_timeout + 10 * (now - begun);
@@ -154,6 +146,61 @@ void ValueRepair::run() {
     };
     if (!std::ranges::all_of(damage.values(), is_known)) continue;
     damage.wait(unrepaired_.empty() ? Deadline::never() : Deadline{retry_at});
+  }
+}
+
+// A loss may have very many values, and each pause may take a millisecond.
+void ValueRepair::pause_now_and_then() {
+  if (++steps_ % 64 == 0) env_.scheduler.sleep_for(Duration(1));
+}
+
+// No row can be named while a recovery is still marking the lost ones.
+void ValueRepair::wait_for_recoveries() {
+  const auto is_being_marked = [this](const std::pair<GroupId, kv::DamagedValue>& each) {
+    const auto& [group, value] = each;
+    return value.body.checksum == kv::kChecksumOfUndecided && raft_.has_group(group) &&
+           raft_.core(group).is_sealed() && !raft_.core(group).leader();
+  };
+  while (std::ranges::any_of(state_.damage().values(), is_being_marked)) {
+    env_.scheduler.sleep_for(config_.election_timeout);
+  }
+}
+
+// Returns the groups that have new ones. A name may become clearer once a repair is done.
+std::set<GroupId> ValueRepair::name_unrepaired(const std::set<Bytes>& tried) {
+  std::set<GroupId> groups;
+  std::map<Bytes, std::string> left;
+  for (const auto& [group, value] : state_.damage().values()) {
+    const auto known = unrepaired_.find(value.key);
+    if (!tried.contains(value.key)) {
+      if (known != unrepaired_.end()) left.insert(*known);
+      continue;
+    }
+    pause_now_and_then();
+    const std::string& name = left[value.key] = name_of(value.key);
+    if (known != unrepaired_.end() && known->second == name) continue;
+    const auto error = state_.damage().file_error(value);
+    env_.log.event("kv", error.value_or("finds no good copy of " + name));
+    if (!error && known == unrepaired_.end() && kv::is_user_key(value.key)) groups.insert(group);
+  }
+  unrepaired_ = std::move(left);
+  return groups;
+}
+
+// It also meets those for which the list of damaged values has no room.
+void ValueRepair::find_all_lost(GroupId group) {
+  constexpr std::size_t kRowsAtOnce = 8;  // Each may have 1 MiB.
+  for (Bytes from = kv::first_user_key({}); state_.applied_index(group) > raft::LogIndex();) {
+    const auto rows = state_.scan_with_lost(group, from, {}, kRowsAtOnce);
+    if (!rows || rows->empty()) return;
+    for (const kv::Row& row : *rows) {
+      if (!row.is_lost || unrepaired_.contains(row.key)) continue;
+      const std::string name = name_of(row.key);
+      unrepaired_[row.key] = name;
+      env_.log.event("kv", "finds no good copy of " + name);
+    }
+    from = rows->back().key + '\0';
+    pause_now_and_then();
   }
 }
 

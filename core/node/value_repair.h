@@ -1,7 +1,8 @@
 // ValueRepair: gets good copies of damaged large values from peers, and gives them to peers.
 //
 // A read repairs what it meets by itself (core/state/state_damage.h). A fiber of this class repairs
-// what the scrub finds, and tries the rest again until a copy turns up or the row goes.
+// what the scrub finds, and tries the rest again until a copy turns up or the row goes. A value is
+// seldom lost alone, so the fiber then reads its whole group, and the log names every lost value.
 //
 // The file DAMAGE lists the damage that is not repaired, so that a start looks there first. It is
 // only a hint: without it, reads and the scrub find the damage again.
@@ -51,6 +52,10 @@ class ValueRepair : private kv::ValueSource {
   Result<Bytes> fetch(GroupId group, const kv::DamagedValue& value) override;
   std::string name_of(BytesView key) override;
   void run();
+  void pause_now_and_then();
+  void wait_for_recoveries();
+  std::set<GroupId> name_unrepaired(const std::set<Bytes>& tried);
+  void find_all_lost(GroupId group);
   void recall_damage();
   void store_damage();
   void hand_over_to_older_peer(GroupId group);
@@ -67,6 +72,7 @@ class ValueRepair : private kv::ValueSource {
   // The file has these. An empty key stands for the pages of a group.
   std::set<std::pair<GroupId, Bytes>> stored_;
   std::uint64_t bytes_fetched_ = 0;
+  std::uint64_t steps_ = 0;
   TaskGroup fiber_;
 };
 

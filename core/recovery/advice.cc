@@ -24,15 +24,16 @@ Advice advise(const Survey& survey) {
   for (const GroupId group : advice.groups) {
     advice.loss = std::max(advice.loss, loss_of_recovery(survey, group));
     const Replica* const best = survey.best_replica(group);
-    may_return = may_return || std::ranges::any_of(advice.silent, [best](NodeId node) {
-                   return best == nullptr || best->configuration.find(node) != nullptr;
-                 });
+    // Without a replica, even a machine that no node knows may have the group.
+    may_return =
+        may_return || best == nullptr || std::ranges::any_of(advice.silent, [best](NodeId node) {
+          return best->configuration.find(node) != nullptr;
+        });
   }
   if (advice.groups.empty()) return advice;
   if (may_return) advice.ways.push_back({Way::Action::start_nodes, Loss::nothing});
   advice.ways.push_back({Way::Action::recover, advice.loss});
   advice.ways.push_back({Way::Action::restore, Loss::since_backup});
-  std::ranges::stable_sort(advice.ways, {}, &Way::loss);
   return advice;
 }
 

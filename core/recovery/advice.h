@@ -1,4 +1,5 @@
-// Compares the ways out for the groups that have lost their majority.
+// Lists the ways out for the groups that have lost their majority. It does not rank them, because
+// no node knows how old the last backup is, or how many writes only the missing replicas had.
 #pragma once
 
 #include <set>
@@ -8,7 +9,7 @@
 
 namespace keelson::recovery {
 
-// These are ordered by how much is lost.
+// Each loss of a recovery includes those before it.
 enum class Loss : std::uint8_t {
   nothing,
   damaged_rows,   // At most the rows and entries that no replica can read.
@@ -29,7 +30,7 @@ struct Advice {
   std::set<GroupId> groups;  // These are the arguments of Recovery::recover().
   std::set<NodeId> silent;
   Loss loss = Loss::nothing;  // That recovery loses this at most.
-  std::vector<Way> ways;      // The best comes first. There is none unless a group is lost.
+  std::vector<Way> ways;      // There is none unless a group is lost.
 };
 
 Loss loss_of_recovery(const Survey& survey, GroupId group);

@@ -3,41 +3,36 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+
 #include "core/kv/accepted_loss.h"
 #include "core/kv/full_disk.h"
-#include "core/kv/lost_value.h"
+#include "core/recovery/doubts.h"
 #include "core/state/state_damage.h"
 
 namespace keelson::recovery {
 
 namespace {
 
-constexpr char kGapsFormat = 1;
-using StoredGaps = std::vector<std::pair<Bytes, Bytes>>;
+// Readers fetch the row for each lost value, so it stays small: the closest spans are joined.
+Bytes encode_versions(kv::LostVersions versions) {
+  constexpr std::size_t kSpansMax = 256;
+  std::ranges::sort(versions.spans);
+  for (std::uint64_t distance = 0;; distance = 2 * distance + 1) {
+    kv::LostVersions joined;
+    for (const auto& [first, last] : versions.spans) {
+      if (joined.spans.empty() || first - std::min(first, joined.spans.back().second) > distance) {
+        joined.spans.emplace_back(first, last);
+      }
+      joined.spans.back().second = std::max(joined.spans.back().second, last);
+    }
+    if (joined.spans.size() <= kSpansMax) return packed(kv::LostVersions::kFormat, joined.spans);
+    versions = std::move(joined);
+  }
+}
 
 }  // namespace
-
-Gaps Gaps::of(const kv::VersionedValue& row) {
-  char format = 0;
-  StoredGaps stored;
-  if (!unpack(row.value, format, stored) || format != kGapsFormat) stored.assign(1, {});
-  Gaps gaps{{}, row.version};
-  for (auto& [from, to] : stored) gaps.ranges.push_back({std::move(from), std::move(to)});
-  return gaps;
-}
-
-// The row must fit into a message, so the last gap takes in all that have no room.
-kv::Row Gaps::to_row() const {
-  constexpr std::size_t kBytesMax = 512 << 10;
-  StoredGaps stored;
-  std::size_t bytes = 0;
-  for (const kv::KeyRange& range : ranges) {
-    if (bytes < kBytesMax) stored.emplace_back(range.from, Bytes());
-    stored.back().second = range.to;
-    bytes += range.from.size() + range.to.size();
-  }
-  return {Bytes(kv::kGapsRow), {packed(kGapsFormat, stored), version}};
-}
 
 Result<Gaps> Losses::gaps_in(const kv::KeyRange& range, Deadline deadline) {
   Gaps found;
@@ -72,39 +67,104 @@ Error Losses::reached_gap(BytesView key) {
   return {kv::kValueIsLost, kv::stopped_at_loss("The data near " + state_.damage().name_of(key))};
 }
 
+Result<Gaps> Losses::gaps_since(GroupId group, std::uint64_t version, Deadline deadline) {
+  const std::vector<Bytes> keys{Bytes(kv::kGapsRow), Bytes(kv::kAcceptedGapsRow)};
+  TRY(const kv::ReadReply reply, coordinator_.client().read(group, {.keys = keys}, deadline));
+  if (const auto& open = reply.values.at(0)) return Gaps::of(*open);
+  const auto& accepted = reply.values.at(1);
+  return accepted && accepted->version > version ? Gaps::of(*accepted) : Gaps();
+}
+
+std::string Losses::name_of(const kv::KeyRange& gap) {
+  kv::StateStore::Damage& damage = state_.damage();
+  if (gap == range_of_key(gap.from)) return damage.name_of(gap.from);
+  const std::string first = gap.from > kv::first_user_key({}) ? damage.name_of(gap.from) : "";
+  const std::string end = gap.to.empty() ? "" : damage.name_of(gap.to);
+  return fmt::format("rows whose keys are not known{}{}{}{}", first.empty() ? "" : ", from ", first,
+                     end.empty() ? "" : ", up to ", end);
+}
+
+// The keys only serve to name some of the values.
+void Losses::add_to(NodeReport& report) const {
+  constexpr std::size_t kKeysMax = 1000;
+  const kv::StateStore::Damage& damage = state_.damage();
+  kv::LostVersions versions;
+  if (const auto& span = damage.unlisted_versions()) versions.spans.push_back(*span);
+  for (const auto& [group, value] : damage.values()) {
+    if (!kv::is_user_key(value.key) || damage.file_error(value)) continue;
+    versions.spans.emplace_back(value.version, value.version);
+    if (versions.spans.size() > kKeysMax || group.value >= report.replicas.size()) continue;
+    report.replicas[group.value].damaged_keys.push_back(value.key);
+  }
+  report.lost_versions = encode_versions(std::move(versions));
+}
+
+// The gaps come first. They may hold up the move of the shard that has the row of the versions.
 Result<std::vector<std::string>> Losses::accept(const Survey& survey, Deadline deadline) {
+  for (const auto& [node, report] : survey.reports()) {
+    if (!report.lost_versions.empty()) continue;
+    return Error{ErrorCode::conflict,
+                 to_string(node) + " runs an earlier release, which would not heed it: upgrade it"};
+  }
   std::vector<std::string> names;
-  for (const GroupId group : survey.groups()) {
-    std::set<Bytes> keys;
-    for (const Replica* const replica : survey.replicas_of(group)) {
-      keys.insert(replica->damaged_keys.begin(), replica->damaged_keys.end());
-    }
-    for (const Bytes& key : keys) {
-      TRY(const bool is_new, accept_value(key, deadline));
-      if (is_new) names.push_back(state_.damage().name_of(key));
-    }
+  for (const auto& [group, epoch] : std::map(repairs_.epochs())) {
     TRY(const Gaps gaps, read_gaps(group, deadline));
     if (gaps.ranges.empty()) continue;
-    kv::Batch removal{env_.random.identifier(), {}, {{Bytes(kv::kGapsRow), std::nullopt}}};
-    TRY(coordinator_.client().execute(group, std::move(removal), deadline));
-    TRY(repairs_.request(deadline));  // It has kept whatever belongs to a row in a gap.
+    TRY(accept_gaps(group, gaps, deadline));
     names.push_back(fmt::format("{} gaps in {}", gaps.ranges.size(), to_string(group)));
   }
+  TRY(const bool are_new, accept_values(survey, deadline));
+  std::set<std::string> values;
+  std::set<Bytes> named;
+  for (const GroupId group : are_new ? survey.groups() : std::set<GroupId>()) {
+    for (const Replica* const replica : survey.replicas_of(group)) {
+      for (const Bytes& key : replica->damaged_keys) {
+        if (env_.clock.now() >= deadline.at || !named.insert(key).second) continue;
+        values.insert(state_.damage().name_of(key));
+      }
+    }
+  }
+  names.insert(names.end(), values.begin(), values.end());
+  if (are_new) names.emplace_back("every other lost value that the nodes' logs name");
   for (const std::string& name : names) env_.log.event("recovery", "accepted as lost: " + name);
   return names;
 }
 
-// Returns false if the value is not lost, or was accepted before.
-Result<bool> Losses::accept_value(const Bytes& key, Deadline deadline) {
+Result<void> Losses::accept_gaps(GroupId group, const Gaps& gaps, Deadline deadline) {
+  const Bytes row(kv::kGapsRow);
+  kv::Batch move{env_.random.identifier(),
+                 {{.key = row, .kind = kv::Condition::Kind::version_is, .version = gaps.version}},
+                 {{row, std::nullopt}, {Bytes(kv::kAcceptedGapsRow), gaps.to_row().value.value}}};
+  kv::allow_on_full_disk(move);
+  TRY(const kv::BatchOutcome outcome,
+      coordinator_.client().execute(group, std::move(move), deadline));
+  if (!outcome.applied) return Error{ErrorCode::unavailable, "the gaps have changed meanwhile"};
+  return repairs_.request(deadline);  // It has kept whatever belongs to a row in a gap.
+}
+
+// Returns false if all were accepted before. A row that is itself lost is replaced.
+Result<bool> Losses::accept_values(const Survey& survey, Deadline deadline) {
+  using Kind = kv::Condition::Kind;
+  const Bytes key = kv::accepted_versions_key();
   TRY(const kv::ScanReply head, coordinator_.scan({key, key + '\0', 1, 0}, deadline));
-  TRY(const auto before, coordinator_.get({kv::acceptance_key(key)}, deadline));
-  if (head.rows.empty() || kv::is_accepted(before[0], head.rows[0].value.version)) return false;
-  const auto value = coordinator_.get({key}, deadline);
-  if (value) return false;
-  if (value.error().code != kv::kValueIsLost) return value.error();
-  kv::Batch batch{env_.random.identifier(), {}, {{kv::acceptance_key(key), Bytes()}}};
+  const auto row = coordinator_.get({key}, deadline);
+  if (!row && row.error().code != kv::kValueIsLost) return row.error();
+  kv::LostVersions all = kv::LostVersions::of(row && row->front() ? row->front()->value : Bytes());
+  const Bytes before = encode_versions(all);
+  for (const auto& [node, report] : survey.reports()) {
+    std::ranges::copy(kv::LostVersions::of(report.lost_versions).spans,
+                      std::back_inserter(all.spans));
+  }
+  const Bytes after = encode_versions(std::move(all));
+  if (after == before) return false;
+  const std::uint64_t version = head.rows.empty() ? 0 : head.rows.front().value.version;
+  kv::Batch batch{
+      env_.random.identifier(),
+      {{.key = key, .kind = version == 0 ? Kind::absent : Kind::version_is, .version = version}},
+      {{key, after}}};
   kv::allow_on_full_disk(batch);
-  TRY(coordinator_.execute(std::move(batch), deadline));
+  TRY(const kv::BatchOutcome outcome, coordinator_.execute(std::move(batch), deadline));
+  if (!outcome.applied) return Error{ErrorCode::unavailable, "another acceptance came first"};
   return true;
 }
 
@@ -124,9 +184,9 @@ std::string Losses::find_problem() {
     if (!rows || rows->empty()) continue;
     const std::vector<kv::KeyRange> gaps = Gaps::of(rows->front().value).ranges;
     return fmt::format(
-        "A recovery has left {} gaps in {}, the first near {}. Reads that reach one fail until you "
-        "run `keelsonctl recover --accept-lost-values`.",
-        gaps.size(), to_string(group), state_.damage().name_of(gaps.at(0).from));
+        "A recovery has left {} gaps in {}, the first of which had {}. Reads that reach one fail "
+        "until you run `keelsonctl recover --accept-lost-values`.",
+        gaps.size(), to_string(group), name_of(gaps.at(0)));
   }
   return {};
 }

@@ -1,28 +1,20 @@
 // Losses: the data that readers may pass only on an operator's word.
 //
 // A lost value keeps its row (core/kv/accepted_loss.h). Where a recovery cannot even tell which
-// rows there were, it leaves a gap. Each group lists its gaps in one row until they are accepted:
-//
-//   0 "g"    format:u8 count:u64 (from to)*      older rows within a gap may be outdated
+// rows there were, it leaves a gap (core/kv/gaps.h).
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
+#include "core/kv/gaps.h"
 #include "core/recovery/repairs.h"
 #include "core/recovery/survey.h"
 
 namespace keelson::recovery {
 
-struct Gaps {
-  // A row that cannot be decoded stands for one gap with all keys.
-  static Gaps of(const kv::VersionedValue& row);
-  kv::Row to_row() const;
-
-  std::vector<kv::KeyRange> ranges;
-  std::uint64_t version = 0;  // A row of a later version was written after the recovery.
-};
+using kv::Gaps;
 
 // Errors of the calls with a deadline: timed_out, unavailable.
 class Losses {
@@ -42,7 +34,15 @@ class Losses {
   // Returns the error for a reader. Suspends.
   Error reached_gap(BytesView key);
 
-  // Accepts all gaps, and the lost values that the survey names. Returns what people call them.
+  // Returns the group's gaps, also if they were accepted after this version.
+  Result<Gaps> gaps_since(GroupId group, std::uint64_t version, Deadline deadline);
+  // Returns what people call the content of a gap. Suspends.
+  std::string name_of(const kv::KeyRange& gap);
+
+  // Adds the values that this node cannot read.
+  void add_to(NodeReport& report) const;
+  // Accepts all gaps, and the lost values that the survey's nodes know of. Returns what people call
+  // them, or nothing if all were accepted before. Errors: conflict (a node is too old).
   Result<std::vector<std::string>> accept(const Survey& survey, Deadline deadline);
 
   // Keeps problem() up to date, for as long as a replica of this node has gaps.
@@ -53,7 +53,8 @@ class Losses {
  private:
   Result<Gaps> gaps_of(GroupId group, Deadline deadline);
   Result<Gaps> read_gaps(GroupId group, Deadline deadline);
-  Result<bool> accept_value(const Bytes& key, Deadline deadline);
+  Result<void> accept_gaps(GroupId group, const Gaps& gaps, Deadline deadline);
+  Result<bool> accept_values(const Survey& survey, Deadline deadline);
   std::string find_problem();
 
   Env& env_;

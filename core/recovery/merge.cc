@@ -106,7 +106,8 @@ Result<void> Merge::advance(raft::LogIndex last, const std::vector<NodeId>& dono
 }
 
 Result<void> Merge::finish(const std::vector<NodeId>& donors,
-                           const std::function<bool(BytesView key)>& holds_data) {
+                           const std::function<bool(BytesView key)>& holds_data,
+                           const RemainsOf& remains_of) {
   TRY(advance(at_.index, donors));
   TRY(advance(core_.last_log_index(), donors));
   while (follows_log() && at_.index < core_.last_log_index()) {
@@ -128,12 +129,30 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
       std::max<std::uint64_t>(1, state_.memory(group_).clock.last.value)};
   Doubts gaps(lost());
   for (const Bytes& key : doubts_.keys()) {
-    if (!kv::is_user_key(key) || !holds_data || !holds_data(key)) continue;
-    TRY(state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key),
-                                              {{key, undecided, /*is_lost=*/true}}));
-    gaps.remove(range_of_key(key));
+    if (!kv::is_user_key(key)) continue;
+    std::vector<kv::Row> rows{{key, undecided, /*is_lost=*/true}};
+    if (holds_data && holds_data(key)) {
+      gaps.remove(range_of_key(key));
+    } else {
+      TRY(rows, find_remains(key, remains_of));
+    }
+    TRY(state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key), rows));
   }
   return store_gaps(std::move(gaps), undecided.version);
+}
+
+// A value of which no node has a good copy now leaves nothing.
+Result<std::vector<kv::Row>> Merge::find_remains(const Bytes& key, const RemainsOf& remains_of) {
+  const auto old = state_.scan(group_, key, key + '\0', 1);
+  if (!old && old.error().code != kv::kValueIsLost && old.error().code != ErrorCode::unavailable) {
+    return old.error();
+  }
+  std::vector<kv::Row> rows;
+  if (!old || old->empty() || !remains_of) return rows;
+  if (auto remains = remains_of(key, old->front().value.value)) {
+    rows.push_back({key, {*std::move(remains), old->front().value.version}});
+  }
+  return rows;
 }
 
 // The gaps of an earlier recovery may not be accepted yet.

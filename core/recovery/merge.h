@@ -19,6 +19,9 @@ namespace keelson::recovery {
 // It suspends. Errors: unavailable.
 using CallPeer = std::function<Result<Reply>(NodeId node, const Request& request)>;
 
+// Returns the part of a row's value that no lost write can have changed, or nothing.
+using RemainsOf = std::function<std::optional<Bytes>(BytesView key, BytesView value)>;
+
 // Returns a peer's good copy of the entry. Errors: not_found (all have answered), those of `call`.
 Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
                                 GroupId group, const raft::LogStart& entry);
@@ -42,10 +45,11 @@ class Merge {
   Result<void> take_logged_rows(const kv::UnsureRows& unsure = {});
   // Applies the log up to `last`, or up to an entry without a good copy. Then takes rows.
   Result<void> advance(raft::LogIndex last, const std::vector<NodeId>& donors);
-  // Applies all of the log. A key that is still in doubt gets a lost value, if `holds_data`.
-  // All other doubts become gaps (losses.h).
+  // Applies all of the log. No row that is still in doubt keeps its bytes: it gets a lost value if
+  // `holds_data`, and otherwise only its remains. All doubts but the former become gaps (losses.h).
   Result<void> finish(const std::vector<NodeId>& donors,
-                      const std::function<bool(BytesView key)>& holds_data);
+                      const std::function<bool(BytesView key)>& holds_data,
+                      const RemainsOf& remains_of);
 
  private:
   // Gets all rows of one part of a range.
@@ -58,6 +62,7 @@ class Merge {
   Result<void> read_log(LoggedRows& logged, raft::LogIndex plain_after);
   std::optional<kv::BatchOutcome> decide_again(const kv::Batch& batch, kv::Timestamp at,
                                                const LoggedRows& logged);
+  Result<std::vector<kv::Row>> find_remains(const Bytes& key, const RemainsOf& remains_of);
   Result<void> store_gaps(Doubts gaps, std::uint64_t version);
   Result<void> take(const kv::KeyRange& range, const std::vector<kv::Row>& rows);
   Result<void> take_rows(NodeId donor);

@@ -40,15 +40,16 @@ constexpr auto wire_form(Of<Replica>) {
       field(15, &Replica::lacks_entries), field(16, &Replica::is_examined),
       field(17, &Replica::log_start, &raft::LogStart::index),
       field(18, &Replica::log_start, &raft::LogStart::term), field(19, &Replica::damaged_keys),
-      field(20, &Replica::snapshots_owed), field(21, &Replica::last_command));
+      field(20, &Replica::snapshots_owed), field(21, &Replica::last_command),
+      field(22, &Replica::unreadable_entries));
 }
 constexpr auto wire_form(Of<NodeReport>) {
-  return std::tuple(field(1, &NodeReport::id), field(2, &NodeReport::incarnation),
-                    field(3, &NodeReport::now),
-                    encoded<kv::decode_shard_map>(4, &NodeReport::shards),
-                    field(5, &NodeReport::replicas), field(6, &NodeReport::can_merge),
-                    field(7, &NodeReport::can_resume), field(8, &NodeReport::is_of_image),
-                    field(9, &NodeReport::has_namesake), field(10, &NodeReport::connected));
+  return std::tuple(
+      field(1, &NodeReport::id), field(2, &NodeReport::incarnation), field(3, &NodeReport::now),
+      encoded<kv::decode_shard_map>(4, &NodeReport::shards), field(5, &NodeReport::replicas),
+      field(6, &NodeReport::can_merge), field(7, &NodeReport::can_resume),
+      field(8, &NodeReport::is_of_image), field(9, &NodeReport::has_namesake),
+      field(10, &NodeReport::connected), field(11, &NodeReport::lost_versions));
 }
 constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));

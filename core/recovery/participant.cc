@@ -76,13 +76,7 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     if (replica.is_set_aside) report.shards = coordinator_.shards();
     report.replicas.push_back(std::move(replica));
   }
-  constexpr std::size_t kKeyBytesMax = 1 << 20;
-  std::size_t bytes = 0;
-  for (const auto& [group, value] : state_.damage().values()) {
-    if (!kv::is_user_key(value.key) || group.value >= report.replicas.size()) continue;
-    bytes += value.key.size();
-    if (bytes <= kKeyBytesMax) report.replicas[group.value].damaged_keys.push_back(value.key);
-  }
+  losses_.add_to(report);
   return Reply{.report = std::move(report)};
 }
 
@@ -113,6 +107,7 @@ Replica Recovery::describe(GroupId group) const {
   // The core knows nothing of a salvaged state.
   const raft::Configuration stored = state_.label(group).configuration;
   const bool is_salvaged = core.needs_snapshot() && stored.index > core.configuration().index;
+  const std::set<raft::LogIndex>& damaged = core.log().damaged();
   return {.group = group,
           .term = core.current_term(),
           .last_term = core.last_log_term(),
@@ -129,7 +124,9 @@ Replica Recovery::describe(GroupId group) const {
                            core.last_applicable() < core.last_log_index(),
           .log_start = core.log_start(),
           .snapshots_owed = snapshots_owed_by(core),
-          .last_command = last_command_of(core, memory)};
+          .last_command = last_command_of(core, memory),
+          .unreadable_entries = static_cast<std::uint64_t>(
+              std::distance(damaged.upper_bound(state_.applied_index(group)), damaged.end()))};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
@@ -175,7 +172,7 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
     }
     own.has_data = true;
     const auto finish = [this, donors = request.donors](Merge& merge) {
-      return merge.finish(donors, options_.holds_data);
+      return merge.finish(donors, options_.holds_data, options_.remains_of);
     };
     TRY(reply.missing, salvage_.run(request.group, finish, deadline));
     state_.set_aside_state().end_salvage(request.group);

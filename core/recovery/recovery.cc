@@ -212,11 +212,6 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
                                  donors_for(sealed, group, founder.node)};
     TRY(Reply founded, call(founder.node, {request}, deadline));
     founder.lost = std::move(founded.missing);
-    for (const kv::KeyRange& range : founder.lost) {
-      env_.log.event("recovery",
-                     fmt::format("{}: rows from 0x{} to 0x{} are lost", to_string(group),
-                                 to_hex(range.from), to_hex(range.to)));
-    }
     recovered.push_back(founder);
   }
   return recovered;

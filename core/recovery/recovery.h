@@ -38,14 +38,14 @@ struct Options {
   Incarnation incarnation;
   std::set<NodeId> peers;  // The configured ones.
   Duration election_timeout;
-  // True for a row that clients read, and can write again. If its value cannot be decided, it gets
-  // a lost value. The repair looks after all other rows.
+  // A doubtful row gets a lost value if this is true. See Merge::finish().
   std::function<bool(BytesView key)> holds_data = {};
   // These four are answered by core/node/timeline.h. The last may suspend.
   std::function<bool(Incarnation)> is_of_image = [](Incarnation) { return false; };
   std::function<bool()> has_namesake = [] { return false; };
   std::function<void(raft::Epoch)> note_seal = [](raft::Epoch) {};
   std::function<Result<void>(const ResumePoint&)> store_point = {};
+  RemainsOf remains_of = {};
 };
 
 // This is the outcome for one group.

@@ -37,8 +37,8 @@ Repairs::Repairs(RandomSource& random, const Epochs& epochs, kv::StateStore& sta
       client_(client),
       requests_(state, {Bytes(kRequestRow), kv::end_of(kRequestRow)}) {}
 
-Result<void> Repairs::request(Deadline deadline) {
-  TRY(write({.mutations = {{Bytes(kRequestRow), Bytes()}}}, deadline));
+Result<void> Repairs::request(Deadline deadline, const std::string& discarded) {
+  TRY(write({.mutations = {{Bytes(kRequestRow), discarded}}}, deadline));
   cleared_.reset();
   return {};
 }
@@ -52,7 +52,10 @@ Result<RepairOrder> Repairs::read_order(Deadline deadline) {
   RepairOrder order{.epochs = epochs_.known()};
   TRY(const kv::ReadReply reply,
       client_.read(kGroupOfRepairs, {.keys = {Bytes(kRequestRow), Bytes(kDoneRow)}}, deadline));
-  if (const auto& request = reply.values.at(0)) order.request = request->version;
+  if (const auto& request = reply.values.at(0)) {
+    order.request = request->version;
+    order.discarded = request->value;
+  }
   std::map<GroupId, raft::Epoch> repaired;
   if (const auto& done = reply.values.at(1)) {
     char format = 0;

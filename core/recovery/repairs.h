@@ -5,7 +5,8 @@
 // collector can act on that group's rows and still believe that no pass is due.
 //
 // The rows lie in the default group:
-//   0 "ua"                     a pass was asked for: by a restore, or by an operator
+//   0 "ua"                     a pass was asked for: by a restore, or by an operator. Its value
+//                              is RepairOrder::discarded
 //   0 "ud"                     the epochs that the last pass knew of; its version is when it ended
 //   0 "uf" kind name what item a Finding
 #pragma once
@@ -36,6 +37,7 @@ struct RepairOrder {
   std::set<GroupId> recovered = {};           // Since the last pass.
   std::optional<std::uint64_t> request = {};  // The version of the row that asks for a pass.
   std::uint64_t last_end = 0;
+  std::string discarded = {};  // The id of a table or queue without a record, which is to go.
 
   bool operator==(const RepairOrder&) const = default;
   bool is_due() const { return request || !recovered.empty(); }
@@ -59,7 +61,7 @@ class Repairs {
   Repairs(RandomSource& random, const Epochs& epochs, kv::StateStore& state,
           kv::GroupClient& client);
 
-  Result<void> request(Deadline deadline);
+  Result<void> request(Deadline deadline, const std::string& discarded = {});
   Result<RepairReport> report(Deadline deadline);
 
   // True if this node has seen that no pass is due, and has heard of no reason for one since.

@@ -168,7 +168,16 @@ std::set<NodeId> Survey::silent() const {
 std::set<NodeId> Survey::silent_for(const std::set<GroupId>& lost) const {
   std::set<NodeId> nodes = silent();
   const auto has_data = [this](GroupId group) { return best_replica(group) != nullptr; };
-  if (!std::ranges::all_of(lost, has_data)) nodes.insert(unreachable_.begin(), unreachable_.end());
+  if (std::ranges::all_of(lost, has_data)) return nodes;
+  nodes.insert(unreachable_.begin(), unreachable_.end());
+  for (const auto& [node, report] : reports_) {
+    nodes.insert(report.connected.begin(), report.connected.end());
+    for (const Replica& replica : report.replicas) {
+      for (const NodeId member : replica.configuration.nodes()) nodes.insert(member);
+    }
+  }
+  std::erase_if(nodes,
+                [&](NodeId node) { return reports_.contains(node) || unable_.contains(node); });
   return nodes;
 }
 

@@ -39,10 +39,11 @@ struct Replica {
   bool is_examined = false;
   // Releases up to 0.8.0 leave these empty.
   raft::LogStart log_start = {};
-  std::vector<Bytes> damaged_keys = {};  // It cannot read the values of these rows.
+  std::vector<Bytes> damaged_keys = {};  // These are some of the rows with lost values.
   // Releases up to 0.9.0 leave these empty.
   std::vector<NodeId> snapshots_owed = {};  // It leads, and its log cannot help these members.
   LastCommand last_command = {};
+  std::uint64_t unreadable_entries = 0;  // It counts those that its state does not include.
 };
 
 struct NodeReport {
@@ -57,6 +58,7 @@ struct NodeReport {
   bool is_of_image = false;   // It has this incarnation because its disk was rolled back.
   bool has_namesake = false;  // Its peers say that another node with its id is running.
   std::vector<NodeId> connected = {};
+  Bytes lost_versions = {};  // It is an encoded kv::LostVersions.
 };
 
 class Survey {
@@ -90,7 +92,7 @@ class Survey {
   // Returns the members of any group that did not answer.
   std::set<NodeId> silent() const;
   // Returns the nodes that a recovery of these groups gives up. Only a replica with data knows a
-  // group's members. Without one, any unreachable node may have the last copy.
+  // group's members. Without one, any node that a report names may have the last copy.
   std::set<NodeId> silent_for(const std::set<GroupId>& lost) const;
   // REQUIRES: there is a report.
   const kv::ShardMap& newest_map() const;

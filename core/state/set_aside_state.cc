@@ -332,16 +332,4 @@ Result<void> StateStore::SetAside::replace_rows(GroupId group, raft::LogIndex in
   return {};
 }
 
-Result<void> StateStore::SetAside::add_row(GroupId group, const Row& row) {
-  CHECK(is_user_key(row.key));
-  TRY(note_write(parts_.saver.make_room()));
-  const FiberLock::Hold applying(parts_.applied.lock);
-  const GroupState& state = parts_.group(group);
-  StoreRows own(parts_.reader, state.store);
-  TRY(const auto version, own.version(row.key));
-  const bool is_known_time = Timestamp(row.value.version) <= state.memory.clock.last;
-  if (is_known_time && version < row.value.version) own.put_row(row);
-  return {};
-}
-
 }  // namespace keelson::kv

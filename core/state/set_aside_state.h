@@ -80,8 +80,6 @@ class StateStore::SetAside {
   // this index).
   Result<void> replace_rows(GroupId group, raft::LogIndex index, const KeyRange& range,
                             const std::vector<Row>& rows);
-  // Adds another replica's row to a salvaged group, unless it has a later version of it.
-  Result<void> add_row(GroupId group, const Row& row);
   // Takes the result of a recovery's write to the state in use, and returns it. Never suspends.
   template <typename T>
   Result<T> note_write(Result<T> result) {

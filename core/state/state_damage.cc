@@ -65,11 +65,16 @@ class StateStore::Damage::Turn {
 void StateStore::Damage::note(const DamagedValue& value) {
   CHECK(value.store > 0 && may_be_lost(value.key));
   const storage::EntryPlace& place = value.body.place;
-  if (values_.size() >= kListedValuesMax) return;
+  if (values_.size() >= kListedValuesMax && !values_.contains({value.store, value.key})) {
+    const auto [first, last] = unlisted_versions_.value_or(VersionSpan(UINT64_MAX, 0));
+    unlisted_versions_.emplace(std::min(first, value.version), std::max(last, value.version));
+    return;
+  }
   if (!values_.insert_or_assign({value.store, value.key}, value).second) return;
+  found_.notify_all();
+  if (place.segment == 0) return;  // It came as a lost value, and is in no file.
   parts_.env.log.event("kv", fmt::format("the value in segment {} at offset {} cannot be read",
                                          place.segment, place.position));
-  found_.notify_all();
 }
 
 void StateStore::Damage::note_replaced(std::uint64_t store) {

@@ -60,6 +60,9 @@ class StateStore::Damage {
   void note_replaced(std::uint64_t store);
   // Returns those that are not repaired yet, each with its group.
   std::vector<std::pair<GroupId, DamagedValue>> values() const;
+  // Returns the first and the last version of those for which that list had no room.
+  using VersionSpan = std::pair<std::uint64_t, std::uint64_t>;
+  const std::optional<VersionSpan>& unlisted_versions() const { return unlisted_versions_; }
   // Returns a good copy, and writes it in the place of the damaged one if the disk allows it.
   // Suspends. REQUIRES: the caller holds no lock of the store. Errors: those of fetch(). It is
   // unavailable, too, while a copy on this node cannot be read.
@@ -101,6 +104,7 @@ class StateStore::Damage {
   Parts& parts_;
   ValueSource* source_ = nullptr;
   std::map<std::pair<std::uint64_t, Bytes>, DamagedValue> values_;  // By store and key.
+  std::optional<VersionSpan> unlisted_versions_;
   std::map<GroupId, Error> groups_;
   std::map<storage::EntryPlace, std::string> file_errors_;
   std::set<std::uint64_t> being_repaired_;  // It holds checksums.

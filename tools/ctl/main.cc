@@ -39,6 +39,7 @@ struct Options {
   std::string survivor;            // "n1=DIR", for `recover`.
   std::string lost_groups;         // "g1,g4".
   std::string machines;            // "n1,n2,n3".
+  std::string discarded;           // An id that a repair has listed.
   std::optional<std::uint64_t> replicas;
   bool repairs = false;
   bool accepts_lost_values = false;
@@ -170,15 +171,20 @@ int recover_groups(const Options& options) {
 int recover(Options& options) {
   const bool is_alone = options.survivor.empty() && options.lost_groups.empty() &&
                         options.machines.empty() && options.restore.cluster_id.empty();
+  const bool repairs = options.repairs || !options.discarded.empty();
   if (options.accepts_lost_values) {
-    if (is_alone && !options.repairs) return with_operator(options, &Operator::accept_lost_values);
+    if (is_alone && !repairs) return with_operator(options, &Operator::accept_lost_values);
     return bad_usage({ErrorCode::invalid_argument,
                       "--accept-lost-values recovers no group: use it alone"});
   }
-  if (options.repairs) {
-    if (is_alone) return with_operator(options, &Operator::repair);
-    return bad_usage({ErrorCode::invalid_argument,
-                      "--repair recovers no group, and every recovery includes it: use it alone"});
+  if (repairs) {
+    const auto repair = [&](Operator& op) { return op.repair(options.discarded); };
+    if (is_alone) return with_operator(options, repair);
+    return bad_usage(
+        {ErrorCode::invalid_argument,
+         options.repairs
+             ? "--repair recovers no group, and every recovery includes it: use it alone"
+             : "--discard recovers no group: use it alone"});
   }
   if (options.survivor.empty()) return recover_groups(options);
   if (!options.lost_groups.empty()) {
@@ -445,6 +451,10 @@ void add_recover_command(Commands& commands, Options& options) {
                      "Instead, let readers pass the data that is known to be lost");
   command.add_switch("--repair", options.repairs,
                      "Instead, only run the repair that follows every recovery");
+  command
+      .add("--discard ID", options.discarded,
+           "Instead, remove the data of a table or queue that the repair lists without a record")
+      .by_default("none");
   command
       .add("--node ID=DIR", options.survivor,
            "Instead, turn this stopped node, which has all groups, into a new cluster")

@@ -96,7 +96,8 @@ class Operator {
   // recover.cc
   int show_losses();
   int recover(const std::vector<std::string>& groups, const std::vector<std::string>& machines);
-  int repair();
+  // `discarded` is the id of a table or queue that has lost its record, or is empty.
+  int repair(const std::string& discarded);
   // Lets readers pass the data that is known to be lost.
   int accept_lost_values();
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <map>
 
 #include "admin/requests/json_body.h"
 #include "tools/ctl/operator.h"
@@ -15,6 +14,10 @@ namespace keelson::ctl {
 namespace json = boost::json;
 
 namespace {
+
+constexpr const char* kWaitsForAcceptance =
+    "a shard with gaps cannot finish its move, and may hold up its clients and the repair, until "
+    "you run `keelsonctl recover --accept-lost-values`";
 
 std::vector<std::string> names_in(const json::object& object, std::string_view name) {
   const json::value* const list = object.if_contains(name);
@@ -27,24 +30,48 @@ void print_names(const char* label, const std::vector<std::string>& names) {
   if (!names.empty()) fmt::print("{}: {}\n", label, fmt::join(names, ", "));
 }
 
+// A node of an earlier release has measured nothing.
+void print_damage(const json::object& replica) {
+  const std::uint64_t entries = admin::number_in(replica, "unreadable_entries");
+  if (entries > 0) fmt::print("  It cannot read {} entries of its log\n", entries);
+  const json::value* const state = replica.if_contains("unreadable_state");
+  if (state != nullptr && state->is_object()) {
+    fmt::print("  Its state is damaged. No replica can read {} single rows and {} ranges of rows\n",
+               admin::number_in(state->get_object(), "rows"),
+               admin::number_in(state->get_object(), "ranges"));
+  } else if (state != nullptr || (entries == 0 && admin::flag_in(replica, "is_damaged"))) {
+    fmt::print(
+        "  It is damaged, and ALL ITS DATA MAY BE LOST. Repeat this command: the nodes may yet "
+        "find out how much they can read\n");
+  }
+}
+
+bool has_unmeasured_state(const std::string& body) {
+  const auto losses = admin::parse_object(body);
+  if (!losses || !losses->contains("lost")) return false;
+  return std::ranges::any_of(losses->at("lost").as_array(), [](const json::value& group) {
+    const json::object* const replica = group.at("replica").if_object();
+    return replica != nullptr && replica->contains("unreadable_state") &&
+           replica->at("unreadable_state").is_null();
+  });
+}
+
 void print_lost_group(const json::object& group) {
   const std::string id = admin::text_in(group, "id");
   const bool has_keys = admin::flag_in(group, "has_keys");
   const json::object* const replica = group.at("replica").if_object();
   if (replica == nullptr) {
-    return fmt::print("{} has no replica left. It would start empty{}\n", id,
-                      has_keys ? ": ALL ITS DATA IS LOST" : ", and it has no keys");
+    return fmt::print(
+        "{} has no replica left. It would start empty{}\n"
+        "  A stopped machine that these nodes do not know, such as one that joined later, may "
+        "still have it. First start every machine that has its disk\n",
+        id, has_keys ? ": ALL ITS DATA IS LOST" : ", and it has no keys");
   }
-  const std::string loss = admin::text_in(group, "loses");
-  const bool has_all_writes = loss == "nothing" || loss == "damaged_rows";
-  fmt::print("{} (voters {}) would continue from {}, at index {}. {}\n", id,
+  fmt::print("{} (voters {}) would continue from {}, at index {}{}\n", id,
              fmt::join(names_in(group, "voters"), ", "), admin::text_in(*replica, "node"),
              admin::number_in(*replica, "index"),
-             !has_keys        ? "It has no keys"
-             : has_all_writes ? "Its log has every acknowledged write"
-                              : "Any later writes are lost");
-  if (!admin::flag_in(*replica, "is_damaged")) return;
-  fmt::print("  That replica is damaged. Every row that some replica can read would be saved\n");
+             has_keys ? ". Any later writes are lost" : ". It has no keys");
+  print_damage(*replica);
 }
 
 // A machine's name covers its siblings.
@@ -71,8 +98,9 @@ void print_repair(const json::object& repair) {
              state == "due" ? "A repair is under way, and no space is freed until it is done."
                             : "The last repair is done.",
              !findings.empty() ? " It found:"
-             : state == "done" ? " All groups agreed."
+             : state == "done" ? " It found no rows that disagree."
                                : "");
+  if (admin::flag_in(repair, "waits_for_acceptance")) fmt::print("  {}\n", kWaitsForAcceptance);
   for (const bool is_loss : {false, true}) {
     for (const json::value& value : findings) {
       const json::object& finding = value.as_object();
@@ -85,25 +113,16 @@ void print_repair(const json::object& repair) {
   }
 }
 
-// A node of an earlier release compares no ways.
+// Only the operator knows how old the last backup is.
 void print_ways(const json::object& losses) {
-  if (!losses.contains("ways")) return;
-  std::map<std::string, std::string> words{
-      {"start_nodes", fmt::format("Start {}, where the data directory is left",
-                                  fmt::join(names_in(losses, "silent"), " and "))},
-      {"recover", "Recover from the nodes that answer"},
-      {"restore", "Restore a backup"},
-      {"nothing", "loses nothing"},
-      {"damaged_rows", "loses only data that none of them can read"},
-      {"latest_writes", "may lose the latest writes"},
-      {"since_backup", "loses all writes since the backup"},
-      {"whole_group", "loses all data of a group"}};
-  fmt::print("The ways out, the best first:\n");
-  int rank = 0;
-  for (const json::value& way : losses.at("ways").as_array()) {
-    fmt::print("  {}. {}. That {}.\n", ++rank, words[admin::text_in(way.as_object(), "action")],
-               words[admin::text_in(way.as_object(), "loses")]);
+  const std::vector<std::string> silent = names_in(losses, "silent");
+  if (!silent.empty()) {
+    fmt::print("If {} can start with the old data directory, do that first.\n",
+               fmt::join(silent, " or "));
   }
+  fmt::print(
+      "A recovery cannot be undone. Compare it with restoring your last backup, which loses the "
+      "writes since that backup.\n");
 }
 
 void print_losses(const json::object& losses) {
@@ -135,14 +154,13 @@ void print_losses(const json::object& losses) {
 
 void print_lost_ranges(const json::array& ranges) {
   if (ranges.empty()) return;
-  const std::string from = admin::text_in(ranges.front().as_object(), "from");
-  const std::string to = admin::text_in(ranges.back().as_object(), "to");
-  if (ranges.size() == 1 && from.empty() && to.empty()) {
-    fmt::print("  LOST      writes whose keys are not known. Any key may have an older value\n");
-  } else {
+  const json::object& first = ranges.front().as_object();
+  if (admin::text_in(first, "from").empty() && admin::text_in(first, "to").empty()) {
     fmt::print(
-        "  LOST      rows from '{}' to before '{}', in {} places. The node's log lists them\n",
-        from, to, ranges.size());
+        "  LOST      writes whose keys are not known. Any key may be missing, or be older\n");
+  } else {
+    fmt::print("  LOST      rows in {} places. The repair and the nodes' logs name them\n",
+               ranges.size());
   }
   fmt::print("  Reads of lost data fail. `keelsonctl overview` names it, and says how to go on\n");
 }
@@ -167,7 +185,12 @@ std::vector<std::string> common(const std::vector<std::string>& all,
 }  // namespace
 
 int Operator::show_losses() {
-  const auto answer = client_.get("recovery");
+  auto answer = client_.get("recovery");
+  // The first question makes the nodes examine their damaged states.
+  for (int round = 0; round < 3 && answer && has_unmeasured_state(answer->body); ++round) {
+    pause();
+    answer = client_.get("recovery");
+  }
   if (!answer) return explain("recover", answer.error());
   if (answer->status != 200) return explain("recover", *answer);
   const auto losses = admin::parse_object(answer->body);
@@ -200,7 +223,13 @@ int Operator::recover(const std::vector<std::string>& groups,
   } else {
     print_recovered(*done);
   }
-  return wait_until_recovered(groups, names_in(*done, "transactions"));
+  const int outcome = wait_until_recovered(groups, names_in(*done, "transactions"));
+  if (outcome == kDone && !machines.empty()) {
+    fmt::print(stderr,
+               "A recovered group may have only one copy now: replace the lost machines, or remove "
+               "them with `keelsonctl growth leave`.\n");
+  }
+  return outcome;
 }
 
 int Operator::wait_until_recovered(const std::vector<std::string>& groups,
@@ -220,9 +249,6 @@ int Operator::wait_until_recovered(const std::vector<std::string>& groups,
     } else {
       fmt::print(stderr, "The groups serve again. {} of {} open transactions are settled.\n",
                  transactions.size() - open, transactions.size());
-      fmt::print(stderr,
-                 "Some have only one copy now: replace the lost machines, or remove them "
-                 "with `keelsonctl growth leave`.\n");
       if (is_all_up) return wait_until_repaired();
       fmt::print(stderr, "The repair waits for {}.\n",
                  fmt::join(names_in(state, "without_leader"), ", "));
@@ -249,8 +275,10 @@ int Operator::accept_lost_values() {
   return kDone;
 }
 
-int Operator::repair() {
-  const auto answer = client_.post("recovery", R"({"repair":true})");
+int Operator::repair(const std::string& discarded) {
+  const json::object request =
+      discarded.empty() ? json::object{{"repair", true}} : json::object{{"discard", discarded}};
+  const auto answer = client_.post("recovery", json::serialize(request));
   if (!answer) return explain("recover", answer.error());
   if (answer->status != 204) return explain("recover", *answer);
   const int outcome = wait_until_repaired();
@@ -268,6 +296,10 @@ int Operator::wait_until_repaired() {
     if (stage != "due" && stage != "unknown") {
       if (!options_.json) print_repair(repair);
       return kDone;
+    }
+    if (admin::flag_in(repair, "waits_for_acceptance")) {
+      fmt::print(stderr, "keelsonctl: recover: {}\n", kWaitsForAcceptance);
+      return kUnknown;
     }
     progress("waiting for the repair");
   }

@@ -78,8 +78,12 @@ class IndexRepair {
   // Returns nothing if the entry is as the item requires.
   Result<std::optional<kv::Mutation>> correction(const Pair& pair, const Value& item_row,
                                                  const Value& entry_row) const {
-    // The entries of a lost item are all that is left of it.
-    if (item_row && is_lost_row(*item_row)) return std::optional<kv::Mutation>();
+    // An entry that is older than its lost item is doubtful. Readers take an empty one for lost.
+    if (item_row && is_lost_row(*item_row)) {
+      const bool is_doubtful =
+          entry_row && !is_lost_row(*entry_row) && entry_row->version < item_row->version;
+      return is_doubtful ? std::optional(kv::Mutation{pair.entry_key, Bytes()}) : std::nullopt;
+    }
     std::optional<Item> wanted;
     std::optional<Item> stored;
     if (item_row) {

@@ -56,10 +56,11 @@ Result<void> match_changes(RepairPass& pass, const Table& stream, const Bytes& p
   constexpr std::size_t kSizeBytes = sizeof(std::uint32_t);
   const std::string label = stream_name_of(stream).label;
   std::set<Bytes> unmatched;
-  TRY(pass.for_each_row(beginning_with(prefix + kChangeRow), [&](const kv::ScannedRow& row) {
-    unmatched.insert(row.key);
+  const auto note = [&](const RepairPass::Rows& rows) {
+    for (const kv::ScannedRow& row : rows) unmatched.insert(row.key);
     return Result<void>();
-  }));
+  };
+  TRY(pass.for_each_page(beginning_with(prefix + kChangeRow), note, /*with_lost=*/true));
   const auto match = [&](const kv::ScannedRow& row) -> Result<void> {
     const bool is_numbered = row.key[prefix.size()] == kNumberedRow;
     const Bytes change =
@@ -95,7 +96,7 @@ Result<void> repair_stream(RepairPass& pass, TableStore& store, const Bytes& key
       TRY(pass.commit({.conditions = {is_absent(bounds.key), version_is(key, row->version)},
                        .mutations = {bounds}}));
     }
-    if (pass.is_torn(beginning_with(prefix))) TRY(match_changes(pass, stream, prefix));
+    if (pass.may_disagree(beginning_with(prefix))) TRY(match_changes(pass, stream, prefix));
   }
   return close_if_abandoned(pass, stream);
 }

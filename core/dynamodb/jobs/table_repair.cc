@@ -25,7 +25,7 @@ constexpr Damage kTableRenamed{"table", "renamed", false,
                                "another table has taken its name, so it has this one now"};
 constexpr Damage kTableLost{"table", "record_lost", true,
                             "the record of the table with this id was lost. Its items are kept, "
-                            "but cannot be read"};
+                            "but cannot be read. `keelsonctl recover --discard ID` removes them"};
 constexpr Damage kTableDeleted{"table", "deleted_again", false,
                                "it was deleted, and what had come back was removed"};
 
@@ -88,7 +88,10 @@ Result<void> repair_marks(RepairPass& pass, const std::string& name) {
   TRY(const RepairPass::Value again, pass.get_one(key));
   if (!again || again->version != record->version) return changed_during_repair();
   const auto current = static_cast<std::size_t>(std::ranges::count(marks.versions, table.version));
-  if (current == partitions.size() && marks.copies == current) return cancel_removals(pass, table);
+  // What is left of a doubtful record gets a new version, so that no node keeps the old one.
+  if (current == partitions.size() && marks.copies == current && !pass.has_gaps(only(key))) {
+    return cancel_removals(pass, table);
+  }
 
   if (marks.newest && marks.newest->version > table.version) table = *std::move(marks.newest);
   table.name = name;
@@ -205,6 +208,7 @@ Result<std::vector<StrayTable>> find_strays(RepairPass& pass) {
     StrayTable stray{id, std::move(partitions)};
     TRY(const auto left, pass.first_key(beginning_with(left_behind_key(id))));
     stray.is_deleted = left && left->size() == left_behind_key(id + id).size();  // Not an index.
+    stray.is_deleted = stray.is_deleted || pass.is_discarded(to_hex(id));
     for (const PartitionKeys& partition : stray.partitions) {
       TRY(const RepairPass::Value mark, pass.get_one(partition.mark()));
       if (mark) stray.version = std::max(stray.version, mark->version);

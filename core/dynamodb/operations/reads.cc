@@ -180,7 +180,7 @@ Outcome<Item> fetch_items(const Context& context, const RowSpace& space, RowPage
     }
   }
   page.is_cut = was_cut;
-  return was_cut ? position_of(space, entries.back()) : Item();
+  return was_cut ? position_of(space, page.end ? *page.end : entries.back()) : Item();
 }
 
 // The key of the row that the start key names; there may be no such row any more.
@@ -253,7 +253,8 @@ Answer read_page(const Context& context, const ReadRequest& read, const FindPlac
           .ranges = std::move(places.ranges), .is_forward = places.is_forward, .space = &space};
       if (read.limit) rows.rows_max = static_cast<std::size_t>(*read.limit);
       TRY(RowPage page, read_rows(context, rows, deadline));
-      Item last = page.is_cut ? position_of(space, page.rows.back()) : Item();
+      Item last =
+          page.is_cut ? position_of(space, page.end ? *page.end : page.rows.back()) : Item();
       if (is_incomplete) {
         TRY(last, fetch_items(context, space, page, deadline));
       }

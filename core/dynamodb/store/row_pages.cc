@@ -18,6 +18,8 @@ constexpr Knob<std::size_t> kRowsAtOnce{"dynamodb.row_pages.rows_at_once", 256, 
 constexpr Knob<std::size_t> kFetchedBytes{"dynamodb.row_pages.fetched_bytes", 1 << 20, 256};
 // Looking for fewer would take more steps.
 constexpr Knob<std::size_t> kLastRowsMin{"dynamodb.row_pages.last_rows_min", 16, 1};
+// Each takes several reads, and the page must end in time.
+constexpr std::size_t kLostItemsMax = 256;
 
 class PageReader {
  public:
@@ -108,7 +110,11 @@ class PageReader {
     TRY(const auto found, context_.store.get_around_lost({item_key}, deadline_));
     if (!found[0]) return {};
     if (is_lost_row(*found[0])) {
-      return meet_lost_item(context_, table, *key, found[0]->version, page_, deadline_);
+      TRY(meet_lost_item(context_, table, *key, found[0]->version, page_, deadline_));
+      if (page_.is_cut || page_.lost.size() < kLostItemsMax) return {};
+      page_.is_cut = true;
+      page_.end = *key;
+      return {};
     }
     const auto item = decode_item(found[0]->value);
     if (!item) return internal_error(item.error().message);

@@ -32,6 +32,7 @@ struct RowPage {
   std::size_t bytes = 0;        // This is the size of all rows, as DynamoDB counts it.
   bool is_cut = false;          // A limit or a lost item has ended it: there may be more.
   std::vector<Item> lost = {};  // It has the keys of the lost items that it may pass.
+  std::optional<Item> end = {};  // So many of those have cut it at this key.
 };
 
 // Takes a lost item that follows the page's rows. The page passes it if its loss is accepted, and

@@ -2,6 +2,7 @@
 #include "core/node/assembly/node_repairs.h"
 
 #include "core/node/key_owner.h"
+#include "core/node/row_kinds.h"
 
 namespace keelson {
 
@@ -12,6 +13,7 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
       config.node_id, directory.identity().incarnation, {}, config.election_timeout};
   for (const auto& [id, address] : config.peers) options.peers.insert(id);
   options.holds_data = holds_client_data;
+  options.remains_of = remains_of_row;
   Timeline& timeline = directory.timeline();
   options.is_of_image = std::bind_front(&Timeline::is_of_image, &timeline);
   options.store_point = std::bind_front(&Timeline::store_point, &timeline);

@@ -92,7 +92,7 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
           sqs.context(), store, coordinator, to_show,
           {.may_have = [&](const Bytes& key) { return may_have(coordinator, state, key); }}),
       repair(env, {.interval = config.election_timeout, .step_time = config.request_timeout},
-             coordinator, repaired, recovery.repairs()),
+             coordinator, repaired, recovery.repairs(), recovery.losses()),
       s3_guard(env, config, keys, s3, &s3),
       dynamodb_guard(env, config, keys, dynamodb),
       sqs_guard(env, config, keys, sqs),

@@ -251,7 +251,12 @@ Outcome<BucketRules> judge(const Context& context, const access::Identity& who, 
   };
   const Request& request = call.request;
   TRY(const auto version, asked_version(request));
-  TRY(BucketRules rules, read({request.bucket, request.key, version}));
+  auto found = read({request.bucket, request.key, version});
+  // No policy keeps root from replacing it, so neither does one that is lost.
+  const bool replaces_policy = request.operation == Operation::put_bucket_policy ||
+                               request.operation == Operation::delete_bucket_policy;
+  if (!found && who.is_unlimited() && replaces_policy) return BucketRules();
+  TRY(BucketRules rules, std::move(found));
   TRY(rules.check_call(context, who, call, std::move(known)));
   if (is_copy(request.operation)) {
     TRY(const ObjectName source, source_of_copy(call.http.headers));

@@ -58,14 +58,14 @@ class BucketRows {
              lifecycle_record_key(name_), policy_record_key(name_),
              denial_mark_key(name_),      mirror_list_of(bucket_record_key(name_)),
              bucket_entry_key(name_),     events_in_use_key()};
-    TRY(found_, pass_.get(keys_));
+    TRY(found_, read_rows());
     TRY(const auto object, pass_.first_key(object_records(name_)));
     TRY(const auto place, pass_.first_key(all_places(name_)));
     TRY(const auto version, pass_.first_key(all_version_records(name_)));
     TRY(const auto event, pass_.first_key(event_rows(name_)));
     has_versions_ = place || version;
     has_objects_ = object || has_versions_;
-    TRY(const auto again, pass_.get(keys_));
+    TRY(const auto again, read_rows());
     const auto version_of = [](const RepairPass::Value& row) { return row ? row->version : 0; };
     for (std::size_t row = 0; row < kRows; ++row) {
       if (version_of(found_[row]) != version_of(again[row])) return changed_during_repair();
@@ -73,6 +73,15 @@ class BucketRows {
     }
     if (event) wanted_[kEventsInUse] = Bytes();
     return {};
+  }
+
+  // A lost policy stays until a client replaces it. The other rows are needed.
+  Result<std::vector<RepairPass::Value>> read_rows() {
+    TRY(auto rows, pass_.get_around_lost(keys_));
+    for (const Row row : {kRecord, kVersioning, kEntry}) {
+      if (rows[row] && is_lost_row(*rows[row])) return pass_.get(keys_);
+    }
+    return rows;
   }
 
   template <typename Record>
@@ -111,6 +120,7 @@ class BucketRows {
 
   // Without the mark, a Deny does not bind root.
   Result<void> settle_policy() {
+    if (found_[kPolicy] && is_lost_row(*found_[kPolicy])) return {};
     wanted_[kDenials].reset();
     if (!found_[kPolicy]) return {};
     const auto policy = parse_stored_policy(found_[kPolicy]->value);

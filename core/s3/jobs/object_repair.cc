@@ -1,5 +1,5 @@
-// An object and its blob can disagree if a shard ends inside their bucket, or if an earlier release
-// let a copy share the blob of another bucket. All other buckets are only searched for such copies.
+// An object and its blob can disagree if a shard ends inside their bucket, if a recovery has left a
+// gap in the blob, or if an earlier release let a copy share the blob of another bucket.
 // Tested by tests/core/s3/repair_test.cc.
 #include <algorithm>
 #include <map>
@@ -15,6 +15,8 @@ namespace {
 
 constexpr Damage kPartLost{"bucket", "part_lost", true,
                            "a part of an open upload to this key was lost"};
+constexpr Damage kBytesLost{"bucket", "bytes_lost", true,
+                            "bytes of this object were lost, so reads of them fail"};
 constexpr Damage kBytesKept{"bucket", "bytes_kept", false,
                             "the collector would have removed bytes that are still in use"};
 
@@ -46,10 +48,8 @@ class ObjectRepair {
         is_torn_(pass.is_torn(spread_of_bucket(bucket_))) {}
 
   Result<void> repair() {
-    if (is_torn_) {
-      TRY(count_all_chunks());
-      TRY(sort_all_versions());
-    }
+    if (is_torn_ || pass_.has_gaps(blob_records(bucket_))) TRY(count_all_chunks());
+    if (is_torn_) TRY(sort_all_versions());
     for (const kv::KeyRange& range : {object_records(bucket_), all_version_records(bucket_)}) {
       TRY(pass_.for_each_row(range, [&](const kv::ScannedRow& row) {
         const std::string key = object_of(range, row.key);
@@ -72,6 +72,11 @@ class ObjectRepair {
     return pass_.attempt("bucket", bucket_, work);
   }
 
+  bool has_gaps(const std::string& bucket, const Bytes& blob) const {
+    return pass_.has_gaps(only(blob_record_key(bucket, blob))) ||
+           pass_.has_gaps(chunks_of(bucket, blob));
+  }
+
   // After a conflict the work gets the row as it is then.
   Result<void> with_row(const kv::ScannedRow& scanned, const RowWork& work) {
     bool is_first = true;
@@ -87,7 +92,9 @@ class ObjectRepair {
     TRY(const std::vector<Bytes> blobs,
         pass_.prefixes(chunks, [&](BytesView) { return chunks.from.size() + kIdBytes; }));
     for (const Bytes& prefix : blobs) {
-      TRY(attempt([&] { return count_chunks(pass_, bucket_, blob_of_record(prefix)); }));
+      const Bytes blob = blob_of_record(prefix);
+      if (!is_torn_ && !has_gaps(bucket_, blob)) continue;
+      TRY(attempt([&] { return count_chunks(pass_, bucket_, blob); }));
     }
     return {};
   }
@@ -138,7 +145,7 @@ class ObjectRepair {
     for (const Bytes& mark : marks) {
       const Bytes id = mark.substr(parts.from.size());
       const std::string key = open[id];
-      if (is_torn_)
+      if (is_torn_ || pass_.has_gaps(only(mark)))
         TRY(pass_.execute({.conditions = {is_absent(mark)}, .mutations = {{mark, key}}}));
       if (key.empty()) continue;
       TRY(pass_.for_each_row(part_records(bucket_, id), [&](const kv::ScannedRow& row) {
@@ -160,14 +167,18 @@ class ObjectRepair {
   }
 
   // Makes the blob's record name the owner. Returns false if a chunk of the piece is lost. The log
-  // checks that as a condition, so no chunk is sent anywhere.
+  // checks that as a condition, so no chunk is sent anywhere. An object with a gap stays, so that
+  // its readers get the same error before and after the repair.
   Result<bool> claim(const Piece& piece, BlobOwner owner, const kv::ScannedRow& holder) {
     const bool is_foreign = !piece.bucket.empty();
     const std::string& home = is_foreign ? piece.bucket : bucket_;
     const auto is_in_doubt = [&](const std::string& bucket) {
       return pass_.is_in_doubt(spread_of_bucket(bucket));
     };
-    if (!(is_foreign ? is_in_doubt(home) || is_in_doubt(bucket_) : is_torn_)) return true;
+    const bool has_gap = has_gaps(home, piece.blob);
+    const bool stays = has_gap && owner.part == 0;
+    if (!has_gap && !(is_foreign ? is_in_doubt(home) || is_in_doubt(bucket_) : is_torn_))
+      return true;
     if (piece.chunk_bytes == 0) return Error{ErrorCode::corrupt, "a piece without a chunk size"};
     if (is_foreign) owner.bucket = bucket_;
     const Bytes key = blob_record_key(home, piece.blob);
@@ -176,7 +187,7 @@ class ObjectRepair {
     if (row) {
       TRY(record, BlobRecord::decode(row->value));
     }
-    const bool was_safe = add_owner(record, piece.blob, std::move(owner));
+    const bool was_safe = add_owner(record, piece.blob, owner);
     kv::Batch batch{
         .conditions = {version_is(holder.key, holder.value.version), is_unchanged(key, row)}};
     const std::size_t first_chunk = batch.conditions.size();
@@ -187,10 +198,14 @@ class ObjectRepair {
       at = (std::uint64_t{number} + 1) * piece.chunk_bytes;
     }
     batch.mutations.push_back({key, record.encode()});
-    TRY(const kv::BatchOutcome outcome, pass_.execute(std::move(batch)));
+    TRY(const kv::BatchOutcome outcome, pass_.execute(batch));
     if (!outcome.applied && outcome.failed_condition < first_chunk) return changed_during_repair();
     if (outcome.applied && !was_safe) TRY(pass_.report(kBytesKept, bucket_));
-    return outcome.applied;
+    if (outcome.applied || !stays) return outcome.applied;
+    TRY(pass_.report(kBytesLost, bucket_, owner.key));
+    batch.conditions.resize(first_chunk);
+    TRY(pass_.commit(std::move(batch)));
+    return true;
   }
 
   // Returns true if the collector would have found the owner as it was (janitor.cc).

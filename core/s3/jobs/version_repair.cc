@@ -46,6 +46,8 @@ class VersionRepair {
 
  private:
   Result<KeyRows> read() {
+    // This fails if the current version is lost, whose place no older one may take.
+    TRY(pass_.get_one(object_));
     KeyRows rows;
     for (const kv::KeyRange& range :
          {only(object_), version_records(bucket_, key_), places_of(bucket_, key_)}) {

@@ -238,6 +238,18 @@ Outcome<void> store_into(const Context& context, const Call& call, const BlobOwn
   return {};
 }
 
+// The collector condemns a blob before it removes a chunk. So a blob in use has lost that chunk.
+Error explain_missing_chunk(const Context& context, const std::string& bucket, BytesView blob,
+                            Deadline deadline) {
+  const auto found = context.store.get({blob_record_key(bucket, blob)}, deadline);
+  if (!found) return {ErrorCode::unavailable, found.error().message};
+  const auto record = BlobRecord::decode((*found)[0] ? (*found)[0]->value : Bytes());
+  if (!record || record->state != BlobRecord::State::used) {
+    return {ErrorCode::not_found, "a chunk of an object that is no more"};
+  }
+  return {ErrorCode::corrupt, "A part of this object is lost, and no replica has a good copy."};
+}
+
 }  // namespace
 
 Outcome<StoredBody> store_body(const Context& context, const Call& call, const BlobOwner& owner,
@@ -279,7 +291,7 @@ Result<Bytes> BlobSource::next(Deadline deadline) {
     const bool is_damaged = found.error().error.status == error::internal_error.status;
     return Error{is_damaged ? ErrorCode::corrupt : ErrorCode::unavailable, found.error().message};
   }
-  if (!(*found)[0]) return Error{ErrorCode::not_found, "a chunk of an object that is no more"};
+  if (!(*found)[0]) return explain_missing_chunk(context_, bucket, piece.blob, deadline);
   Bytes& chunk = (*found)[0]->value;
   const std::size_t skipped = in_blob % piece.chunk_bytes;
   CHECK(skipped < chunk.size());

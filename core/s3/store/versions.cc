@@ -209,6 +209,7 @@ Outcome<KeyVersions> KeyVersions::read(const Context& context, Deadline deadline
   if (!versions.keeps_versions()) return versions;
   const auto row_of = [&](std::size_t i) -> Outcome<std::optional<Row>> {
     if (!found[i]) return std::optional<Row>();
+    if (is_lost_row(*found[i])) return std::optional(Row{{}, found[i]->version});
     TRY(ObjectRecord record, decode_record<ObjectRecord>(found[i]->value));
     return std::optional(Row{std::move(record), found[i]->version});
   };

@@ -86,8 +86,7 @@ Result<void> make_visible(RepairPass& pass, const Queue& queue, const Bytes& pla
 
 Result<void> repair_messages_of(RepairPass& pass, const kv::ScannedRow& record) {
   TRY(const Queue queue, Queue::decode(record.value.value, record.value.version));
-  const kv::KeyRange all = ContentKeys::of(queue).all();
-  if (!pass.is_torn(all) && !pass.has_gaps(all)) return {};
+  if (!pass.may_disagree(ContentKeys::of(queue).all())) return {};
   Unmatched unmatched;
   const auto note = [&](const std::vector<kv::ScannedRow>& rows) -> Result<void> {
     for (const kv::ScannedRow& row : rows) {

@@ -25,7 +25,8 @@ constexpr Damage kQueueRenamed{"queue", "renamed", false,
                                "another queue has taken its name, so it has this one now"};
 constexpr Damage kQueueLost{"queue", "record_lost", true,
                             "the record of the queue with this id was lost. Its messages are "
-                            "kept, but cannot be received"};
+                            "kept, but cannot be received. `keelsonctl recover --discard ID` "
+                            "removes them"};
 constexpr Damage kQueueDeleted{"queue", "deleted_again", false,
                                "it was deleted or purged, and what had come back was removed"};
 
@@ -47,7 +48,8 @@ Result<void> repair_mark(RepairPass& pass, const std::string& name) {
   if (!rows[0] || rows[0]->version != record->version) return changed_during_repair();
   const RepairPass::Value& mark = rows[1];
   TRY(std::optional<Queue> copy, valid_copy(mark, rows[2]));
-  if (copy && copy->version == queue.version && !rows[3]) return {};
+  // What is left of a doubtful record gets a new version, so that no node keeps the old one.
+  if (copy && copy->version == queue.version && !rows[3] && !pass.has_gaps(only(key))) return {};
 
   if (copy && copy->version > queue.version) queue = *std::move(copy);
   queue.name = name;
@@ -166,7 +168,8 @@ Result<std::vector<StrayContent>> find_strays(RepairPass& pass) {
   for (const Bytes& prefix : found) {
     const ContentKeys keys{prefix};
     TRY(const RepairPass::Value mark, pass.get_one(keys.mark()));
-    strays.push_back({keys, deleted.contains(prefix), mark ? mark->version : 0});
+    const bool is_deleted = deleted.contains(prefix) || pass.is_discarded(id_of(keys));
+    strays.push_back({keys, is_deleted, mark ? mark->version : 0});
   }
   std::ranges::stable_sort(strays, std::greater(), &StrayContent::version);
   return strays;

@@ -27,10 +27,13 @@ inline Outcome<QueueStore::Values> read_message_rows(QueueStore& store,
   return rows;
 }
 
-// No key of a message is used twice, so any acceptance counts.
+// True if the message is gone, or if an operator has accepted its loss.
 inline Outcome<bool> may_pass_lost(QueueStore& store, const Queue& queue, BytesView place,
                                    Deadline deadline) {
-  Outcome<bool> may_pass = store.is_loss_accepted(message_key(queue, place), 0, deadline);
+  const Bytes key = message_key(queue, place);
+  KEELSON_TRY(const QueueStore::Values rows, store.get_around_lost({key}, deadline));
+  if (!rows[0]) return true;
+  Outcome<bool> may_pass = store.is_loss_accepted(key, rows[0]->version, deadline);
   if (may_pass && *may_pass && queue.is_fifo()) store.note_passed(queue, place);
   return may_pass;
 }

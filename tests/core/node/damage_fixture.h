@@ -21,14 +21,14 @@ class DamageBench {
   static constexpr const char* kDatabase = "state/state.db";
   static constexpr std::size_t kPage = 4096;
 
-  explicit DamageBench(std::size_t nodes, std::uint64_t seed = 1)
-      : choices(seed), cluster(context, config(nodes), /*restarts=*/true) {}
+  explicit DamageBench(std::size_t nodes, std::uint64_t seed = 1, std::size_t groups = 1)
+      : choices(seed), cluster(context, config(nodes, groups), /*restarts=*/true) {}
   ~DamageBench() { EXPECT_FALSE(report.failed()) << report.failure()->message; }
   DamageBench(const DamageBench&) = delete;
   DamageBench& operator=(const DamageBench&) = delete;
 
-  static NodeConfig config(std::size_t nodes) {
-    NodeConfig config = scenario_config(nodes, 1);
+  static NodeConfig config(std::size_t nodes, std::size_t groups = 1) {
+    NodeConfig config = scenario_config(nodes, groups);
     config.body_bytes_least = 1000;
     config.s3_inline_bytes_max = 500;
     config.wal_segment_bytes = 8 << 10;

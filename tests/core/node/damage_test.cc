@@ -6,8 +6,10 @@
 
 #include "admin/backup/backup_comparison.h"
 #include "admin/backup/restore.h"
+#include "core/kv/accepted_loss.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
+#include "core/state/state_damage.h"
 #include "tests/core/node/damaged_cluster.h"
 #include "tests/core/node/good_copies.h"
 
@@ -293,6 +295,46 @@ TEST_F(DamageTest, AScanPassesOnlyAnAcceptedLossAndAnIndexIsRebuilt) {
   cluster_.on(1, [](Env&, Node& node) { *node.recovery().repairs().request(Deadline::never()); });
   world_.run_for(5s);
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
+}
+
+TEST_F(DamageTest, WhatAnEarlierReleaseAcceptedStaysAcceptedAndALaterLossDoesNot) {
+  table("CreateTable", R"(,"BillingMode":"PAY_PER_REQUEST",
+      "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],
+      "KeySchema":[{"AttributeName":"id","KeyType":"HASH"}])");
+  for (const std::string id : {"ann", "bob", "cy", "dan"}) {
+    table("PutItem",
+          fmt::format(R"(,"Item":{{"id":{{"S":"{}"}},"text":{{"S":"{}"}}}})", id, id + padding_));
+  }
+  const auto scans_to_end = [&] {
+    const Bytes page = table("Scan", "");
+    return page.find("LostKeys") != Bytes::npos && page.find("LastEvaluatedKey") == Bytes::npos;
+  };
+  lose("ann" + padding_);
+  EXPECT_FALSE(scans_to_end());
+  Bytes key;
+  for (const std::size_t node : {1, 2, 3}) {
+    for (const auto& lost : cluster_.nodes().node(node)->state().damage().values())
+      key = lost.second.key;
+  }
+  cluster_.on(1, [&](Env&, Node& node) {
+    *node.coordinator().execute({.mutations = {{kv::acceptance_key(key), Bytes()}}},
+                                Deadline::never());
+  });
+  EXPECT_TRUE(scans_to_end());
+  for (const char* const id : {"dan", "bob"}) {
+    lose(id + padding_);
+    restart_all();  // The nodes have it in their caches.
+    EXPECT_FALSE(scans_to_end());
+    cluster_.accept_losses();
+    EXPECT_TRUE(scans_to_end());
+  }
+}
+
+TEST_F(DamageTest, OneLostValueMakesTheNodesNameAll) {
+  for (const char* const name : {"cat", "dog"}) cluster_.put(name, 1500);
+  for (const char* const name : {"cat", "dog"}) lose(cluster_.objects().at(name));
+  EXPECT_EQ(cluster_.ask({.target = "/data/dog"}).status, 500);
+  EXPECT_THAT(overview(), HasSubstr("object data/cat, object data/dog."));
 }
 
 TEST_F(DamageTest, StatesThatNoNodeCanOpenAreKeptForARecovery) {

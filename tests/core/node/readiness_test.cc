@@ -153,5 +153,14 @@ TEST_F(ReadinessTest, ALearnerThatWasRemovedUnnoticedFindsTheNextLeader) {
   EXPECT_TRUE(write_to_g1(5, 1));
 }
 
+TEST_F(ReadinessTest, AWipedNodeLearnsAgainWhichGroupsItHasLeft) {
+  machine(5).crash();
+  machine(5).disk().wipe();
+  machine(5).restart();
+  nodes_.run_for(5s);
+  EXPECT_TRUE(core(5, GroupId(1)).is_removed());
+  EXPECT_FALSE(core(5, GroupId(2)).is_removed());
+}
+
 }  // namespace
 }  // namespace keelson

@@ -103,6 +103,14 @@ TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
   EXPECT_TRUE(survey.silent_for({kG0}).empty());
 }
 
+TEST(SurveyTest, AMachineThatThisNodeDoesNotKnowMayHaveAGroupThatNoOtherNodeHas) {
+  std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
+  for (NodeReport& report : reports) report.replicas.push_back({.group = GroupId(1)});
+  EXPECT_EQ(advise(survey_of(reports)).ways.at(0).action, Way::Action::start_nodes);
+  reports.back().connected = {NodeId(1), NodeId(4)};
+  EXPECT_EQ(advise(survey_of(reports)).silent, std::set{NodeId(4)});
+}
+
 TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
   const Survey survey = survey_of({voter(1, 1, 9), voter(2, 2, 5), voter(3, 2, 4)});
   EXPECT_EQ(survey.best_replica(kG0)->node, NodeId(2));

@@ -145,6 +145,21 @@ def test_a_backup_that_lacks_a_value_fails_but_is_kept(children, programs, tmp_p
     assert "object data/0" in trial.cluster.ctl("verify", str(tmp_path / "backup"), expect=1).stdout
 
 
+def test_the_advice_promises_nothing_about_an_empty_state(children, programs):
+    trial = Trial(children, programs, "advice", nodes=1)
+    [node] = trial.cluster.nodes
+    trial.write([1])
+    trial.compact()
+    assert "an id that the last repair lists" in trial.cluster.ctl("recover", "--discard", "12", expect=1).stderr
+    trial.cluster.kill(node)
+    for name in ("state.db", "state.db-wal"):
+        os.truncate(pathlib.Path(trial.cluster.data_directory(node), "state", name), 0)
+    trial.start(node)
+    wait_until("a group is lost", lambda: b'"lost":[{' in node.request("admin", "GET", "/admin/api/v1/recovery").body, 30)
+    advice = trial.cluster.ctl("recover").stdout
+    assert re.search("ALL ITS DATA (IS|MAY BE) LOST", advice) and "your last backup" in advice
+
+
 def test_another_sqlite_refuses_the_state(children, programs):
     trial = Trial(children, programs, "look", nodes=1)
     trial.write([1])

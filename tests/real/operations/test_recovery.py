@@ -174,7 +174,7 @@ def test_the_repair_after_a_recovery_from_a_stale_replica(five):
     assert len(scan()) == 32 and scan(IndexName="states") == scan()
     assert healthy and all(s3.get_object(Bucket=bucket, Key="copy")["Body"].read() == body for bucket in healthy)
     assert "index_corrected" in [finding["what"] for finding in losses(five)["repair"]["findings"]]
-    assert "All groups agreed" in five.ctl("recover", "--repair").stdout
+    assert "no rows that disagree" in five.ctl("recover", "--repair").stdout
 
 
 def test_buckets_that_are_only_in_the_log_are_named(children, programs):

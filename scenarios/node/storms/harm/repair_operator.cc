@@ -113,6 +113,10 @@ void RepairOperator::recover_at(Node& node, Deadline deadline) {
   }
 }
 
+bool RepairOperator::has_warned_of_old_values() const {
+  return std::ranges::count(listed_, kv::KeyRange()) > 0;
+}
+
 bool RepairOperator::has_listed(const kv::KeyRange& keys) const {
   return std::ranges::any_of(listed_,
                              [&](const kv::KeyRange& lost) { return lost.intersects(keys); });

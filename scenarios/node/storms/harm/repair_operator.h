@@ -31,6 +31,8 @@ class RepairOperator {
 
   // True if a recovery has called some of these keys lost.
   bool has_listed(const kv::KeyRange& keys) const;
+  // True if a recovery could not even name the keys that it has lost.
+  bool has_warned_of_old_values() const;
 
  private:
   std::optional<Trouble> find_trouble(GroupId group, NodeId id, const raft::Member& member) const;

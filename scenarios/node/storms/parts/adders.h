@@ -46,6 +46,9 @@ void add_damage(StormDraft& draft);
 // ruin.cc
 void add_ruin(StormDraft& draft);
 
+// lost_logs.cc
+void add_lost_logs(StormDraft& draft);
+
 // wrong_clocks.cc
 void add_wrong_clocks(StormDraft& draft);
 

@@ -11,6 +11,7 @@
 #include "admin/backup/backup_format.h"
 #include "core/recovery/recovery.h"
 #include "core/storage/wal_format.h"
+#include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/copy_census.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
@@ -79,6 +80,7 @@ class Damage : public DrawnEpisode {
     }
     await_repairs();
     is_repaired_ = true;
+    if (storm_.options().changes_members()) await_no_lag();
     if (harms_states(draft_)) watch_moves({});
   }
 
@@ -257,7 +259,22 @@ class Damage : public DrawnEpisode {
     }
   }
 
-  // No shard leaves a group with gaps, and the vault has them accepted only late in its audit. So
+  // A repair must also end in the eyes of an operator, whichever groups its node has left.
+  void await_no_lag() {
+    std::string lag;
+    for (int round = 0; round < 20; ++round, sleep(milliseconds(500))) {
+      const JsonText overview(
+          ask_admin(1 + storm_.core().front(), {.target = "/admin/api/v1/overview"}).body);
+      lag.clear();
+      for (const std::string& reason : overview.elements("/reasons")) {
+        if (overview.text(reason + "/code") == "lagging") lag = overview.text(reason + "/text");
+      }
+      if (lag.empty()) return;
+    }
+    fail("damage", "a repaired node lags", "the overview keeps saying: " + lag);
+  }
+
+  // No shard with gaps leaves its group, and the vault has them accepted only late in its audit. So
   // the operator accepts them as soon as a move has stood still beside them for a second.
   void watch_moves(std::optional<std::uint64_t> before) {
     if (is_at_rest_) return;

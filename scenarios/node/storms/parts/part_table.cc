@@ -557,7 +557,8 @@ std::vector<StormPart> workload_rows() {
     {"small_chunks", add_small_chunks, 50, 0, kLargeChunks},
     // The rows of a lost value stay on purpose.
     {"stored_rows", add_stored_rows, 200, kReadableValues | kNewVersions | kTrueDate},
-    // It leaves no cluster, so it comes last.
+    // Each leaves no cluster, so it comes last.
+    {"lost_logs", add_lost_logs, 30, kOpenServices | kNewestVersion, kKeptWrites},
     {"ruin", add_ruin, 40, kOpenServices | kNewestVersion, kKeptWrites},
   };
 }

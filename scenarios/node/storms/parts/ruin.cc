@@ -118,6 +118,7 @@ class Ruin : public DrawnEpisode {
 }  // namespace
 
 void add_ruin(StormDraft& draft) {
+  if (draft.has("lost_logs")) return;  // That part leaves no cluster to ruin.
   draft.add_episode<Ruin>();
 }
 

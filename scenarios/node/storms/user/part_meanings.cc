@@ -87,6 +87,7 @@ constexpr std::pair<std::string_view, std::string_view> kMeaningsOfParts[] = {
     {"redrive_jobs", "Clients start background jobs that redrive messages"},
     {"small_chunks", "Objects lie in chunks of 64 bytes"},
     {"stored_rows", "At the end, the disks must show that every background job has finished"},
+    {"lost_logs", "At the end, all machines lose the logs that have the latest overwrites"},
     {"ruin", "At the end, the power fails in a checkpoint, and last copies are damaged"},
 };
 
