@@ -8,6 +8,8 @@
 #include <optional>
 
 #include "scenarios/run/deployment/extension.h"
+#include "scenarios/stage/promise_table.h"
+#include "scenarios/verdict/recorder.h"
 #include "sim/stream_table.h"
 
 namespace keelson::programs {
@@ -45,13 +47,23 @@ std::vector<std::size_t> likeliest_leaders(const Roles& roles) {
   return nodes;
 }
 
+// Only the trial may excuse the crash. One that the user allows leaves the times worth measuring.
+bool has_crashed(const System& system, sim::TrueTime since) {
+  return std::ranges::any_of(system.recorder->found(), [&](scenarios::Finding each) {
+    if (each.oracle != scenarios::promise::kProgram || each.at < since) return false;
+    each.signs.erase(scenarios::Sign::trial);
+    return decide(each, system.recorder->policy()).rule == scenarios::Rule::none;
+  });
+}
+
 std::optional<Duration> time_recovery(const RunningSystem& running, std::size_t node) {
   const auto listens = [](const Supervisor::Status& status) {
     return status.noted_ports.empty() || !status.ports.empty();
   };
   return time_until(running.context, [&](sim::TrueTime since) {
-    return running.watch.has_served(since) &&
-           std::ranges::all_of(running.nodes[node]->statuses(), listens);
+    return has_crashed(running.system, since) ||
+           (running.watch.has_served(since) &&
+            std::ranges::all_of(running.nodes[node]->statuses(), listens));
   });
 }
 
@@ -94,9 +106,11 @@ void time_outages(const RunningSystem& running, Calibration& calibration) {
     if (outage && *outage > 2 * usual + 100ms) {
       calibration.failover = std::max(calibration.failover, *outage);
     }
+    const sim::TrueTime restarted_at = context.world.now();
     end();
     const std::optional<Duration> recovery = time_recovery(running, node);
-    if (!recovery) return;
+    calibration.has_crashed = has_crashed(running.system, restarted_at);
+    if (!recovery || calibration.has_crashed) return;
     calibration.recovery = std::max(calibration.recovery, *recovery - usual);
     // A shorter outage may have been a client that tried the lost machine first.
     if (calibration.failover > kPatience + 2 * usual || running.roles.has_had_claim()) return;

@@ -88,7 +88,7 @@ class SystemRun : public Deployment {
     time_outages(running(*storm_), calibration);
     // A server that never returns would otherwise look like a system without a failover.
     supervision_.phase = Phase::healed;
-    if (!context_.report.failed())
+    if (!context_.report.failed() && !calibration.has_crashed)
       check_alive_after_storm(*this, nodes_, [](const Supervisor&) { return false; });
     note_states_of_machines();
   }

@@ -24,6 +24,7 @@ void Findings::add(const Findings& other) {
   }
   endless_seeds.insert(other.endless_seeds.begin(), other.endless_seeds.end());
   changed_tests = std::max(changed_tests, other.changed_tests);
+  overtakes += other.overtakes;
 }
 
 }  // namespace keelson::scenarios

@@ -63,6 +63,8 @@ struct Findings {
   std::map<std::string, Turns> turns = {};
   std::uint64_t changed_tests = 0;  // So many tests reach changed lines.
   std::set<std::uint64_t> endless_seeds = {};  // Each has used up most of the time, and not ended.
+  // A thread has passed so many places of the user's code while another one was delayed.
+  std::uint64_t overtakes = 0;
 
   // The result does not depend on the order.
   void add(const Findings& other);

@@ -38,8 +38,12 @@ class Search {
   using Run = std::function<RunResult(sim::Choices& choices)>;
   virtual void set_up(SearchSetup setup) = 0;
   // Makes the baseline runs that the seed needs, unless that is done. The following runs have the
-  // tests of that seed (suite_part.h).
-  virtual void look_first(std::uint64_t seed, const Run& run) = 0;
+  // tests of that seed (suite_part.h), or more tests if those do not work alone. With `is_hasty`,
+  // it does not try that out, and the caller must ask gives_way() after the seed's run.
+  virtual void look_first(std::uint64_t seed, bool is_hasty, const Run& run) = 0;
+  // True if the last run says nothing, because its tests also fail alone without any fault, or
+  // none ran. The seed must then run again, after a look that is not hasty.
+  virtual bool gives_way(const Run& run) = 0;
   // Returns the parts that should share the seeds. Without `changes`, it uses no filters.
   // Call it before look_first(), so that the baseline can see which tests reach the changes.
   virtual std::vector<SuitePart> plan(const std::function<ChangedLines()>& changes,

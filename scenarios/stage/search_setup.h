@@ -29,6 +29,9 @@ struct SearchSetup {
   std::shared_ptr<BaselineStore> store = {};  // It may be null.
   // Returns the sorted, relative paths of the source files in a folder. It may be empty.
   std::function<std::vector<std::string>(const std::string& folder)> list_sources = {};
+  // It is told which test is under way in a baseline, as "FORMAT:NAME", or else an empty text.
+  std::function<void(const std::string& test)> on_test = {};
+  std::vector<std::string> skipped = {};  // These are names that `on_test` has got.
 };
 
 }  // namespace keelson::scenarios

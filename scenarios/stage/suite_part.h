@@ -52,6 +52,7 @@ struct SuitePart {
   std::uint64_t cost = 1;        // It counts system calls, so every computer makes the same plan.
   std::vector<std::string> tests = {};
   std::uint64_t changed_tests = 0;  // So many of them reach changed lines.
+  bool has_rivals = false;  // It is a subset whose tests have threads, processes or requests.
 };
 
 // The paths are relative to the command's folder.

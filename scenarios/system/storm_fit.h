@@ -23,6 +23,7 @@ struct Calibration {
   Duration recovery = {};
   // The clients stop for as long as one of these machines is down.
   std::vector<std::string> vital_machines = {};
+  bool has_crashed = false;  // A server did so after a restart, so the times are incomplete.
   // These two are about servers that speak plain HTTP.
   bool followers_refuse = false;
   bool keeps_only_numbers = false;

@@ -50,7 +50,8 @@ BOOST_DESCRIBE_STRUCT(Policy, (), (list, rates, accepted))
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
 BOOST_DESCRIBE_STRUCT(Turns, (), (seeds, cut_short))
 BOOST_DESCRIBE_STRUCT(Findings, (),
-                      (coverage, fingerprint_of_command, turns, changed_tests, endless_seeds))
+                      (coverage, fingerprint_of_command, turns, changed_tests, endless_seeds,
+                       overtakes))
 
 namespace json = boost::json;
 

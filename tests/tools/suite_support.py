@@ -37,8 +37,11 @@ int main(void) {
   int count = 0, failed = 0;
   setlinebuf(stdout);
   for (int i = 0; i < 10; ++i) {
-    if (getenv("GTEST_FILTER") && !strstr(getenv("GTEST_FILTER"), names[i])) continue;
+    const char *filter = getenv("GTEST_FILTER"), *minus = filter ? strchr(filter, '-') : NULL;
+    if (minus && strstr(minus, names[i])) continue;
+    if (filter && *filter != '-' && *filter != '*' && !strstr(filter, names[i])) continue;
     printf("[ RUN      ] %s\n", names[i]);
+    while (!strcmp(names[i], "ENDLESS")) getppid();
     const char* why = run(names[i]);
     printf("%s\n[%s] %s (0 ms)\n", why ? why : "", why ? "  FAILED  " : "       OK ", names[i]);
     ++count, failed |= why != NULL;
@@ -49,8 +52,9 @@ int main(void) {
 """
 
 
-def build_suite(folder, is_racy=False, is_hasty=False, words="a wrong sum"):
+def build_suite(folder, is_racy=False, is_hasty=False, words="a wrong sum", endless=""):
     source = SUITE.replace("ADD", "sum = sum + 1" if is_racy else "++sum").replace("WORDS", words)
+    source = source.replace("ENDLESS", endless)
     folder.mkdir(exist_ok=True)
     (folder / "suite.c").write_text(source.replace("PATIENCE", "15000" if is_hasty else "9000000"))
     commands.run("cc", "-g", "-O1", "-pthread", "suite.c", "-o", "suite", cwd=folder)

@@ -1,12 +1,13 @@
 """The seeds of a gate run one test or a few, and compile nothing."""
 
+import json
 import shutil
 
 import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
 from tests.support import commands
-from tests.tools.gate_support import report_of
+from tests.tools.gate_support import GATE, report_of
 from tests.tools.suite_support import build_suite, gate_over
 
 pytestmark = NEEDS_X86
@@ -36,13 +37,22 @@ def turns_in(summary):
     return {test: each["seeds"] for test, each in summary["command"]["turns"].items()}
 
 
+def runs_without_faults(cache):
+    return sum(b'"stamps":' in each.read_bytes() for each in cache.glob("*/*"))
+
+
 def seed_of_race(summary):
     return str(summary["command"]["failures"]["command/test S.adds"]["seed"])
 
 
-def test_tests_with_threads_get_seeds_unless_they_need_the_others(sim):
+def test_tests_with_threads_get_seeds_unless_they_need_the_others(sim, tmp_path_factory, monkeypatch):
+    cache = tmp_path_factory.mktemp("cache")
+    monkeypatch.setenv("KEELSON_CACHE", str(cache))
     build_suite(sim.folder)
-    turns = turns_in(gate_over(sim, "--", "./suite", seeds=30))
+    flags = ("--seeds", "30", "--twice", "100", "--jobs", "2")
+    turns = turns_in(report_of(sim, *GATE, *flags, "--", "./suite")["scenarios"][0])
+    # The whole command has had one. So has S.follows, which has failed.
+    assert runs_without_faults(cache) == 2
     assert turns.pop("S.follows") == 0
     assert set(turns) == {"", "S.adds", "S.idles"} and min(turns.values()) > 3
 
@@ -50,6 +60,16 @@ def test_tests_with_threads_get_seeds_unless_they_need_the_others(sim):
 def test_a_filter_without_effect_is_not_used(sim):
     build_suite(sim.folder)
     assert turns_in(gate_over(sim, "--", "env", "-u", "GTEST_FILTER", "./suite", seeds=9)) == {"": 9}
+
+
+def test_a_test_that_holds_the_baseline_up_is_named_and_the_others_get_their_seeds(sim):
+    build_suite(sim.folder, is_racy=True, endless="S.idles")
+    done = sim(*GATE, "--json", "--time", "16s", "--seeds", "40", "--explain", "0", "--", "./suite", expect=1)
+    assert "the test 'S.idles' holds the baseline up" in done.stderr
+    report = json.loads(done.stdout)
+    assert any("'S.idles' held the baseline up" in each for each in report["vacuities"])
+    [stored] = (sim.folder / "out").glob("keelson-seed-*.repro")
+    assert "S.adds" in sim("replay", stored, expect=1).stdout
 
 
 @pytest.mark.parametrize("source", ["before", "an edit", "the last commit"])
@@ -88,8 +108,7 @@ def test_the_runners_of_python_are_divided(sim, runner, tmp_path_factory, monkey
     (sim.folder / "test_shop.py").write_text(PYTHON)
     turns = turns_in(gate_over(sim, "--", "/usr/bin/python3", "-m", *runner, seeds=3, expect=None))
     assert [("test_busy" in test, seeds > 0) for test, seeds in turns.items() if test] == [(True, True)]
-    # Each run without faults leaves one entry: that of the whole command, and that of the part.
-    assert sum(b'"stamps":' in each.read_bytes() for each in cache.glob("*/*")) == 2
+    assert runs_without_faults(cache) == 1
 
 
 # It stands for Jest, whose filter of names would still load each file.

@@ -273,22 +273,21 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
   std::vector<scenarios::Finding> of_skipped;
   if (date != nullptr) of_skipped = skip_accepted_tests(fresh, state, run_baseline);
   const RunRecord& record = state.record;
-  CommandBaseline baseline{
-      .summary = summarize(record, state.chances, state.test),
-      .epoch_ms = state.epoch_ms,
-      .may_skip_to_new_year = state.orders.may_skip_to_new_year,
-      .chances = state.chances.lists(),
-      .places = state.orders.threads.known,
-      .uses_places = state.orders.threads.uses_places,
-      .timed_sites = state.orders.timed_sites,
-      .ports = state.ports,
-      .all_failures = record.all_failures,
-      .has_run_tests = record.has_ended && (record.tests.count > 0 || !record.tests.is_count_known),
-      .calls = record.system_calls,
-      .format = format_to_list(record.tests.formats),
-      .survey = record.survey,
-      .skipped = state.test.skipped,
-      .length_ns = record.length.count()};
+  CommandBaseline baseline{.summary = summarize(record, state.chances, state.test),
+                           .epoch_ms = state.epoch_ms,
+                           .may_skip_to_new_year = state.orders.may_skip_to_new_year,
+                           .chances = state.chances.lists(),
+                           .places = state.orders.threads.known,
+                           .uses_places = state.orders.threads.uses_places,
+                           .timed_sites = state.orders.timed_sites,
+                           .ports = state.ports,
+                           .all_failures = record.all_failures,
+                           .has_run_tests = record.has_run_tests(),
+                           .calls = record.system_calls,
+                           .format = format_to_list(record.tests.formats),
+                           .survey = record.survey,
+                           .skipped = state.test.skipped,
+                           .length_ns = record.length.count()};
   add_warnings_about_code(state.orders, baseline.summary);
   // A test program of Go prints only "PASS".
   if (baseline.format.empty() && state.test.program.path.ends_with(".test")) baseline.format = "Go";

@@ -46,6 +46,7 @@ class CommandWatch final : public LastCrash {
     last_lines.add(bytes);
     has_progressed |= writes_so_far.insert(hash64(bytes)).second;
     if (survey != nullptr) survey->on_output(descriptor, bytes);
+    if (after_output) after_output();
     if (descriptor != 1 || !keeps_output) return;
     ++writes;
     printed += bytes;
@@ -58,7 +59,7 @@ class CommandWatch final : public LastCrash {
     const CommandProcesses::Known& process = processes.meet(caller.process);
     ++calls;
     if (on_call) on_call();
-    if (survey != nullptr) survey->on_call(caller, requests->draws.size());
+    if (survey != nullptr) survey->on_call(caller, requests->draws.size(), starts->size());
     if (races != nullptr) races->after_call(caller, process);
   }
   void on_process_crash(const packaged::ProcessCrash& crash) override {
@@ -86,7 +87,9 @@ class CommandWatch final : public LastCrash {
   RaceSearch* races = nullptr;
   TestSurvey* survey = nullptr;
   const scenarios::RequestRecord* requests = nullptr;
+  const std::vector<FreshStart>* starts = nullptr;
   std::function<void()> on_call;
+  std::function<void()> after_output;
   std::function<bool()> is_waiting;
   bool keeps_output = false;
 
@@ -251,6 +254,11 @@ class CommandRun final : public Extension {
     if (races_) watch_->races = &*races_;
     if (survey_) watch_->survey = &*survey_;
     watch_->requests = &record_.requests;
+    watch_->starts = &orders_.threads.known.starts;
+    if (orders_.on_test && deployment_.system().search->chances().is_baseline()) {
+      watch_->after_output = std::bind_front(&CommandRun::name_running_test, this);
+      if (survey_) survey_->on_output_of_program = watch_->after_output;
+    }
     if (orders_.is_void) {
       watch_->on_call = [this] {
         if (orders_.is_void(watch_->processes)) context_.fail("baseline", "it must be repeated");
@@ -261,6 +269,18 @@ class CommandRun final : public Extension {
     command.program.preemptions_per_million = preemption_rate_;
     started_at_ = context_.world.now();
     running_ = deployment_.start(test_.machine, std::move(command));
+  }
+
+  // Of several tests that are under way, it stays with one until that ends.
+  void name_running_test() {
+    std::vector<TestResults::Test> tests = watch_->output.running();
+    if (survey_) std::ranges::move(survey_->running_tests(), std::back_inserter(tests));
+    const auto name_of = [](const TestResults::Test& test) {
+      return fmt::format("{}:{}", test.format, test.short_name);
+    };
+    if (std::ranges::count(tests, running_test_, name_of) > 0) return;
+    running_test_ = tests.empty() ? "" : name_of(tests.front());
+    orders_.on_test(running_test_);
   }
 
   // The check must know what the command had promised when the power failed.
@@ -374,6 +394,7 @@ class CommandRun final : public Extension {
   std::optional<Hang> hang_;                 // It is set if the last command or check has hung.
   sim::TrueTime started_at_;
   std::string panic_stacks_;
+  std::string running_test_;
   std::function<std::uint32_t()> preemption_rate_;
   std::vector<std::shared_ptr<CommandWatch>> tries_;  // The kernel may still know each.
   std::shared_ptr<CommandWatch> watch_;  // Null until the command starts.

@@ -35,6 +35,7 @@ struct RunOrders {
   // The baseline has taken so much. Both are 0 until it has ended.
   std::uint64_t usual_calls = 0;
   Duration usual_length = {};
+  std::function<void(const std::string& test)> on_test = {};  // See SearchSetup.
 };
 
 // What a run tells the search.
@@ -59,6 +60,8 @@ struct RunRecord {
   std::uint64_t calls_of_baseline = 0;
   AllFailures all_failures = {};  // They are those of the command, and not of its check.
   Survey survey = {};
+
+  bool has_run_tests() const { return has_ended && (tests.count > 0 || !tests.is_count_known); }
 };
 
 // REQUIRES: the finding names a test.

@@ -75,6 +75,7 @@ void RaceSearch::make_places_slow(scenarios::RunContext& context, const PlaceSco
     record_.place_delays.push_back(delay);
     if (place) record_.struck.insert(*place);
   };
+  places_->on_overtake = [this] { ++record_.overtakes; };
   starts_.emplace(context.choices, scope, orders.known);
   if (starts_->is_late()) places_->wait_for_start(starts_->offset_of_late_start());
   starts_->on_start = [this](int thread, std::optional<std::uint64_t> position) {

@@ -37,6 +37,7 @@ struct RaceRecord {
   bool has_places = false;
   std::uint64_t calls = 0;
   std::uint64_t calls_during_delays = 0;
+  std::uint64_t overtakes = 0;              // See SlowPlaces::on_overtake.
   std::vector<Passage> passages = {};       // See RaceTrial::window.
   std::vector<scenarios::Race> races = {};  // See SlowPlaces::explain_failure().
   std::vector<std::string> wake_ups = {};   // A failed run has SpuriousWakeUps::places().

@@ -34,22 +34,10 @@ std::map<std::string, scenarios::Coverage> struck_chances(const CommandState& wh
                                                           const CommandState& last) {
   std::map<std::string, scenarios::Coverage> all = coverage_of(whole);
   if (&whole == &last) return all;
-  // A part has its own numbers, and only places have a name by which to translate them.
+  // A part has the places of the whole command, but meets its other chances in another order.
   if (!all.contains("place")) return {};
-  scenarios::Coverage places = all.at("place");
-  places.struck.clear();
-  const auto translate = [&](const auto& of_part, const auto& of_whole) {
-    for (const auto& [name, place] : of_part) {
-      if (last.record.threads.struck.contains(place.number) && of_whole.contains(name))
-        places.struck.insert(of_whole.at(name).number);
-    }
-  };
-  const KnownPlaces& known = whole.orders.threads.known;
-  translate(last.orders.threads.known.of_agents, known.of_agents);
-  for (const auto& [shape, in_file] : last.orders.threads.known.in_files) {
-    if (known.in_files.contains(shape)) translate(in_file, known.in_files.at(shape));
-  }
-  return {{"place", places}};
+  all.at("place").struck = last.record.threads.struck;
+  return {{"place", all.at("place")}};
 }
 
 }  // namespace keelson::programs

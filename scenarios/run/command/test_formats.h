@@ -62,8 +62,8 @@ struct TestFormat {
 const std::vector<TestFormat>& test_formats();
 
 // pytest -v, cargo and unittest -v leave such a line open while the test runs.
-inline constexpr std::string_view kLinesOfRunningTests[] = {"{%.py::%}", "test {%} ...",
-                                                            "{% (%)} ..."};
+inline constexpr std::string_view kLinesOfRunningTests[][2] = {
+    {"pytest", "{%.py::%}"}, {"cargo", "test {%} ..."}, {"unittest", "{% (%)} ..."}};
 
 // Returns the part between the braces, which may be empty, if the line matches.
 std::optional<std::string_view> match_line(std::string_view pattern, std::string_view line);

@@ -125,6 +125,16 @@ bool is_count(LineMeaning meaning) {
          meaning == counts_left_out;
 }
 
+std::optional<TestResults::Test> test_of_open_line(const std::string& line) {
+  for (const auto& [format, pattern] : kLinesOfRunningTests) {
+    if (const auto name = match_line(pattern, without_margins(line))) {
+      const std::string printable = scenarios::printable_text(*name);
+      return TestResults::Test{printable, "", printable, format};
+    }
+  }
+  return std::nullopt;
+}
+
 // A test may be printed and also be in a file, or be read by two formats.
 void add_new_tests(const std::vector<TestResults::Test>& more,
                    std::vector<TestResults::Test>& all) {
@@ -188,6 +198,9 @@ class TestOutput::Reader {
       found.unfinished.push_back({joined(file_, name), output.text(), name, format_->name});
     }
     return found;
+  }
+  void add_running(std::vector<TestResults::Test>& all) const {
+    for (const auto& [name, output] : running_) all.push_back({name, "", name, format_->name});
   }
   bool has_uncounted_tests() const { return has_uncounted_tests_ && !has_only_skipped(); }
 
@@ -393,13 +406,19 @@ void TestOutput::add_file(std::string_view content) {
     read_junit_case(test.node(), of_junit_);
 }
 
+std::vector<TestResults::Test> TestOutput::running() const {
+  std::vector<TestResults::Test> all;
+  for (const Reader& reader : readers_) reader.add_running(all);
+  for (const std::string& line : partial_lines_) {
+    if (const auto test = test_of_open_line(line)) all.push_back(*test);
+  }
+  return all;
+}
+
 TestResults TestOutput::finish() {
   TestResults all;
   for (std::string& line : partial_lines_) {
-    for (const std::string_view pattern : kLinesOfRunningTests) {
-      const auto name = match_line(pattern, without_margins(line));
-      if (name) all.unfinished.push_back({scenarios::printable_text(*name)});
-    }
+    if (const auto test = test_of_open_line(line)) all.unfinished.push_back({test->name});
     end_line(line);
   }
   add_file(printed_xml_);

@@ -48,6 +48,8 @@ class TestOutput {
   void set_waiting(bool is_waiting) { is_waiting_ = is_waiting; }
   // Takes a file that the command has written. It is ignored unless it is JUnit XML.
   void add_file(std::string_view content);
+  // Returns the tests that have begun and not ended. They have only a short name and a format.
+  std::vector<TestResults::Test> running() const;
   TestResults finish();
 
  private:

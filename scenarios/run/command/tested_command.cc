@@ -12,6 +12,7 @@
 #include "scenarios/run/command/struck_chances.h"
 #include "scenarios/run/command/suite/division.h"
 #include "scenarios/run/command/suite/suite.h"
+#include "scenarios/run/command/test_filter.h"
 #include "scenarios/stage/search.h"
 
 namespace keelson::programs {
@@ -67,9 +68,19 @@ class CommandSearch final : public scenarios::Search {
     state().orders.earlier = {
         .recorder = recorder_,
         .reader = std::make_shared<CauseReader>(folder(), setup.list_sources)};
+    state().orders.on_test = std::move(setup.on_test);
+    std::vector<SkippedTest>& skipped = state().test.skipped;
+    for (const std::string& each : setup.skipped) {
+      const std::string name = each.substr(each.find(':') + 1);
+      skipped.push_back({name, name, each.substr(0, each.find(':'))});
+    }
+    skip_by_variables(state().test.program, skipped);
   }
 
-  void look_first(std::uint64_t seed, const Run& run) override { suite_.turn_to_seed(seed, run); }
+  void look_first(std::uint64_t seed, bool is_hasty, const Run& run) override {
+    suite_.turn_to_seed(seed, is_hasty, run);
+  }
+  bool gives_way(const Run& run) override { return suite_.gives_way(run); }
   std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
                                          const Run& run) override {
     return suite_.plan(changes, run);
@@ -84,7 +95,9 @@ class CommandSearch final : public scenarios::Search {
     orders.threads.seed = seed;
     orders.threads.trial = {};
     orders.threads.is_filtered = suite_.present().is_filtered;
-    chances().share_for(replayed == nullptr ? std::optional(seed) : std::nullopt);
+    // The baseline has counted the chances of all tests, so its numbers mean nothing in a subset.
+    const bool is_blind = replayed != nullptr || orders.threads.is_filtered;
+    chances().share_for(is_blind ? std::nullopt : std::optional(seed));
     orders.preempts_by_rate =
         replayed != nullptr && has_preemptions_by_rate(*replayed, state().test.machine);
     orders.syncs = {};
@@ -96,7 +109,12 @@ class CommandSearch final : public scenarios::Search {
     scenarios::Findings all = record.findings;
     all.baseline = suite_.whole().baseline.summary;
     all.coverage = struck_chances(suite_.whole().state, state());
-    const Suite::Part& part = suite_.present();
+    all.overtakes = record.threads.overtakes;
+    // A script may ignore the filter.
+    const bool is_unfiltered = suite_.present().is_filtered &&
+                               suite_.present().program == nullptr && all.baseline.tests > 0 &&
+                               record.tests.count >= all.baseline.tests;
+    const Suite::Part& part = is_unfiltered ? suite_.whole() : suite_.present();
     const bool is_alone = part.is_filtered && part.tests.size() == 1;
     // If the baseline has passed, and as many tests have run now, a failed one has stopped nothing.
     const bool has_run_all = !suite_.whole().baseline.all_failures.may_hide_others &&
@@ -134,7 +152,7 @@ class CommandSearch final : public scenarios::Search {
     if (turn_to_failed_test(failed.record, fingerprint, run))
       alone = simple_failure(fingerprint, experiment, failed.record.system_calls, is_over);
     if (alone) found = diagnose_failure(*alone, fingerprint, experiment, is_over);
-    suite_.turn_to_seed(seed, run);
+    suite_.turn_to_seed(seed, false, run);
     // A timeout of the test alone does not excuse a race in the suite.
     const auto symptom_of = [&](const ExperimentResult& each) {
       return each.record.failures.at(fingerprint).symptom;

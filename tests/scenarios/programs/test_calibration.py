@@ -1,5 +1,6 @@
 """The storm and its clients fit what a few first runs have shown, and vary by seed."""
 
+import json
 import re
 
 import pytest
@@ -28,6 +29,13 @@ def test_the_times_of_a_file_win_and_the_verdict_says_what_they_miss(sim, keys):
 
 def test_a_machine_that_none_replaces_is_named(sim):
     assert re.search("no server takes over within 90 s when n. is down", sim.run(pair(1000)).stdout)
+
+
+def test_calibration_ends_at_the_first_crash_after_its_power_loss(sim):
+    start = 'kill "ABRT", $$ if -e "/srv/id"; open(I, ">id"); system("sync")'
+    text = store(at_start=start) + PLAIN_CLIENT + '[storm]\nfaults = ["crash"]\n'
+    findings = json.loads(sim.run(text, "--json", "--explain", "0").stdout)["ledger"]["findings"].values()
+    assert [each["oracle"] for each in findings if each["origin"] == "calibration"] == ["program"]
 
 
 def test_a_slow_start_has_its_time_after_the_storm_unless_the_file_limits_that(sim):

@@ -15,6 +15,7 @@ struct Crash {
   std::string kind;     // The same for crashes of one sort, whatever memory looks like.
   std::string message;  // One sentence, with the place.
   std::vector<std::string> causes = {};  // They tell the crashes of one kind apart.
+  std::string slow_test = {};            // It is set if that test has taken RunTimes::test_ms.
 };
 
 // Describes a failed CHECK, from within its handler. If the library was misused, the message names

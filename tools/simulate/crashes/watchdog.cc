@@ -47,6 +47,8 @@ struct State {
   std::array<char, 32> name_of_run = {};
   std::int64_t wall_ms = 0, progress_every_ms = 0;  // 0: no progress is shown.
   bool is_terminal = false;
+  std::array<char, 400> test = {};
+  std::int64_t test_ms = 0, test_began_ms = 0;
 };
 constinit State state;
 
@@ -55,6 +57,13 @@ std::int64_t worked_us(int who = RUSAGE_SELF) {
   CHECK(getrusage(who, &used) == 0);
   return (used.ru_utime.tv_sec + used.ru_stime.tv_sec) * 1'000'000 + used.ru_utime.tv_usec +
          used.ru_stime.tv_usec;
+}
+
+std::int64_t real_ms() {
+  const sim::TripwireLifted lifted;
+  timespec time = {};
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return time.tv_sec * 1000 + time.tv_nsec / 1'000'000;
 }
 
 std::int64_t worked_by_process_us(pid_t process) {
@@ -145,12 +154,24 @@ void show_progress(sim::World& world) {
   if (state.progress_every_ms == 0 || state.wall_ms % state.progress_every_ms >= state.tick_ms) {
     return;
   }
-  char line[120];
-  const auto written =
-      fmt::format_to_n(line, sizeof line, "{}{} is at {} virtual seconds after {} s\n",
-                       state.is_terminal ? "\r\033[K" : "", state.name_of_run.data(),
-                       world.now().ns / 1'000'000'000, state.wall_ms / 1000);
+  const std::string_view test = state.test.data();
+  char line[600];
+  const auto written = fmt::format_to_n(
+      line, sizeof line, "{}{} is at {} virtual seconds after {} s{}{}\n",
+      state.is_terminal ? "\r\033[K" : "", state.name_of_run.data(), world.now().ns / 1'000'000'000,
+      state.wall_ms / 1000, test.empty() ? "" : ", in the test ", test.substr(test.find(':') + 1));
   [[maybe_unused]] const auto ignored = write(STDERR_FILENO, line, written.size);
+}
+
+void end_slow_test() {
+  if (state.test_ms == 0 || state.test[0] == 0 || real_ms() - state.test_began_ms < state.test_ms)
+    return;
+  const sim::TripwireLifted lifted;
+  set_timers(0);
+  end_run_by({.oracle = "stuck",
+              .kind = "a slow test",
+              .message = "a test holds the baseline up",
+              .slow_test = state.test.data()});
 }
 
 void on_look(int signal, siginfo_t*, void* context) {
@@ -161,6 +182,7 @@ void on_look(int signal, siginfo_t*, void* context) {
   state.event = event;
   if (checker::CheckInProgress::exists()) state.of_processor = 0;
   if (signal == SIGALRM && world != nullptr) show_progress(*world);
+  if (signal == SIGALRM) end_slow_test();
   if (signal == SIGPROF) ++state.of_run;
   if (is_run_too_long()) end_long_run(context);
   if (signal == SIGPROF) {
@@ -186,6 +208,8 @@ Watchdog::Watchdog(const RunTimes& times) {
   state.of_processor = state.of_wall = state.of_run = state.looks_past_limit = 0;
   state.of_programs_before_us = worked_by_programs_us();
   state.wall_ms = state.progress_every_ms = 0;
+  state.test = {};
+  state.test_ms = times.test_ms;
   void* frame = nullptr;
   backtrace(&frame, 1);  // Loads what it needs: not for the first time in a handler.
   struct sigaction action = {};
@@ -214,6 +238,17 @@ void Watchdog::show_progress_of(std::string_view run) {
   run.copy(state.name_of_run.data(), state.name_of_run.size() - 1);
   state.is_terminal = isatty(STDERR_FILENO) == 1;
   state.progress_every_ms = state.is_terminal ? 10'000 : 30'000;
+}
+
+// A signal may come at any point, so the first letter is written last.
+void Watchdog::enter_test(const std::string& test) {
+  state.test[0] = 0;
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+  if (test.empty() || test.size() >= state.test.size()) return;
+  std::copy_n(test.c_str() + 1, test.size(), state.test.begin() + 1);
+  state.test_began_ms = real_ms();
+  std::atomic_signal_fence(std::memory_order_seq_cst);
+  state.test[0] = test.front();
 }
 
 void Watchdog::watch(sim::World* world) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "sim/world.h"
@@ -16,6 +17,7 @@ struct RunTimes {
   // seconds, and their events microseconds. The check of a history counts only toward the run.
   std::int64_t run_ms = 600'000;
   std::int64_t event_ms = 20'000;
+  std::int64_t test_ms = 0;  // The most real time for a test that enter_test() names. 0: any.
 };
 
 // While a Watchdog exists, a run that takes longer than `times` is reported as a crash of oracle
@@ -33,6 +35,8 @@ class Watchdog {
   void watch(sim::World* world);
   // Prints the run's virtual time on standard error every few seconds, once the run is a long one.
   void show_progress_of(std::string_view run);
+  // Names the test of a command that is now under way, or none, as SearchSetup::on_test does.
+  static void enter_test(const std::string& test);
 };
 
 }  // namespace keelson::simulate

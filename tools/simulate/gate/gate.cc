@@ -132,12 +132,12 @@ Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) 
 // Runs one shard, and keeps its checkpoint up to date.
 class ShardRun {
  public:
-  ShardRun(const GateOptions& options, const std::vector<ScenarioSpec>& specs, const Shares& shares)
+  ShardRun(const GateOptions& options, std::vector<ScenarioSpec> specs, const Shares& shares)
       : options_(options),
-        specs_(specs),
+        specs_(std::move(specs)),
         pool_(options.workers, options.policy),
-        build_(options, specs, pool_),
-        source_(options, specs, shares, build_.plans, resume()) {}
+        build_(options, specs_, pool_),
+        source_(options, specs_, shares, build_.plans, resume()) {}
 
   Result<GateReport> run() {
     TRY(build_.is_present_code);
@@ -268,7 +268,7 @@ class ShardRun {
   }
 
   const GateOptions& options_;
-  const std::vector<ScenarioSpec>& specs_;
+  std::vector<ScenarioSpec> specs_;
   WorkerPool pool_;
   TestedBuild build_;
   const std::int64_t time_after_build_ms_ = time_left_ms();

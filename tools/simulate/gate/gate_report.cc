@@ -214,6 +214,15 @@ void add_missing_work(const GateReport& report, std::vector<std::string>& vacuit
   for (const Shard& shard : report.shards) {
     without_seeds.insert(shard.scenarios.begin(), shard.scenarios.end());
   }
+  for (const Summary& each : report.scenarios) {
+    for (const std::string& test : each.scenario.skipped) {
+      vacuities.push_back(
+          fmt::format("the test '{}' held the baseline up, so the gate went on without it; shorten "
+                      "it, leave it "
+                      "out of the command, or raise --time",
+                      test.substr(test.find(':') + 1)));
+    }
+  }
   if (report.scenarios.empty() && without_seeds.empty()) without_seeds.insert("gate");
   for (const Summary& each : report.scenarios) {
     if (each.seeds > 0 || each.has_failed()) without_seeds.erase(each.scenario.name());

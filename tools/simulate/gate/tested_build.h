@@ -11,8 +11,8 @@
 namespace keelson::simulate {
 
 struct TestedBuild {
-  // The options and the pool outlive this object.
-  TestedBuild(const GateOptions& options, const std::vector<ScenarioSpec>& specs, WorkerPool& pool);
+  // The options and the pool outlive this object. It adds to the scenarios the tests to skip.
+  TestedBuild(const GateOptions& options, std::vector<ScenarioSpec>& specs, WorkerPool& pool);
 
   std::string digest;                // It is empty if a baseline did not end.
   std::vector<SeedPlan> plans;       // These two are by scenario.

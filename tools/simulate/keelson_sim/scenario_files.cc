@@ -20,6 +20,7 @@
 #include "sim/kernel/tracing/abilities.h"
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
+#include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/keelson_sim/baseline_folder.h"
 #include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/subprocess.h"
@@ -90,7 +91,9 @@ void set_up_search(const ScenarioSpec& spec, const programs::System& system) {
   const auto cache = compose::cache_folder(process_environment());
   system.search->set_up(
       {.store = open_baseline_folder(cache ? *cache : "", context_of_baselines(spec, system)),
-       .list_sources = list_sources});
+       .list_sources = list_sources,
+       .on_test = Watchdog::enter_test,
+       .skipped = spec.skipped});
 }
 
 int print_normal_form(const std::vector<std::string>& files) {

@@ -4,15 +4,20 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "tools/simulate/reports/turns.h"
 
 namespace keelson::simulate {
 
 namespace {
 
 constexpr std::uint64_t kCountedSeedsForOneWhole = 3;
+// A subset with rivals gets so many seeds early, whatever it costs, and before it is judged by
+// them.
+constexpr std::uint64_t kFirstTurns = 4;
 
 std::uint64_t stride_of(const scenarios::SuitePart& part) {
   return 1 + part.cost * 1'000'000 / part.weight;
@@ -27,7 +32,6 @@ SeedPlan::SeedPlan(std::vector<scenarios::SuitePart> parts, Settings settings)
     const std::uint64_t lot =
         hash64(fmt::format("{} {} {}", settings.first_seed, settings.shard, part.first_seed));
     const std::uint64_t due = lot % stride_of(part);
-    all_weights_ += part.weight;
     shares_.push_back({.part = std::move(part), .due = due});
   }
 }
@@ -40,8 +44,11 @@ SeedPlan::Share& SeedPlan::next_share() {
   if (seeds_.empty() && !settings_.is_counted)
     return *std::ranges::min_element(shares_, {}, [](const Share& each) { return each.part.cost; });
   const bool is_for_whole = settings_.is_counted && seeds_.size() % kCountedSeedsForOneWhole == 0;
+  const bool is_for_newcomer = seeds_.size() % kCountedSeedsForOneWhole == 1;
   return *std::ranges::min_element(shares_, {}, [&](const Share& each) {
-    return std::pair(is_for_whole && !each.part.is_whole, each.due);
+    const bool is_early = is_for_newcomer && each.part.has_rivals && each.given < kFirstTurns;
+    return std::tuple(is_for_whole && !each.part.is_whole, is_early ? each.given : kFirstTurns,
+                      each.due);
   });
 }
 
@@ -68,28 +75,73 @@ std::uint64_t SeedPlan::digest() const {
   return digest;
 }
 
-SeedPlan::Share& SeedPlan::share_of(std::uint64_t seed) {
-  return *std::ranges::find(shares_, scenarios::seed_in_part_of(seed, 0),
-                            [](const Share& each) { return each.part.first_seed; });
+std::size_t SeedPlan::position_of(std::uint64_t seed) const {
+  return std::ranges::find(shares_, scenarios::seed_in_part_of(seed, 0),
+                           [](const Share& each) { return each.part.first_seed; }) -
+         shares_.begin();
+}
+
+// Returns a factor for each part's weight. It is 1 for a subset whose threads never overtake each
+// other, 4 for the one where they do so most, and 8 after a failure. Changed tests keep their
+// lead, and the parts that run all tests keep their share.
+std::vector<double> SeedPlan::interests() const {
+  const auto rate_of = [](const Share& each) {
+    return static_cast<double>(each.overtakes) / static_cast<double>(each.ended + 1);
+  };
+  double best = 0;
+  for (const Share& each : shares_) best = std::max(best, each.part.has_rivals ? rate_of(each) : 0);
+  std::vector<double> all(shares_.size());
+  double sum = 0;
+  double weights = 0;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const Share& each = shares_[i];
+    if (!each.part.has_rivals) continue;
+    const bool is_judged = each.ended >= kFirstTurns && best > 0 && each.part.changed_tests == 0;
+    all[i] = each.has_failed ? 8 : is_judged ? 1 + 3 * rate_of(each) / best : 4;
+    sum += all[i] * static_cast<double>(each.part.weight);
+    weights += static_cast<double>(each.part.weight);
+  }
+  std::ranges::replace(all, 0.0, weights > 0 ? sum / weights : 1);
+  return all;
 }
 
 std::uint64_t SeedPlan::next_position(std::uint64_t nth) {
-  const auto has_had_enough = [&](const Share& each) {
-    return static_cast<double>(each.spent_us) * static_cast<double>(all_weights_) >
-           2 * static_cast<double>(spent_us_) * static_cast<double>(each.part.weight);
+  if (settings_.is_counted || shares_.empty()) return nth;
+  const std::vector<double> factors = interests();
+  const double highest = std::ranges::max(factors);
+  const auto weight_at = [&](std::size_t i) {
+    return factors[i] * static_cast<double>(shares_[i].part.weight);
   };
-  while (!settings_.is_counted && !shares_.empty() && has_had_enough(share_of(seed_at(nth)))) ++nth;
-  return nth;
+  double weights = 0;
+  for (std::size_t i = 0; i < shares_.size(); ++i) weights += weight_at(i);
+  for (;; ++nth) {
+    const std::size_t at = position_of(seed_at(nth));
+    Share& share = shares_[at];
+    if (static_cast<double>(share.spent_us) * weights >
+        2 * static_cast<double>(spent_us_) * weight_at(at))
+      continue;
+    share.credit += share.ended == 0 ? 1 : factors[at] / highest;
+    if (share.credit < 1) continue;
+    --share.credit;
+    return nth;
+  }
 }
 
 void SeedPlan::on_outcome(const Outcome& outcome) {
   if (shares_.empty()) return;
-  share_of(outcome.seed).spent_us += outcome.wall_ns / 1000;
+  Share& share = shares_[position_of(outcome.seed)];
+  share.spent_us += outcome.wall_ns / 1000;
   spent_us_ += outcome.wall_ns / 1000;
+  ++share.ended;
+  if (outcome.findings) share.overtakes += outcome.findings->overtakes;
+  share.has_failed |= std::ranges::any_of(outcome.found, [](const scenarios::Finding& each) {
+    return each.origin == scenarios::Origin::seed && each.has(scenarios::Sign::tested_command) &&
+           !each.fails_anyway && !each.has(scenarios::Sign::timed_out);
+  });
 }
 
 void SeedPlan::complete(Summary& summary) const {
-  if (!summary.findings) return;
+  if (!is_divided(summary)) return;
   summary.findings->changed_tests = 0;
   for (const Share& each : shares_) {
     for (const std::string& test : each.part.tests) summary.findings->turns.try_emplace(test);

@@ -26,7 +26,8 @@ class SeedPlan {
   std::uint64_t digest() const;
 
   // Faults make some tests far slower than their baseline. So a plan for a time skips the seeds of
-  // a part that has had twice its share. Returns the first position from `nth` on that is left.
+  // a part that has had twice its share. It also skips some seeds of the parts that show fewer
+  // races than others. Returns the first position from `nth` on that is left.
   std::uint64_t next_position(std::uint64_t nth);
   void on_outcome(const Outcome& outcome);
 
@@ -39,14 +40,18 @@ class SeedPlan {
     std::uint64_t given = 0;
     std::uint64_t due = 0;  // The part with the lowest is next.
     std::int64_t spent_us = 0;
+    std::uint64_t ended = 0;
+    std::uint64_t overtakes = 0;
+    bool has_failed = false;
+    double credit = 0;  // A seed is run when this has reached 1.
   };
   Share& next_share();
-  Share& share_of(std::uint64_t seed);
+  std::size_t position_of(std::uint64_t seed) const;
+  std::vector<double> interests() const;
 
   Settings settings_;
   std::vector<Share> shares_;
   std::vector<std::uint64_t> seeds_;
-  std::uint64_t all_weights_ = 0;
   std::int64_t spent_us_ = 0;
 };
 

@@ -19,6 +19,7 @@ namespace {
 using Arguments = std::vector<std::string>;
 
 constexpr std::string_view kNamePrefix = "command";
+constexpr std::string_view kBeforeSkipped = " +skip";
 
 // A flag has either one value, or may be repeated.
 template <typename Target>
@@ -155,7 +156,10 @@ std::string ScenarioSpec::name() const {
   for (const std::string& each :
        is_command() ? arguments_of(command) : flags_of(storm, kStormFlags))
     text += " " + encode_argument(each);
-  return text + suffix_of(faults);
+  text += suffix_of(faults);
+  if (!skipped.empty()) text += kBeforeSkipped;
+  for (const std::string& each : skipped) text += " " + encode_argument(each);
+  return text;
 }
 
 bool has_ending_of_file(const std::string& name) {
@@ -166,6 +170,18 @@ bool has_ending_of_file(const std::string& name) {
 ScenarioSpec spec_named(std::string_view name) {
   if (auto storm = storm_named(name)) return {.source = kStorm, .storm = *std::move(storm)};
   if (this_program().read_scenario == nullptr) return built_in_or_test(std::string(name));
+  for (std::size_t at = 0; (at = name.find(kBeforeSkipped, at + 1)) != name.npos;) {
+    // The mark is a word of its own, unless it is inside the quotes of a command's argument.
+    const std::size_t end = at + kBeforeSkipped.size();
+    const std::string before = " " + std::string(name.substr(0, end));
+    if (!name.substr(end).starts_with(' ') ||
+        (name.starts_with(kNamePrefix) &&
+         decode_arguments(before).back() != kBeforeSkipped.substr(1)))
+      continue;
+    ScenarioSpec spec = spec_named(name.substr(0, at));
+    spec.skipped = decode_arguments(name.substr(end));
+    return spec;
+  }
   const std::string source(scenarios::file_of_scenario(name));
   const scenarios::FaultSelection faults = scenarios::selection_in(name);
   if (auto command = command_named(source)) {
@@ -185,7 +201,8 @@ std::string words_of_run(const ScenarioSpec& scenario, std::uint64_t seed) {
       words += " " + shell_word(each);
     return words + " " + line;
   }
-  if (!scenario.is_command() || scenario.faults != scenarios::FaultSelection())
+  if (!scenario.is_command() || scenario.faults != scenarios::FaultSelection() ||
+      !scenario.skipped.empty())
     return shell_word(scenario.name()) + " " + line;
   for (const std::string& each : arguments_of(scenario.command)) {
     line += " " + (each.empty() ? "''" : shell_word(each));

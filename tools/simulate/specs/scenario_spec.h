@@ -54,6 +54,7 @@ struct ScenarioSpec {
   scenarios::FaultSelection faults = {};
   StormChoice storm = {};
   std::string program = {};  // If set, `source` names a simulated test of this program.
+  std::vector<std::string> skipped = {};  // These tests have held a gate's baseline up.
 
   bool is_chosen_storm() const { return storm != StormChoice(); }
   // True for a simulated test, of this program or of another.

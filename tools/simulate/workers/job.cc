@@ -22,8 +22,8 @@ BOOST_DESCRIBE_STRUCT(CommandScenario, (),
                       (words, check, environment, folder, has_aws, timeout, file_system, faults,
                        with, without, accepted))
 BOOST_DESCRIBE_ENUM(ScenarioSpec::Kind, built_in, file, command)
-BOOST_DESCRIBE_STRUCT(ScenarioSpec, (), (kind, source, command, faults))
-BOOST_DESCRIBE_STRUCT(PlanOrder, (), (uses_filters, folder_before))
+BOOST_DESCRIBE_STRUCT(ScenarioSpec, (), (kind, source, command, faults, skipped))
+BOOST_DESCRIBE_STRUCT(PlanOrder, (), (uses_filters, folder_before, test_ms))
 BOOST_DESCRIBE_STRUCT(TellingOrder, (),
                       (repeat, page, trace, is_brief, shrunk, comparison, is_summary))
 

@@ -34,6 +34,7 @@ struct TellingOrder {
 struct PlanOrder {
   bool uses_filters = true;
   std::string folder_before = {};  // It is the argument of changed_lines().
+  std::int64_t test_ms = 0;        // It is RunTimes::test_ms for the baseline.
 };
 
 struct Job {

@@ -6,7 +6,8 @@
 #include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::scenarios {
-BOOST_DESCRIBE_STRUCT(SuitePart, (), (first_seed, is_whole, weight, cost, tests, changed_tests))
+BOOST_DESCRIBE_STRUCT(SuitePart, (),
+                      (first_seed, is_whole, weight, cost, tests, changed_tests, has_rivals))
 BOOST_DESCRIBE_STRUCT(OwnCallSite, (), (stream, item, at_ns, operation, details))
 }  // namespace keelson::scenarios
 

@@ -136,6 +136,7 @@ struct RunInProgress {
       const scenarios::Recorder* const recorder = recorder_of(scenario);
       if (is_stuck && recorder != nullptr && recorder->explain_interruption)
         recorder->explain_interruption(*outcome.failure);
+      outcome.failure->facts.test = crash->slow_test;
       // The programs of a scenario file are processes of their own, so this crash is not theirs.
       if (job.scenario.is_described() && !is_stuck) {
         outcome.failure->oracle = scenarios::kSimulatorFault;
@@ -355,7 +356,9 @@ std::vector<scenarios::SuitePart> plan_parts(const scenarios::Scenario& scenario
   std::function<scenarios::ChangedLines()> changes;
   if (job.plans->uses_filters)
     changes = [&] { return changed_lines(search->folder(), job.plans->folder_before); };
-  return search->plan(changes, runs_for_search(scenario, job, on_end, true));
+  Job impatient = job;
+  impatient.times.test_ms = job.plans->test_ms;
+  return search->plan(changes, runs_for_search(scenario, impatient, on_end, true));
 }
 
 Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
@@ -385,20 +388,25 @@ void give_back_free_memory() {
 
 }  // namespace
 
-void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end) {
+void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnEnd& on_end,
+                  bool is_hasty) {
   if (auto* const recorder = recorder_of(scenario)) recorder->policy_of_job = job.policy;
   scenarios::Search* const search = search_of(scenario);
-  if (search != nullptr) search->look_first(job.seed, runs_for_search(scenario, job, on_end, true));
+  if (search != nullptr)
+    search->look_first(job.seed, is_hasty, runs_for_search(scenario, job, on_end, true));
   const auto* const servers = scenario.run.target<scenarios::ControlledRun>();
   if (servers != nullptr && servers->calibrate && (!job.fixed || job.redraw)) {
     servers->calibrate(runs_for_search(scenario, job, on_end, true));
   }
 }
 
-Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choices& choices,
-                 scenarios::RunOptions options, const OnEnd& on_end, const RunTimes& times) {
-  if (const auto& forks = this_program().forks) forks->prepare(job);
-  run_baseline(scenario, job, on_end);
+namespace {
+
+// Returns nothing if `is_hasty`, and the run gives way to one with more tests.
+std::optional<Outcome> try_seed(const scenarios::Scenario& scenario, const Job& job,
+                                sim::Choices& choices, scenarios::RunOptions options,
+                                const OnEnd& on_end, const RunTimes& times, bool is_hasty) {
+  run_baseline(scenario, job, on_end, is_hasty);
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr) search->prepare(job.seed, job.fixed ? &*job.fixed : nullptr);
   RunInProgress in_progress{.scenario = scenario, .job = job, .choices = choices, .on_end = on_end};
@@ -412,6 +420,8 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   Outcome outcome = to_outcome(scenario, job, result);
   if (recorder != nullptr) outcome.found = recorder->take_found();
   if (first_red(outcome.found) == nullptr) outcome.failure = result.failure;
+  if (is_hasty && search->gives_way(runs_for_search(scenario, job, on_end, true)))
+    return std::nullopt;
   if (search != nullptr) {
     search->examine(choices, job.wants_needs, outcome.found,
                     runs_for_search(scenario, job, on_end));
@@ -423,6 +433,22 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   if (outcome.findings && job.fixed) outcome.findings->coverage.clear();
   outcome.wall_ns = in_progress.wall_ns();
   return decided(std::move(outcome), job.policy);
+}
+
+}  // namespace
+
+Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choices& choices,
+                 scenarios::RunOptions options, const OnEnd& on_end, const RunTimes& times) {
+  if (const auto& forks = this_program().forks) forks->prepare(job);
+  // Whoever watches the run must see only one.
+  const bool is_watched = options.listener || options.on_world || options.watcher != nullptr ||
+                          options.digest_log != nullptr;
+  if (search_of(scenario) != nullptr && !job.fixed && !is_watched) {
+    std::optional<Outcome> outcome = try_seed(scenario, job, choices, options, on_end, times, true);
+    if (outcome) return *std::move(outcome);
+    choices.rewind();
+  }
+  return try_seed(scenario, job, choices, std::move(options), on_end, times, false).value();
 }
 
 // The simulated Linux makes real system calls while its world runs. Nothing else may.

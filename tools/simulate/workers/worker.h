@@ -22,8 +22,9 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
                  const RunTimes& times = {});
 
 // Makes the baseline run of a tested command, once in a process. run_seed() does that by itself.
+// `is_hasty` is as in Search::look_first().
 void run_baseline(const scenarios::Scenario& scenario, const Job& job,
-                  const std::function<void(const Outcome&)>& on_end);
+                  const std::function<void(const Outcome&)>& on_end, bool is_hasty = false);
 
 // True if the runs of this program get the filter of sim/tripwire/system_calls.h.
 bool may_watch_host();

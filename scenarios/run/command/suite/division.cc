@@ -15,8 +15,6 @@ namespace {
 using scenarios::PartKey;
 using scenarios::SuitePart;
 
-// Starting a simulated machine costs about as much as this many calls.
-constexpr std::uint64_t kCallsOfAnyRun = 1000;
 constexpr std::size_t kMostTestsInPart = 16;
 
 // The time is shared in these proportions, among the kinds of parts that there are.
@@ -24,6 +22,8 @@ constexpr std::uint64_t kWeightOfChanged = 1'200'000;
 constexpr std::uint64_t kWeightOfActive = 400'000;
 constexpr std::uint64_t kWeightOfWhole = 100'000;
 constexpr std::uint64_t kWeightOfDocTests = 10'000;  // Each run of them compiles.
+// Among the active parts, one with rivals counts for so many that only change files.
+constexpr std::uint64_t kSharesOfRivals = 4;
 
 bool has_name(std::uint64_t names, const ListedTest& test) {
   const std::uint64_t leaf =
@@ -51,6 +51,7 @@ struct Division {
     for (const ListedTest& each : tests) {
       part.cost += each.calls;
       part.tests.push_back(with_package(each, program));
+      part.has_rivals |= each.has_rivals;
       part.changed_tests += has_changes && each.reaches_change ? 1 : 0;
     }
     // Delays make the tests about three times as costly, but not the start.
@@ -72,13 +73,14 @@ std::uint64_t key_of_file(const std::string& name) {
 
 TestSelection select_tests(const TestList& list, const TestProgram* program, PartKey key) {
   // The script that starts all programs counts as the whole command.
-  if (program != nullptr && program->format.empty()) return {{}, {""}, {}};
+  if (program != nullptr && program->format.empty()) return {.whole_names = {""}};
   TestSelection selection;
   std::set<std::string> other_files;
   for (const ListedTest& test : list.tests) {
     if (program == nullptr && key_of_file(test.file) != key.file) {
       other_files.insert(test.file);
-    } else if (key.names == 0 || (test.is_active && has_name(key.names, test))) {
+    } else if (key.names == 0 || (test.is_active() && has_name(key.names, test))) {
+      selection.tests.push_back(test);
       selection.names.push_back(test.name);
       selection.whole_names.push_back(with_package(test, program));
     }
@@ -92,7 +94,7 @@ std::vector<SuitePart> divide_tests(const TestList& list, bool has_changes,
   Division division{list, program, has_changes};
   std::map<std::uint64_t, std::vector<ListedTest>> files;
   for (const ListedTest& test : list.tests) {
-    if (test.is_active) files[program != nullptr ? file : key_of_file(test.file)].push_back(test);
+    if (test.is_active()) files[program != nullptr ? file : key_of_file(test.file)].push_back(test);
   }
   for (const auto& [key, tests] : files) division.add({key, list.is_of_files ? 0U : 1U}, tests);
   const bool is_whole_command = program == nullptr && division.parts.size() == 1 &&
@@ -110,12 +112,15 @@ std::vector<SuitePart> with_weights(std::vector<SuitePart> parts,
                                     std::optional<SuitePart> all_at_once,
                                     std::uint64_t calls_of_command, const TestPrograms& programs) {
   if (parts.empty()) return parts;
+  const auto shares_of = [](const SuitePart& part) {
+    return part.has_rivals ? kSharesOfRivals : 1;
+  };
   std::uint64_t changed = 0;
   std::uint64_t active = 0;
   std::uint64_t cost_of_programs = 0;
   for (const SuitePart& part : parts) {
     changed += part.changed_tests > 0 ? 1 : 0;
-    active += part.is_whole ? 0 : 1;
+    active += part.is_whole ? 0 : shares_of(part);
     cost_of_programs += part.is_whole ? part.cost : 0;
   }
   const auto share = [](std::uint64_t weight, std::uint64_t sharers) {
@@ -125,7 +130,7 @@ std::vector<SuitePart> with_weights(std::vector<SuitePart> parts,
       programs.all.size() > 1 && (all_at_once || programs.have_overlapped);
   for (SuitePart& part : parts) {
     part.weight = part.is_whole ? share(kWeightOfWhole * part.cost, cost_of_programs)
-                                : share(kWeightOfActive, active);
+                                : share(kWeightOfActive * shares_of(part), active);
     if (part.changed_tests > 0) part.weight += share(kWeightOfChanged, changed);
     if (do_programs_race) part.is_whole = false;
   }

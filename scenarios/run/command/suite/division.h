@@ -13,6 +13,8 @@ namespace keelson::programs {
 // Running a test alone pays if the suite has this many system calls.
 inline constexpr std::uint64_t kCallsOfLongSuite = 2000;
 inline constexpr std::uint64_t kCallsOfEmptyProgram = 150;
+// Starting a simulated machine costs about as much as this many calls.
+inline constexpr std::uint64_t kCallsOfAnyRun = 1000;
 
 // Returns PartKey::file.
 std::uint64_t key_of_file(const std::string& name);
@@ -20,9 +22,10 @@ std::uint64_t key_of_file(const std::string& name);
 // In these functions, `program` is null if the list is that of the command itself.
 
 struct TestSelection {
-  std::vector<std::string> names;
-  std::vector<std::string> whole_names;  // They begin with their package.
-  std::vector<std::string> other_files;
+  std::vector<ListedTest> tests = {};
+  std::vector<std::string> names = {};
+  std::vector<std::string> whole_names = {};  // They begin with their package.
+  std::vector<std::string> other_files = {};
 };
 TestSelection select_tests(const TestList& list, const TestProgram* program,
                            scenarios::PartKey key);

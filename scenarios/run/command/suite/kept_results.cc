@@ -54,7 +54,9 @@ BOOST_DESCRIBE_STRUCT(TimedSites, (),
 BOOST_DESCRIBE_STRUCT(AllFailures, (), (fingerprints, have_ended_run, may_hide_others))
 BOOST_DESCRIBE_STRUCT(SkippedTest, (), (name, short_name, format))
 BOOST_DESCRIBE_STRUCT(BuiltFile, (), (attributes, stored_as))
-BOOST_DESCRIBE_STRUCT(ListedTest, (), (name, file, calls, is_active, reaches_change))
+BOOST_DESCRIBE_STRUCT(ListedTest, (),
+                      (name, file, calls, has_rivals, changes_files, reaches_change, first_start,
+                       end_of_starts))
 BOOST_DESCRIBE_STRUCT(TestList, (), (format, tests, calls_of_start, calls, is_usable, is_of_files))
 BOOST_DESCRIBE_STRUCT(TestProgram, (),
                       (format, package, path, arguments, added_variables, working_directory, files,
@@ -78,6 +80,7 @@ std::string key_of_run(const CommandState& state) {
   std::string key = fmt::format("{} {} {} {} {} {} {}", program.path, program.arguments,
                                 program.environment, program.working_directory, program.user,
                                 state.test.package, state.test.left_out_variables);
+  if (!state.orders.threads.uses_places) key += " unwatched";
   if (state.orders.survey) key += " survey " + state.orders.survey->format;
   return key + state.orders.earlier.recorder->policy_of_job.text();
 }

@@ -2,15 +2,50 @@
 #include "scenarios/run/command/suite/suite.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "scenarios/run/command/suite/division.h"
 #include "scenarios/run/command/test_filter.h"
+#include "scenarios/run/deployment/file_name.h"
 
 namespace keelson::programs {
 
 using scenarios::PartKey;
 using scenarios::SuitePart;
+
+namespace {
+
+// A seed spreads its delays over all known places, of which a part runs only a share.
+void expect_share_of_places(KnownPlaces& known, std::uint64_t own, std::uint64_t all) {
+  for (std::uint64_t* const count : {&known.count, &known.of_user, &known.calls})
+    *count = (*count * own + all - 1) / all;
+}
+
+// Tests have much code in common, so their places grow with the root of their number. A guess that
+// is too low finds more races than one that is too high, so it takes a third of that.
+void narrow_places(KnownPlaces& known, const std::vector<ListedTest>& tests, const TestList& list) {
+  const std::size_t active = std::max<std::size_t>(
+      std::ranges::count_if(list.tests, &ListedTest::is_active), tests.size());
+  std::size_t root = 3 * tests.size();
+  while (root * root < tests.size() * active) ++root;
+  expect_share_of_places(known, root, 3 * active);
+  // A seed would wait in vain for the start of another test, or for a visit that counts theirs too.
+  std::set<std::string> of_others;
+  const std::vector<FreshStart> all = std::exchange(known.starts, {});
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto has_it = [&](const ListedTest& each) {
+      return each.first_start <= i && i < each.end_of_starts;
+    };
+    if (std::ranges::none_of(tests, has_it)) {
+      of_others.insert(all[i].place);
+    } else if (!of_others.contains(all[i].place)) {
+      known.starts.push_back(all[i]);
+    }
+  }
+}
+
+}  // namespace
 
 Suite::Suite(TestedCommand test, std::shared_ptr<KeptResults> kept)
     : kept_(std::move(kept)),
@@ -46,15 +81,25 @@ bool Suite::can_divide() const {
          });
 }
 
-void Suite::turn_to_seed(std::uint64_t seed, const Run& run) {
+void Suite::turn_to_seed(std::uint64_t seed, bool is_hasty, const Run& run) {
   make_first_baseline({}, run);
-  PartPtr part;
   if (scenarios::names_part(seed) && can_divide()) {
     const PartKey key = PartKey::of_seed(seed);
-    part = part_for(key, run);
-    if (!part) part = part_for({key.file, 0}, run);
+    for (const PartKey each : {key, PartKey{key.file, 0}}) {
+      const PartPtr part = part_for(each, run);
+      if (part && (is_hasty || works_alone(*part, run)) && enter(part)) return;
+    }
   }
-  if ((!part || !enter(part)) && !enter(whole_)) present_ = whole_;
+  if (!enter(whole_)) present_ = whole_;
+}
+
+// Even a part that is known not to work runs first, or a seed would differ between two workers.
+bool Suite::gives_way(const Run& run) {
+  const PartPtr part = present_;
+  const RunRecord& record = part->state.record;
+  if (part == whole_ || (record.has_run_tests() && fails_only_as_whole(record.all_failures)))
+    return false;
+  return !works_alone(*part, run) || !enter(part);
 }
 
 bool Suite::turn_to_test(const TestResults::Test& test, const Run& run) {
@@ -144,8 +189,38 @@ TestList Suite::list_of(const TestProgram* program, const scenarios::ChangedLine
   return survey.list_of(format, false);
 }
 
+// The trial has a state of its own, so that later seeds of the part stay as they are.
+bool Suite::works_alone(Part& part, const Run& run) {
+  if (part.works_alone) return *part.works_alone;
+  const PartPtr trial = unfiltered(part.program);
+  trial->state.test = part.state.test;
+  trial->state.orders.threads.uses_places = false;
+  // If programs work alone and fail together, that is their bug, and seeds must show it.
+  const auto works_too = [&](const auto& each) {
+    if (each.second == part.program || each.second->list.tests.empty()) return true;
+    const PartPtr other = part_for({each.first, 0}, run);
+    return other && works_alone(*other, run);
+  };
+  const bool is_all_at_once = all_at_once_ && part.program == &*all_at_once_;
+  return part.works_alone.emplace(with_baseline(trial, run) ||
+                                  (is_all_at_once && std::ranges::all_of(programs_, works_too)));
+}
+
+Suite::PartPtr Suite::heir(const TestProgram* program) const {
+  const auto part = std::make_shared<Part>(Part{.state = whole_->state, .program = program});
+  part->state.record = {};
+  if (program == nullptr) return part;
+  part->state.test = program->in_place_of(whole_->state.test);
+  std::size_t tests = 0;
+  for (const TestProgram& each : whole_->baseline.survey.programs.all)
+    tests += each.list.tests.size();
+  if (!program->list.tests.empty())
+    expect_share_of_places(part->state.orders.threads.known, program->list.tests.size(), tests);
+  return part;
+}
+
 Suite::PartPtr Suite::part_for(PartKey key, const Run& run) {
-  constexpr std::size_t kMaxLoadedParts = 200;
+  constexpr std::size_t kMaxLoadedParts = 64;
   if (parts_.contains(key.first_seed())) return parts_.at(key.first_seed());
   if (parts_.size() == kMaxLoadedParts) parts_.clear();
   return parts_[key.first_seed()] = make_part(key, run);
@@ -155,21 +230,19 @@ Suite::PartPtr Suite::make_part(PartKey key, const Run& run) {
   const TestProgram* const program =
       programs_.contains(key.file) ? programs_.at(key.file) : nullptr;
   if (program == nullptr && !programs_.empty()) return nullptr;
-  const PartPtr part = unfiltered(program);
+  const PartPtr part = heir(program);
+  KnownPlaces& known = part->state.orders.threads.known;
   const TestList list = key.names != 0       ? list_of(program, {}, run)
                         : program != nullptr ? program->list
                                              : list_of_files();
   const TestSelection selected = select_tests(list, program, key);
   part->tests = selected.whole_names;
   if (key.names == 0 && program != nullptr) {
-    // If programs work alone and fail together, that is their bug, and seeds must show it.
-    const auto works_alone = [&](const auto& each) {
-      return each.second == program || each.second->list.tests.empty() ||
-             part_for({each.first, 0}, run);
-    };
-    const bool works = with_baseline(part, run) || (all_at_once_ && program == &*all_at_once_ &&
-                                                    std::ranges::all_of(programs_, works_alone));
-    return works ? part : nullptr;
+    const bool has_neighbours = programs_.size() > 1 && !program->format.empty();
+    std::erase_if(known.starts, [&](const FreshStart& each) {
+      return has_neighbours && !each.place.starts_with(plain_file_name(program->path) + "+");
+    });
+    return part;
   }
   const packaged::Program& command = part->state.test.program;
   const auto filtered =
@@ -179,7 +252,10 @@ Suite::PartPtr Suite::make_part(PartKey key, const Run& run) {
   if (!filtered || selected.names.empty()) return nullptr;
   part->state.test.program = *filtered;
   part->is_filtered = true;
-  return with_baseline(part, run);
+  narrow_places(known, selected.tests, list);
+  part->state.orders.usual_calls = list.calls_of_start;
+  for (const ListedTest& each : selected.tests) part->state.orders.usual_calls += each.calls;
+  return part;
 }
 
 bool Suite::is_worth_listing() const {
@@ -191,23 +267,16 @@ bool Suite::is_worth_listing() const {
          with_only_tests(whole_->state.test.program, baseline.format, {"any"});
 }
 
-// A script may ignore the filter, and each part would then repeat the whole baseline. Parts also
-// gain nothing if all tests need seeds, and the runner's start is most of each run.
-bool Suite::does_filter_work(const std::vector<SuitePart>& parts, const Run& run) {
-  if (parts.empty()) return false;
-  const SuitePart& cheapest = *std::ranges::min_element(parts, {}, &SuitePart::cost);
-  const PartPtr part = part_for(PartKey::of_seed(cheapest.first_seed), run);
+// Parts gain nothing if all tests need seeds, and the runner's start is most of each run.
+bool Suite::does_division_pay(const std::vector<SuitePart>& parts) const {
   const std::uint64_t tests = whole_->baseline.summary.tests;
-  if (!part || tests == 0) return true;
   std::uint64_t in_parts = 0;
-  bool has_change = false;
   for (const SuitePart& each : parts) {
     in_parts += each.tests.size();
-    has_change |= each.changed_tests > 0;
+    if (each.changed_tests > 0 || 2 * (each.cost - kCallsOfAnyRun) < whole_->baseline.calls)
+      return true;
   }
-  const bool pays =
-      has_change || in_parts < tests || 2 * part->baseline.calls < whole_->baseline.calls;
-  return pays && part->baseline.summary.tests < tests;
+  return tests == 0 || in_parts < tests;
 }
 
 std::vector<SuitePart> Suite::plan_programs(bool uses_filters,
@@ -247,7 +316,7 @@ std::vector<SuitePart> Suite::plan(const std::function<scenarios::ChangedLines()
   const TestList list =
       list_of_files().is_usable ? list_of_files() : list_of(nullptr, changed, run);
   std::vector<SuitePart> parts = divide_tests(list, !changed.empty(), nullptr, 0);
-  if (!does_filter_work(parts, run)) return {};
+  if (!does_division_pay(parts)) return {};
   return with_weights(std::move(parts), std::nullopt, whole_->baseline.calls, {});
 }
 

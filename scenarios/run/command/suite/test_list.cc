@@ -83,10 +83,12 @@ void TestLister::read_line(std::string_view line) {
   }
 }
 
-void TestLister::on_call(int thread, bool is_of_tool, bool has_sent_request) {
+void TestLister::on_call(int thread, bool is_of_tool, bool has_sent_request,
+                         std::size_t starts_so_far) {
+  test_.end_of_starts = starts_so_far;
   ++test_.calls;
   ++list_.calls;
-  test_.is_active |= has_sent_request;
+  test_.has_rivals |= has_sent_request;
   if (is_of_tool) return;
   has_threads_ |= thread_ != 0 && thread_ != thread;
   thread_ = thread;
@@ -94,9 +96,9 @@ void TestLister::on_call(int thread, bool is_of_tool, bool has_sent_request) {
 
 // Runners keep their own logs and caches.
 void TestLister::on_change(const std::string& path) {
-  test_.is_active = test_.is_active || (path.find("/__pycache__") == path.npos &&
-                                        path.find("/.pytest_cache") == path.npos &&
-                                        path.find("/Testing/Temporary/") == path.npos);
+  test_.changes_files |= path.find("/__pycache__") == path.npos &&
+                         path.find("/.pytest_cache") == path.npos &&
+                         path.find("/Testing/Temporary/") == path.npos;
 }
 
 bool TestLister::count_goroutines(int more) {
@@ -119,17 +121,22 @@ void TestLister::end_test(std::string name) {
   if (rule_->names_files && std::ranges::count(list_.tests, name, &ListedTest::name) > 0) return;
   if (list_.tests.empty() || list_.tests.back().name != name)
     list_.tests.push_back(
-        {name, is_pytest || rule_->names_files ? name.substr(0, name.find("::")) : ""});
+        {.name = name,
+         .file = is_pytest || rule_->names_files ? name.substr(0, name.find("::")) : "",
+         .first_start = test_.first_start});
   ListedTest& sum = list_.tests.back();
   sum.calls += test_.calls;
-  sum.is_active |= test_.is_active || (counts_threads_ && (is_go ? goroutines_ > 0 : has_threads_));
+  sum.has_rivals |=
+      test_.has_rivals || (counts_threads_ && (is_go ? goroutines_ > 0 : has_threads_));
+  sum.changes_files |= test_.changes_files;
+  sum.end_of_starts = test_.end_of_starts;
   sum.reaches_change |= test_.reaches_change;
   begin_test();
 }
 
 void TestLister::begin_test() {
   ++begun_;
-  test_ = {};
+  test_ = {.first_start = test_.end_of_starts, .end_of_starts = test_.end_of_starts};
   thread_ = goroutines_ = 0;
   has_threads_ = false;
 }
@@ -139,8 +146,9 @@ TestList TestLister::finish() {
   list_.calls_of_start = list_.calls / 4;
   for (ListedTest& test : list_.tests) {
     test.calls = (list_.calls - list_.calls_of_start) / list_.tests.size();
-    test.is_active = true;
+    test.has_rivals = true;
     test.reaches_change = false;
+    test.first_start = test.end_of_starts = 0;
   }
   return list_;
 }

@@ -15,8 +15,14 @@ struct ListedTest {
   std::string name = {};
   std::string file = {};  // It is empty unless the runner can leave files out.
   std::uint64_t calls = 0;
-  bool is_active = false;  // It uses threads, processes, files or requests.
+  bool has_rivals = false;  // It uses threads, processes or requests.
+  bool changes_files = false;
   bool reaches_change = false;
+  // The baseline has added this range of KnownPlaces::starts during the test.
+  std::size_t first_start = 0;
+  std::size_t end_of_starts = 0;
+
+  bool is_active() const { return has_rivals || changes_files; }
 };
 
 struct TestList {
@@ -41,7 +47,7 @@ class TestLister {
 
   // Returns true if another test begins.
   bool on_output(int descriptor, std::string_view bytes);
-  void on_call(int thread, bool is_of_tool, bool has_sent_request);
+  void on_call(int thread, bool is_of_tool, bool has_sent_request, std::size_t starts_so_far);
   void on_change(const std::string& path);
   void on_changed_line() { test_.reaches_change = true; }
   // Returns false once it is certain that the test has goroutines of its own.

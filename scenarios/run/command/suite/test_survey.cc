@@ -91,6 +91,7 @@ void TestSurvey::on_execution(const packaged::Execution& execution) {
   first_processes_.insert(process);
   programs_[process] = of_programs_.size();
   of_programs_.push_back(TestLister::all_of(program->format, counts_threads_).front());
+  outputs_.emplace_back();
 }
 
 void TestSurvey::on_output(int descriptor, std::string_view bytes) {
@@ -102,19 +103,29 @@ bool TestSurvey::watches_output_of(int process) const {
 }
 
 void TestSurvey::on_output_of(int process, std::string_view bytes) {
-  if (const auto program = programs_[process];
-      program && of_programs_[*program].on_output(1, bytes))
-    ++round_;
+  const std::optional<std::size_t> program = programs_[process];
+  if (!program) return;
+  outputs_[*program].add(1, bytes);
+  if (of_programs_[*program].on_output(1, bytes)) ++round_;
+  if (on_output_of_program) on_output_of_program();
 }
 
-void TestSurvey::on_call(const packaged::Caller& caller, std::uint64_t requests_so_far) {
+std::vector<TestResults::Test> TestSurvey::running_tests() const {
+  std::vector<TestResults::Test> all;
+  for (const TestOutput& output : outputs_)
+    std::ranges::move(output.running(), std::back_inserter(all));
+  return all;
+}
+
+void TestSurvey::on_call(const packaged::Caller& caller, std::uint64_t requests_so_far,
+                         std::size_t starts_so_far) {
   const CommandProcesses::Known& process = processes_.meet(caller.process);
   const std::optional<std::size_t> program = program_of(caller.process);
   if (program && first_processes_.contains(caller.process.id))
     survey_.programs.have_overlapped |= process.is_job || *program + 1 < of_programs_.size();
   const bool has_sent_request = std::exchange(requests_, requests_so_far) != requests_so_far;
   for (TestLister& lister : listers_of(caller.process)) {
-    lister.on_call(caller.thread_id, process.is_tool, has_sent_request);
+    lister.on_call(caller.thread_id, process.is_tool, has_sent_request, starts_so_far);
     for (const std::string& path : changes_of_call_) lister.on_change(path);
   }
   for (const std::string& path : std::exchange(changes_of_call_, {})) {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "scenarios/run/command/suite/test_programs.h"
+#include "scenarios/run/command/test_output.h"
 #include "scenarios/run/deployment/threads/place_scope.h"
 #include "scenarios/stage/suite_part.h"
 
@@ -46,9 +48,13 @@ class TestSurvey final : public ScopedWatcher {
              const PlaceScope::Test& is_subject, bool counts_threads);
 
   void on_output(int descriptor, std::string_view bytes);
-  void on_call(const packaged::Caller& caller, std::uint64_t requests_so_far);
+  void on_call(const packaged::Caller& caller, std::uint64_t requests_so_far,
+               std::size_t starts_so_far);
   void on_change(const std::string& path) { changes_of_call_.push_back(path); }
   void on_execution(const packaged::Execution& execution);
+  // Returns the tests that are under way in programs whose launcher holds their output back.
+  std::vector<TestResults::Test> running_tests() const;
+  std::function<void()> on_output_of_program;
   Survey finish();
 
   void before_exec(const packaged::WatchedThread& thread,
@@ -79,6 +85,7 @@ class TestSurvey final : public ScopedWatcher {
   Survey survey_;
   std::vector<TestLister> of_command_;
   std::vector<TestLister> of_programs_;  // They are in the order of TestPrograms::all.
+  std::deque<TestOutput> outputs_;       // So are these.
   std::map<int, std::optional<std::size_t>> programs_;  // These two are by process.
   std::map<int, std::size_t> added_arguments_;
   std::set<int> first_processes_;  // Each test program has one.

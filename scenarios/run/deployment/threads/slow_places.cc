@@ -246,6 +246,10 @@ Duration SlowPlaces::draw_stop(Place& place, const packaged::WatchedThread& thre
                                const std::function<RaceTracer::Spot()>& spot) {
   using namespace std::chrono_literals;
   if (!scope_.may_race(thread)) return {};
+  const bool is_users = place.known != nullptr && place.known->author == packaged::Author::user;
+  if (on_overtake && is_users && context_.world.now() < stops_end_at_ &&
+      !std::exchange(place.has_overtaken, true))
+    on_overtake();
   ++place.visits;
   ++place.choices;
   const std::uint64_t choice = place.stream->rarely(rate, 1 + kLengthsOfLevel);

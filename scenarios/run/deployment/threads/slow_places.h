@@ -74,6 +74,8 @@ class SlowPlaces final : public ScopedWatcher {
   // It is told of each delay, with the place's number in `known` if it has one. It may change the
   // length.
   std::function<void(PlaceDelay& delay, std::optional<std::uint64_t> place)> on_delay;
+  // It is told once of each place of the user's that a thread passes while another one waits.
+  std::function<void()> on_overtake;
 
   std::uint64_t round_for(const packaged::WatchedThread& thread) override;
   Duration before_exit(const packaged::WatchedThread& thread, bool could_another_run) override;
@@ -93,6 +95,7 @@ class SlowPlaces final : public ScopedWatcher {
     std::uint64_t visits = 0;            // Since the last fresh start.
     bool has_main_thread = false;        // In Go and Node, the first thread does ordinary work.
     std::map<int, Duration> stood = {};  // By thread.
+    bool has_overtaken = false;
   };
 
   // These return a probability in a million.
