@@ -17,11 +17,11 @@ std::vector<TimeShare> shares_of_gate() {
   using enum TimeShare::Start;
   return {
       // It has every workload and fault, and finds the widest range of bugs.
-      {59, first, {"storm"}},
+      {61, first, {"storm"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
-      {15, first, {"replaced_leader", "late_replies"}},
+      {14, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
-      {9, first, {"raft_walk"}},
+      {8, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
       {6, early, {"calm_requests"}},
       // They reach the rare decisions of a repair ten times as often as the other runs.
