@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/packed.h"
 #include "core/base/protobuf_record.h"
 #include "core/placement/checked_file.h"
 
@@ -30,16 +31,21 @@ placement::CheckedFile timeline_file() {
   return {"TIMELINE", "keelson timeline 1\n"};
 }
 
+DiskPrint print_of(const raft::Session& peer) {
+  const raft::Outlook theirs = peer.outlook.value_or(raft::Outlook());
+  return DiskPrint(hash64(packed(peer.incarnation, theirs.last_index, theirs.last_term)));
+}
+
 bool hears_a_leader(const raft::Session& peer) {
   return peer.outlook && peer.outlook->leader != raft::RunId();
 }
 
 // Returns true if the list has changed.
-bool add_directory(std::vector<Incarnation>& list, Incarnation directory) {
-  if (list.size() >= kRefusedDirectoriesMax || std::ranges::count(list, directory) > 0) {
+bool add_disk(std::vector<DiskPrint>& list, DiskPrint disk) {
+  if (list.size() >= kRefusedDirectoriesMax || std::ranges::count(list, disk) > 0) {
     return false;
   }
-  list.push_back(directory);
+  list.push_back(disk);
   return true;
 }
 
@@ -63,47 +69,55 @@ void Timeline::note_seal(raft::Epoch epoch, const raft::LogMark& own) {
 
 Result<void> Timeline::check(const raft::Session& peer, bool is_witness, const Own& own) {
   refused_at_.erase(peer.peer);
-  if (is_refused_stranger(peer) || has_parted(peer, is_witness, own)) return refuse(peer);
-  const auto stranger = strangers_.find(peer.incarnation);
-  if (stranger == strangers_.end()) {
-    accepted_.insert(peer.incarnation);
-    if (std::erase(stored_.refused_by_any, peer.incarnation) > 0) store_soon();
-    return {};
+  Met& met = meet(peer);
+  if (is_refused_stranger(met) || has_parted(peer, is_witness, own)) return refuse(peer);
+  if (must_wait(peer, is_witness, own)) {
+    SOMETIMES(env_.marks, "node: made a peer wait until its timeline is known");
+    return Error{ErrorCode::unavailable,
+                 to_string(peer.peer) + " must wait, because it may be of another timeline"};
   }
-  // Without a leader this node overwrites nothing, and may need the stranger's vote.
-  if (own.outlook.leader == raft::RunId()) return {};
-  if (env_.clock.now() >= stranger->second + own.wait_for_news) return {};
-  SOMETIMES(env_.marks, "node: made a stranger wait");
-  return Error{ErrorCode::unavailable,
-               to_string(peer.peer) + " has never met this data directory, and must wait a moment"};
+  met.is_accepted = !met.is_stranger;
+  if (met.is_accepted && std::erase(stored_.refused_by_any, met.disk) > 0) store_soon();
+  return {};
 }
 
 Result<void> Timeline::check_stranger(const raft::Session& peer) {
-  if (is_refused_stranger(peer)) return refuse(peer);
+  if (is_refused_stranger(meet(peer))) return refuse(peer);
   return {};
 }
 
 // A stranger stays one although it now gets this node's marks: they are all of this timeline.
-bool Timeline::is_refused_stranger(const raft::Session& peer) {
+Timeline::Met& Timeline::meet(const raft::Session& peer) {
+  Met& met = met_[peer.peer];
+  if (met.disk != print_of(peer)) met = {.disk = print_of(peer), .since = env_.clock.now()};
   const bool may_have_data = !peer.outlook || peer.outlook->last_stamp > 0;
-  if (hears_a_leader(peer)) {
-    strangers_.erase(peer.incarnation);
-  } else if (may_have_data && peer.recalled.synced == 0) {
-    strangers_.try_emplace(peer.incarnation, env_.clock.now());
-    accepted_.erase(peer.incarnation);
-  }
-  if (!strangers_.contains(peer.incarnation)) return false;
-  if (std::ranges::count(stored_.refused_by_any, peer.incarnation) == 0) return false;
+  if (may_have_data && peer.recalled.synced == 0) met.is_stranger = true;
+  if (hears_a_leader(peer)) met.is_stranger = false;
+  met.is_accepted = false;
+  return met;
+}
+
+bool Timeline::is_refused_stranger(const Met& met) {
+  if (!met.is_stranger || std::ranges::count(stored_.refused_by_any, met.disk) == 0) return false;
   // After a restart it may recall this directory, and would be no stranger.
-  if (add_directory(stored_.refused, peer.incarnation)) store_soon();
+  if (add_disk(stored_.refused, met.disk)) store_soon();
   return true;
 }
 
-Error Timeline::refuse(const raft::Session& peer) {
-  accepted_.erase(peer.incarnation);
-  if (!hears_a_leader(peer) && add_directory(stored_.refused_by_any, peer.incarnation)) {
-    store_soon();
+bool Timeline::must_wait(const raft::Session& peer, bool is_witness, const Own& own) const {
+  const Met& met = met_.at(peer.peer);
+  const bool is_new = env_.clock.now() < met.since + own.patience;
+  // Such a witness costs this node its votes, which is in vain if its machine cannot come back.
+  if (is_witness && is_late_within_point(peer, own)) {
+    const auto is_sibling = [&](NodeId refused) { return share_machine(refused, peer.peer); };
+    return is_new || std::ranges::any_of(refused_peers(), is_sibling);
   }
+  // Without a leader this node overwrites nothing, and may need the stranger's vote.
+  return met.is_stranger && is_new && !own.is_founder && own.outlook.leader != raft::RunId();
+}
+
+Error Timeline::refuse(const raft::Session& peer) {
+  if (!hears_a_leader(peer) && add_disk(stored_.refused_by_any, print_of(peer))) store_soon();
   refused_at_[peer.peer] = env_.clock.now();
   SOMETIMES(env_.marks, "node: refused a peer of another timeline");
   return Error{ErrorCode::invalid_argument,
@@ -133,13 +147,16 @@ bool Timeline::is_within_point(const raft::Outlook& theirs, const Own& own) cons
          (theirs.leader == raft::RunId() || theirs.leader == own.outlook.leader);
 }
 
-bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own& own) {
-  const raft::Outlook theirs = peer.outlook.value_or(raft::Outlook());
+bool Timeline::is_late_within_point(const raft::Session& peer, const Own& own) const {
   const raft::Epoch resumed = stored_.resumed.epoch;
   const bool has_resumed = resumed != raft::Epoch() && resumed == own.outlook.epoch;
-  if (peer.outlook && has_resumed && theirs.epoch <= resumed && is_within_point(theirs, own)) {
-    return false;
-  }
+  return peer.outlook && has_resumed && peer.outlook->epoch <= resumed &&
+         is_within_point(*peer.outlook, own);
+}
+
+bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own& own) {
+  const raft::Outlook theirs = peer.outlook.value_or(raft::Outlook());
+  if (is_late_within_point(peer, own)) return false;
   if (would_overwrite(peer, is_witness, own)) return true;
 
   // A peer that follows this node's leader, or one that this node cannot hear, speaks for the
@@ -147,12 +164,12 @@ bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own&
   const bool has_leader = theirs.leader != raft::RunId();
   const bool may_be_ours = own.outlook.leader == raft::RunId() && theirs.epoch <= own.outlook.epoch;
   if (has_leader && (may_be_ours || own.outlook.leader == theirs.leader)) {
-    if (std::erase(stored_.refused, peer.incarnation) > 0) store_soon();
+    if (std::erase(stored_.refused, print_of(peer)) > 0) store_soon();
     return false;
   }
-  if (std::ranges::count(stored_.refused, peer.incarnation) > 0) return true;
+  if (std::ranges::count(stored_.refused, print_of(peer)) > 0) return true;
   if (!is_witness || own.committed <= last_at_start_) return false;
-  if (!has_leader && add_directory(stored_.refused, peer.incarnation)) store_soon();
+  if (!has_leader && add_disk(stored_.refused, print_of(peer))) store_soon();
   return true;
 }
 
@@ -161,15 +178,16 @@ bool Timeline::hear(BytesView news) {
   if (!told) return false;
   bool has_changed = told->resumed.epoch > stored_.resumed.epoch;
   if (has_changed) stored_.resumed = told->resumed;
-  bool concerns_a_stranger = has_changed && !strangers_.empty();
-  for (const Incarnation directory : told->refused_by_any) {
-    if (accepted_.contains(directory) || !add_directory(stored_.refused_by_any, directory))
-      continue;
-    has_changed = true;
-    concerns_a_stranger = concerns_a_stranger || strangers_.contains(directory);
+  for (const DiskPrint disk : told->refused_by_any) {
+    const auto is_accepted = [disk](const auto& each) {
+      return each.second.disk == disk && each.second.is_accepted;
+    };
+    if (std::ranges::any_of(met_, is_accepted)) continue;
+    has_changed = add_disk(stored_.refused_by_any, disk) || has_changed;
   }
   if (has_changed) store_soon();
-  return concerns_a_stranger;
+  return has_changed &&
+         std::ranges::any_of(met_, [](const auto& each) { return each.second.is_stranger; });
 }
 
 void Timeline::refresh_news() {

@@ -16,7 +16,6 @@
 
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "core/recovery/images.h"
@@ -26,15 +25,19 @@
 
 namespace keelson {
 
+// Identifies a data directory and the end of its log. A disk and its image have the same
+// incarnation, and only one of them may be refused. The log of that one stands still.
+using DiskPrint = StrongInt<struct DiskPrintTag>;
+
 // This is the content of the file.
 struct StoredTimeline {
-  Incarnation of_image = {};              // The directory took this one for a witness.
-  std::vector<Incarnation> refused = {};  // These directories are of another timeline.
-  recovery::ResumePoint resumed = {};     // The last recovery from images went on from here.
+  Incarnation of_image = {};            // The directory took this one for a witness.
+  std::vector<DiskPrint> refused = {};  // These directories are of another timeline.
+  recovery::ResumePoint resumed = {};   // The last recovery from images went on from here.
   // The last recovery that this node has heard of, and its own mark at that moment.
   raft::Epoch sealed_in = {};
   raft::LogMark sealed_at = {};
-  std::vector<Incarnation> refused_by_any = {};  // This node or a peer has refused these.
+  std::vector<DiskPrint> refused_by_any = {};  // This node or a peer has refused these.
 };
 
 class Timeline {
@@ -44,7 +47,8 @@ class Timeline {
     raft::Outlook outlook;
     raft::RunId run;
     raft::LogIndex committed;  // In the default group.
-    Duration wait_for_news;    // A stranger waits so long, in which the others may refuse it.
+    bool is_founder;           // Then every older machine recalls this directory.
+    Duration patience;  // Within this time a machine has dialled all nodes, from all its cores.
   };
 
   // `env` outlives this object.
@@ -58,14 +62,14 @@ class Timeline {
 
   raft::Epoch sealed_in() const { return stored_.sealed_in; }
 
-  // Errors: invalid_argument (the peer is of another timeline), unavailable (it is a stranger, and
-  // must wait). Never suspends.
+  // Errors: invalid_argument (the peer is of another timeline), unavailable (it must wait until
+  // more is known). Never suspends.
   Result<void> check(const raft::Session& peer, bool is_witness, const Own& own);
   // Does what check() can do before the node has its groups.
   Result<void> check_stranger(const raft::Session& peer);
   // Returns what the peers must know of the refusals and the last recovery. It is mostly empty.
   const Bytes& news() const { return news_; }
-  // Returns true if a stranger that check() has accepted must be checked again. Never suspends.
+  // Returns true if strangers must be checked again. Never suspends.
   bool hear(BytesView news);
   // Returns the peers that check() has refused lately.
   std::vector<NodeId> refused_peers() const;
@@ -84,10 +88,21 @@ class Timeline {
   }
 
  private:
+  // This is known of the disk with which a peer has last connected.
+  struct Met {
+    DiskPrint disk;
+    Instant since;
+    bool is_stranger = false;
+    bool is_accepted = false;
+  };
+
   bool would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const;
   bool is_within_point(const raft::Outlook& theirs, const Own& own) const;
   bool has_parted(const raft::Session& peer, bool is_witness, const Own& own);
-  bool is_refused_stranger(const raft::Session& peer);
+  bool must_wait(const raft::Session& peer, bool is_witness, const Own& own) const;
+  bool is_late_within_point(const raft::Session& peer, const Own& own) const;
+  Met& meet(const raft::Session& peer);
+  bool is_refused_stranger(const Met& met);
   Error refuse(const raft::Session& peer);
   void refresh_news();
   void store_soon();
@@ -97,8 +112,7 @@ class Timeline {
   StoredTimeline stored_;
   Bytes news_;
   raft::LogIndex last_at_start_;
-  std::map<Incarnation, Instant> strangers_;  // Each has the time of its first handshake.
-  std::set<Incarnation> accepted_;            // This node could judge these itself.
+  std::map<NodeId, Met> met_;
   std::map<NodeId, Instant> refused_at_;
   std::optional<Instant> namesake_at_;
   FairLock file_lock_;  // Two writers would share the temporary file.

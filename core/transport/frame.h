@@ -14,7 +14,7 @@
 //             | ping:       nothing, or synced:u64 wall_ms:u64   (peer_marks.h, majority_clock.h)
 //                           [news:bytes]                (core/node/timeline.h)
 //             | recall:     run:u64 synced:u64          (the reader's own mark)
-//                           [leader:u64 epoch:u64 last_stamp:u64]   (the writer's Outlook)
+//                           [outlook:5*u64]             (the writer's, see handshake.h)
 //             | part:       see parts.h
 //             | namesake:   nothing: the reader is refused, as another node with its id is running
 //             | refusal:    request_id:u64              (the call was not carried out)

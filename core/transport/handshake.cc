@@ -216,7 +216,8 @@ Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, cons
 Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadline deadline,
                                const Outlook& ours) {
   TRY(write_frame(*session.connection, FrameKind::recall,
-                  packed(of_peer.run, of_peer.synced, ours.leader, ours.epoch, ours.last_stamp),
+                  packed(of_peer.run, of_peer.synced, ours.leader, ours.epoch, ours.last_stamp,
+                         ours.last_index, ours.last_term),
                   session.sending.get(), deadline));
   TRY(const Bytes payload,
       read_payload(*session.connection, session.received, session.receiving.get(), deadline));
@@ -226,7 +227,10 @@ Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadlin
     return Error{ErrorCode::corrupt, "the handshake lacks this node's mark"};
   }
   Outlook theirs;
-  if (take_packed(body, theirs.leader, theirs.epoch, theirs.last_stamp)) session.outlook = theirs;
+  if (take_packed(body, theirs.leader, theirs.epoch, theirs.last_stamp, theirs.last_index,
+                  theirs.last_term)) {
+    session.outlook = theirs;
+  }
   return own;
 }
 

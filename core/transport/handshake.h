@@ -71,6 +71,8 @@ struct Outlook {
   RunId leader = {};             // The run of the default group's leader, or 0 if it hears none.
   Epoch epoch = {};              // The latest that it knows in any group.
   std::uint64_t last_stamp = 0;  // The timestamp of the newest command in any group.
+  LogIndex last_index = {};      // These two are of the last entry in the default group.
+  Term last_term = {};
 };
 
 // Two nodes that have come to terms.

@@ -15,6 +15,8 @@ raft::Outlook Node::outlook() const {
   if (const auto leader = raft_->core(GroupId(0)).leader()) {
     own.leader = leader == config_.node_id ? marks().own().run : transport_->run_of(*leader);
   }
+  own.last_index = raft_->core(GroupId(0)).last_log_index();
+  own.last_term = raft_->core(GroupId(0)).last_log_term();
   own.epoch = directory_->timeline().sealed_in();  // This node may have no recovered group.
   for (const GroupId group : raft_->groups()) {
     const raft::Raft& core = raft_->core(group);
@@ -31,17 +33,16 @@ Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
   // A machine that was restored with its memory has served before, and that proves nothing.
   if (is_witness && peer.recalled.run == marks().own().run) return {};
   const raft::Outlook own = outlook();
-  // A founder's directory is as old as any, so a machine from before a restore would recall it.
   const storage::Identity& identity = directory_->identity();
   const auto founder = identity.founders.find(config_.node_id);
   const bool is_founder =
       founder != identity.founders.end() && founder->second == identity.incarnation;
-  Result<void> checked =
-      timeline.check(peer, is_witness,
-                     {.outlook = own,
-                      .run = marks().own().run,
-                      .committed = raft_->core(GroupId(0)).commit_index(),
-                      .wait_for_news = is_founder ? Duration() : 2 * config_.election_timeout});
+  Result<void> checked = timeline.check(peer, is_witness,
+                                        {.outlook = own,
+                                         .run = marks().own().run,
+                                         .committed = raft_->core(GroupId(0)).commit_index(),
+                                         .is_founder = is_founder,
+                                         .patience = 2 * config_.election_timeout});
   // The older side may be the original of a copy, so it must go on. Then this side must not draw
   // clients too.
   const bool has_rival = !checked && peer.outlook && peer.outlook->epoch < own.epoch &&

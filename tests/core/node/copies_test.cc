@@ -86,6 +86,10 @@ class Site {
   sim::Machine& machine(std::size_t number) { return world_.machine(name(number)); }
   Node& node(std::size_t number) { return *nodes_.at(number); }
 
+  void put_disk(std::size_t from, std::size_t to) {
+    stop({to});
+    machine(to).disk().fill(machine(from).disk().visible_content());
+  }
   // Images wait on the machines of the copies.
   void copy(const Ids& numbers) {
     for (const std::size_t number : numbers) put_disk(number, 10 + number);
@@ -181,10 +185,6 @@ class Site {
     Network& network_;
   };
 
-  void put_disk(std::size_t from, std::size_t to) {
-    stop({to});
-    machine(to).disk().fill(machine(from).disk().visible_content());
-  }
   bool on(std::size_t number, const std::function<bool(Node&, Deadline)>& body) {
     std::optional<bool> result;
     machine(number).spawn(
@@ -410,6 +410,31 @@ TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInThroughAReplacedDisk) {
       EXPECT_EQ(site.is_recovered(2), !are_of_one_moment);
       EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(4)});
     }
+  }
+}
+
+TEST(ImagesTest, TheRefusalOfAnOldDiskDoesNotKeepOutItsImage) {
+  for (const bool are_of_one_moment : {true, false}) {
+    SCOPED_TRACE(are_of_one_moment);
+    Site site;
+    are_of_one_moment ? site.copy({1, 2, 3}) : site.copy_in_turn({1, 2, 3});
+    for (int count = 0; count < 100; ++count) ASSERT_TRUE(site.write(1, "abandoned"));
+    site.run_for(1s);
+    site.put_disk(3, 14);
+    site.restore({1, 2, 3});
+    site.start({1, 2, 3});
+    ASSERT_TRUE(site.are_ready({1, 2, 3}));
+    ASSERT_TRUE(site.write(1, "since"));
+    site.run_for(1s);
+    site.stop({3});
+    site.copy({3});
+    site.put_disk(14, 3);
+    site.start({3});
+    EXPECT_TRUE(site.are_ready({1, 2}));
+    EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(3)});
+    site.restore({3});
+    site.start({3});
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
   }
 }
 

@@ -239,6 +239,28 @@ def replace_a_disk_beside_a_refused_learner(day):
     day.start(n4)
 
 
+def restore_images_beside_a_newer_machine_with_two_cores(day):
+    """Its second core has no data, but remembers more of the newest image than that has."""
+    nodes = n1, _, n3 = day.begin(flags=["--cores", "2"])
+    n4 = day.add_machine()
+    promised = snapshot(day, nodes)
+    day.write(count=40)
+    time.sleep(AGE)
+    day.stop(n4)
+    day.written = promised
+    day.start_from_images(*nodes)
+    day.write()
+    for node in nodes:
+        wait_until(f"{node} is ready", lambda node=node: node.request("s3", "GET", "/healthz/ready").status == 200,
+                   PATIENCE)
+    day.stop(n1)
+    day.start(n4)
+    time.sleep(4 * ELECTION)
+    day.write(n3)
+    day.empty(n4)
+    day.start(n1, n4)
+
+
 def restore_a_backup(day):
     nodes = day.begin()
     file = f"{day.children.folder}/backup"
@@ -337,7 +359,8 @@ def return_after_a_recovery_from_an_image(day):
 
 
 # The longest come first.
-ROWS = [replace_a_disk_beside_a_refused_learner, return_after_a_recovery_from_an_image, move_with_only_a_retired_peer,
+ROWS = [restore_images_beside_a_newer_machine_with_two_cores,
+        replace_a_disk_beside_a_refused_learner, return_after_a_recovery_from_an_image, move_with_only_a_retired_peer,
         rehearse_as_the_runbook_says, add_a_machine_after_all_have_moved,
         copy_all_with_two_cores, snapshot_with_placement_and_two_cores, snapshot_under_writes_with_a_late_voter,
         suspend_while_certificates_are_renewed, snapshot_idle, snapshot_two_voters, copy_one,
