@@ -64,7 +64,10 @@ json::object replica_json(const recovery::Replica& replica, const recovery::Surv
   if (!replica.is_damaged) return facts;
   json::value& state = facts["unreadable_state"];
   const std::vector<kv::KeyRange> ranges = survey.unreadable(replica.group);
-  if (ranges == std::vector<kv::KeyRange>(1)) return facts;
+  // A range with all keys of the services is no measure of a loss.
+  if (!ranges.empty() && ranges.back().to.empty() && ranges.back().from <= kv::first_user_key({})) {
+    return facts;
+  }
   const auto rows = std::ranges::count_if(
       ranges, [](const kv::KeyRange& one) { return one == recovery::range_of_key(one.from); });
   state = json::object{{"rows", rows}, {"ranges", std::ssize(ranges) - rows}};

@@ -13,7 +13,7 @@
 //   POST  {accept_data_loss:[group], lost?:[machine]} needs the role "full", and answers
 //         {recovered:[{id, node, index}], transactions:[id]}. The index is 0 for an empty group.
 //
-// A damaged state has `unreadable_state`, which is null while that is not measured.
+// A damaged state has `unreadable_state`, which is null if no row is known to be readable.
 // `transactions` are the unfinished ones that involve a lost or recovered group. 409 means that
 // nothing has changed. After 503, send the request again.
 #pragma once
