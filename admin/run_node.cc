@@ -3,7 +3,7 @@
 
 #include "admin/admin_listener.h"
 #include "admin/node_control.h"
-#include "admin/operations/row_names.h"
+#include "admin/operations/owner_names.h"
 #include "core/node/key_requirement.h"
 #include "core/node/siblings.h"
 #include "core/node/value_repair.h"

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/bytes.h"
 #include "core/http/http.h"
 
 namespace keelson::admin {
@@ -39,5 +40,9 @@ api::HttpResponse serve_file(const StaticFile& file, const api::HttpRequest& req
 
 // The console's page: the same for every path, and never stored.
 api::HttpResponse serve_index(const StaticFile& file);
+
+// The console's files (admin/web), as they were built into the program.
+// By path, for StaticBundle; empty if the program was built without the console.
+std::map<std::string, Bytes> console_files();
 
 }  // namespace keelson::admin

@@ -79,7 +79,7 @@ struct NodeStatus {
   // Where clients reach its listeners: "admin", "s3", "dynamodb", "sqs", and "shared", where all of
   // them are. As URLs without a path.
   std::map<std::string, std::string> listeners = {};
-  std::vector<std::string> planner_stalls = {};  // See core/placement/stalls.h.
+  std::vector<std::string> planner_stalls = {};  // See core/placement/planner.h.
   std::vector<std::string> job_stalls = {};      // See core/aws/job_health.h.
   // The other nodes whose addresses this node has, members or not.
   std::vector<NodeId> known_peers = {};

@@ -30,7 +30,7 @@
 //                 of members is under way
 //   lagging       the node has not applied yet what was committed 5 s ago; if nobody looked then,
 //                 what was committed a moment ago
-//   placement     the planner is stalled (core/placement/stalls.h)
+//   placement     the planner is stalled (core/placement/planner.h)
 //   job           a background job has failed for a minute (core/aws/job_health.h)
 //   disk_low      the disk will be full soon
 //   clock         the node's clock is more than half a second off the median of all clocks

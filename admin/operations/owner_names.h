@@ -1,9 +1,10 @@
 // OwnerNames: what people call the tables and queues whose keys were counted
 // (core/node/key_heat.h), and the objects and items in them. Keys have numbers in the place of
-// names; catalogues have both.
+// names; catalogues have both. This file also names the row of a key, for reports of damage.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <utility>
@@ -47,5 +48,10 @@ class OwnerNames {
   Instant may_look_at_{INT64_MIN};
   api::BoundedMap<OwnerId, Known> known_;
 };
+
+// What operators call the row of a key, for reports of damage.
+// The function returns a text such as "object photos/cat.jpg" or "item people: ann", in printable
+// ASCII. It reads catalogues for a second at most. The references outlive it.
+std::function<std::string(BytesView key)> row_names(const Clock& clock, kv::Store& store);
 
 }  // namespace keelson::admin

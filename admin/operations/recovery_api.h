@@ -4,7 +4,7 @@
 //          lost:[{id, has_keys, loses, voters:[node], replica: null | {node, term, index,
 //                 is_damaged, unreadable_entries, unreadable_state?: null | {rows, ranges}}}],
 //          ways:[{action, loses}], not ranked, with the names of core/recovery/advice.h,
-//          affected: see admin/operations/affected.h, or null if no group is lost,
+//          affected: see below, or null if no group is lost,
 //          repair: {state: "none" | "due" | "done" | "unknown", waits_for_acceptance,
 //                   findings:[{kind, name, what, item, text, is_loss}]}}
 //   POST  {repair: true} asks for a repair pass, needs the role "full", and answers 204
@@ -18,7 +18,11 @@
 // nothing has changed. After 503, send the request again.
 #pragma once
 
+#include <boost/json/fwd.hpp>
+#include <set>
+
 #include "admin/requests/answers.h"
+#include "core/recovery/recovery.h"
 
 namespace keelson::recovery {
 class Recovery;
@@ -28,5 +32,17 @@ namespace keelson::admin {
 
 api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRequest& request,
                                  const Caller& caller, Deadline deadline);
+
+// Names the buckets, tables and queues that have keys in some groups. It reads the catalogues from
+// the states and logs of the best replicas, so it works when a catalogue's own group is down.
+// Returns {buckets, tables, queues, catalogues, unknown, unsearched}, each a list of names.
+// `catalogues` says which of the lists "buckets", "tables", "queues", "topics" and "users" these
+// groups hold themselves. `unknown` names the lists that have no replica. A bucket is also affected
+// if a copy in it shares bytes in these groups; `unsearched` names the buckets for which there was
+// no time to find that out. Errors: unavailable.
+Result<boost::json::object> affected_by(const std::set<GroupId>& groups,
+                                        recovery::Recovery& recovery,
+                                        const recovery::Survey& survey, const kv::ShardMap& map,
+                                        Deadline deadline);
 
 }  // namespace keelson::admin

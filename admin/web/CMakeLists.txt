@@ -1,7 +1,7 @@
 # The console's files, as a library for the server. Node.js and its packages make them; tools/setup installs both.
 option(KEELSON_CONSOLE "Build the console into the server, if Node.js 18 or newer and its packages are there" ON)
 set(sources ${PROJECT_BINARY_DIR}/generated/admin/no_console.cc)
-file(CONFIGURE OUTPUT ${sources} @ONLY CONTENT [[#include "admin/console_files.h"
+file(CONFIGURE OUTPUT ${sources} @ONLY CONTENT [[#include "admin/static_bundle.h"
 
 std::map<std::string, keelson::Bytes> keelson::admin::console_files() { return {}; }
 ]])

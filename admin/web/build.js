@@ -81,7 +81,7 @@ for (const [path, content] of [...files]) {
 writeFileSync(
   output,
   `// Made by admin/web/build.js.
-#include "admin/console_files.h"
+#include "admin/static_bundle.h"
 
 namespace keelson::admin {
 

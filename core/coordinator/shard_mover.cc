@@ -2,9 +2,10 @@
 #include "core/coordinator/shard_mover.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "core/coordinator/shard_copy.h"
+#include "core/kv/gaps.h"
 #include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
 
@@ -21,6 +22,19 @@ constexpr Duration kLockPatience = std::chrono::milliseconds(10);
 // Of one ReceiveRows, unless a single row is larger.
 constexpr Knob<std::size_t> kBytesAtOnce{"coordinator.shard_mover.bytes_at_once", 512 << 10, 256};
 constexpr Knob<std::size_t> kRowsAtOnce{"coordinator.shard_mover.rows_at_once", 256, 3};
+
+// Tested by tests/core/coordinator/shard_test.cc and the scenarios move_range and split_under_load.
+
+constexpr Knob<Duration> kCopyStepTime{"coordinator.shard_copy.copy_step_time",
+                                       std::chrono::seconds(5), std::chrono::milliseconds(300)};
+// These limit one command, unless a single row is larger.
+constexpr Knob<std::size_t> kCopiedBytesMax{"coordinator.shard_copy.copied_bytes_max", 256 << 10,
+                                            256};
+constexpr Knob<std::size_t> kCopiedRowsMax{"coordinator.shard_copy.copied_rows_max", 256, 3};
+// Writers may be faster than the copy. After this many rounds the fence stops them.
+constexpr Knob<int> kRoundsMax{"coordinator.shard_copy.rounds_max", 8, 1};
+constexpr Knob<std::size_t> kFewChanges{"coordinator.shard_copy.few_changes", 16, 0};
+constexpr Knob<std::size_t> kCopiedTokensMax{"coordinator.shard_copy.copied_tokens_max", 1024, 50};
 
 }  // namespace
 
@@ -152,6 +166,184 @@ Result<void> ShardMover::drop_rows(const ShardMove& move) {
 Result<CommandResult> ShardMover::command(GroupId group, const Command& command,
                                           Timestamp at_least) {
   return client_.command(group, command, at_least, Deadline::in(env_.clock, kStepTime()));
+}
+
+Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
+                                           const ShardMove& move, const KeyRange& range,
+                                           std::size_t limit) {
+  if (raft::epoch_of(state.label(move.source).term) != raft::Epoch()) {
+    TRY(const auto gaps, state.scan(move.source, kGapsRow, end_of(kGapsRow), 1));
+    if (!gaps.empty() && Gaps::of(gaps.front().value).intersects(move.range)) {
+      return Error{ErrorCode::unavailable, "the shard's gaps are not accepted"};
+    }
+  }
+  TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
+  if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
+  for (const GroupId group : {GroupId(0), move.target}) {
+    if (!raft.has_group(group) || !raft.all_members_speak(group, raft::kVersionOfLostValues)) {
+      return Error{ErrorCode::unavailable, "a value is lost, and a member is down or too old"};
+    }
+  }
+  return rows;
+}
+
+ShardCopy::ShardCopy(Env& env, GroupClient& client, raft::RaftNode& raft, StateStore& state,
+                     ShardMove move)
+    : env_(env),
+      client_(client),
+      raft_(raft),
+      state_(state),
+      move_(std::move(move)),
+      term_(raft.core(move_.source).current_term()),
+      changed_{.group = move_.source, .range = move_.range} {
+  state_.watch(&changed_);
+}
+
+ShardCopy::~ShardCopy() {
+  state_.watch(nullptr);
+}
+
+Result<void> ShardCopy::copy_all() {
+  TRY(raft_.linearizable_read(move_.source, Deadline::in(env_.clock, kCopyStepTime())));
+  KeyRange rest{first_user_key(move_.range.from), move_.range.to};
+  do {
+    KeyRange part = rest;
+    std::size_t bytes = 0;
+    std::size_t rows = 0;
+    TRY(const std::vector<RowSize> sizes, sizes_in(rest));
+    for (const RowSize& row : sizes) {
+      if (rows > 0 && (bytes + row.bytes > kCopiedBytesMax() || rows == kCopiedRowsMax())) {
+        part.to = row.key;
+        break;
+      }
+      bytes += row.bytes;
+      ++rows;
+    }
+    rest.from = part.to;
+    TRY(send({std::move(part)}));
+    if (changed_.keys.size() >= kCopiedRowsMax()) TRY(copy_changes());
+  } while (rest.from != rest.to);
+  for (int round = 0; round < kRoundsMax() && changed_.keys.size() > kFewChanges(); ++round) {
+    TRY(copy_changes());
+  }
+  return {};
+}
+
+Result<void> ShardCopy::copy_changes() {
+  std::vector<KeyRange> ranges;
+  std::size_t bytes = 0;
+  for (const Bytes& key : std::exchange(changed_.keys, {})) {
+    SOMETIMES(env_.marks, "kv: a key changed while its shard was copied");
+    KeyRange range{key, key + '\0'};
+    TRY(const std::vector<RowSize> found, sizes_in(range));
+    const std::size_t size = 2 * key.size() + (found.empty() ? 0 : found.front().bytes);
+    if (!ranges.empty() &&
+        (bytes + size > kCopiedBytesMax() || ranges.size() == kCopiedRowsMax())) {
+      TRY(send(std::exchange(ranges, {})));
+      bytes = 0;
+    }
+    ranges.push_back(std::move(range));
+    bytes += size;
+  }
+  return ranges.empty() ? check_leadership() : send(std::move(ranges));
+}
+
+Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
+  const auto source_time = [this] { return state_.memory(move_.source).clock.last; };
+  CopyRows copy{.move = move_.number, .range = move_.range, .as_of = source_time().next()};
+  for (const KeyRange& range : ranges) {
+    TRY(std::vector<Row> rows, read_rows_to_move(raft_, state_, move_, range, SIZE_MAX));
+    for (Row& row : rows) copy.rows.push_back(std::move(row));
+  }
+  TRY(check_leadership());
+  copy.covered = std::move(ranges);
+  rows_sent_ += copy.rows.size();
+  const Command command(std::move(copy));
+  const Timestamp at_least = source_time();
+  Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
+  while (true) {
+    const auto result =
+        client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime()));
+    // A leader of an earlier release cannot read the command.
+    if (!result && result.error().code == ErrorCode::invalid_argument) return too_old;
+    if (!result) return result.error();
+    if (result->status == CommandResult::Status::done) return {};
+    if (result->status == CommandResult::Status::aborted) return too_old;
+    if (result->status != CommandResult::Status::pending) {
+      return Error{ErrorCode::conflict, "the target has a newer copy"};
+    }
+  }
+}
+
+// --- tokens ---
+
+Result<void> ShardCopy::copy_tokens() {
+  const std::set<Bytes> written = std::exchange(changed_.token_rows, {});
+  if (next_token_) {
+    for (const Bytes& key : written) TRY(copy_token_rows({key, key + '\0'}));
+  } else {
+    next_token_ = 0;
+    TRY(copy_token_rows({Bytes(kTokenRows), end_of(kTokenRows)}));
+  }
+  TRY(copy_ring());
+  TRY(send_tokens());
+  return check_leadership();
+}
+
+Result<void> ShardCopy::copy_ring() {
+  // Other shards may add tokens faster than they are copied, so one ring's length is the limit.
+  const std::uint64_t most = state_.tokens_remembered(move_.source);
+  for (std::uint64_t copied = 0; copied < most;) {
+    TRY(const auto page, state_.tokens(move_.source, *next_token_, kCopiedTokensMax()));
+    if (page.empty()) break;
+    copied = page.size() < kCopiedTokensMax() ? most : copied + page.size();
+    next_token_ = page.back().number + 1;
+    // A refused batch has no version, so it takes the time of the next one that was applied.
+    Timestamp time = state_.memory(move_.source).clock.last;
+    for (auto token = page.rbegin(); token != page.rend(); ++token) {
+      if (token->outcome.applied) time = Timestamp(token->outcome.version);
+      TRY(add_token({TokenFilter::name_of(token->token), token->outcome, time, move_.range}));
+    }
+  }
+  return {};
+}
+
+Result<void> ShardCopy::copy_token_rows(KeyRange range) {
+  while (true) {
+    TRY(const auto rows, state_.scan(move_.source, range.from, range.to, kCopiedTokensMax()));
+    for (const Row& row : rows) {
+      TRY(const TokenRow token, TokenRow::decode(row));
+      TRY(add_token(token));
+    }
+    if (rows.size() < kCopiedTokensMax()) return {};
+    range.from = rows.back().key + '\0';
+  }
+}
+
+Result<void> ShardCopy::add_token(const TokenRow& token) {
+  const bool is_old = token.time + kTokenRowLife < state_.memory(move_.source).clock.last;
+  if (is_old || !token.range.intersects(move_.range)) return {};
+  token_rows_.push_back(token.moved_with(move_.range));
+  return token_rows_.size() < kCopiedTokensMax() ? Result<void>() : send_tokens();
+}
+
+Result<void> ShardCopy::send_tokens() {
+  if (token_rows_.empty()) return {};
+  Batch batch{.token = env_.random.identifier(), .mutations = std::exchange(token_rows_, {})};
+  const Deadline deadline = Deadline::in(env_.clock, kCopyStepTime());
+  TRY(const BatchOutcome outcome, client_.execute(move_.target, std::move(batch), deadline));
+  CHECK(outcome.applied);  // It has no conditions.
+  return {};
+}
+
+// A follower may install a snapshot, and would not see which keys that changes.
+Result<void> ShardCopy::check_leadership() const {
+  if (client_.leads(move_.source) && raft_.core(move_.source).current_term() == term_) return {};
+  return Error{ErrorCode::not_leader, "another leader moves the shard"};
+}
+
+Result<std::vector<RowSize>> ShardCopy::sizes_in(const KeyRange& range) {
+  return state_.scan_sizes(move_.source, range.from, range.to, kCopiedRowsMax() + 1);
 }
 
 }  // namespace keelson::kv

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/coordinator/ask_leader.h"
-#include "core/placement/stalls.h"
+#include "core/placement/planner.h"
 
 namespace keelson::placement {
 

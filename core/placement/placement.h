@@ -10,7 +10,7 @@
 #include "core/coordinator/rare_rows.h"
 #include "core/placement/agent.h"
 #include "core/placement/orders.h"
-#include "core/placement/surveyor.h"
+#include "core/placement/survey.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson::placement {
@@ -39,7 +39,7 @@ class Placement {
   // Answers a peer's call. Suspends.
   Bytes serve(BytesView request);
 
-  // Says why the planner does not get its work done (stalls.h). Empty unless this node plans.
+  // Says why the planner does not get its work done (planner.h). Empty unless this node plans.
   const std::vector<std::string>& stalls() const { return stalls_; }
 
   const Agent& agent() const { return agent_; }

@@ -7,7 +7,6 @@
 
 #include "core/base/check.h"
 #include "core/base/packed.h"
-#include "core/state/state_digest.h"
 
 namespace keelson::kv {
 
@@ -132,6 +131,23 @@ Result<SliceDigest> StateSlices::read(const GroupState& group, BytesView positio
     return digest_tokens(rows, group.tokens, first);
   }
   return Error{ErrorCode::invalid_argument, "no such position in a group"};
+}
+
+// Tested by tests/core/state/state_store_test.cc, against the model.
+
+void FieldDigest::add(std::uint64_t number) {
+  value_ = hash64(FixedInts(number).view(), value_);
+}
+
+void FieldDigest::add(BytesView bytes) {
+  add(std::uint64_t{bytes.size()});
+  value_ = hash64(bytes, value_);
+}
+
+void FieldDigest::add(const BatchOutcome& outcome) {
+  add(std::uint64_t{outcome.applied});
+  add(std::uint64_t{outcome.failed_condition});
+  add(outcome.version);
 }
 
 }  // namespace keelson::kv

@@ -9,10 +9,10 @@
 #include "core/kv/lost_value.h"
 #include "core/raft/epoch.h"
 #include "core/raft/messages.h"
-#include "core/state/state_digest.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_room.h"
 #include "core/state/state_schema.h"
+#include "core/state/state_slices.h"
 
 namespace keelson::kv {
 

@@ -3,16 +3,30 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/checker/line_names.h"
 #include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::checker {
+
+// LineNames: how an explanation points to lines of a history. The reader of a file looks for their
+// numbers, and the reader of a run for their times.
+struct LineNames {
+  // Returns a text such as "2.300 s". Without one, a line is named by its number.
+  std::function<std::string(std::size_t line)> time_of = {};
+
+  // "in line 12", or "at 2.300 s".
+  std::string where(std::size_t line) const;
+  // "line 12", or "at 2.300 s".
+  std::string name(std::size_t line) const;
+  // "lines 7 and 9", or "2.100 s to 2.300 s". `last` is 0 if the operation never ended.
+  std::string span(std::size_t first, std::size_t last) const;
+};
 
 struct CheckOptions {
   // One of model_names().

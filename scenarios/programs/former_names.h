@@ -1,17 +1,18 @@
 // The names that earlier releases gave to parts of the tester, for programs that use them.
 #pragma once
 
-#include "scenarios/programs/system.h"
 #include "scenarios/protocols/base/store_history.h"
 #include "scenarios/protocols/etcd/etcd.h"
 #include "scenarios/protocols/http/http.h"
 #include "scenarios/protocols/protocols.h"
 #include "scenarios/protocols/redis/redis.h"
 #include "scenarios/protocols/s3/s3.h"
+#include "scenarios/protocols/s3/s3_client.h"
 #include "scenarios/protocols/sql/sql.h"
 #include "scenarios/run/clients/clients.h"
 #include "scenarios/run/system_run.h"
 #include "scenarios/system/short_forms.h"
+#include "scenarios/system/system.h"
 
 namespace keelson::programs {
 

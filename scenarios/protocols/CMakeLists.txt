@@ -1,5 +1,5 @@
 # The HTTP and S3 clients, which the node's storms use too.
-set(http_clients http/http_client.cc http/http_response.cc http/tolerant_parser.cc s3/s3_client.cc s3/signature.cc)
+set(http_clients http/http_client.cc http/http_response.cc http/tolerant_parser.cc s3/s3_client.cc)
 add_library(keelson_http_clients STATIC ${http_clients})
 target_link_libraries(keelson_http_clients PUBLIC keelson_stage keelson_http keelson_digest)
 keelson_options(keelson_http_clients)

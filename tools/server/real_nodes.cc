@@ -9,11 +9,11 @@
 #include <filesystem>
 #include <utility>
 
-#include "admin/console_files.h"
+#include "admin/static_bundle.h"
 #include "core/node/readiness.h"
+#include "net/tls/tls_chance.h"
 #include "tools/server/launch.h"
 #include "tools/server/start_failure.h"
-#include "net/tls/tls_chance.h"
 
 namespace keelson::server {
 

@@ -20,7 +20,7 @@
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/summary_text.h"
-#include "tools/simulate/reports/test_evidence.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/dynamodb/expressions/expression.h"
-#include "core/dynamodb/expressions/placeholders.h"
+#include "core/dynamodb/expressions/request_expressions.h"
 #include "core/dynamodb/values/refusal.h"
 
 namespace keelson::api::dynamodb {

@@ -6,17 +6,41 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/dynamodb/expressions/expression.h"
-#include "core/dynamodb/expressions/expression_lexer.h"
-#include "core/dynamodb/expressions/placeholders.h"
+#include "core/dynamodb/expressions/request_expressions.h"
 #include "core/dynamodb/values/refusal.h"
 
 namespace keelson::api::dynamodb {
+
+// Takes the text of an expression apart into tokens that know their places, for messages.
+
+struct Token {
+  enum class Kind {
+    word,               // A name, a function, a keyword.
+    name_placeholder,   // "#n"
+    value_placeholder,  // ":v"
+    digits,
+    sign,     // One of ( ) [ ] , . = <> < <= > >= + -
+    unknown,  // A character that begins none of these.
+    end,
+  };
+  Kind kind = Kind::end;
+  std::string_view text = {};
+  std::size_t position = 0;  // In the expression.
+};
+
+// The last is the end. The views are into `expression`.
+std::vector<Token> tokenize(std::string_view expression);
+
+// "Syntax error; token: "x", near: "a x b"": the place of the n-th token, with its neighbours.
+std::string describe_place(std::string_view expression, const std::vector<Token>& tokens,
+                           std::size_t n);
 
 class ExpressionReader {
  public:
@@ -75,5 +99,9 @@ class ExpressionReader {
   std::size_t operators_ = 0;
   std::optional<Noted> noted_;
 };
+
+// The words that cannot stand in an expression as the name of an attribute.
+// Without regard to case.
+bool is_reserved_word(std::string_view word);
 
 }  // namespace keelson::api::dynamodb

@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "core/aws/characters.h"
 #include "core/dynamodb/store/left_behind.h"
 #include "core/dynamodb/store/stream_catalogue.h"
 #include "core/dynamodb/store/table_definition.h"
@@ -216,6 +217,98 @@ bool fits_one_partition(const Table& table) {
   return !table.is_on_demand && reads <= 3000 && writes <= 1000 && reads + 3 * writes <= 3000;
 }
 
+// What AWS says of tables that were never prepared for more.
+constexpr std::int64_t kWarmReadUnits = 12'000;
+constexpr std::int64_t kWarmWriteUnits = 4'000;
+
+json::string to_json_text(std::string_view text) {
+  return json::string(text.data(), text.size());
+}
+
+json::object throughput_to_json(const Throughput& throughput) {
+  return {{"NumberOfDecreasesToday", 0},
+          {"ReadCapacityUnits", throughput.read_units},
+          {"WriteCapacityUnits", throughput.write_units}};
+}
+
+// `warm` is what was asked for.
+json::object warm_throughput(const NamedUnits& warm, const Throughput& throughput,
+                             bool is_on_demand, std::string_view status) {
+  const std::int64_t read = is_on_demand ? kWarmReadUnits : throughput.read_units;
+  const std::int64_t write = is_on_demand ? kWarmWriteUnits : throughput.write_units;
+  return {{"ReadUnitsPerSecond", warm.read.value_or(read)},
+          {"WriteUnitsPerSecond", warm.write.value_or(write)},
+          {"Status", to_json_text(status)}};
+}
+
+json::object units_to_json(const NamedUnits& units, std::string_view read, std::string_view write) {
+  json::object object;
+  if (units.read) object.emplace(to_json_text(read), *units.read);
+  if (units.write) object.emplace(to_json_text(write), *units.write);
+  return object;
+}
+
+json::object describe_index(const Table& table, const Index& index, const std::string& table_arn) {
+  json::object description{{"IndexName", to_json_text(index.name)},
+                           {"KeySchema", to_json(index.key)},
+                           {"Projection", projection_to_json(index)},
+                           {"IndexSizeBytes", 0},
+                           {"ItemCount", 0},
+                           {"IndexArn", to_json_text(table_arn + "/index/" + index.name)}};
+  if (!index.is_global) return description;
+  const std::string_view status = index.is_backfilling ? "CREATING" : "ACTIVE";
+  description["IndexStatus"] = to_json_text(status);
+  if (index.is_backfilling) description["Backfilling"] = true;
+  description["ProvisionedThroughput"] = throughput_to_json(index.throughput);
+  add_capacity_settings(index.capacity, description);
+  description["WarmThroughput"] =
+      warm_throughput(index.capacity.warm, index.throughput, table.is_on_demand, status);
+  return description;
+}
+
+void add_stream(const Table& table, std::string_view region, json::object& description) {
+  if (!table.stream) return;
+  const StreamName name = stream_name_of(table);
+  description["LatestStreamArn"] = arn_of(name, region);
+  description["LatestStreamLabel"] = name.label;
+  if (!table.has_stream()) return;
+  description["StreamSpecification"] = {
+      {"StreamEnabled", true}, {"StreamViewType", to_json_text(name_of(table.stream->view))}};
+}
+
+constexpr std::size_t kTagsMax = 50;
+// Clients ask for these before they plan; nothing here is limited by them.
+constexpr int kAccountUnitsMax = 80'000;
+constexpr int kTableUnitsMax = 40'000;
+
+Refusal too_many_tags() {
+  return validation("Number of Tags exceed the current limit for the provided ResourceArn");
+}
+
+// Operations on tags name a missing table by its ARN.
+template <typename T>
+Outcome<T> named_by_arn(Outcome<T> outcome, const Members& request) {
+  if (outcome || outcome.error().type != ErrorType::resource_not_found) return outcome;
+  TRY(const std::string arn, request.required_text("ResourceArn"));
+  return resource_not_found("ResourceArn: " + arn);
+}
+
+// The table in a request about continuous backups.
+Outcome<void> find_backed_up_table(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request));
+  const auto table = context.store.read(name, call.deadline);
+  if (table) return {};
+  return table.error().type == ErrorType::resource_not_found ? table_not_found(name)
+                                                             : table.error();
+}
+
+std::string backups_disabled() {
+  return json::serialize(json::object{
+      {"ContinuousBackupsDescription",
+       {{"ContinuousBackupsStatus", "DISABLED"},
+        {"PointInTimeRecoveryDescription", {{"PointInTimeRecoveryStatus", "DISABLED"}}}}}});
+}
+
 }  // namespace
 
 Outcome<std::string> table_name_of(const Members& request, std::string_view member) {
@@ -338,6 +431,231 @@ Answer delete_table(const Context& context, const Call& call) {
     return json::serialize(json::object{
         {"TableDescription", describe_table(table, context.options.region, "DELETING", {})}});
   }
+}
+
+// How answers describe tables (table_definition.h).
+
+json::value to_json(const KeySchema& key) {
+  json::array elements{{{"AttributeName", to_json_text(key.partition)}, {"KeyType", "HASH"}}};
+  if (!key.sort.empty()) {
+    elements.push_back({{"AttributeName", to_json_text(key.sort)}, {"KeyType", "RANGE"}});
+  }
+  return elements;
+}
+
+json::value projection_to_json(const Index& index) {
+  switch (index.projection) {
+    case Index::Projection::all:
+      return {{"ProjectionType", "ALL"}};
+    case Index::Projection::keys_only:
+      return {{"ProjectionType", "KEYS_ONLY"}};
+    case Index::Projection::include:
+      break;
+  }
+  json::array names;
+  for (const std::string& name : index.included) names.push_back(to_json_text(name));
+  return {{"ProjectionType", "INCLUDE"}, {"NonKeyAttributes", std::move(names)}};
+}
+
+json::value attributes_to_json(const Table& table) {
+  json::array definitions;
+  for (const auto& [name, type] : table.attributes) {
+    definitions.push_back(
+        {{"AttributeName", to_json_text(name)}, {"AttributeType", to_json_text(name_of(type))}});
+  }
+  return definitions;
+}
+
+void add_capacity_settings(const CapacitySettings& settings, json::object& owner) {
+  json::object on_demand =
+      units_to_json(settings.on_demand, "MaxReadRequestUnits", "MaxWriteRequestUnits");
+  if (!on_demand.empty()) owner["OnDemandThroughput"] = std::move(on_demand);
+  json::object warm = units_to_json(settings.warm, "ReadUnitsPerSecond", "WriteUnitsPerSecond");
+  if (!warm.empty()) owner["WarmThroughput"] = std::move(warm);
+}
+
+std::string uuid_of(BytesView id) {
+  const std::string hex = to_hex(id);
+  std::string text;
+  for (std::size_t i = 0; i < hex.size(); ++i) {
+    if (i == 8 || i == 12 || i == 16 || i == 20) text += '-';
+    text += hex[i];
+  }
+  return text;
+}
+
+std::string table_arn(std::string_view name, std::string_view region) {
+  return "arn:aws:dynamodb:" + std::string(region) + ":000000000000:table/" + std::string(name);
+}
+
+std::string arn_of(const Table& table, std::string_view region) {
+  return table_arn(table.name, region);
+}
+
+json::value describe_table(const Table& table, std::string_view region, std::string_view status,
+                           const TableSize& size) {
+  const std::string arn = arn_of(table, region);
+  json::object description{{"AttributeDefinitions", attributes_to_json(table)},
+                           {"TableName", to_json_text(table.name)},
+                           {"KeySchema", to_json(table.key)},
+                           {"TableStatus", to_json_text(status)},
+                           {"CreationDateTime", table.created_ms / 1000},
+                           {"ProvisionedThroughput", throughput_to_json(table.throughput)},
+                           {"TableSizeBytes", size.bytes},
+                           {"ItemCount", size.items},
+                           {"TableArn", to_json_text(arn)},
+                           {"TableId", to_json_text(uuid_of(table.id))},
+                           {"DeletionProtectionEnabled", table.is_protected}};
+  add_capacity_settings(table.capacity, description);
+  description["WarmThroughput"] =
+      warm_throughput(table.capacity.warm, table.throughput, table.is_on_demand, status);
+  if (!table.encryption.type.empty()) {
+    json::object encryption{{"Status", "ENABLED"},
+                            {"SSEType", to_json_text(table.encryption.type)}};
+    if (!table.encryption.key.empty()) {
+      encryption["KMSMasterKeyArn"] = to_json_text(table.encryption.key);
+    }
+    description["SSEDescription"] = std::move(encryption);
+  }
+  if (table.is_on_demand) {
+    description["BillingModeSummary"] = {
+        {"BillingMode", "PAY_PER_REQUEST"},
+        {"LastUpdateToPayPerRequestDateTime", table.created_ms / 1000}};
+  }
+  if (!table.table_class.empty()) {
+    description["TableClassSummary"] = {{"TableClass", to_json_text(table.table_class)}};
+  }
+  add_stream(table, region, description);
+  json::array local, global;
+  for (const Index& index : table.indexes) {
+    (index.is_global ? global : local).push_back(describe_index(table, index, arn));
+  }
+  if (!local.empty()) description["LocalSecondaryIndexes"] = std::move(local);
+  if (!global.empty()) description["GlobalSecondaryIndexes"] = std::move(global);
+  return description;
+}
+
+// Time to live, tags, and what clients ask of the service.
+
+Outcome<std::map<std::string, std::string>> parse_tags(const Members& request) {
+  std::map<std::string, std::string> tags;
+  TRY(const auto elements, request.objects("Tags"));
+  for (const Members& element : elements) {
+    TRY(std::string key, element.required_text("Key"));
+    TRY(std::string value, element.required_text("Value"));
+    if (key.starts_with("aws:")) {
+      return validation("Tag Key cannot be prefixed with aws:, Key: " + key);
+    }
+    for (const std::string* const text : {&key, &value}) {
+      if (is_tag_text(*text)) continue;
+      return validation("Tags have letters, digits, white space and + - = . _ : / @ only, not: " +
+                        *text);
+    }
+    if (!tags.emplace(key, std::move(value)).second) {
+      return validation("Duplicate tag key: " + key);
+    }
+  }
+  if (tags.size() > kTagsMax) return too_many_tags();
+  return tags;
+}
+
+Answer describe_time_to_live(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request));
+  TRY(const Table table, context.store.read(name, call.deadline));
+  json::object description{
+      {"TimeToLiveStatus", table.ttl_attribute.empty() ? "DISABLED" : "ENABLED"}};
+  if (!table.ttl_attribute.empty()) description["AttributeName"] = table.ttl_attribute;
+  return json::serialize(json::object{{"TimeToLiveDescription", std::move(description)}});
+}
+
+Answer update_time_to_live(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request));
+  TRY(const auto specification, call.request.object("TimeToLiveSpecification"));
+  if (!specification) {
+    return broken_constraint("null", "TimeToLiveSpecification", "Member must not be null");
+  }
+  TRY(const std::string attribute, specification->required_text("AttributeName"));
+  TRY(const bool is_enabled, specification->flag("Enabled"));
+  const auto change = [&](Table& table) -> Outcome<void> {
+    if (is_enabled != table.ttl_attribute.empty()) {
+      return validation("TimeToLive is already " +
+                        std::string(is_enabled ? "enabled" : "disabled"));
+    }
+    if (!is_enabled && table.ttl_attribute != attribute) {
+      return validation(
+          "TimeToLive is active on a different AttributeName: current AttributeName "
+          "is " +
+          table.ttl_attribute);
+    }
+    table.ttl_attribute = is_enabled ? attribute : "";
+    return {};
+  };
+  TRY(change_table(context, name, change, call.deadline));
+  return json::serialize(json::object{
+      {"TimeToLiveSpecification", {{"AttributeName", attribute}, {"Enabled", is_enabled}}}});
+}
+
+Answer tag_resource(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request, "ResourceArn"));
+  TRY(const auto tags, parse_tags(call.request));
+  const auto change = [&](Table& table) -> Outcome<void> {
+    for (const auto& [key, value] : tags) table.tags.insert_or_assign(key, value);
+    if (table.tags.size() > kTagsMax) return too_many_tags();
+    return {};
+  };
+  TRY(named_by_arn(change_table(context, name, change, call.deadline), call.request));
+  return std::string("{}");
+}
+
+Answer untag_resource(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request, "ResourceArn"));
+  TRY(const auto keys, call.request.texts("TagKeys"));
+  const auto change = [&](Table& table) -> Outcome<void> {
+    for (const std::string& key : keys) table.tags.erase(key);
+    return {};
+  };
+  TRY(named_by_arn(change_table(context, name, change, call.deadline), call.request));
+  return std::string("{}");
+}
+
+Answer list_tags_of_resource(const Context& context, const Call& call) {
+  TRY(const std::string name, table_name_of(call.request, "ResourceArn"));
+  TRY(const Table table, named_by_arn(context.store.read(name, call.deadline), call.request));
+  json::array tags;
+  for (const auto& [key, value] : table.tags) tags.push_back({{"Key", key}, {"Value", value}});
+  return json::serialize(json::object{{"Tags", std::move(tags)}});
+}
+
+Answer describe_continuous_backups(const Context& context, const Call& call) {
+  TRY(find_backed_up_table(context, call));
+  return backups_disabled();
+}
+
+// Switching them on was refused before (unused_features.h).
+Answer update_continuous_backups(const Context& context, const Call& call) {
+  constexpr std::string_view kSpecification = "PointInTimeRecoverySpecification";
+  TRY(const auto specification, call.request.object(kSpecification));
+  if (!specification || !specification->has("PointInTimeRecoveryEnabled")) {
+    return broken_constraint("null", kSpecification, "Member must not be null");
+  }
+  TRY(find_backed_up_table(context, call));
+  return backups_disabled();
+}
+
+// The service is where the client has found it.
+Answer describe_endpoints(const Context&, const Call& call) {
+  json::object endpoint{{"Address", json::string(call.host.data(), call.host.size())},
+                        {"CachePeriodInMinutes", 1440}};
+  json::array endpoints;
+  endpoints.push_back(std::move(endpoint));
+  return json::serialize(json::object{{"Endpoints", std::move(endpoints)}});
+}
+
+Answer describe_limits(const Context&, const Call&) {
+  return json::serialize(json::object{{"AccountMaxReadCapacityUnits", kAccountUnitsMax},
+                                      {"AccountMaxWriteCapacityUnits", kAccountUnitsMax},
+                                      {"TableMaxReadCapacityUnits", kTableUnitsMax},
+                                      {"TableMaxWriteCapacityUnits", kTableUnitsMax}});
 }
 
 }  // namespace keelson::api::dynamodb

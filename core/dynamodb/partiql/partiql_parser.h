@@ -27,11 +27,13 @@
 // quotation mark in a text or a name is written twice.
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/dynamodb/expressions/expression.h"
+#include "core/dynamodb/partiql/partiql_reader.h"
 #include "core/dynamodb/values/attribute_value.h"
 #include "core/dynamodb/values/refusal.h"
 
@@ -65,5 +67,21 @@ Outcome<PartiqlStatement> parse_partiql(std::string_view text,
 
 // The attribute that a path gives in an answer: "c" for a.b.c, "b[1]" for a.b[1].
 std::string column_of(const DocumentPath& path);
+
+// The condition behind WHERE.
+
+// Takes what follows WHERE. Errors: ValidationException: it is malformed, or a test does not take
+// its operands.
+Outcome<Condition> take_condition(PartiqlReader& reader);
+
+// "Unrecognized function: …", for the call that is next.
+Refusal unknown_function(const PartiqlReader& reader);
+
+// "The expression contains too many operators; …" if they are.
+Outcome<void> check_operators(std::size_t count);
+
+// The changes behind SET of an UPDATE.
+// Takes one change into `update`, and adds its operators to `operators`.
+Outcome<void> take_change(PartiqlReader& reader, Update& update, std::size_t& operators);
 
 }  // namespace keelson::api::dynamodb

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/checker/line_names.h"
+#include "scenarios/checker/check_options.h"
 #include "scenarios/checker/linearizability/linearizability.h"
 
 namespace keelson::checker {

@@ -7,7 +7,6 @@
 
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/protocols/s3/signature.h"
 #include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {

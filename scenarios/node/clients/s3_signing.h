@@ -5,7 +5,6 @@
 
 #include "core/aws/credentials.h"
 #include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/protocols/s3/signature.h"
 
 namespace keelson::scenarios {
 

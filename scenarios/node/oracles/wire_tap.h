@@ -16,7 +16,6 @@
 #include "scenarios/node/cluster/peer_stream.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/raft_checks.h"
-#include "scenarios/node/oracles/stale_probes.h"
 #include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {

@@ -1,4 +1,4 @@
-// Evaluates policies. policy_draws.cc draws them.
+// Evaluates policies, and draws them.
 #include "scenarios/node/requests/policies.h"
 
 #include "core/http/date.h"
@@ -99,6 +99,236 @@ bool narrows_callers(const Condition& condition) {
          (condition.key.starts_with("aws:Source") || condition.key.starts_with("aws:PrincipalA"));
 }
 
+struct ResourceType {
+  Text service;
+  Text arn;
+  Text names;  // "@" stands for the name that the policy is about.
+  Text actions;
+};
+
+constexpr ResourceType kResourceTypes[] = {
+    {"s3", kBucketArn, "@|@*",
+     "ListBucket|ListBucketVersions|ListBucketMultipartUploads|CreateBucket|DeleteBucket|"
+     "PutBucketAcl|GetBucketAcl|PutBucketPolicy|GetBucketPolicy|DeleteBucketPolicy|TagResource|"
+     "PutBucketVersioning|PutBucketTagging|PutBucketOwnershipControls|PutBucketCORS"},
+    {"s3", kBucketArn, "@/*|@/*|@/*|@/a*|@/?|@/a/?|@/*1|@/b|@/${aws:username}*",
+     "GetObject|GetObjectVersion|PutObject|DeleteObject|DeleteObjectVersion|GetObjectTagging|"
+     "PutObjectTagging|GetObjectVersionTagging|PutObjectVersionTagging|DeleteObjectTagging|"
+     "PutObjectAcl|GetObjectAcl|GetObjectAttributes|GetObjectRetention|PutObjectRetention|"
+     "GetObjectLegalHold|PutObjectLegalHold|BypassGovernanceRetention|AbortMultipartUpload"},
+    {"dynamodb", kTableArn, "@|@*|*|*-${aws:username}",
+     "GetItem|PutItem|UpdateItem|DeleteItem|ConditionCheckItem|BatchGetItem|BatchWriteItem|Query|"
+     "Scan|PartiQLSelect|PartiQLInsert|PartiQLUpdate|PartiQLDelete|CreateTable|TagResource"},
+    {"sqs", kQueueArn, "@|@*|*",
+     "SendMessage|ReceiveMessage|DeleteMessage|ChangeMessageVisibility|PurgeQueue|CreateQueue|"
+     "GetQueueAttributes|SetQueueAttributes|TagQueue|StartMessageMoveTask"},
+    {"sns", kTopicArn, "@|@*|*",
+     "Publish|Subscribe|Unsubscribe|CreateTopic|DeleteTopic|GetTopicAttributes|TagResource|"
+     "SetTopicAttributes|SetSubscriptionAttributes"}};
+
+constexpr Text kStrings =
+    "StringEquals|StringNotEquals|StringLike|StringNotLike|"
+    "StringEqualsIgnoreCase|StringNotEqualsIgnoreCase";
+constexpr Text kArns = "ArnEquals|ArnNotEquals|ArnLike|ArnNotLike|StringLike";
+constexpr Text kNumbers =
+    "NumericEquals|NumericNotEquals|NumericLessThan|NumericLessThanEquals|"
+    "NumericGreaterThan|NumericGreaterThanEquals";
+constexpr Text kDates = "DateEquals|DateNotEquals|DateLessThan|DateGreaterThanEquals";
+constexpr Text kFarDates = "2001-01-01|2090-01-01T00:00:00Z|1000000000|4000000000";
+
+struct ConditionRow {
+  Text key;
+  Text tests;
+  Text values;
+  Text actions = {};  // Only these have the key.
+};
+
+constexpr ConditionRow kGlobalKeys[] = {
+    {"aws:Referer", kStrings, "page|Page|p?ge|*g*|other"},
+    {"aws:UserAgent", kNumbers, "2|-1.5|2.5|10"},
+    {"aws:SecureTransport", "Bool", "true|false"},
+    {"aws:MultiFactorAuthPresent", "Bool", "false"},
+    {"aws:PrincipalIsAWSService", "Bool", "true|false"},
+    {"aws:ViaAWSService", "Bool", "true|false"},
+    {"aws:username", kStrings, "a|b|A"},
+    {"aws:userid", kStrings, "a|anonymous|000000000000|${aws:username}"},
+    {"aws:PrincipalType", kStrings, "Account|User|Anonymous"},
+    {"aws:PrincipalAccount", kStrings, "000000000000|anonymous|${aws:ResourceAccount}"},
+    {"aws:ResourceAccount", kStrings, "000000000000|${aws:PrincipalAccount}"},
+    {"aws:PrincipalArn", kArns,
+     "arn:aws:iam::000000000000:root|arn:aws:iam::*:user/?|arn:aws:iam::000000000000:user/a"},
+    {"aws:RequestedRegion", kStrings, "us-east-1|eu-west-1"},
+    {"aws:CurrentTime", kDates, kFarDates},
+    {"aws:EpochTime", kDates, kFarDates},
+    {"aws:SourceIp", "IpAddress|NotIpAddress", "192.0.2.0/24|128.0.0.0/1|2001:db8::/32|8000::/1"}};
+
+constexpr Text kListings = "s3:ListBucket|s3:ListBucketVersions";
+constexpr ConditionRow kKeysOfActions[] = {
+    {"s3:prefix", kStrings, "a|a/|a*|b", kListings},
+    {"s3:delimiter", kStrings, "/", kListings},
+    {"s3:max-keys", kNumbers, "1|2", kListings},
+    {"s3:authType", kStrings, "REST-HEADER|REST-QUERY-STRING", "s3:GetObject|s3:PutObject"},
+    {"s3:signatureAge", kNumbers, "3600000", "s3:GetObject|s3:PutObject"},
+    {"s3:x-amz-acl", kStrings, "private|public-read", "s3:PutObject|s3:PutObjectAcl"},
+    {"s3:x-amz-storage-class", kStrings, "STANDARD|STANDARD_IA", "s3:PutObject"},
+    {"s3:x-amz-metadata-directive", kStrings, "COPY|REPLACE", "s3:PutObject"},
+    {"s3:x-amz-copy-source", "StringLike|StringNotLike", "*/a|*-a/*", "s3:PutObject"},
+    {"s3:ObjectCreationOperation", "Bool", "true|false", "s3:PutObject"},
+    {"s3:if-none-match", kStrings, "*", "s3:PutObject"},
+    {"s3:if-match", kStrings, "*", "s3:PutObject|s3:DeleteObject"},
+    {"s3:VersionId", kStrings, "null", "s3:GetObjectVersion|s3:DeleteObjectVersion"},
+    {"s3:object-lock-mode", kStrings, "GOVERNANCE|COMPLIANCE",
+     "s3:PutObject|s3:PutObjectRetention"},
+    {"s3:object-lock-legal-hold", kStrings, "ON|OFF", "s3:PutObject|s3:PutObjectLegalHold"},
+    {"s3:RequestObjectTag/pet", kStrings, "cat|dog", "s3:PutObject|s3:PutObjectTagging"},
+    {"s3:RequestObjectTagKeys",
+     "ForAllValues:StringEquals|ForAnyValue:StringEquals|ForAnyValue:StringNotEquals|"
+     "ForAllValues:StringNotLike",
+     "pet|age", "s3:PutObject|s3:PutObjectTagging"},
+    {"s3:ExistingObjectTag/pet", kStrings, "cat|dog", "s3:GetObject|s3:GetObjectVersion"},
+    {"s3:ExistingObjectTag/pet", kStrings, "cat|dog", "s3:GetObjectTagging|s3:PutObjectTagging"},
+    {"aws:SourceArn", kArns, "arn:aws:sns:*:*:*-a|arn:aws:sns:eu-west-1:*:*|arn:aws:s3:::other",
+     "sqs:SendMessage"},
+    {"aws:SourceAccount", kStrings, "000000000000", "sqs:SendMessage"},
+    {"sns:Protocol", kStrings, "sqs|email", "sns:Subscribe"},
+    {"sns:Endpoint", kArns, "arn:aws:sqs:*:*:*-a|arn:aws:sqs:eu-west-1:*:*-b*", "sns:Subscribe"}};
+
+// No request meets these, so a Deny must not have them.
+constexpr ConditionRow kImpossible[] = {
+    {"aws:PrincipalType", "StringEquals|StringLike|StringEqualsIgnoreCase", "Role|Use|X*"},
+    {"aws:PrincipalType", "Bool", "true"},
+    {"aws:PrincipalArn", "ArnLike|StringEquals",
+     "arn:aws:iam::*:role/a|arn:aws:iam::111111111111:root"},
+    {"aws:ResourceAccount", "StringEquals|StringEqualsIfExists", "111111111111"},
+    {"aws:Referer", "IpAddress", "192.0.2.0/24"},
+    {"aws:Referer", "StringEquals", "${aws:PrincipalTag/team}"},
+    {"aws:SourceVpc", "StringEquals", "vpc-1"},
+    {"kms:ViaService", "StringEquals", "s3"}};
+
+Condition draw_condition(Dice& dice, const ConditionRow& row) {
+  if (dice.one_in(8)) return {"Null", std::string(row.key), {dice.one_of("true|false")}};
+  Condition condition{
+      concat({dice.one_of(row.tests), dice.maybe(5, "IfExists")}), std::string(row.key), {}};
+  do {
+    condition.values.push_back(dice.one_of(row.values));
+  } while (dice.one_in(4));
+  return condition;
+}
+
+Patterns draw_actions(Dice& dice, const ResourceType& type) {
+  if (dice.one_in(5)) return {{dice.one_in(3) ? "*" : concat({type.service, ":*"})}};
+  Patterns actions{.entries = {}, .is_negated = dice.one_in(6)};
+  for (std::size_t left = 1 + dice.below(5); left > 0; --left) {
+    std::string name = dice.one_of(type.actions);
+    if (dice.one_in(8)) name = name.substr(0, 3) + "*";
+    if (dice.one_in(8)) name = "?" + api::to_lower(name.substr(1));
+    actions.entries.push_back(concat({type.service, ":", name}));
+  }
+  return actions;
+}
+
+Patterns draw_principals(Dice& dice, bool denies) {
+  if (dice.one_in(2)) return {{"*"}};
+  Patterns principals{.entries = {}, .is_negated = denies && dice.one_in(4)};
+  do {
+    principals.entries.push_back(dice.one_of(
+        concat({kRootArn, "|", kAccountId, "|", kUserArn, "a|", kUserArn, "b|sns.amazonaws.com"})));
+  } while (dice.one_in(3));
+  return principals;
+}
+
+Statement draw_statement(Dice& dice, const ResourceType& type, Text name) {
+  Statement statement;
+  statement.denies = dice.one_in(2);
+  statement.actions = draw_actions(dice, type);
+  statement.resources.is_negated = dice.one_in(8);
+  do {
+    const std::string arn = concat({type.arn, replaced(dice.one_of(type.names), "@", name)});
+    statement.resources.entries.push_back(
+        replaced(arn, "us-east-1", dice.one_of("us-east-1|eu-west-1|*")));
+  } while (dice.one_in(4));
+  if (dice.one_in(2))
+    statement.conditions.push_back(
+        draw_condition(dice, kGlobalKeys[dice.below(std::size(kGlobalKeys))]));
+  for (int attempt = type.service == "s3" ? 1 : 5; attempt > 0; --attempt) {
+    const ConditionRow& row = kKeysOfActions[dice.below(std::size(kKeysOfActions))];
+    const Texts actions = entries_of(row.actions);
+    if (!is_among(actions[0].substr(actions[0].find(':') + 1), type.actions)) continue;
+    statement.actions = {actions};
+    statement.conditions.push_back(draw_condition(dice, row));
+    break;
+  }
+  return statement;
+}
+
+// Makes the statement match no request. Returns whether its policy must then be refused.
+bool make_idle(Dice& dice, const ResourceType& type, Statement& statement) {
+  const bool is_of_resource = !statement.principals.entries.empty();
+  const bool is_of_bucket = is_of_resource && type.service == "s3";
+  statement.conditions.clear();
+  statement.resources.is_negated = false;
+  statement.actions = {{concat({type.service, ":", dice.one_of(type.actions)})}};
+  switch (dice.below(is_of_resource ? 8 : 6)) {
+    case 0:
+      statement.actions = {{dice.one_of("s3:PutObjekt|sqs:Sent*|sts:GetCallerIdentity")}};
+      return statement.denies || is_of_bucket;
+    case 1:
+      statement.actions = {{dice.one_of("kms:Decrypt|ec2:RunInstances")}};
+      statement.resources = {{"*"}};
+      return is_of_bucket ? statement.actions.entries[0] != "kms:Decrypt"
+                          : is_of_resource && statement.denies;
+    case 2:
+      statement.resources = {{dice.one_of(
+          "arn:aws:sqs:*:111111111111:a|arn:aws:iam::000000000000:role/a|arn:aws:s3:::")}};
+      return statement.denies || is_of_bucket;
+    case 3:
+      statement.conditions = {
+          {"StringEquals", dice.one_of("aws:CalledViaLast|aws:SourceOrgID"), {"a"}}};
+      return false;
+    case 4:
+    case 5: {
+      const ConditionRow& row = kImpossible[dice.below(std::size(kImpossible))];
+      statement.conditions = {
+          {dice.one_of(row.tests), std::string(row.key), {dice.one_of(row.values)}}};
+      return statement.denies;
+    }
+    case 6:
+      statement.principals = {{dice.one_of("111111111111|arn:aws:iam::000000000000:role/a")}};
+      return statement.denies;
+    default:
+      statement.principals = {{"cloudtrail.amazonaws.com"}};
+      return false;
+  }
+}
+
+std::string one_or_list(Texts entries) {
+  for (std::string& each : entries) each = quote(each);
+  return entries.size() == 1 ? entries[0] : array_if_any(entries);
+}
+
+std::string json_of_statement(Dice& dice, const Statement& statement) {
+  Texts callers;
+  Texts services;
+  for (const std::string& each : statement.principals.entries)
+    (each.ends_with(".com") ? services : callers).push_back(each);
+  std::string principal =
+      object({{"AWS", one_or_list(callers)}, {"Service", one_or_list(services)}});
+  if (contains(callers, "*") && dice.one_in(2)) principal = quote("*");
+  std::map<std::string, Fields> keys;
+  for (const auto& [test, key, values] : statement.conditions)
+    keys[test][dice.one_in(4) ? api::to_lower(key) : key] = one_or_list(values);
+  Fields tests;
+  for (const auto& [test, its_keys] : keys) tests[test] = object_of(its_keys);
+  return object({{"Effect", quote(statement.denies ? "Deny" : "Allow")},
+                 {statement.principals.is_negated ? "NotPrincipal" : "Principal",
+                  when(principal != "{}", principal)},
+                 {statement.actions.is_negated ? "NotAction" : "Action",
+                  one_or_list(statement.actions.entries)},
+                 {statement.resources.is_negated ? "NotResource" : "Resource",
+                  one_or_list(statement.resources.entries)},
+                 {"Condition", when(!tests.empty(), object_of(tests))}});
+}
+
 }  // namespace
 
 bool Policy::allows(const Question& question) const {
@@ -134,6 +364,28 @@ bool Policy::names_senders() const {
     }
   }
   return false;
+}
+
+// Draws policies from the elements and keys of docs/reference/permissions.md.
+
+Policy draw_policy(Dice& dice, Text services, Text name, bool is_of_resource) {
+  Policy policy;
+  // Most requests should get past the permissions, and a Deny shows only beside an Allow.
+  if (dice.below(4) < (is_of_resource ? 1U : 3U))
+    policy.statements.push_back(
+        {false, {is_of_resource ? Texts{"*"} : Texts()}, {{"*"}}, {{"*"}}, {}});
+  for (const std::size_t count = 2 + dice.below(3); policy.statements.size() < count;) {
+    const ResourceType& type = kResourceTypes[dice.below(std::size(kResourceTypes))];
+    if (!is_among(type.service, services)) continue;
+    Statement& statement = policy.statements.emplace_back(draw_statement(dice, type, name));
+    if (is_of_resource) statement.principals = draw_principals(dice, statement.denies);
+    if (dice.one_in(8)) policy.is_refused |= make_idle(dice, type, statement);
+  }
+  Texts statements;
+  for (const Statement& each : policy.statements)
+    statements.push_back(json_of_statement(dice, each));
+  policy.text = object({{"Version", quote("2012-10-17")}, {"Statement", array(statements)}});
+  return policy;
 }
 
 }  // namespace keelson::scenarios::requests

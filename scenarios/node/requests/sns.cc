@@ -19,8 +19,6 @@ std::map<std::string, Attribute> attributes_of(const Content& content);
 Filter draw_filter(Dice& dice, bool may_nest);
 bool passes(const Filter& filter, const Content& content);
 
-// The rules are those of AWS's documentation, and of docs/node/sns.md.
-
 namespace {
 
 // Strings have single quotes here.

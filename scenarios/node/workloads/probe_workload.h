@@ -12,7 +12,6 @@
 #include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/probe_protocol.h"
-#include "scenarios/node/oracles/stale_probes.h"
 #include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"

@@ -2,6 +2,7 @@
 // answer says happened, in the terms of a history.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -62,5 +63,11 @@ Outcome classify_call(const CallResult& result, bool is_write);
 
 // The text of <Code> in an XML error body; empty if there is none.
 std::string s3_error_code(const Bytes& body);
+
+// Signs the requests of simulated clients by AWS's Signature Version 4.
+// `service` is "s3" or "sts". REQUIRES: the request has a Host and no X-Amz-Date, its path is
+// percent-encoded, and no header has blanks at its ends or two in a row.
+void add_signature(HttpRequest& request, const S3Keys& keys, const std::string& service,
+                   std::int64_t wall_ms, SigningKeys* kept = nullptr);
 
 }  // namespace keelson::scenarios

@@ -12,7 +12,7 @@
 #include <sstream>
 
 #include "core/base/text.h"
-#include "scenarios/run/command/test_formats.h"
+#include "scenarios/run/command/test_output.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/verdict/policy.h"
 #include "sim/kernel/code/authors.h"

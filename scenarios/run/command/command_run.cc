@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "scenarios/run/command/hang_watch.h"
-#include "scenarios/run/command/stored_preemptions.h"
+#include "scenarios/run/command/preemptions.h"
 #include "scenarios/run/command/verdict.h"
 #include "scenarios/run/deployment/exits.h"
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"

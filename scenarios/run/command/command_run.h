@@ -23,7 +23,7 @@ namespace keelson::programs {
 struct RunOrders {
   EarlierFailures earlier = {};
   bool keeps_power = false;
-  bool preempts_by_rate = false;  // See stored_preemptions.h.
+  bool preempts_by_rate = false;  // See preemptions.h.
   bool may_skip_to_new_year = true;
   AddedSyncs syncs = {};
   // Asked after each system call. If it returns true, the run is given up.

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <string>
@@ -90,5 +91,13 @@ class Preemptions {
   int walker_ = 0;                    // The id of the thread whose walk is under way, or 0.
   sim::TrueTime walker_stops_until_;  // At the latest: it may be killed meanwhile.
 };
+
+// Until 0.5.0, a tested command was preempted at a rate that fell as the run went on. The choices
+// in the .repro files of those releases have their meaning only at that rate.
+
+bool has_preemptions_by_rate(const sim::ChoicesByStream& choices, const std::string& machine);
+
+// Returns a value for Program::preemptions_per_million. The context outlives it.
+std::function<std::uint32_t()> falling_preemption_rate(scenarios::RunContext& context);
 
 }  // namespace keelson::programs

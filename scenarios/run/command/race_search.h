@@ -14,8 +14,8 @@
 
 #include "scenarios/run/command/preemptions.h"
 #include "scenarios/run/deployment/threads/fresh_starts.h"
+#include "scenarios/run/deployment/threads/service_threads.h"
 #include "scenarios/run/deployment/threads/slow_places.h"
-#include "scenarios/run/deployment/threads/spurious_wake_ups.h"
 
 namespace keelson::programs {
 

@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/run/deployment/threads/place_scope.h"
+#include "scenarios/run/deployment/threads/place_survey.h"
 #include "scenarios/stage/scenario.h"
 
 namespace keelson::programs {

@@ -8,7 +8,7 @@
 #include <sstream>
 
 #include "core/base/text.h"
-#include "scenarios/run/command/test_formats.h"
+#include "scenarios/run/command/test_output.h"
 #include "scenarios/stage/printed_text.h"
 
 namespace keelson::programs {

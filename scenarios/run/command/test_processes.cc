@@ -9,7 +9,7 @@
 
 #include "scenarios/run/command/suite/test_programs.h"
 #include "scenarios/run/command/test_filter.h"
-#include "scenarios/run/command/test_formats.h"
+#include "scenarios/run/command/test_output.h"
 
 namespace keelson::programs {
 

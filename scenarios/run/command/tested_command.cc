@@ -2,14 +2,16 @@
 #include "scenarios/run/command/tested_command.h"
 
 #include <algorithm>
+#include <map>
+#include <string>
 #include <utility>
 
+#include "scenarios/run/command/baseline.h"
 #include "scenarios/run/command/diagnosis.h"
 #include "scenarios/run/command/environment.h"
 #include "scenarios/run/command/needed_delays.h"
+#include "scenarios/run/command/preemptions.h"
 #include "scenarios/run/command/questions.h"
-#include "scenarios/run/command/stored_preemptions.h"
-#include "scenarios/run/command/struck_chances.h"
 #include "scenarios/run/command/suite/division.h"
 #include "scenarios/run/command/suite/suite.h"
 #include "scenarios/run/command/test_filter.h"
@@ -18,6 +20,41 @@
 namespace keelson::programs {
 
 namespace {
+
+// Tested by tests/tools/test_places.py and test_suite_parts.py.
+
+// Only some seeds take their share of the stretches, so the number for all would be wrong.
+std::map<std::string, scenarios::Coverage> coverage_of(const CommandState& state) {
+  std::map<std::string, scenarios::Coverage> all = state.chances.coverage();
+  for (const char* const kind : {"thread", "process"}) {
+    if (all.contains(kind)) all[kind].seeds_for_all = 0;
+    if (state.orders.threads.known.count > 0 && all[kind].struck.empty()) all.erase(kind);
+  }
+  if (const std::uint64_t places = state.orders.threads.known.count) {
+    all["place"] = {.wording = "threads were delayed at {} places in the code",
+                    .chances = places,
+                    .struck = state.record.threads.struck};
+  }
+  const std::vector<FreshStart>& starts = state.orders.threads.known.starts;
+  if (std::ranges::any_of(starts, [](const auto& each) { return each.visit > 1; })) {
+    all["repetition"] = {.wording = "code that runs often was tried in {} parts of the run",
+                         .chances = starts.size(),
+                         .struck = state.record.threads.starts};
+  }
+  return all;
+}
+
+// Says which chances and places of the whole command's baseline the last run has struck.
+// `last` is the state of that run: `whole` itself, or that of a part.
+std::map<std::string, scenarios::Coverage> struck_chances(const CommandState& whole,
+                                                          const CommandState& last) {
+  std::map<std::string, scenarios::Coverage> all = coverage_of(whole);
+  if (&whole == &last) return all;
+  // A part has the places of the whole command, but meets its other chances in another order.
+  if (!all.contains("place")) return {};
+  all.at("place").struck = last.record.threads.struck;
+  return {{"place", all.at("place")}};
+}
 
 constexpr std::uint64_t kSuitesToFailAlone = 6;  // The search for a test's seed may cost so many.
 constexpr std::uint64_t kSeedsToFailAlone = 64;

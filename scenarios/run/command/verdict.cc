@@ -1,16 +1,19 @@
-// Tested by tests/tools/test_report_by_test.py.
+// Tested by tests/tools/test_report_by_test.py and tests/tools/test_excuses.py.
 #include "scenarios/run/command/verdict.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <sstream>
+#include <string>
+#include <string_view>
 
+#include "core/base/bytes.h"
 #include "scenarios/run/command/command_run.h"
 #include "scenarios/run/command/slowness.h"
-#include "scenarios/run/command/symptom.h"
 #include "scenarios/run/deployment/exits.h"
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/stage/printed_text.h"
 #include "scenarios/stage/promise_table.h"
@@ -22,6 +25,23 @@ namespace {
 
 using scenarios::Finding;
 using scenarios::Sign;
+
+// Tells apart the ways in which one test of one build fails.
+// Returns a hash of the error in a failed test's output, without its values, and of the source
+// lines that the output names.
+std::string symptom_in(std::string_view output) {
+  std::string error = scenarios::stated_reason(output);
+  if (error.empty()) error = scenarios::last_line_of(output);
+  std::set<std::string> places;
+  std::istringstream words(error + " " + scenarios::printable_text(output));
+  for (std::string word; words >> word;) {
+    if (scenarios::gist_of(word).find(":*") == std::string::npos) continue;
+    places.insert(word.substr(word.rfind('/') + 1));
+  }
+  std::uint64_t hash = hash64(scenarios::gist_of(error));
+  for (const std::string& place : places) hash = hash64(place, hash);
+  return fmt::format("{:016x}", hash);
+}
 
 constexpr std::size_t kLossesShown = 5;
 constexpr int kExitCodeOfTimeout = 124;  // That of timeout(1).

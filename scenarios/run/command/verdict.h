@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "scenarios/run/command/causes.h"
-#include "scenarios/run/command/file_history.h"
 #include "scenarios/run/command/hang_watch.h"
+#include "scenarios/run/command/power_loss.h"
 #include "scenarios/run/command/test_output.h"
 #include "scenarios/run/command/test_processes.h"
 #include "scenarios/run/command/tested_command.h"

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "sim/choices.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/program.h"

@@ -10,7 +10,6 @@
 
 #include "scenarios/run/deployment/deployment.h"
 #include "scenarios/run/deployment/exits.h"
-#include "scenarios/run/deployment/output/last_lines.h"
 #include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/deployment/recording.h"
 #include "scenarios/stage/printed_text.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "scenarios/run/deployment/exits.h"
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/deployment/provisions.h"
 #include "scenarios/run/deployment/runner.h"
 #include "sim/disk/disk_image.h"

@@ -8,7 +8,7 @@
 
 #include "core/base/text.h"
 #include "scenarios/run/deployment/exits.h"
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/deployment/recording.h"
 #include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/harness/json_lines.h"

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/python_catalog.h"
 #include "scenarios/stage/printed_text.h"

@@ -17,7 +17,7 @@
 
 #include "scenarios/checker/history_checker.h"
 #include "scenarios/protocols/base/timed_operations.h"
-#include "scenarios/run/deployment/output/last_lines.h"
+#include "scenarios/run/deployment/output/printed.h"
 #include "scenarios/run/harness/checks.h"
 #include "scenarios/run/harness/json_lines.h"
 #include "scenarios/stage/printed_text.h"

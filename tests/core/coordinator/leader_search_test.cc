@@ -1,4 +1,4 @@
-#include "core/coordinator/leader_search.h"
+#include "core/coordinator/group_client.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "core/dynamodb/store/backward_scan.h"
+#include "core/dynamodb/store/row_pages.h"
 
 #include "tests/core/dynamodb/dynamodb_fixture.h"
 

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "core/placement/messages.h"
-#include "core/placement/surveyor.h"
+#include "core/placement/survey.h"
 #include "tests/core/placement/model_cluster.h"
 
 namespace keelson::placement {

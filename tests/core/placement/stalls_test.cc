@@ -1,4 +1,4 @@
-#include "core/placement/stalls.h"
+#include "core/placement/planner.h"
 
 #include <gmock/gmock.h>
 

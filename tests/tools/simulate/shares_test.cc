@@ -1,4 +1,4 @@
-#include "tools/simulate/gate/shares.h"
+#include "tools/simulate/gate/seed_source.h"
 
 #include <gtest/gtest.h>
 

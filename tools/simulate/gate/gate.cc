@@ -1,3 +1,4 @@
+// Tested by tests/tools/test_gate_verdict.py.
 #include "tools/simulate/gate/gate.h"
 
 #include <fmt/format.h>
@@ -6,32 +7,193 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <deque>
 #include <filesystem>
+#include <optional>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "core/base/bytes.h"
+#include "scenarios/stage/search.h"
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/gate/checkpoint.h"
 #include "tools/simulate/gate/earlier_build.h"
-#include "tools/simulate/gate/example_page.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
-#include "tools/simulate/gate/shares.h"
-#include "tools/simulate/gate/tested_build.h"
+#include "tools/simulate/gate/other_checkout.h"
+#include "tools/simulate/gate/seed_source.h"
 #include "tools/simulate/reports/coverage_report.h"
+#include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
+#include "tools/simulate/runs/seed_plan.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
+#include "tools/simulate/workers/job.h"
+#include "tools/simulate/workers/outcome.h"
+#include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
 
 namespace {
+
+// TestedBuild: what a gate learns from the baselines, before its first seed.
+struct TestedBuild {
+  // The options and the pool outlive this object. It adds to the scenarios the tests to skip.
+  TestedBuild(const GateOptions& options, std::vector<ScenarioSpec>& specs, WorkerPool& pool);
+
+  std::string digest;                // It is empty if a baseline did not end.
+  std::vector<SeedPlan> plans;       // These two are by scenario.
+  std::deque<EarlierBuild> earlier;  // It is empty without --before.
+  std::int64_t took_ms = 0;
+  Result<void> is_present_code;  // See check_is_present_code().
+  std::vector<Summary> failed;   // These have the failures of baselines, for a gate without seeds.
+  bool compiles = true;
+};
+
+// Tested by tests/tools/test_campaigns.py and test_before.py.
+
+std::string digest_of_builds(const std::map<std::string, Outcome>& builds) {
+  std::uint64_t digest = 0;
+  for (const auto& [name, outcome] : builds) {
+    if (outcome.build.empty()) return "";
+    digest = hash64(outcome.build, digest);
+  }
+  return fmt::format("{:012x}", digest >> 16);
+}
+
+bool is_error_of_compiler(const scenarios::Finding& finding) {
+  return !finding.is_excused() && finding.has(scenarios::Sign::does_not_compile);
+}
+
+std::int64_t patience_with_test_ms() {
+  constexpr std::int64_t kLeastMs = 4000;
+  return std::max(time_left_ms() / 4, kLeastMs);
+}
+
+// A test that takes a quarter of the gate would leave no time for its own seeds, or for those of
+// the others. A runner may ignore that it is to skip the test, which then gets its time.
+void skip_slow_tests(Job& job, Outcome& outcome, WorkerPool& pool) {
+  while (job.plans && job.plans->test_ms > 0 && outcome.failure &&
+         !outcome.failure->facts.test.empty()) {
+    const std::string test = outcome.failure->facts.test;
+    const bool is_new = std::ranges::count(job.scenario.skipped, test) == 0;
+    if (is_new) job.scenario.skipped.push_back(test);
+    job.plans->test_ms = is_new ? patience_with_test_ms() : 0;
+    fmt::print(stderr, "the test '{}' holds the baseline up{}\n", test.substr(test.find(':') + 1),
+               is_new ? ", so the gate begins anew without it" : ", and its runner cannot skip it");
+    outcome = run_one(pool, job);
+  }
+}
+
+TestedBuild::TestedBuild(const GateOptions& options, std::vector<ScenarioSpec>& specs,
+                         WorkerPool& pool) {
+  std::vector<Job> jobs;
+  std::set<std::string> programs;
+  for (const ScenarioSpec& spec : specs) {
+    const std::string folder_before =
+        options.before.empty() ? "" : EarlierBuild(options, spec, pool).folder();
+    // All scenarios in C++ of one program have the same build.
+    if (!spec.is_described() && !programs.insert(spec.program).second) continue;
+    // Workers share the baseline of a command, but each calibrates servers by itself.
+    const bool has_servers = spec.is_described() && search_of(*find_scenario(spec)) == nullptr;
+    Job job{.scenario = spec, .times = options.times, .wants_build = true};
+    if (spec.is_described())
+      job.plans = PlanOrder{.folder_before = folder_before, .test_ms = patience_with_test_ms()};
+    jobs.insert(jobs.end(), has_servers ? pool.size() : 1, job);
+  }
+  const std::int64_t left_ms = time_left_ms();
+  std::vector<Outcome> outcomes = run_all(pool, jobs, "");
+  for (std::size_t i = 0; i < jobs.size(); ++i) {
+    ScenarioSpec& spec = *std::ranges::find(specs, jobs[i].scenario);
+    skip_slow_tests(jobs[i], outcomes[i], pool);
+    spec = jobs[i].scenario;
+  }
+  took_ms = left_ms - time_left_ms();
+  std::map<std::string, Outcome> builds;
+  for (std::size_t i = 0; i < jobs.size(); ++i) builds[jobs[i].scenario.name()] = outcomes[i];
+  digest = digest_of_builds(builds);
+  for (const ScenarioSpec& spec : specs) {
+    const Outcome& build = builds[spec.name()];
+    if (!options.before.empty()) earlier.emplace_back(options, spec, pool);
+    if (!options.before.empty() && spec.is_described() && is_present_code)
+      is_present_code = check_is_present_code(spec, options.before, build.files_of_baseline);
+    Summary summary;
+    summary.scenario = spec;
+    summary.ledger.add(findings_of(build));
+    if (std::ranges::any_of(build.found, is_error_of_compiler)) {
+      compiles = false;
+      summary.notes.insert("the command does not compile, so the gate ran no seed");
+    }
+    // If the earlier build excuses the baseline's failure, only whole seeds show what that hides.
+    const bool stays_whole = summary.has_failed() && !options.before.empty();
+    plans.push_back(
+        plan_of_shard(options, spec, stays_whole ? decltype(build.parts)() : build.parts));
+    if (summary.has_failed()) failed.push_back(std::move(summary));
+  }
+}
+
+// ExamplePage: the page of one run that put the claim to the test and kept it. It shows what a pass
+// means.
+class ExamplePage {
+ public:
+  // The options outlive this object.
+  explicit ExamplePage(const GateOptions& options) : options_(options) {}
+
+  // The first suitable run is repeated and drawn at once, because the seeds use up all time.
+  void offer(const Outcome& outcome);
+  // Names the page if the gate has passed. Among the pages of failures it would mislead, so it is
+  // otherwise removed.
+  void add_to(GateReport& report) const;
+
+ private:
+  const GateOptions& options_;
+  const std::string path_ = options_.out_directory + "/claim.html";
+  Outcome first_;
+  std::optional<Outcome> again_;
+};
+
+// A gate of all scenarios waits for one of the claim's own, whose few faults are easy to follow.
+bool is_example_of_claim(const GateOptions& options, const Outcome& outcome) {
+  const std::optional<Claim>& claim = this_program().claim;
+  if (!claim || outcome.failure || !outcome.found.empty()) return false;
+  const bool is_own = std::ranges::count(claim->scenarios, outcome.scenario.name()) > 0;
+  return outcome.counts.contains(claim->examples) && (is_own || !options.scenarios.empty());
+}
+
+void ExamplePage::offer(const Outcome& outcome) {
+  if (again_ || options_.shard != 0 || !is_example_of_claim(options_, outcome)) return;
+  const TellingOrder order{.repeat = repeat_line(outcome), .page = path_, .is_summary = true};
+  WorkerPool pool(1);
+  first_ = outcome;
+  again_ = run_one(pool, {.scenario = outcome.scenario,
+                          .seed = outcome.seed,
+                          .times = options_.times,
+                          .telling = order});
+}
+
+void ExamplePage::add_to(GateReport& report) const {
+  if (options_.shard != 0 || !this_program().claim) return;
+  // A worker that was killed has no events.
+  if (again_ && !again_->is_cut_off && again_->events > 0) {
+    if (again_->telling.error.empty()) report.example_page = path_;
+    for (Summary& each : report.scenarios) {
+      if (each.scenario != first_.scenario || again_->digest == first_.digest) continue;
+      each.divergences.push_back(fmt::format("{} --seed {} gave {:016x}, and {:016x} for its page",
+                                             each.scenario.name(), first_.seed, first_.digest,
+                                             again_->digest));
+    }
+  }
+  if (exit_code(report) == ExitCode::held) return;
+  report.example_page.clear();
+  std::remove(path_.c_str());
+}
 
 using WallClock = std::chrono::steady_clock;
 

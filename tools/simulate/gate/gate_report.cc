@@ -11,7 +11,6 @@
 
 #include "scenarios/stage/printed_text.h"
 #include "tools/simulate/gate/missed_turns.h"
-#include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/summary_text.h"

@@ -21,7 +21,7 @@ struct GateReport {
   std::vector<std::string> artifacts;  // Files that were written about failures.
   std::vector<std::string> unreadable = {};   // Each says why `merge` could not use a file.
   std::vector<GateReport> other_builds = {};  // Their seeds are not added to those of this one.
-  std::string example_page = {};              // See example_page.h.
+  std::string example_page = {};              // It shows a run that kept the claim.
 
   // One of several shards is not checked for vacuity. The merged report is.
   bool is_shard() const { return !is_merged && !shards.empty() && shards.front().count > 1; }

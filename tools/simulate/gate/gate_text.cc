@@ -8,10 +8,8 @@
 #include <set>
 
 #include "tools/simulate/gate/missed_turns.h"
-#include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
-#include "tools/simulate/reports/family_report.h"
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"

@@ -25,7 +25,7 @@ target_link_libraries(keelson-sim PRIVATE keelson_built_in_storms keelson_aws_pr
                                           keelson_explored_cluster keelson_server)
 if(KEELSON_LINUX_PROGRAMS)
   target_sources(keelson-sim PRIVATE keys_command.cc packaged_debugger.cc refused_command.cc scenario_files.cc
-                 baseline_folder.cc command_keys.cc doctor_command.cc init_command.cc)
+                 command_keys.cc doctor_command.cc init_command.cc)
   target_link_libraries(keelson-sim PRIVATE keelson_posix keelson_compose keelson_aws_extension)
 endif()
 keelson_program(keelson-sim)

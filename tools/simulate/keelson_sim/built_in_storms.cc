@@ -2,7 +2,7 @@
 #include "tools/simulate/keelson_sim/built_in_storms.h"
 
 #include "core/base/version.h"
-#include "scenarios/node/oracles/stale_probes.h"
+#include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/catalogue.h"
 #include "scenarios/node/storms/user/part_meanings.h"
 #include "tools/simulate/keelson_sim/chosen_storm.h"

@@ -7,8 +7,8 @@
 #include <cstdlib>
 #include <iostream>
 
-#include "admin/console_files.h"
 #include "admin/run_node.h"
+#include "admin/static_bundle.h"
 #include "net/tls/tls_chance.h"
 #include "scenarios/stage/promise_table.h"
 #include "sim/tripwire/tripwire.h"

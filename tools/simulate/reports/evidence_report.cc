@@ -1,15 +1,20 @@
-// Tested by tests/tools/simulate/evidence_report_test.cc and tests/tools/test_verdicts.py.
+// Tested by tests/tools/simulate/evidence_report_test.cc, tests/tools/test_verdicts.py,
+// tests/scenarios/programs/test_antithesis.py and tests/scenarios/programs/test_tolerance.py.
 #include "tools/simulate/reports/evidence_report.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <functional>
+#include <set>
 #include <utility>
 
+#include "scenarios/faults/fault_families.h"
+#include "scenarios/stage/assertion_counts.h"
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/request_record.h"
-#include "tools/simulate/reports/test_evidence.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/workers/world_evidence.h"
@@ -96,6 +101,37 @@ std::string say_struck_faults(const Evidence::Counts& faults) {
     kinds += ", and " + counted(struck.size() - kFaultsNamed, "more kind");
   }
   return counted(sum_of(faults), "fault") + (kinds.empty() ? "" : " (" + kinds + ")");
+}
+
+std::string_view verdict_of(const scenarios::AssertionCounts& assertion) {
+  if (assertion.is_broken()) return "broken";
+  return assertion.vacuity().empty() ? "held" : "vacuous";
+}
+
+// Returns the mildest value of the family's key that may rule the failure out.
+std::string value_that_rules_out(const scenarios::FaultFamily& family,
+                                 const scenarios::Finding& failure, bool has_replicas) {
+  if (family.key == scenarios::kDiskErrors &&
+      decide(failure, {.stops_at_disk_error = true}).rule == scenarios::Rule::stop)
+    return "\"stop\"";
+  if (family.key != scenarios::kPowerLosses || failure.has(scenarios::Sign::one_power_loss))
+    return std::string(family.never);
+  std::set<std::string> machines;
+  for (const scenarios::NeededFault& each : failure.facts.needs.faults) {
+    if (each.name == "crash_all" && has_replicas) return "1";
+    if (!each.machine.empty()) machines.insert(each.machine);
+  }
+  return machines.size() > 1 ? "1" : "0";
+}
+
+// A single seed is mostly a repeat, and cannot have more than one kind.
+std::string say_missed_kinds(const Summary& summary) {
+  std::vector<std::string> kinds;
+  for (const auto& [kind, seeds] : summary.parts) {
+    if (seeds == 0) kinds.push_back(kind);
+  }
+  if (kinds.empty() || summary.seeds < 2) return "";
+  return fmt::format(" The seeds were too few for {}.", listed(kinds));
 }
 
 }  // namespace
@@ -209,6 +245,70 @@ std::string caveats_as_text(const Summary& summary) {
   }
   for (const std::string& warning : warnings_of(summary)) text += "  warning: " + warning + "\n";
   return text + blind_spots_as_text(summary.controls);
+}
+
+std::string assertions_as_text(const Summary& summary) {
+  std::string text;
+  for (const scenarios::AssertionCounts& each : scenarios::assertions_in(summary.counts)) {
+    text += fmt::format("    {:7} {:19} {:>8} {:>8}  {}\n", verdict_of(each), name_of(each.type),
+                        each.held, each.not_held, each.message);
+  }
+  return text.empty() ? "" : "  assertions (true / false):\n" + text;
+}
+
+boost::json::value assertions_as_json(const Summary& summary) {
+  boost::json::array assertions;
+  for (const scenarios::AssertionCounts& each : scenarios::assertions_in(summary.counts)) {
+    assertions.push_back(boost::json::object{{"type", name_of(each.type)},
+                                             {"message", each.message},
+                                             {"true", each.held},
+                                             {"false", each.not_held},
+                                             {"verdict", verdict_of(each)}});
+  }
+  return assertions;
+}
+
+void add_vacuous_assertions(const Summary& summary, std::vector<std::string>& vacuities) {
+  for (const scenarios::AssertionCounts& each : scenarios::assertions_in(summary.counts)) {
+    if (each.vacuity().empty()) continue;
+    vacuities.push_back(fmt::format("{}: {} '{}' {}", summary.scenario.name(), name_of(each.type),
+                                    each.message, each.vacuity()));
+  }
+}
+
+std::string say_left_out(const Summary& summary) {
+  if (!summary.evidence.is_counted || summary.findings) return "";
+  const auto is_allowed = [&](std::string_view fault) {
+    return summary.evidence.faults.contains(std::string(fault));
+  };
+  std::vector<std::string> families;
+  for (const scenarios::FaultFamily& family : scenarios::fault_families()) {
+    if (std::ranges::none_of(family.faults, is_allowed)) families.emplace_back(family.words);
+  }
+  std::string text =
+      families.empty() ? "" : fmt::format(" The storm left out {}.", listed(families));
+  if (const auto tried = summary.counts.find(kClockTrials); tried != summary.counts.end()) {
+    text += fmt::format(" Clock jumps were tried in {}.", counted(tried->second, "more run"));
+  }
+  return text + say_missed_kinds(summary);
+}
+
+std::string tolerance_as_text(const Outcome& failed) {
+  if (!failed.failure || failed.found.empty() || failed.scenario.kind != ScenarioSpec::Kind::file)
+    return "";
+  const scenarios::NeededFaults& needs = failed.failure->facts.needs;
+  if (needs.proof != scenarios::NeededFaults::Proof::needed) return "";
+  std::set<const scenarios::FaultFamily*> families;
+  for (const scenarios::NeededFault& each : needs.faults) {
+    // This condition only decides what a power loss leaves.
+    if (each.name != "bad_disk") families.insert(scenarios::family_of_fault(each.name));
+  }
+  if (families.size() != 1 || families.contains(nullptr)) return "";
+  const scenarios::FaultFamily& family = **families.begin();
+  if (family.key.empty()) return "";
+  const bool has_replicas = failed.counts.contains(scenarios::kFailovers);
+  return fmt::format("  if the system need not survive that, say so under [tolerates]: {} = {}\n",
+                     family.key, value_that_rules_out(family, failed.found.front(), has_replicas));
 }
 
 }  // namespace keelson::simulate

@@ -13,7 +13,6 @@
 #include "scenarios/stage/controls.h"
 #include "scenarios/stage/dealer.h"
 #include "scenarios/stage/report.h"
-#include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/ledger_json.h"
 #include "tools/simulate/reports/summary_text.h"

@@ -9,12 +9,9 @@
 #include <utility>
 
 #include "scenarios/stage/promise_table.h"
-#include "tools/simulate/reports/assertion_report.h"
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
-#include "tools/simulate/reports/family_report.h"
 #include "tools/simulate/reports/known_text.h"
-#include "tools/simulate/reports/test_evidence.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"

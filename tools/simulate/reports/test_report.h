@@ -1,10 +1,12 @@
-// Tells people and programs what the runs of a tested command have shown, test by test.
+// Tells people and programs what the runs of a tested command have shown, test by test, and what
+// the clients of a simulated test got.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "scenarios/stage/evidence.h"
 #include "tools/simulate/reports/summary.h"
 
 namespace keelson::simulate {
@@ -32,5 +34,22 @@ struct TestCase {
   std::string text;
 };
 std::vector<TestCase> failed_test_cases(const Summary& summary);
+
+// Says what the clients of a simulated test got, and what a test or a chosen storm asked for in
+// vain. It reads the counts of scenarios/stage/test_events.h.
+
+// Returns "12 calls (9 done, 3 refused [3 NoSuchBucket]) and 5 faults".
+std::string say_test_evidence(const scenarios::Evidence::Counts& counts);
+
+// Returns a sentence for each wish that no run has met.
+std::vector<std::string> unmet_wishes(const scenarios::Evidence::Counts& counts,
+                                      std::uint64_t seeds);
+
+// Returns those that are not sure enough for that, because of few seeds or a likely intent.
+std::vector<std::string> doubtful_wishes(const scenarios::Evidence::Counts& counts,
+                                         std::uint64_t seeds);
+
+// Returns an indented line with the parts that the runs had, or an empty text.
+std::string parts_as_text(const scenarios::Evidence::Counts& counts);
 
 }  // namespace keelson::simulate

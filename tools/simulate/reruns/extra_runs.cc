@@ -13,7 +13,7 @@
 #include "scenarios/stage/promise_table.h"
 #include "scenarios/stage/search.h"
 #include "sim/stream_table.h"
-#include "tools/simulate/reports/family_report.h"
+#include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reruns/diagnoses.h"
 #include "tools/simulate/reruns/ordered_runs.h"
 #include "tools/simulate/specs/catalogue.h"

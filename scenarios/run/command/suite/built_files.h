@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "scenarios/stage/search_setup.h"
+#include "scenarios/stage/search.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::programs {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <sstream>
 
-#include "scenarios/run/command/test_formats.h"
+#include "scenarios/run/command/test_output.h"
 
 namespace keelson::programs {
 

@@ -15,7 +15,7 @@
 
 #include "scenarios/run/command/suite/test_programs.h"
 #include "scenarios/run/command/test_output.h"
-#include "scenarios/run/deployment/threads/place_scope.h"
+#include "scenarios/run/deployment/threads/place_survey.h"
 #include "scenarios/stage/suite_part.h"
 
 namespace keelson::programs {

@@ -1,25 +1,49 @@
 // SystemStorm: all faults that strike a described system during one run.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "scenarios/faults/fault_plan.h"
 #include "scenarios/faults/nemesis.h"
 #include "scenarios/run/deployment/storm/aimed_faults.h"
 #include "scenarios/run/deployment/storm/aimed_resets.h"
 #include "scenarios/run/deployment/storm/hearing_order.h"
 #include "scenarios/run/deployment/storm/named_faults.h"
 #include "scenarios/run/deployment/storm/operator_faults.h"
-#include "scenarios/run/deployment/storm/power_budget.h"
 #include "scenarios/run/deployment/storm/script_player.h"
 #include "scenarios/run/deployment/storm/script_writer.h"
 #include "scenarios/run/deployment/storm/tactics.h"
 #include "scenarios/run/deployment/storm/wrong_clocks.h"
+#include "scenarios/system/system.h"
+#include "sim/world.h"
 
 namespace keelson::programs {
+
+// PowerBudget: keeps power losses within what the system tolerates. A machine counts from its loss
+// until it has had a calm span, in which it can get its unsynced data back from the others.
+class PowerBudget {
+ public:
+  // The arguments outlive this object.
+  PowerBudget(sim::World& world, const System& system) : world_(world), system_(system) {}
+
+  bool allows(const scenarios::FaultAction& action);
+  void note_begin(const scenarios::FaultAction& action);
+  void note_end();
+  void note_healing();
+
+ private:
+  sim::World& world_;
+  const System& system_;
+  std::set<std::size_t> weak_;  // These nodes may still lack what they have lost.
+  std::size_t faults_under_way_ = 0;
+  sim::TrueTime calm_since_;
+};
 
 class SystemStorm {
  public:

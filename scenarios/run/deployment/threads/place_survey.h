@@ -4,17 +4,44 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "scenarios/run/deployment/threads/place_scope.h"
+#include "sim/kernel/code/authors.h"
 #include "sim/kernel/code/line_table.h"
 #include "sim/kernel/places.h"
 
 namespace keelson::programs {
+
+// PlaceScope: which threads a search for races is about.
+struct PlaceScope {
+  using Test = std::function<bool(const packaged::WatchedThread&)>;
+  Test is_subject;  // It belongs to the program under test.
+  Test may_race;    // It does, and faults may strike it now, and it has a rival.
+};
+
+// A watcher of the code that such threads run, other than that of runtimes.
+class ScopedWatcher : public packaged::PlaceWatcher {
+ public:
+  explicit ScopedWatcher(PlaceScope scope) : scope_(std::move(scope)) {}
+
+  std::uint64_t round_for(const packaged::WatchedThread& thread) override {
+    return scope_.may_race(thread) ? 1 : 0;
+  }
+  bool watches_file(const std::string& path) const override {
+    return packaged::author_of_binary(path) != packaged::Author::runtime;
+  }
+  bool wants_agent(const packaged::WatchedThread& thread) override {
+    return scope_.is_subject(thread);
+  }
+
+ protected:
+  const PlaceScope scope_;
+};
 
 // EnteredFunctions: gives a watcher all places that run, without reading the code that does not.
 // Each function has a breakpoint at its entry, and gets its places when a thread comes there.

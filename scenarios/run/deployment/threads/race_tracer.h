@@ -1,6 +1,6 @@
 // RaceTracer: guesses the second line of a race from one run. While a thread is delayed, it notes
 // the places that other threads pass, and later picks the one that uses the same memory. It only
-// looks, so the run is the same with and without it. needed_places.h finds the line by experiment.
+// looks, so the run is the same with and without it. needed_delays.cc finds the line by experiment.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/run/deployment/threads/place_scope.h"
 #include "scenarios/run/deployment/threads/place_survey.h"
 #include "scenarios/run/deployment/threads/source_texts.h"
 #include "scenarios/stage/scenario.h"

@@ -1,5 +1,5 @@
 // Tested by tests/core/placement/planner_test.cc.
-#include "core/placement/surveyor.h"
+#include "core/placement/survey.h"
 
 #include <utility>
 

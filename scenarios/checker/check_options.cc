@@ -1,5 +1,5 @@
 // Tested by tests/scenarios/protocols/contradiction_test.cc.
-#include "scenarios/checker/line_names.h"
+#include "scenarios/checker/check_options.h"
 
 #include <fmt/format.h>
 
