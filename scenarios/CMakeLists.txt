@@ -1,12 +1,7 @@
 set(KEELSON_FOLDER_LEVEL cold)
-foreach(folder checker stage verdict faults property protocols node)
+foreach(folder base node programs)
   add_subdirectory(${folder})
 endforeach()
-if(KEELSON_LINUX_PROGRAMS)
-  add_subdirectory(system)
-  add_subdirectory(run)
-endif()
-add_subdirectory(aws)
 
 # What other projects link. keelson::scenario is for any system, and needs the simulator alone; keelson::cluster is
 # for scenarios about Keelson's own nodes.
@@ -17,6 +12,3 @@ target_link_libraries(keelson_cluster INTERFACE keelson_scenarios)
 foreach(library keelson_scenario keelson_cluster)
   keelson_install_library(${library})
 endforeach()
-if(KEELSON_TESTS)
-  add_subdirectory(guests)
-endif()

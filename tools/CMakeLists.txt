@@ -50,7 +50,7 @@ keelson_tool(keelson server keelson_server keelson_command_line keelson_admin ke
 keelson_tool(keelsonctl ctl keelson_ctl keelson_command_line keelson_admin keelson_net boost_json)
 keelson_alone(load/s3_session.cc)
 add_subdirectory(simulate/keelson_sim)
-# Other systems in the simulator (scenarios/guests), where their libraries are.
+# Other systems in the simulator (scenarios/programs/guests), where their libraries are.
 if(TARGET c_raft_guest)
   add_executable(c-raft-sim guests/c_raft.cc)
   target_link_libraries(c-raft-sim PRIVATE keelson_main c_raft_guest)

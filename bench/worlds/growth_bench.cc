@@ -17,9 +17,9 @@
 #include "bench/worlds/production_limits.h"
 #include "core/placement/placement.h"
 #include "core/s3/store/bucket_keys.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/choices.h"
 #include "tools/common/command_line.h"
 

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/run/deployment/prepared.h"
-#include "scenarios/system/toml/system_file.h"
+#include "scenarios/programs/description/toml/system_file.h"
+#include "scenarios/programs/run/deployment/prepared.h"
 #include "sim/choices.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/program.h"

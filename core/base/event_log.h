@@ -34,7 +34,7 @@ class Marks {
 }  // namespace keelson
 
 // SOMETIMES(env.marks, "raft: conflicting suffix truncated"): a path that a gate must have taken.
-// Scenarios list the marks they demand (scenarios/stage/scenario.h).
+// Scenarios list the marks they demand (scenarios/base/scenario.h).
 #define KEELSON_SOMETIMES(marks, path) (marks).reached(path)
 
 #if !defined(SOMETIMES) && !defined(KEELSON_NO_SHORT_MACROS)

@@ -1,18 +1,18 @@
 // The names that earlier releases gave to parts of the tester, for programs that use them.
 #pragma once
 
-#include "scenarios/protocols/base/store_history.h"
-#include "scenarios/protocols/etcd/etcd.h"
-#include "scenarios/protocols/http/http.h"
-#include "scenarios/protocols/protocols.h"
-#include "scenarios/protocols/redis/redis.h"
-#include "scenarios/protocols/s3/s3.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/protocols/sql/sql.h"
-#include "scenarios/run/clients/clients.h"
-#include "scenarios/run/system_run.h"
-#include "scenarios/system/short_forms.h"
-#include "scenarios/system/system.h"
+#include "scenarios/programs/description/short_forms.h"
+#include "scenarios/programs/description/system.h"
+#include "scenarios/programs/protocols/base/store_history.h"
+#include "scenarios/programs/protocols/etcd/etcd.h"
+#include "scenarios/programs/protocols/http/http.h"
+#include "scenarios/programs/protocols/protocols.h"
+#include "scenarios/programs/protocols/redis/redis.h"
+#include "scenarios/programs/protocols/s3/s3.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
+#include "scenarios/programs/protocols/sql/sql.h"
+#include "scenarios/programs/run/clients/clients.h"
+#include "scenarios/programs/run/system_run.h"
 
 namespace keelson::programs {
 

@@ -8,9 +8,9 @@
 #include <string>
 
 #include "core/base/number.h"
+#include "scenarios/base/run.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/storms/catalogue.h"
-#include "scenarios/stage/run.h"
 
 namespace keelson::scenarios {
 namespace {

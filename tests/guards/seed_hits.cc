@@ -8,7 +8,7 @@
 #include <ctime>
 
 #include "core/base/check.h"
-#include "scenarios/stage/run.h"
+#include "scenarios/base/run.h"
 #include "sim/tripwire/tripwire.h"
 #include "tests/guards/switch.h"
 

@@ -43,14 +43,14 @@ STAGE = CORE + ["admin", "admin/backup", "sim"]
 # Each may include those before it.
 KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "code", "core", "descriptors", "files", "network",
                                                                "processes", "time", "calls", "instruments", "debugger", "start")]
-ANY_SYSTEM = ["sim", "scenarios/stage", "scenarios/faults", "scenarios/checker"]
+ANY_SYSTEM = ["sim", "scenarios/base", "scenarios/base/faults", "scenarios/base/checker"]
 # The tester of other people's programs knows nothing of the node.
 TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h", "sim/kernel/tracing/abilities.h",
-                                 "sim/kernel/code", "scenarios/system", "scenarios/verdict", "core/aws_faults/fault.h"]
-PROTOCOLS = [f"scenarios/protocols/{folder.name}"
-             for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios" / "protocols").iterdir())
+                                 "sim/kernel/code", "scenarios/programs/description", "scenarios/base/verdict", "core/aws_faults/fault.h"]
+PROTOCOLS = [f"scenarios/programs/protocols/{folder.name}"
+             for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios/programs/protocols").iterdir())
              if folder.is_dir() and folder.name != "base"]
-STORMS = STAGE + ANY_SYSTEM + ["scenarios/node/cluster", "scenarios/protocols/http", "scenarios/protocols/s3",
+STORMS = STAGE + ANY_SYSTEM + ["scenarios/node/cluster", "scenarios/programs/protocols/http", "scenarios/programs/protocols/s3",
                                "scenarios/node/model"]
 # Folder -> folders and files whose headers it may include, itself aside. Every folder is named.
 MAY_INCLUDE = {
@@ -91,54 +91,54 @@ MAY_INCLUDE = {
     "net": RUNTIME,
     "net/recorder": RUNTIME,
     "net/tls": RUNTIME,
-    "scenarios/checker": BASE,
+    "scenarios/base/checker": BASE,
     "scenarios/node/explore": RUNTIME + ["core/raft", "sim/explore"],
-    "scenarios/node/walk": RUNTIME + ["core/raft", "sim", "scenarios/stage", "scenarios/node/explore"],
-    "scenarios/stage": RUNTIME + ["sim"],
-    "scenarios/verdict": RUNTIME + ["sim", "scenarios/stage"],
-    "scenarios/faults": RUNTIME + ["sim", "scenarios/stage"],
-    "scenarios/property": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
-    "scenarios/node/cluster": STAGE + ["scenarios/stage", "scenarios/node/walk/raft_narration.h",
-                                       "scenarios/system/signing_keys.h"],
-    "scenarios/node/model": STAGE + ["scenarios/stage", "scenarios/node/cluster"],
-    "scenarios/guests/c_raft": RUNTIME + ["sim", "scenarios/stage", "scenarios/faults"],
-    "scenarios/guests/linux": RUNTIME + ["sim", "sim/posix", "scenarios/stage", "scenarios/faults"],
-    "scenarios/system": TESTER,
-    "scenarios/system/images": RUNTIME + ["core/digest/checksums.h", "sim/kernel/file_tree.h"],
-    "scenarios/system/compose": TESTER + ["scenarios/system/images", "scenarios/system/toml", "scenarios/run/deployment"],
-    "scenarios/system/toml": TESTER + ["scenarios/protocols", "scenarios/run/harness", "scenarios/run/command"],
-    "scenarios/protocols/base": TESTER,
-    **{folder: TESTER + ["core/digest", "core/http", "sim/tripwire", "scenarios/protocols/base", "scenarios/protocols/http"]
+    "scenarios/node/walk": RUNTIME + ["core/raft", "sim", "scenarios/base", "scenarios/node/explore"],
+    "scenarios/base": RUNTIME + ["sim"],
+    "scenarios/base/verdict": RUNTIME + ["sim", "scenarios/base"],
+    "scenarios/base/faults": RUNTIME + ["sim", "scenarios/base"],
+    "scenarios/base/property": RUNTIME + ["sim", "scenarios/base", "scenarios/base/faults"],
+    "scenarios/node/cluster": STAGE + ["scenarios/base", "scenarios/node/walk/raft_narration.h",
+                                       "scenarios/programs/description/signing_keys.h"],
+    "scenarios/node/model": STAGE + ["scenarios/base", "scenarios/node/cluster"],
+    "scenarios/programs/guests/c_raft": RUNTIME + ["sim", "scenarios/base", "scenarios/base/faults"],
+    "scenarios/programs/guests/linux": RUNTIME + ["sim", "sim/posix", "scenarios/base", "scenarios/base/faults"],
+    "scenarios/programs/description": TESTER,
+    "scenarios/programs/description/images": RUNTIME + ["core/digest/checksums.h", "sim/kernel/file_tree.h"],
+    "scenarios/programs/description/compose": TESTER + ["scenarios/programs/description/images", "scenarios/programs/description/toml", "scenarios/programs/run/deployment"],
+    "scenarios/programs/description/toml": TESTER + ["scenarios/programs/protocols", "scenarios/programs/run/harness", "scenarios/programs/command"],
+    "scenarios/programs/protocols/base": TESTER,
+    **{folder: TESTER + ["core/digest", "core/http", "sim/tripwire", "scenarios/programs/protocols/base", "scenarios/programs/protocols/http"]
        for folder in PROTOCOLS},
-    "scenarios/protocols": TESTER + ["scenarios/protocols/base", *PROTOCOLS],
-    "scenarios/run/deployment": TESTER + ["sim/tripwire", "sim/kernel/code/dwarf_lines.h"],
-    "scenarios/run/harness": TESTER + ["scenarios/run/deployment", "scenarios/protocols/base"],
-    "scenarios/run/command": TESTER + ["scenarios/run/deployment", "scenarios/run/harness", "sim/tripwire"],
-    "scenarios/run/clients": TESTER + ["scenarios/protocols", "scenarios/protocols/base", "scenarios/protocols/http",
-                                       "scenarios/run/deployment"],
-    "scenarios/run": TESTER + ["scenarios/system/toml", "scenarios/run/clients", "scenarios/run/deployment",
-                               "scenarios/run/harness", "scenarios/run/command/processes.h"],
-    "scenarios/programs": TESTER + ["scenarios/system/toml", "scenarios/protocols", "scenarios/protocols/base", *PROTOCOLS,
-                                    "scenarios/run", "scenarios/run/clients"],
-    "scenarios/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/stage", "scenarios/faults"],
-    "scenarios/aws/extension": TESTER + ["core/aws", "core/http", "scenarios/aws", "scenarios/run/deployment"],
+    "scenarios/programs/protocols": TESTER + ["scenarios/programs/protocols/base", *PROTOCOLS],
+    "scenarios/programs/run/deployment": TESTER + ["sim/tripwire", "sim/kernel/code/dwarf_lines.h"],
+    "scenarios/programs/run/harness": TESTER + ["scenarios/programs/run/deployment", "scenarios/programs/protocols/base"],
+    "scenarios/programs/command": TESTER + ["scenarios/programs/run/deployment", "scenarios/programs/run/harness", "sim/tripwire"],
+    "scenarios/programs/run/clients": TESTER + ["scenarios/programs/protocols", "scenarios/programs/protocols/base", "scenarios/programs/protocols/http",
+                                       "scenarios/programs/run/deployment"],
+    "scenarios/programs/run": TESTER + ["scenarios/programs/description/toml", "scenarios/programs/run/clients", "scenarios/programs/run/deployment",
+                               "scenarios/programs/run/harness", "scenarios/programs/command/processes.h"],
+    "scenarios/programs": TESTER + ["scenarios/programs/description/toml", "scenarios/programs/protocols", "scenarios/programs/protocols/base", *PROTOCOLS,
+                                    "scenarios/programs/run", "scenarios/programs/run/clients"],
+    "scenarios/programs/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/base", "scenarios/base/faults"],
+    "scenarios/programs/aws/extension": TESTER + ["core/aws", "core/http", "scenarios/programs/aws", "scenarios/programs/run/deployment"],
     # The referee shares no code with the faults that it checks.
-    "scenarios/aws/referee": RUNTIME + ["core/digest", "core/http", "sim", "scenarios/stage", "scenarios/aws/simulated_aws.h"],
-    "scenarios/aws/promises": STORMS + ["core/aws_faults", "scenarios/aws", "scenarios/node/oracles", "scenarios/node/workloads"],
+    "scenarios/programs/aws/referee": RUNTIME + ["core/digest", "core/http", "sim", "scenarios/base", "scenarios/programs/aws/simulated_aws.h"],
+    "scenarios/programs/aws/promises": STORMS + ["core/aws_faults", "scenarios/programs/aws", "scenarios/node/oracles", "scenarios/node/workloads"],
     "scenarios/node/clients": STORMS,
     "scenarios/node/oracles": STORMS + ["scenarios/node/clients"],
     "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
     "scenarios/node/routines": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
-    "scenarios/node/tours": STORMS + ["scenarios/node/clients", "scenarios/node/workloads", "scenarios/system/signing_keys.h"],
+    "scenarios/node/tours": STORMS + ["scenarios/node/clients", "scenarios/node/workloads", "scenarios/programs/description/signing_keys.h"],
     "scenarios/node/requests": STORMS + ["scenarios/node/clients", "scenarios/node/tours", "scenarios/node/workloads",
-                                         "scenarios/system/signing_keys.h"],
+                                         "scenarios/programs/description/signing_keys.h"],
     "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
                                        "scenarios/node/routines", "scenarios/node/tours", "scenarios/node/walk",
-                                       "scenarios/node/requests", "scenarios/property/fault_plans.h"],
+                                       "scenarios/node/requests", "scenarios/base/property/fault_plans.h"],
 }
 # These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
-WITH_PARTS = ["admin", "core/dynamodb", "core/node", "core/s3", "core/sqs", "scenarios/checker", "scenarios/run/deployment",
-              "sim", "scenarios/run/command", "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
+WITH_PARTS = ["admin", "core/dynamodb", "core/node", "core/s3", "core/sqs", "scenarios/base/checker", "scenarios/programs/run/deployment",
+              "sim", "scenarios/programs/command", "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
 # These may include anything but what is above them.
 ABOVE = {"tools": ["bench", "tests"], "bench": ["tests"], "tests": []}
 
@@ -153,11 +153,11 @@ WRAPPED = {
     r"boost/context/": ["core/runtime"],
     r"sqlite3": ["core/storage"],
     r"boost/beast": ["core/http"],
-    r"pugixml": ["core/http", "scenarios/run/command"],
-    r"nghttp2": ["scenarios/protocols/etcd"],
+    r"pugixml": ["core/http", "scenarios/programs/command"],
+    r"nghttp2": ["scenarios/programs/protocols/etcd"],
     r"elfutils/|gelf\.h|dwarf\.h|Zydis/": ["sim/kernel/code"],
-    r"archive": ["scenarios/system/images"],
-    r"yaml\.h": ["scenarios/system/compose"],
+    r"archive": ["scenarios/programs/description/images"],
+    r"yaml\.h": ["scenarios/programs/description/compose"],
 }
 # What gives a clock, a socket, a file, a thread or hashed order: not in a hermetic folder.
 OUTSIDE_HEADERS = re.compile(

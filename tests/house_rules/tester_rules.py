@@ -17,7 +17,7 @@ STREAM_NAME = re.compile(r'"(plan|given|preempt|preemption|places|nemesis)/'
                          r'|stream(\.starts_with)?\(\s*(fmt::format\()?"(aws|net|disk|client|random|schedule|clock)/')
 
 # A released function takes a name with a suffix, so the suffix has its own files below the engine.
-KNOW_THE_FORM = ["scenarios/stage/scenario_name", "scenarios/stage/fault_selection", "scenarios/run/scenario_file",
+KNOW_THE_FORM = ["scenarios/base/fault_selection", "scenarios/programs/run/scenario_file",
                  ENGINE + "specs/scenario_name"]
 FORM_OF_NAME = re.compile(r'\b(file_of_scenario|selection_in|suffix_of)\(|"\+(faults|with|antithesis)|"command --')
 # A name comes in with a .repro file, an argument, a stored report, or the job of an earlier release.
@@ -26,8 +26,9 @@ GET_NAMES = [ENGINE + stem for stem in ("specs/scenario_name", "specs/repro_loca
 
 # These released functions take our own sentences apart.
 RELEASED_READER = re.compile(r"\b(is_lag|with_times|contradiction_in)\(")
-DEFINE_READERS = ["scenarios/stage/contradiction", "scenarios/protocols/base/store",
-                  "scenarios/protocols/base/timed_operations", "scenarios/protocols/base/released_with_times"]
+DEFINE_READERS = ["scenarios/base/contradiction", "scenarios/programs/protocols/base/store",
+                  "scenarios/programs/protocols/base/timed_operations",
+                  "scenarios/programs/protocols/base/released_with_times"]
 
 # These take a failure back, or decide about one without the table of excuses.
 DROPS_FAILURE = re.compile(
@@ -73,6 +74,7 @@ def read_sentence(tree: Any) -> Breaches:
 
 
 def dropped_failure(tree: Any) -> Breaches:
-    tester = ("scenarios/run/", "scenarios/stage/", "scenarios/system/", "scenarios/aws/", ENGINE, "tools/gtest/")
-    advice = "record the failure, and give its excuse a row in scenarios/verdict/excuse_table.cc"
-    return (each for each in matches(tree, DROPS_FAILURE, [], advice) if each[0].startswith(tester))
+    tester = ("scenarios/base/", "scenarios/programs/", ENGINE, "tools/gtest/")
+    advice = "record the failure, and give its excuse a row in scenarios/base/verdict/excuse_table.cc"
+    return (each for each in matches(tree, DROPS_FAILURE, [], advice)
+            if each[0].startswith(tester) and not each[0].startswith("scenarios/base/verdict/"))

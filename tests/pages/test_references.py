@@ -94,7 +94,7 @@ def test_admin_paths():
 
 @pytest.mark.parametrize("page, heading, header", [
     (ADMIN_API, "Health", "admin/operations/overview.h"),
-    ("docs/testing/checker.md", "Queues like SQS", "scenarios/checker/messages/message_rules.h")])
+    ("docs/testing/checker.md", "Queues like SQS", "scenarios/base/checker/messages/message_rules.h")])
 def test_names_that_a_header_lists(page, heading, header):
     first_table = section(page, heading).split("|\n\n")[0] + "|"
     assert first_column(first_table) == set(re.findall(r"^//   (\w+(?: \w+)?)  ", read(header), re.MULTILINE))

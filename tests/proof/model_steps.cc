@@ -10,9 +10,9 @@
 #include <string>
 
 #include "core/base/check.h"
+#include "scenarios/base/run.h"
 #include "scenarios/node/model/group_model.h"
 #include "scenarios/node/storms/catalogue.h"
-#include "scenarios/stage/run.h"
 
 namespace keelson::scenarios::model {
 namespace {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <set>
 
-#include "scenarios/property/fault_plans.h"
+#include "scenarios/base/property/fault_plans.h"
 #include "tests/properties/promise.h"
 
 namespace keelson::properties {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/base/property/fault_plans.h"
+#include "scenarios/base/run.h"
 #include "scenarios/node/storms/storm.h"
-#include "scenarios/property/fault_plans.h"
-#include "scenarios/stage/run.h"
 #include "tests/properties/promise.h"
 
 namespace keelson::properties {

@@ -1,10 +1,10 @@
-#include "scenarios/stage/canary.h"
+#include "scenarios/base/canary.h"
 
 #include <gtest/gtest.h>
 
 #include "core/runtime/fiber.h"
+#include "scenarios/base/run.h"
 #include "scenarios/node/storms/catalogue.h"
-#include "scenarios/stage/run.h"
 
 namespace keelson::scenarios {
 namespace {

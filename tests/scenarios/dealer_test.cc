@@ -1,4 +1,4 @@
-#include "scenarios/stage/dealer.h"
+#include "scenarios/base/dealer.h"
 
 #include <gtest/gtest.h>
 

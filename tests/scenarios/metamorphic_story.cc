@@ -6,9 +6,9 @@
 #include <memory>
 
 #include "core/base/check.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"

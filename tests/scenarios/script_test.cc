@@ -4,10 +4,10 @@
 
 #include <set>
 
+#include "scenarios/base/run.h"
 #include "scenarios/node/storms/catalogue.h"
 #include "scenarios/node/storms/released_names.h"
 #include "scenarios/node/storms/user/user_storm.h"
-#include "scenarios/stage/run.h"
 
 namespace keelson::scenarios {
 namespace {

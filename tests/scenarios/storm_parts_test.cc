@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "scenarios/base/run.h"
 #include "scenarios/node/storms/parts/draft.h"
-#include "scenarios/stage/run.h"
 
 namespace keelson::scenarios {
 namespace {

@@ -6,7 +6,7 @@
 #include <ctime>
 
 #include "core/runtime/env.h"
-#include "scenarios/faults/nemesis.h"
+#include "scenarios/base/faults/nemesis.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/program.h"
 

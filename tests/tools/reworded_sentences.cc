@@ -1,8 +1,8 @@
-// Takes the place of scenarios/faults/fault_sentences.cc and scenarios/stage/failure_message.cc in
-// a copy of keelson-sim. Each sentence would mislead a program that read it. test_rewording.py
+// Takes the place of scenarios/base/faults/fault_sentences.cc and scenarios/base/failure_message.cc
+// in a copy of keelson-sim. Each sentence would mislead a program that read it. test_rewording.py
 // compares the two programs.
-#include "scenarios/faults/fault_sentences.h"
-#include "scenarios/stage/failure.h"
+#include "scenarios/base/failure.h"
+#include "scenarios/base/faults/fault_sentences.h"
 
 namespace keelson::scenarios {
 

@@ -13,9 +13,9 @@
 
 #include "core/base/number.h"
 #include "core/base/result.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/test_events.h"
-#include "scenarios/stage/time_grammar.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/test_events.h"
+#include "scenarios/base/time_grammar.h"
 #include "tools/common/files.h"
 #include "tools/common/shell_word.h"
 #include "tools/gtest/test_scenario.h"

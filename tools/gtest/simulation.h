@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 
 namespace keelson::gtest {
 

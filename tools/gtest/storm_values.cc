@@ -4,8 +4,8 @@
 #include <rapidcheck.h>
 
 #include "core/base/check.h"
-#include "scenarios/property/fault_plans.h"
-#include "scenarios/property/workloads.h"
+#include "scenarios/base/property/fault_plans.h"
+#include "scenarios/base/property/workloads.h"
 #include "tools/gtest/simulation.h"
 
 namespace keelson::gtest {

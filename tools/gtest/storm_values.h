@@ -6,8 +6,8 @@
 #include <memory>
 #include <vector>
 
-#include "scenarios/faults/plan_bounds.h"
-#include "scenarios/stage/own_calls.h"
+#include "scenarios/base/faults/plan_bounds.h"
+#include "scenarios/base/own_calls.h"
 
 namespace rc {
 template <typename T>

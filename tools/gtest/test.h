@@ -9,8 +9,8 @@
 
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
-#include "scenarios/faults/nemesis.h"
-#include "scenarios/property/fault_plans.h"
-#include "scenarios/property/workloads.h"
+#include "scenarios/base/faults/nemesis.h"
+#include "scenarios/base/property/fault_plans.h"
+#include "scenarios/base/property/workloads.h"
 #include "sim/network/sim_network.h"
 #include "tools/gtest/macros.h"

@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "core/runtime/unwinding.h"
-#include "scenarios/property/fault_plans.h"
-#include "scenarios/stage/controls.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/controls.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/base/property/fault_plans.h"
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
 #include "sim/tripwire/system_calls.h"

@@ -1,6 +1,6 @@
 // c-raft-sim: C-Raft (Debian's libraft-dev) in simulated worlds; docs/testing/c-libraries.md
 // explains it.
-#include "scenarios/guests/c_raft/scenarios.h"
+#include "scenarios/programs/guests/c_raft/scenarios.h"
 #include "tools/simulate/program.h"
 
 int main(int argc, char** argv) {

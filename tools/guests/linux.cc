@@ -1,5 +1,5 @@
 // linux-sim: programs that were written for Linux, on simulated machines (sim/posix).
-#include "scenarios/guests/linux/scenarios.h"
+#include "scenarios/programs/guests/linux/scenarios.h"
 #include "sim/posix/addresses.h"
 #include "tools/simulate/program.h"
 

@@ -7,7 +7,7 @@
 #include <set>
 #include <span>
 
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 #include "tools/show/timeline.h"
 
 namespace keelson::show {

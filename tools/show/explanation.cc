@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 
 namespace keelson::show {
 

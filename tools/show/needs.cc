@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <map>
 
-#include "scenarios/faults/fault_choices.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/faults/fault_choices.h"
+#include "scenarios/base/printed_text.h"
 #include "sim/stream_table.h"
 #include "tools/show/timeline.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/test_events.h"
+#include "scenarios/base/test_events.h"
 #include "tools/show/timeline.h"
 
 namespace keelson::show {

@@ -4,7 +4,7 @@
 
 #include <iterator>
 
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 
 namespace keelson::show {
 

@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/stage/narrator.h"
-#include "scenarios/stage/thread_events.h"
+#include "scenarios/base/narrator.h"
+#include "scenarios/base/thread_events.h"
 #include "sim/trace_events.h"
 #include "tools/show/comparison.h"
 #include "tools/show/needs.h"

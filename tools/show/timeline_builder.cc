@@ -8,10 +8,10 @@
 #include <cstdint>
 
 #include "core/base/check.h"
-#include "scenarios/faults/fault_names.h"
-#include "scenarios/faults/fault_sentences.h"
-#include "scenarios/faults/fault_table.h"
-#include "scenarios/stage/client_trace.h"
+#include "scenarios/base/client_trace.h"
+#include "scenarios/base/faults/fault_names.h"
+#include "scenarios/base/faults/fault_sentences.h"
+#include "scenarios/base/faults/fault_table.h"
 #include "sim/hosted_system.h"
 #include "sim/machine.h"
 #include "sim/trace_events.h"

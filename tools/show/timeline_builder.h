@@ -19,11 +19,11 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/faults/fault_event.h"
-#include "scenarios/stage/contradiction.h"
-#include "scenarios/stage/narrator.h"
-#include "scenarios/stage/run.h"
-#include "scenarios/stage/watcher.h"
+#include "scenarios/base/contradiction.h"
+#include "scenarios/base/faults/fault_event.h"
+#include "scenarios/base/narrator.h"
+#include "scenarios/base/run.h"
+#include "scenarios/base/watcher.h"
 #include "sim/trace_events.h"
 #include "tools/show/timeline.h"
 

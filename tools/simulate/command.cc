@@ -6,8 +6,8 @@
 #include <cctype>
 
 #include "core/base/text.h"
-#include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/time_grammar.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/base/time_grammar.h"
 #include "tools/common/files.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/scenario_flags.h"

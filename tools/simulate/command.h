@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 #include "tools/common/command_line.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/runs/scenario_flags.h"
@@ -86,7 +86,7 @@ Result<void> check_flags(std::initializer_list<std::pair<const char*, Result<voi
 // Opens the file of --trace, where "-" means the standard output.
 Result<std::unique_ptr<std::ostream>> open_trace(const std::string& path);
 
-// A flag that takes a time (scenarios/stage/time_grammar.h), or a number of seconds.
+// A flag that takes a time (scenarios/base/time_grammar.h), or a number of seconds.
 cli::Option add_time(cli::Command& command, const std::string& flag,
                      std::chrono::milliseconds& time, const std::string& help,
                      std::int64_t least_ms = 1);

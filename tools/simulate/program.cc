@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "core/base/version.h"
-#include "scenarios/stage/canary.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/canary.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/search.h"
 #include "tools/common/command_line.h"
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"

@@ -20,7 +20,7 @@
 
 #include <vector>
 
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 
 namespace keelson::simulate {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 
 namespace keelson::simulate {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/runtime/env.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/history.h"
+#include "scenarios/base/history.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
 

@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "core/runtime/env.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/history.h"
+#include "scenarios/base/history.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
 

@@ -12,7 +12,7 @@
 #include "core/http/xml.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/json_clients.h"
-#include "scenarios/protocols/s3/s3_client.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
+#include "scenarios/base/client_trace.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/client_trace.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

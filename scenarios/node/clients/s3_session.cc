@@ -6,7 +6,7 @@
 
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/protocols/s3/s3_client.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

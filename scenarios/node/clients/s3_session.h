@@ -9,9 +9,9 @@
 #include <string_view>
 
 #include "core/runtime/env.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/history.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/history.h"
+#include "scenarios/base/report.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "core/transport/heartbeats.h"
+#include "scenarios/base/narrator.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/cluster/peer_stream.h"
-#include "scenarios/stage/narrator.h"
 
 namespace keelson::scenarios {
 

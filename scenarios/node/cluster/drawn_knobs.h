@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/runtime/knob.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 
 namespace keelson::scenarios {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "core/storage/data_directory.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/model/replica_steps.h"
-#include "scenarios/stage/scenario.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {

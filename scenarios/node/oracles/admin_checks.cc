@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <map>
 
-#include "scenarios/stage/words.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/faults/disturbances.h"
+#include "scenarios/base/faults/disturbances.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/clients/admin_client.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/probe_claim.h"
-#include "scenarios/stage/report.h"
 
 namespace keelson::scenarios {
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/linearizability/model.h"
-#include "scenarios/stage/history.h"
+#include "scenarios/base/checker/linearizability/model.h"
+#include "scenarios/base/history.h"
 
 namespace keelson::scenarios {
 

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "scenarios/base/report.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/stage/report.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios {

@@ -8,7 +8,7 @@
 
 #include "core/kv/shard_map.h"
 #include "core/raft/types.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/report.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

@@ -8,8 +8,8 @@
 #include "core/base/check.h"
 #include "core/node/node.h"
 #include "core/raft/epoch.h"
+#include "scenarios/base/words.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
 

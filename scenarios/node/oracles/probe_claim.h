@@ -19,7 +19,7 @@
 
 #include "core/base/bytes.h"
 #include "core/raft/types.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/report.h"
 #include "sim/machine.h"
 #include "sim/true_time.h"
 

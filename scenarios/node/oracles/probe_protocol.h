@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/faults/disturbances.h"
-#include "scenarios/protocols/http/http_client.h"
+#include "scenarios/base/faults/disturbances.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

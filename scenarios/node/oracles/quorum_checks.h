@@ -20,7 +20,7 @@
 #include "core/raft/epoch.h"
 #include "core/raft/state_machine.h"
 #include "core/raft/types.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/report.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

@@ -37,8 +37,8 @@
 #include "core/raft/messages.h"
 #include "core/raft/state_machine.h"
 #include "core/raft/types.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/oracles/quorum_checks.h"
-#include "scenarios/stage/report.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

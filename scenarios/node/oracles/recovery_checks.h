@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/kv/command.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/kv/key_range.h"
+#include "scenarios/base/history.h"
 #include "scenarios/node/clients/time_span.h"
-#include "scenarios/stage/history.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

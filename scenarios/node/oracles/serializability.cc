@@ -10,11 +10,11 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/checker/check_in_progress.h"
-#include "scenarios/checker/transactions/cycle_search.h"
-#include "scenarios/checker/transactions/dependencies.h"
-#include "scenarios/checker/transactions/read_anomalies.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/checker/check_in_progress.h"
+#include "scenarios/base/checker/transactions/cycle_search.h"
+#include "scenarios/base/checker/transactions/dependencies.h"
+#include "scenarios/base/checker/transactions/read_anomalies.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

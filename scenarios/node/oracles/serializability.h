@@ -2,8 +2,8 @@
 // of them read, and in which none comes before one that had returned before it was called (strict
 // serializability)?
 //
-// The checker of list-append in scenarios/checker decides, and shares no code with the node. The
-// verdict is exact: where nothing is found, any order that follows the dependencies explains
+// The checker of list-append in scenarios/base/checker decides, and shares no code with the node.
+// The verdict is exact: where nothing is found, any order that follows the dependencies explains
 // everything.
 //
 // A transaction of unknown outcome counts as committed when somebody saw an append of it, and else
@@ -25,7 +25,7 @@ namespace keelson::scenarios {
 // and optimistic implementations for distributed transactions" (1999), names the first three kinds.
 //
 // It is for oracles that find their dependencies themselves. The search is that of
-// scenarios/checker/transactions/cycle_search.h.
+// scenarios/base/checker/transactions/cycle_search.h.
 struct Dependency {
   enum class Kind : std::uint8_t {
     ww,         // `to` appended to the list what comes after the append of `from`.

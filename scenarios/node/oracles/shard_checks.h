@@ -9,7 +9,7 @@
 #include "core/kv/command.h"
 #include "core/kv/hlc.h"
 #include "core/raft/types.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/report.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "scenarios/checker/linearizability/check_history.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/checker/linearizability/check_history.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

@@ -1,12 +1,12 @@
 // The check of a history of S3 objects: each is a value or none
-// (scenarios/checker/linearizability/object_model.h).
+// (scenarios/base/checker/linearizability/object_model.h).
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "scenarios/checker/linearizability/linearizability.h"
-#include "scenarios/stage/history.h"
+#include "scenarios/base/checker/linearizability/linearizability.h"
+#include "scenarios/base/history.h"
 
 namespace keelson::scenarios {
 

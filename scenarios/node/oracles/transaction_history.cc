@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

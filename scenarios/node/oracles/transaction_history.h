@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/history.h"
+#include "scenarios/base/history.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

@@ -10,7 +10,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "scenarios/stage/report.h"
+#include "scenarios/base/report.h"
 
 namespace keelson::scenarios {
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/history.h"
+#include "scenarios/base/history.h"
 
 namespace keelson::scenarios {
 

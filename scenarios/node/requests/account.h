@@ -6,7 +6,7 @@
 
 #include "scenarios/node/requests/items.h"
 #include "scenarios/node/requests/policies.h"
-#include "scenarios/system/signing_keys.h"
+#include "scenarios/programs/description/signing_keys.h"
 
 namespace keelson::scenarios::requests {
 

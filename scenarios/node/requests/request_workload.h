@@ -4,9 +4,9 @@
 // REQUIRES: no acknowledged write is given up, and the nodes accept parts of 32 bytes.
 #pragma once
 
+#include "scenarios/base/report.h"
 #include "scenarios/node/tours/tour_options.h"
 #include "scenarios/node/workloads/workload.h"
-#include "scenarios/stage/report.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios::requests {

@@ -7,7 +7,7 @@
 
 #include "core/base/number.h"
 #include "core/kv/spread.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

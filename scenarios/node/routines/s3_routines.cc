@@ -7,7 +7,7 @@
 #include "core/http/xml.h"
 #include "scenarios/node/oracles/stored_rows.h"
 #include "scenarios/node/routines/routine.h"
-#include "scenarios/protocols/s3/s3_client.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

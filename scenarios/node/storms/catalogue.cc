@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
+#include "scenarios/base/canary.h"
 #include "scenarios/node/model/model.h"
 #include "scenarios/node/storms/scripts/scripts.h"
 #include "scenarios/node/walk/walk.h"
 #include "scenarios/node/workloads/operation_paths.h"
-#include "scenarios/stage/canary.h"
 
 namespace keelson::scenarios {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 
 namespace keelson::scenarios {
 

@@ -15,8 +15,9 @@
 #include <vector>
 
 #include "core/raft/types.h"
-#include "scenarios/faults/fault_plan.h"
-#include "scenarios/faults/nemesis.h"
+#include "scenarios/base/faults/fault_plan.h"
+#include "scenarios/base/faults/nemesis.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/cluster/cluster_narrator.h"
@@ -27,7 +28,6 @@
 #include "scenarios/node/workloads/probe_workload.h"
 #include "scenarios/node/workloads/s3_workload.h"
 #include "scenarios/node/workloads/workload.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

@@ -14,7 +14,7 @@
 #include "core/http/xml.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/tour_text.h"
-#include "scenarios/protocols/s3/s3_client.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios::tours {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "scenarios/node/tours/tour.h"
-#include "scenarios/protocols/http/http_client.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/choices.h"
 
 namespace keelson::scenarios::tours {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/protocols/http/http_response.h"
-#include "scenarios/system/signing_keys.h"
+#include "scenarios/programs/description/signing_keys.h"
+#include "scenarios/programs/protocols/http/http_response.h"
 
 namespace keelson::scenarios::tours {
 

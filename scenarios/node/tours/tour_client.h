@@ -7,11 +7,11 @@
 #include <string>
 
 #include "core/runtime/env.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/tours/tour.h"
 #include "scenarios/node/tours/tour_options.h"
 #include "scenarios/node/tours/tour_text.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
 #include "sim/world.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/system/signing_keys.h"
+#include "scenarios/programs/description/signing_keys.h"
 
 namespace keelson::scenarios {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "core/runtime/env.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/tours/tour.h"
 #include "scenarios/node/tours/tour_options.h"
 #include "scenarios/node/workloads/workload.h"
-#include "scenarios/stage/report.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 

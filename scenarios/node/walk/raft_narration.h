@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/raft/messages.h"
-#include "scenarios/stage/narrator.h"
+#include "scenarios/base/narrator.h"
 
 namespace keelson::scenarios {
 

@@ -6,7 +6,7 @@
 // members at once. At the end all faults stop, and every member must apply a new entry.
 #pragma once
 
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 
 namespace keelson::scenarios {
 

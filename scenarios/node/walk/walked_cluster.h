@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "core/raft/entry_repair.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/explore/explored_node.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

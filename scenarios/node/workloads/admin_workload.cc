@@ -6,8 +6,8 @@
 
 #include "admin/requests/base64url.h"
 #include "core/http/json.h"
+#include "scenarios/base/words.h"
 #include "scenarios/node/oracles/store_models.h"
-#include "scenarios/stage/words.h"
 
 namespace keelson::scenarios {
 

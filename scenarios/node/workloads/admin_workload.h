@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "core/node/admin_keys.h"
+#include "scenarios/base/history.h"
 #include "scenarios/node/oracles/admin_checks.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/stage/history.h"
 
 namespace keelson::scenarios {
 

@@ -4,10 +4,10 @@
 
 #include <vector>
 
+#include "scenarios/base/report.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/register_history.h"
 #include "scenarios/node/workloads/workload.h"
-#include "scenarios/stage/report.h"
 #include "sim/choices.h"
 
 namespace keelson::scenarios {

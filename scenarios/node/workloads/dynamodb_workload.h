@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/base/history.h"
 #include "scenarios/node/clients/json_clients.h"
 #include "scenarios/node/oracles/transaction_history.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/stage/history.h"
 
 namespace keelson::scenarios {
 

@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/base/history.h"
 #include "scenarios/node/oracles/probe_protocol.h"
-#include "scenarios/stage/history.h"
 
 namespace keelson::scenarios {
 

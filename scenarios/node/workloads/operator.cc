@@ -14,8 +14,8 @@
 #include "core/base/check.h"
 #include "core/kv/spread.h"
 #include "core/placement/placement.h"
+#include "scenarios/base/client_trace.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
 

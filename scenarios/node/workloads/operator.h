@@ -11,10 +11,10 @@
 
 #include "core/base/bytes.h"
 #include "core/raft/raft_node.h"
+#include "scenarios/base/report.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/probe_claim.h"
-#include "scenarios/stage/report.h"
-#include "scenarios/stage/scenario.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "scenarios/base/client_trace.h"
+#include "scenarios/base/scenario.h"
+#include "scenarios/base/words.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/workloads/operation_paths.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/client_trace.h"
-#include "scenarios/stage/scenario.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/machine.h"
 
 namespace keelson::scenarios {

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "core/runtime/env.h"
-#include "scenarios/faults/disturbances.h"
+#include "scenarios/base/faults/disturbances.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/probe_protocol.h"
-#include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/faults/calendar.h"
+#include "scenarios/base/faults/calendar.h"
+#include "scenarios/base/history.h"
 #include "scenarios/node/clients/admin_client.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/workloads/s3_versions_workload.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/history.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "core/http/json.h"
-#include "scenarios/protocols/s3/s3_client.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

@@ -8,7 +8,7 @@
 #include "core/digest/checksums.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/words.h"
 #include "sim/machine.h"
 
 namespace keelson::scenarios {

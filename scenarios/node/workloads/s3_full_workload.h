@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "core/runtime/env.h"
-#include "scenarios/checker/linearizability/linearizability.h"
+#include "scenarios/base/checker/linearizability/linearizability.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/oracles/bucket_model.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

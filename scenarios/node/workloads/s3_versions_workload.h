@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "core/runtime/env.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/oracles/version_history.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

@@ -2,11 +2,11 @@
 
 #include <memory>
 
+#include "scenarios/base/client_trace.h"
+#include "scenarios/base/words.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/store_models.h"
 #include "scenarios/node/workloads/operation_paths.h"
-#include "scenarios/stage/client_trace.h"
-#include "scenarios/stage/words.h"
 #include "sim/machine.h"
 
 namespace keelson::scenarios {

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "core/runtime/env.h"
+#include "scenarios/base/history.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/history.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

@@ -7,8 +7,8 @@
 
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
-#include "scenarios/checker/messages/message_rules.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/checker/messages/message_rules.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

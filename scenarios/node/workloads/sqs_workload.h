@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/messages/message_history.h"
+#include "scenarios/base/checker/messages/message_history.h"
 #include "scenarios/node/clients/json_clients.h"
 #include "scenarios/node/oracles/log_clock.h"
 #include "scenarios/node/workloads/staged_workload.h"

@@ -10,9 +10,9 @@
 #include <fmt/format.h>
 
 #include "core/runtime/env.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/workloads/workload.h"
-#include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
 #include "sim/world.h"

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/base/history.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/history.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 
 namespace keelson::scenarios {
 

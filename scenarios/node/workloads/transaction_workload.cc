@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/base/client_trace.h"
 #include "scenarios/node/oracles/serializability.h"
-#include "scenarios/stage/client_trace.h"
 
 namespace keelson::scenarios {
 

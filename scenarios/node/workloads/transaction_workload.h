@@ -9,11 +9,11 @@
 
 #include "core/coordinator/transaction.h"
 #include "core/kv/spread.h"
+#include "scenarios/base/history.h"
+#include "scenarios/base/report.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/transaction_history.h"
 #include "scenarios/node/workloads/workload.h"
-#include "scenarios/stage/history.h"
-#include "scenarios/stage/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

@@ -9,7 +9,7 @@
 #include "admin/run_node.h"
 #include "core/coordinator/transaction.h"
 #include "core/kv/spread.h"
-#include "scenarios/protocols/http/http_client.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/model/model_check.h"
-#include "scenarios/protocols/http/http_client.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 
 namespace keelson::scenarios {
 

@@ -3,7 +3,7 @@
 
 #include <boost/json.hpp>
 
-#include "scenarios/protocols/http/http_client.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

@@ -4,7 +4,7 @@
 #include "core/placement/placement.h"
 #include "core/s3/store/outbox.h"
 #include "core/sqs/store/queue_keys.h"
-#include "scenarios/protocols/http/http_client.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {

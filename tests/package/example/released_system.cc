@@ -4,9 +4,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "scenarios/base/run.h"
 #include "scenarios/programs/played_system.h"
 #include "scenarios/programs/system_file.h"
-#include "scenarios/stage/run.h"
 
 namespace {
 

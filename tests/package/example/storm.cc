@@ -2,8 +2,8 @@
 // held.
 #include <cstdio>
 
+#include "scenarios/base/run.h"
 #include "scenarios/node/storms/catalogue.h"
-#include "scenarios/stage/run.h"
 
 int main() {
   keelson::sim::Choices choices(1);

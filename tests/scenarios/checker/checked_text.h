@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "scenarios/checker/history_checker.h"
+#include "scenarios/base/checker/history_checker.h"
 
 namespace keelson::checker {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/linearizability/history.h"
+#include "scenarios/base/checker/linearizability/history.h"
 
 namespace keelson::checker {
 

@@ -1,8 +1,8 @@
-#include "scenarios/checker/linearizability/history_reader.h"
+#include "scenarios/base/checker/linearizability/history_reader.h"
 
 #include <gtest/gtest.h>
 
-#include "scenarios/checker/linearizability/check_history.h"
+#include "scenarios/base/checker/linearizability/check_history.h"
 
 namespace keelson::checker {
 namespace {

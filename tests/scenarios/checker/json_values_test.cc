@@ -1,5 +1,5 @@
 // When two values of a history are equal: the table of the README, and what it says of types.
-#include "scenarios/checker/reading/json_values.h"
+#include "scenarios/base/checker/reading/json_values.h"
 
 #include <gtest/gtest.h>
 

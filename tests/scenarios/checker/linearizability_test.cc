@@ -1,11 +1,11 @@
-#include "scenarios/checker/linearizability/linearizability.h"
+#include "scenarios/base/checker/linearizability/linearizability.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 
 #include <algorithm>
 
-#include "scenarios/checker/linearizability/check_history.h"
+#include "scenarios/base/checker/linearizability/check_history.h"
 #include "tests/properties/promise.h"
 #include "tests/scenarios/checker/generated_histories.h"
 #include "tests/scenarios/checker/naive_checker.h"

@@ -1,4 +1,4 @@
-#include "scenarios/checker/messages/message_history.h"
+#include "scenarios/base/checker/messages/message_history.h"
 
 #include <gtest/gtest.h>
 

@@ -1,11 +1,11 @@
-#include "scenarios/checker/messages/message_rules.h"
+#include "scenarios/base/checker/messages/message_rules.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "scenarios/checker/messages/message_history.h"
+#include "scenarios/base/checker/messages/message_history.h"
 
 namespace keelson::checker {
 namespace {

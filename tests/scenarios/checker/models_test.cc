@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "scenarios/checker/history_checker.h"
+#include "scenarios/base/checker/history_checker.h"
 #include "tests/scenarios/checker/checked_text.h"
 
 namespace keelson::checker {

@@ -2,7 +2,7 @@
 // and shares no code with what it judges.
 #pragma once
 
-#include "scenarios/checker/linearizability/history.h"
+#include "scenarios/base/checker/linearizability/history.h"
 
 namespace keelson::checker {
 

@@ -1,4 +1,4 @@
-#include "scenarios/checker/linearizability/queue_rules.h"
+#include "scenarios/base/checker/linearizability/queue_rules.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "scenarios/checker/linearizability/check_history.h"
+#include "scenarios/base/checker/linearizability/check_history.h"
 #include "tests/properties/promise.h"
 #include "tests/scenarios/checker/generated_histories.h"
 #include "tests/scenarios/checker/naive_checker.h"

@@ -1,4 +1,4 @@
-#include "scenarios/checker/reading/records.h"
+#include "scenarios/base/checker/reading/records.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

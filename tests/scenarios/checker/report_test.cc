@@ -1,8 +1,8 @@
-#include "scenarios/checker/linearizability/report.h"
+#include "scenarios/base/checker/linearizability/report.h"
 
 #include <gtest/gtest.h>
 
-#include "scenarios/checker/linearizability/history_reader.h"
+#include "scenarios/base/checker/linearizability/history_reader.h"
 
 namespace keelson::checker {
 namespace {

@@ -1,4 +1,4 @@
-#include "scenarios/checker/revision_rules.h"
+#include "scenarios/base/checker/revision_rules.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "scenarios/checker/linearizability/smallest.h"
+#include "scenarios/base/checker/linearizability/smallest.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/checker/transactions/isolation.h"
+#include "scenarios/base/checker/transactions/isolation.h"
 #include "tests/scenarios/checker/checked_text.h"
 
 namespace keelson::checker {

@@ -1,5 +1,5 @@
 // Seeds share out the chances that a baseline has met.
-#include "scenarios/stage/chances.h"
+#include "scenarios/base/chances.h"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // A diagnosis concludes only what its runs have shown.
-#include "scenarios/run/command/delay_experiments.h"
+#include "scenarios/programs/command/delay_experiments.h"
 
 #include <gtest/gtest.h>
 
-#include "scenarios/run/command/needed_delays.h"
+#include "scenarios/programs/command/needed_delays.h"
 
 namespace keelson::programs {
 namespace {

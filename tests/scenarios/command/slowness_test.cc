@@ -1,4 +1,4 @@
-#include "scenarios/run/command/slowness.h"
+#include "scenarios/programs/command/slowness.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Each framework's output names its failed tests, however it is cut into writes.
-#include "scenarios/run/command/test_output.h"
+#include "scenarios/programs/command/test_output.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

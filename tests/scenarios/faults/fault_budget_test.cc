@@ -1,4 +1,4 @@
-#include "scenarios/faults/fault_budget.h"
+#include "scenarios/base/faults/fault_budget.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "scenarios/faults/fault_plan.h"
+#include "scenarios/base/faults/fault_plan.h"
 
 #include <gtest/gtest.h>
 

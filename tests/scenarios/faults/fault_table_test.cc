@@ -1,11 +1,11 @@
-#include "scenarios/faults/fault_table.h"
+#include "scenarios/base/faults/fault_table.h"
 
 #include <gtest/gtest.h>
 
 #include <tuple>
 
-#include "scenarios/faults/fault_sentences.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/faults/fault_sentences.h"
+#include "scenarios/base/words.h"
 #include "sim/world.h"
 
 namespace keelson::scenarios {

@@ -1,4 +1,4 @@
-#include "scenarios/faults/nemesis.h"
+#include "scenarios/base/faults/nemesis.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 #include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {

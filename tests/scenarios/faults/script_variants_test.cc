@@ -1,8 +1,8 @@
-#include "scenarios/faults/script_variants.h"
+#include "scenarios/base/faults/script_variants.h"
 
 #include <gmock/gmock.h>
 
-#include "scenarios/faults/fault_script.h"
+#include "scenarios/base/faults/fault_script.h"
 
 namespace keelson::programs {
 namespace {

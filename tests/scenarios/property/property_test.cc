@@ -11,10 +11,10 @@
 #include <set>
 
 #include "core/runtime/env.h"
-#include "scenarios/faults/nemesis.h"
-#include "scenarios/property/fault_plans.h"
-#include "scenarios/property/workloads.h"
-#include "scenarios/stage/run.h"
+#include "scenarios/base/faults/nemesis.h"
+#include "scenarios/base/property/fault_plans.h"
+#include "scenarios/base/property/workloads.h"
+#include "scenarios/base/run.h"
 #include "tests/properties/promise.h"
 
 namespace keelson::scenarios {

@@ -1,5 +1,5 @@
-#include "scenarios/stage/contradiction.h"
-#include "scenarios/checker/history_checker.h"
+#include "scenarios/base/contradiction.h"
+#include "scenarios/base/checker/history_checker.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
-#include "scenarios/protocols/base/stale_read.h"
-#include "scenarios/protocols/base/timed_operations.h"
+#include "scenarios/programs/protocols/base/stale_read.h"
+#include "scenarios/programs/protocols/base/timed_operations.h"
 
 namespace keelson::programs {
 namespace {

@@ -1,4 +1,4 @@
-#include "scenarios/protocols/http/http_client.h"
+#include "scenarios/programs/protocols/http/http_client.h"
 
 #include <gtest/gtest.h>
 
@@ -6,8 +6,8 @@
 #include <functional>
 
 #include "core/runtime/env.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
 

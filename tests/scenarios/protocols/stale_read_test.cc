@@ -1,4 +1,4 @@
-#include "scenarios/protocols/base/stale_read.h"
+#include "scenarios/programs/protocols/base/stale_read.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "scenarios/protocols/http/tolerant_parser.h"
+#include "scenarios/programs/protocols/http/tolerant_parser.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/protocols/base/store.h"
-#include "scenarios/protocols/base/wire.h"
+#include "scenarios/programs/protocols/base/store.h"
+#include "scenarios/programs/protocols/base/wire.h"
 
 namespace keelson::programs {
 namespace {

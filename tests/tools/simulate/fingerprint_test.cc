@@ -1,10 +1,10 @@
-#include "scenarios/stage/fingerprint.h"
+#include "scenarios/base/fingerprint.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 
 namespace keelson::scenarios {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/stage/time_grammar.h"
+#include "scenarios/base/time_grammar.h"
 
 namespace keelson::simulate {
 namespace {

@@ -1,4 +1,4 @@
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 
 #include <gtest/gtest.h>
 

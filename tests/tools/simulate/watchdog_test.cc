@@ -10,8 +10,8 @@
 
 #include "core/base/check.h"
 #include "core/runtime/env.h"
-#include "scenarios/checker/history_checker.h"
-#include "scenarios/checker/linearizability/check_history.h"
+#include "scenarios/base/checker/history_checker.h"
+#include "scenarios/base/checker/linearizability/check_history.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/crashes/places.h"

@@ -10,7 +10,7 @@
 #include <memory>
 #include <vector>
 
-#include "scenarios/stage/clean_stop.h"
+#include "scenarios/base/clean_stop.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "tools/common/files.h"

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "scenarios/stage/dealer.h"
+#include "scenarios/base/dealer.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/specs/catalogue.h"
 

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/thread_events.h"
-#include "scenarios/stage/time_grammar.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/thread_events.h"
+#include "scenarios/base/time_grammar.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"

@@ -18,7 +18,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
-#include "scenarios/checker/check_in_progress.h"
+#include "scenarios/base/checker/check_in_progress.h"
 #include "sim/interruption.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"

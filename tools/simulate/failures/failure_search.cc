@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "scenarios/faults/script_variants.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/faults/script_variants.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/report.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/workers/struck_faults.h"
 

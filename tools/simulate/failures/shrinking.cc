@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/faults/fault_choices.h"
-#include "scenarios/faults/needed_faults.h"
-#include "scenarios/faults/script_variants.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/test_events.h"
+#include "scenarios/base/faults/fault_choices.h"
+#include "scenarios/base/faults/needed_faults.h"
+#include "scenarios/base/faults/script_variants.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/test_events.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/simulate/reports/wording.h"
@@ -131,8 +131,8 @@ void thin_out_storm(WorkerTrials& trials) {
 
 // Finds the shortest script that brings a failure back most often.
 //
-// It climbs from the run's own script through the edits of scenarios/faults/script_variants.h. Each
-// variant meets the same few seeds, and is given up as soon as it is unlikely to win.
+// It climbs from the run's own script through the edits of scenarios/base/faults/script_variants.h.
+// Each variant meets the same few seeds, and is given up as soon as it is unlikely to win.
 
 constexpr std::size_t kLinesOfShortScript = 3;
 

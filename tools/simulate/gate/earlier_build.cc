@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/faults/fault_families.h"
-#include "scenarios/stage/fingerprint.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/faults/fault_families.h"
+#include "scenarios/base/fingerprint.h"
+#include "scenarios/base/search.h"
 #include "sim/shrinking/shrink.h"
 #include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/gate/other_checkout.h"

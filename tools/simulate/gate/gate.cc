@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/search.h"
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"

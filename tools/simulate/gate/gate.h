@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/verdict/policy.h"
+#include "scenarios/base/verdict/policy.h"
 #include "tools/simulate/crashes/watchdog.h"
 #include "tools/simulate/specs/scenario_spec.h"
 

@@ -9,7 +9,7 @@
 #include <set>
 #include <sstream>
 
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 #include "tools/simulate/gate/missed_turns.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/known_text.h"

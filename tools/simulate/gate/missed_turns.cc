@@ -6,7 +6,7 @@
 
 #include <cstddef>
 
-#include "scenarios/stage/dealer.h"
+#include "scenarios/base/dealer.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/specs/catalogue.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/search.h"
 #include "tools/simulate/specs/catalogue.h"
 
 namespace keelson::simulate {

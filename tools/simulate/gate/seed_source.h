@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/stage/dealer.h"
+#include "scenarios/base/dealer.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/runs/seed_plan.h"

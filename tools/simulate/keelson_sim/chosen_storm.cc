@@ -7,11 +7,11 @@
 
 #include "core/base/number.h"
 #include "core/base/text.h"
-#include "scenarios/faults/fault_names.h"
-#include "scenarios/faults/fault_script.h"
+#include "scenarios/base/faults/fault_names.h"
+#include "scenarios/base/faults/fault_script.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/base/time_grammar.h"
 #include "scenarios/node/storms/user/node_settings.h"
-#include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/time_grammar.h"
 
 namespace keelson::simulate {
 

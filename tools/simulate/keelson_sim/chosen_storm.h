@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/base/result.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 #include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {

@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "core/base/text.h"
-#include "scenarios/stage/printed_text.h"
-#include "scenarios/system/toml/cluster_keys.h"
-#include "scenarios/system/toml/toml_keys.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/programs/description/toml/cluster_keys.h"
+#include "scenarios/programs/description/toml/toml_keys.h"
 #include "tools/common/files.h"
 #include "tools/simulate/keelson_sim/chosen_storm.h"
 #include "tools/simulate/this_program.h"

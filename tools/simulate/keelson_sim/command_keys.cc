@@ -6,9 +6,9 @@
 #include <sstream>
 
 #include "core/aws_faults/fault.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/system/toml/storm_keys.h"
-#include "scenarios/system/toml/system_file.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/programs/description/toml/storm_keys.h"
+#include "scenarios/programs/description/toml/system_file.h"
 
 namespace keelson::simulate {
 

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "core/base/result.h"
-#include "scenarios/system/system.h"
-#include "scenarios/system/toml/toml_keys.h"
+#include "scenarios/programs/description/system.h"
+#include "scenarios/programs/description/toml/toml_keys.h"
 #include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {

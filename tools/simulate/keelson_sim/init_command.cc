@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/system/compose/project.h"
+#include "scenarios/programs/description/compose/project.h"
 #include "tools/common/files.h"
 #include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/keelson_sim/commands.h"

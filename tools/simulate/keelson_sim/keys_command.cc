@@ -3,9 +3,9 @@
 
 #include <memory>
 
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/system/toml/key_reference.h"
-#include "scenarios/verdict/excuse_table.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/verdict/excuse_table.h"
+#include "scenarios/programs/description/toml/key_reference.h"
 #include "tools/simulate/keelson_sim/cluster_file.h"
 #include "tools/simulate/keelson_sim/commands.h"
 #include "tools/simulate/keelson_sim/scenario_files.h"

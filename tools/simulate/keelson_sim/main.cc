@@ -1,6 +1,6 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
-#include "scenarios/aws/promises/aws_promises.h"
-#include "scenarios/aws/referee/aws_referee.h"
+#include "scenarios/programs/aws/promises/aws_promises.h"
+#include "scenarios/programs/aws/referee/aws_referee.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/keelson_sim/built_in_storms.h"
 #include "tools/simulate/keelson_sim/commands.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "net/recorder/replay.h"
-#include "scenarios/faults/fault_plan.h"
+#include "scenarios/base/faults/fault_plan.h"
 
 namespace keelson::simulate {
 

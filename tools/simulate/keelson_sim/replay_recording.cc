@@ -10,7 +10,7 @@
 #include "admin/run_node.h"
 #include "admin/static_bundle.h"
 #include "net/tls/tls_chance.h"
-#include "scenarios/stage/promise_table.h"
+#include "scenarios/base/promise_table.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/common/build_id.h"
 #include "tools/server/launch.h"

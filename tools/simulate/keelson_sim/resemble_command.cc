@@ -7,7 +7,7 @@
 #include <map>
 #include <memory>
 
-#include "scenarios/faults/fault_plan.h"
+#include "scenarios/base/faults/fault_plan.h"
 #include "sim/shrinking/repro.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
@@ -24,7 +24,7 @@ namespace {
 
 using scenarios::FaultAction;
 
-// As the storms have them: storm.cc, and scenarios/faults/fault_plan.cc for the draws.
+// As the storms have them: storm.cc, and scenarios/base/faults/fault_plan.cc for the draws.
 constexpr Duration kElectionTimeout = std::chrono::milliseconds(250);
 constexpr Duration kSlot = std::chrono::milliseconds(250);
 constexpr std::size_t kSlots = 16;
@@ -76,7 +76,7 @@ std::uint64_t thousandths(Duration value, Duration least, Duration most) {
 }
 
 // The draws of a slot that give this action: draw_slot() and draw_action() of
-// scenarios/faults/fault_plan.cc.
+// scenarios/base/faults/fault_plan.cc.
 std::vector<sim::Choice> draws_of(const FaultAction& action, std::size_t nodes) {
   constexpr Duration kShort = kElectionTimeout / 2;
   constexpr Duration kLong = kElectionTimeout * 3;

@@ -17,12 +17,12 @@
 #include <utility>
 
 #include "core/base/bytes.h"
-#include "scenarios/aws/extension/with_aws.h"
-#include "scenarios/run/scenario_file.h"
-#include "scenarios/stage/search.h"
-#include "scenarios/system/compose/description.h"
-#include "scenarios/system/compose/project.h"
-#include "scenarios/system/images/real_files.h"
+#include "scenarios/base/search.h"
+#include "scenarios/programs/aws/extension/with_aws.h"
+#include "scenarios/programs/description/compose/description.h"
+#include "scenarios/programs/description/compose/project.h"
+#include "scenarios/programs/description/images/real_files.h"
+#include "scenarios/programs/run/scenario_file.h"
 #include "sim/kernel/host_stamps.h"
 #include "sim/kernel/tracing/abilities.h"
 #include "sim/tripwire/tripwire.h"

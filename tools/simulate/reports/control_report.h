@@ -1,4 +1,4 @@
-// Says what the controls (scenarios/stage/controls.h) have shown about a scenario.
+// Says what the controls (scenarios/base/controls.h) have shown about a scenario.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/stage/line_coverage.h"
+#include "scenarios/base/line_coverage.h"
 #include "tools/common/files.h"
 #include "tools/simulate/reports/wording.h"
 

@@ -10,10 +10,10 @@
 #include <set>
 #include <utility>
 
-#include "scenarios/faults/fault_families.h"
-#include "scenarios/stage/assertion_counts.h"
-#include "scenarios/stage/controls.h"
-#include "scenarios/stage/request_record.h"
+#include "scenarios/base/assertion_counts.h"
+#include "scenarios/base/controls.h"
+#include "scenarios/base/faults/fault_families.h"
+#include "scenarios/base/request_record.h"
 #include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"

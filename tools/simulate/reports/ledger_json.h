@@ -4,7 +4,7 @@
 #include <boost/json/fwd.hpp>
 
 #include "core/base/result.h"
-#include "scenarios/verdict/ledger.h"
+#include "scenarios/base/verdict/ledger.h"
 
 namespace keelson::simulate {
 

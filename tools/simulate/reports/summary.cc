@@ -10,9 +10,9 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
-#include "scenarios/stage/controls.h"
-#include "scenarios/stage/dealer.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/controls.h"
+#include "scenarios/base/dealer.h"
+#include "scenarios/base/report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/ledger_json.h"
 #include "tools/simulate/reports/summary_text.h"

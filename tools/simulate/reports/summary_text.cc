@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "scenarios/stage/promise_table.h"
+#include "scenarios/base/promise_table.h"
 #include "tools/simulate/reports/coverage_report.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/known_text.h"

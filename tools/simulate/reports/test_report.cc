@@ -8,7 +8,7 @@
 #include <cctype>
 #include <set>
 
-#include "scenarios/stage/test_events.h"
+#include "scenarios/base/test_events.h"
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"

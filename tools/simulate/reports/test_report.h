@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/evidence.h"
+#include "scenarios/base/evidence.h"
 #include "tools/simulate/reports/summary.h"
 
 namespace keelson::simulate {
@@ -36,7 +36,7 @@ struct TestCase {
 std::vector<TestCase> failed_test_cases(const Summary& summary);
 
 // Says what the clients of a simulated test got, and what a test or a chosen storm asked for in
-// vain. It reads the counts of scenarios/stage/test_events.h.
+// vain. It reads the counts of scenarios/base/test_events.h.
 
 // Returns "12 calls (9 done, 3 refused [3 NoSuchBucket]) and 5 faults".
 std::string say_test_evidence(const scenarios::Evidence::Counts& counts);

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "scenarios/stage/failure.h"
+#include "scenarios/base/failure.h"
 #include "tools/common/shell_word.h"
 
 namespace keelson::simulate {

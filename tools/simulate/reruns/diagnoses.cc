@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-#include "scenarios/faults/needed_faults.h"
+#include "scenarios/base/faults/needed_faults.h"
 #include "tools/simulate/reruns/trials.h"
 
 namespace keelson::simulate {

@@ -8,10 +8,10 @@
 #include <map>
 #include <optional>
 
-#include "scenarios/faults/fault_names.h"
-#include "scenarios/stage/controls.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/controls.h"
+#include "scenarios/base/faults/fault_names.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/search.h"
 #include "sim/stream_table.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reruns/diagnoses.h"

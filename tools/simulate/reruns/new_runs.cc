@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "scenarios/faults/fault_choices.h"
+#include "scenarios/base/faults/fault_choices.h"
 #include "tools/simulate/specs/repro_location.h"
 
 namespace keelson::simulate {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "scenarios/stage/fingerprint.h"
+#include "scenarios/base/fingerprint.h"
 #include "sim/shrinking/repro.h"
 #include "tools/simulate/reruns/ordered_runs.h"
 

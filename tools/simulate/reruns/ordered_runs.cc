@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/stage/promise_table.h"
+#include "scenarios/base/promise_table.h"
 #include "tools/simulate/specs/repro_location.h"
 
 namespace keelson::simulate {

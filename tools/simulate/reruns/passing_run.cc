@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "scenarios/faults/fault_choices.h"
+#include "scenarios/base/faults/fault_choices.h"
 #include "sim/stream_table.h"
 
 namespace keelson::simulate {

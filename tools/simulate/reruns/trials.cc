@@ -9,8 +9,8 @@
 #include <map>
 #include <utility>
 
-#include "scenarios/faults/fault_choices.h"
-#include "scenarios/stage/promise_table.h"
+#include "scenarios/base/faults/fault_choices.h"
+#include "scenarios/base/promise_table.h"
 
 namespace keelson::simulate {
 

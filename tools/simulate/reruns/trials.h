@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "scenarios/stage/own_calls.h"
+#include "scenarios/base/own_calls.h"
 #include "sim/choices.h"
 #include "sim/shrinking/shrink.h"
 #include "tools/simulate/reruns/ordered_runs.h"

@@ -10,8 +10,8 @@
 #include <set>
 
 #include "core/base/bytes.h"
-#include "scenarios/stage/controls.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/controls.h"
+#include "scenarios/base/printed_text.h"
 #include "tools/simulate/reruns/diagnoses.h"
 #include "tools/simulate/reruns/divergence.h"
 #include "tools/simulate/reruns/extra_runs.h"

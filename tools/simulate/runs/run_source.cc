@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/stage/controls.h"
+#include "scenarios/base/controls.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"

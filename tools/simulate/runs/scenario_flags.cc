@@ -9,7 +9,7 @@
 #include <cstdlib>
 
 #include "core/base/check.h"
-#include "scenarios/stage/secrets.h"
+#include "scenarios/base/secrets.h"
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/verdict/policy.h"
+#include "scenarios/base/verdict/policy.h"
 #include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {

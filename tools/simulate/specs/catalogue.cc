@@ -11,7 +11,7 @@
 #include <set>
 
 #include "core/base/check.h"
-#include "scenarios/stage/nearest_names.h"
+#include "scenarios/base/nearest_names.h"
 #include "tools/common/files.h"
 #include "tools/simulate/this_program.h"
 

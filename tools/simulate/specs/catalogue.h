@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 #include "tools/simulate/specs/scenario_spec.h"
 
 namespace keelson::simulate {

@@ -7,8 +7,8 @@
 #include <cctype>
 #include <optional>
 
-#include "scenarios/stage/fault_selection.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/fault_selection.h"
+#include "scenarios/base/printed_text.h"
 #include "tools/common/shell_word.h"
 #include "tools/simulate/this_program.h"
 

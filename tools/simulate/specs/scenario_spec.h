@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "scenarios/stage/fault_selection.h"
+#include "scenarios/base/fault_selection.h"
 
 namespace keelson::simulate {
 

@@ -1,6 +1,6 @@
 // A server that counts what it is asked, and a client that sees the count go back.
 #include "core/runtime/env.h"
-#include "scenarios/faults/nemesis.h"
+#include "scenarios/base/faults/nemesis.h"
 #include "tools/simulate/program.h"
 
 using namespace keelson;

@@ -9,7 +9,7 @@
 #include <sstream>
 #include <string_view>
 
-#include "scenarios/stage/thread_events.h"
+#include "scenarios/base/thread_events.h"
 
 namespace keelson::simulate {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/run.h"
+#include "scenarios/base/run.h"
 
 namespace keelson::simulate {
 

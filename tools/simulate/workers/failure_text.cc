@@ -6,10 +6,10 @@
 
 #include <algorithm>
 
-#include "scenarios/faults/fault_table.h"
-#include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/promise_table.h"
-#include "scenarios/stage/report.h"
+#include "scenarios/base/faults/fault_table.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/base/promise_table.h"
+#include "scenarios/base/report.h"
 
 namespace keelson::simulate {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "scenarios/stage/failure.h"
+#include "scenarios/base/failure.h"
 
 namespace keelson::simulate {
 

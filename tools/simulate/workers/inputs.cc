@@ -15,7 +15,7 @@
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/base/version.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/search.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/suite_part.h"
+#include "scenarios/base/suite_part.h"
 #include "sim/shrinking/repro.h"
 #include "tools/simulate/specs/scenario_spec.h"
 #include "tools/simulate/this_program.h"

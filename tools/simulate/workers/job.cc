@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/stage/search.h"
+#include "scenarios/base/search.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/scenario_name.h"
 #include "tools/simulate/this_program.h"

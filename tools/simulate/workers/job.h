@@ -6,9 +6,9 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "scenarios/stage/line_coverage.h"
-#include "scenarios/stage/scenario.h"
-#include "scenarios/verdict/policy.h"
+#include "scenarios/base/line_coverage.h"
+#include "scenarios/base/scenario.h"
+#include "scenarios/base/verdict/policy.h"
 #include "sim/choices.h"
 #include "sim/shrinking/script.h"
 #include "tools/show/comparison.h"

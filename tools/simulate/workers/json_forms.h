@@ -4,10 +4,10 @@
 #include <boost/describe/class.hpp>
 #include <boost/describe/enum.hpp>
 
-#include "scenarios/stage/evidence.h"
-#include "scenarios/stage/line_coverage.h"
-#include "scenarios/stage/scripted_run.h"
-#include "scenarios/verdict/finding_json.h"
+#include "scenarios/base/evidence.h"
+#include "scenarios/base/line_coverage.h"
+#include "scenarios/base/scripted_run.h"
+#include "scenarios/base/verdict/finding_json.h"
 #include "tools/show/comparison.h"
 #include "tools/show/needs.h"
 #include "tools/simulate/workers/json_members.h"

@@ -11,7 +11,7 @@
 #include <sstream>
 
 #include "core/base/text.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 #include "tools/common/files.h"
 
 namespace keelson::simulate {

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "scenarios/verdict/policy.h"
+#include "scenarios/base/verdict/policy.h"
 
 namespace keelson::simulate {
 

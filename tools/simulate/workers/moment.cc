@@ -5,7 +5,7 @@
 
 #include <charconv>
 
-#include "scenarios/stage/time_grammar.h"
+#include "scenarios/base/time_grammar.h"
 
 namespace keelson::simulate {
 

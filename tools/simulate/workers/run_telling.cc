@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/printed_text.h"
 #include "sim/shrinking/repro.h"
 #include "tools/common/files.h"
 #include "tools/show/diagram.h"

@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "scenarios/faults/fault_table.h"
-#include "scenarios/stage/printed_text.h"
+#include "scenarios/base/faults/fault_table.h"
+#include "scenarios/base/printed_text.h"
 
 namespace keelson::simulate {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/faults/fault_event.h"
-#include "scenarios/stage/evidence.h"
+#include "scenarios/base/evidence.h"
+#include "scenarios/base/faults/fault_event.h"
 #include "sim/trace.h"
 
 namespace keelson::simulate {

@@ -4,8 +4,8 @@
 #include <functional>
 #include <string>
 
-#include "scenarios/stage/run.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/run.h"
+#include "scenarios/base/scenario.h"
 #include "sim/choices.h"
 #include "sim/shrinking/repro.h"
 #include "tools/simulate/crashes/crashes.h"

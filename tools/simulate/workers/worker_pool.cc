@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/stage/promise_table.h"
+#include "scenarios/base/promise_table.h"
 #include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/test_worker.h"

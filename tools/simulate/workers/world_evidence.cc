@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "scenarios/faults/fault_table.h"
+#include "scenarios/base/faults/fault_table.h"
 #include "sim/machine.h"
 
 namespace keelson::simulate {

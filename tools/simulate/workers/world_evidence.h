@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/stage/evidence.h"
+#include "scenarios/base/evidence.h"
 #include "sim/world.h"
 
 namespace keelson::simulate {

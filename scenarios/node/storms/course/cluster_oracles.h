@@ -10,6 +10,7 @@
 #include <set>
 #include <vector>
 
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/model/model_check.h"
 #include "scenarios/node/oracles/lease_checks.h"
@@ -19,7 +20,6 @@
 #include "scenarios/node/oracles/wire_tap.h"
 #include "scenarios/node/storms/course/storm_options.h"
 #include "scenarios/node/workloads/probe_workload.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

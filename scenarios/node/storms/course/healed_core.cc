@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/base/words.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
-#include "scenarios/protocols/s3/s3_client.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

@@ -4,10 +4,10 @@
 #include <cstddef>
 #include <vector>
 
-#include "scenarios/faults/nemesis.h"
+#include "scenarios/base/faults/nemesis.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/course/cluster_oracles.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

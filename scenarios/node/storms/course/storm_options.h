@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/faults/fault_plan.h"
+#include "scenarios/base/faults/fault_plan.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/workloads/operator.h"
 #include "scenarios/node/workloads/transaction_workload.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "scenarios/faults/fault_table.h"
+#include "scenarios/base/faults/fault_table.h"
+#include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/script.h"
-#include "scenarios/stage/test_events.h"
 
 namespace keelson::scenarios {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/stage/dealer.h"
+#include "scenarios/base/dealer.h"
 #include "sim/choices.h"
 
 namespace keelson::scenarios {

@@ -8,8 +8,8 @@
 #include <map>
 
 #include "core/http/http.h"
-#include "scenarios/stage/test_events.h"
-#include "scenarios/stage/words.h"
+#include "scenarios/base/test_events.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 

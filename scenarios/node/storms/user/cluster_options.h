@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "scenarios/faults/plan_bounds.h"
+#include "scenarios/base/faults/plan_bounds.h"
 
 namespace keelson {
 struct NodeConfig;
@@ -37,7 +37,7 @@ struct ClusterOptions {
   std::function<void(NodeConfig&)> configure = {};  // It has the last word on the nodes' settings.
   // A healed cluster must serve within this. The default grows with a long election timeout.
   Duration liveness_bound = std::chrono::seconds(10);
-  // These lines (scenarios/faults/fault_script.h) replace the random faults.
+  // These lines (scenarios/base/faults/fault_script.h) replace the random faults.
   std::vector<std::string> script = {};
   NodeSettings settings = {};
   ClientFaults client_faults = ClientFaults::pauses_and_lost_answers;

@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "core/base/text.h"
+#include "scenarios/base/nearest_names.h"
+#include "scenarios/base/printed_text.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/stage/nearest_names.h"
-#include "scenarios/stage/printed_text.h"
 
 namespace keelson::scenarios {
 

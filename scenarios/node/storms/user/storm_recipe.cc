@@ -6,14 +6,14 @@
 #include <algorithm>
 
 #include "core/base/text.h"
-#include "scenarios/faults/fault_names.h"
-#include "scenarios/faults/fault_script.h"
-#include "scenarios/faults/fault_table.h"
-#include "scenarios/faults/script_runner.h"
+#include "scenarios/base/faults/fault_names.h"
+#include "scenarios/base/faults/fault_script.h"
+#include "scenarios/base/faults/fault_table.h"
+#include "scenarios/base/faults/script_runner.h"
+#include "scenarios/base/nearest_names.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/user/node_settings.h"
-#include "scenarios/stage/nearest_names.h"
-#include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/test_events.h"
 
 namespace keelson::scenarios {
 

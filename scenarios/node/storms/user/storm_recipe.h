@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "scenarios/faults/fault_script.h"
+#include "scenarios/base/faults/fault_script.h"
 #include "scenarios/node/storms/parts/draft.h"
 #include "scenarios/node/storms/user/cluster_options.h"
 

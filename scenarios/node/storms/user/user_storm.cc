@@ -11,16 +11,16 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/faults/fault_event.h"
-#include "scenarios/faults/fault_names.h"
+#include "scenarios/base/faults/fault_event.h"
+#include "scenarios/base/faults/fault_names.h"
+#include "scenarios/base/own_calls.h"
+#include "scenarios/base/printed_text.h"
+#include "scenarios/base/test_events.h"
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
-#include "scenarios/stage/own_calls.h"
-#include "scenarios/stage/printed_text.h"
-#include "scenarios/stage/test_events.h"
 #include "sim/stream_table.h"
 
 namespace keelson::scenarios {
@@ -42,7 +42,7 @@ struct ClientGround {
   Storm* storm = nullptr;
   std::vector<CallFault> faults = {};
   std::uint32_t faults_per_million = 0;  // This share of the calls gets one.
-  Evidence::Counts counts = {};          // scenarios/stage/test_events.h has their names.
+  Evidence::Counts counts = {};          // scenarios/base/test_events.h has their names.
   std::shared_ptr<std::vector<OwnCallSite>> sites = std::make_shared<std::vector<OwnCallSite>>();
 };
 

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/base/own_calls.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/user/cluster_options.h"
-#include "scenarios/stage/own_calls.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios {
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/checker/linearizability/linearizability.h"
+#include "scenarios/base/checker/linearizability/linearizability.h"
 
 namespace keelson::scenarios {
 namespace {

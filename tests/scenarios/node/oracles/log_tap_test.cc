@@ -4,7 +4,7 @@
 
 #include "core/runtime/env.h"
 #include "core/storage/wal.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 #include "sim/machine.h"
 #include "tests/scenarios/node/oracles/node_ids.h"
 

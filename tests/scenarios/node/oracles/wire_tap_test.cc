@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/transport/transport.h"
-#include "scenarios/stage/scenario.h"
+#include "scenarios/base/scenario.h"
 #include "sim/machine.h"
 
 namespace keelson::scenarios {

@@ -2,11 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/tour_client.h"
 #include "scenarios/node/tours/tour_text.h"
 #include "scenarios/node/tours/tour_workload.h"
-#include "scenarios/stage/scenario.h"
 
 namespace keelson::scenarios::tours {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/stage/run.h"
+#include "scenarios/base/run.h"
 
 namespace keelson::scenarios {
 namespace {

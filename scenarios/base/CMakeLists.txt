@@ -1,0 +1,5 @@
+keelson_library(keelson_stage keelson_sim)
+keelson_alone(failure_message.cc)
+foreach(folder checker verdict faults property)
+  add_subdirectory(${folder})
+endforeach()

@@ -1,6 +1,0 @@
-add_subdirectory(deployment)
-add_subdirectory(harness)
-add_subdirectory(command)
-keelson_library(keelson_programs keelson_toml keelson_harness keelson_protocols)
-file(GLOB sources CONFIGURE_DEPENDS clients/*.cc)
-target_sources(keelson_programs PRIVATE ${sources})
