@@ -69,10 +69,9 @@ std::vector<Overwrite::Kind> kinds_of_s3() {
 }
 
 std::vector<Overwrite::Kind> kinds_of_dynamodb() {
-  const Overwrite::Request put{
-      "dynamodb PutItem",
-      R"({"TableName":"$N","Item":{"id":{"S":"a"},"at":{"S":"0"},)"
-      R"("by":{"S":"b"},"text":{"S":"$V"}}})"};
+  const Overwrite::Request put{"dynamodb PutItem",
+                               R"({"TableName":"$N","Item":{"id":{"S":"a"},"at":{"S":"0"},)"
+                               R"("by":{"S":"b"},"text":{"S":"$V"}}})"};
   const Overwrite::Request scan_index{"dynamodb Scan", R"({"TableName":"$N","IndexName":"other"})"};
   const std::string arn = R"({"ResourceArn":"arn:aws:dynamodb:us-east-1:000000000000:table/$N")";
   return {{"kind-item", {table_with("]")}, put, {"dynamodb Scan", R"({"TableName":"$N"})"}},
