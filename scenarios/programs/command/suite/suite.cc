@@ -207,7 +207,7 @@ bool Suite::works_alone(Part& part, const Run& run) {
 }
 
 Suite::PartPtr Suite::heir(const TestProgram* program) const {
-  const auto part = std::make_shared<Part>(Part{.state = whole_->state, .program = program});
+  auto part = std::make_shared<Part>(Part{.state = whole_->state, .program = program});
   part->state.record = {};
   if (program == nullptr) return part;
   part->state.test = program->in_place_of(whole_->state.test);
@@ -230,7 +230,7 @@ Suite::PartPtr Suite::make_part(PartKey key, const Run& run) {
   const TestProgram* const program =
       programs_.contains(key.file) ? programs_.at(key.file) : nullptr;
   if (program == nullptr && !programs_.empty()) return nullptr;
-  const PartPtr part = heir(program);
+  PartPtr part = heir(program);
   KnownPlaces& known = part->state.orders.threads.known;
   const TestList list = key.names != 0       ? list_of(program, {}, run)
                         : program != nullptr ? program->list
