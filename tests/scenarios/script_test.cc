@@ -42,6 +42,18 @@ TEST(ScriptTest, AFailureUnwindsTheScriptAfterAllMachinesHaveStopped) {
          s.after(kSecond, [&s] { s.context().fail("test", "of an oracle"); });
          s.sleep_until(s.now() + 2 * kSecond);
        }},
+      {"test/in an action",
+       [&](ClusterScript& s) {
+         s.after(kSecond, [&s] { s.fail("test", "in an action"); });
+         s.sleep_until(s.now() + 2 * kSecond);
+       }},
+      {"test/in a condition",
+       [&](ClusterScript& s) {
+         s.holds_by(s.now() + kSecond, [&s] {
+           s.fail("test", "in a condition");
+           return false;
+         });
+       }},
       {"liveness/a group did not change its members", [](ClusterScript& s) {
          for (const std::size_t node : {1, 2}) s.strike_until(FaultKind::kill, {node}, "for good");
          s.set_role(GroupId(0), 1, MemberRole::none);

@@ -30,9 +30,17 @@ void run_script(const std::function<void()>& script) {
 
 // The machines stop first, because their fibers may refer to the stack that unwinds.
 void ClusterScript::unwind_if_failed() {
-  if (!context().report.failed() || world().running() != nullptr) return;
+  if (!context().report.failed() || world().running() != nullptr || is_in_loop_) return;
   stop_machines(world());
   throw RunHasFailed();
+}
+
+// The world's loop calls actions and conditions, and no exception may pass through it.
+bool ClusterScript::call_in_loop(const std::function<bool()>& function) {
+  is_in_loop_ = true;
+  const bool result = function();
+  is_in_loop_ = false;
+  return result;
 }
 
 void ClusterScript::fail(std::string_view oracle, std::string_view kind,
@@ -94,19 +102,24 @@ void ClusterScript::sleep_up_to(Duration most) {
 }
 
 bool ClusterScript::holds_by(sim::TrueTime limit, const std::function<bool()>& condition) {
-  const bool holds = context().run_until(std::cref(condition), limit);
+  const bool holds = context().run_until([&] { return call_in_loop(condition); }, limit);
   unwind_if_failed();
   return holds;
 }
 
 void ClusterScript::await(std::string_view kind, std::string_view what, Duration bound,
                           const std::function<bool()>& condition) {
-  context().demand(kind, what, bound, std::cref(condition));
+  context().demand(kind, what, bound, [&] { return call_in_loop(condition); });
   unwind_if_failed();
 }
 
 void ClusterScript::after(Duration span, std::function<void()> action) {
-  world().at(now() + span, std::move(action));
+  world().at(now() + span, [this, action = std::move(action)] {
+    call_in_loop([&] {
+      action();
+      return true;
+    });
+  });
 }
 
 // --- faults ---

@@ -68,7 +68,8 @@ class ClusterScript {
 
   // --- the verdict ---
 
-  // A promise is broken. Called by a client, these two return, and the script unwinds next.
+  // A promise is broken. In a client, an action of after() or a condition, these two return, and
+  // the script unwinds next.
   void fail(std::string_view oracle, std::string_view kind, const std::string& message = {});
   void require(bool holds, std::string_view oracle, std::string_view kind,
                const std::string& message = {}) {
@@ -147,10 +148,13 @@ class ClusterScript {
   void write(const std::vector<kv::Mutation>& rows, std::size_t node = kAnyNode);
 
  private:
+  bool call_in_loop(const std::function<bool()>& function);
+
   StormDraft& draft_;
   const std::string name_;
   sim::Machine* client_machine_ = nullptr;
   bool has_finished_ = false;
+  bool is_in_loop_ = false;
 };
 
 // A part of the storm that has these verbs, and acts in several of its phases.
