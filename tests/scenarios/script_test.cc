@@ -108,6 +108,30 @@ TEST(ScriptTest, ATestsScriptChangesMembersAndTheStormGoesOn) {
   }
 }
 
+TEST(ScriptDeathTest, AMistakeOfATestsScriptIsNamed) {
+  using Steps = void (*)(ClusterScript&);
+  const std::pair<const char*, Steps> mistakes[] = {
+      {"may not call start", [](ClusterScript& s) { s.start(); }},
+      {"may not call rage", [](ClusterScript& s) { s.rage(); }},
+      {"may not call finish", [](ClusterScript& s) { s.finish(); }},
+      {"names node 4", [](ClusterScript& s) { s.set_role(GroupId(0), 4, MemberRole::voter); }},
+      {"names node 0",
+       [](ClusterScript& s) {
+         s.ask(0, {"GET", "/"});
+       }},
+      {"names node 4", [](ClusterScript& s) { s.lose_disk(4); }},
+      {"names node 4", [](ClusterScript& s) { s.compact(4); }},
+      {"no such group", [](ClusterScript& s) { s.hand_over(GroupId(99), 1); }}};
+  for (const auto& mistake : mistakes) {
+    const auto run = [&](RunContext& context) {
+      UserStorm storm(context, {.voters = 3});
+      storm.add_script(mistake.second);
+      storm.run();
+    };
+    EXPECT_DEATH(run_seed(1, run), mistake.first);
+  }
+}
+
 TEST(ScriptTest, ScriptsWithTheirOwnClustersHoldUnderTheClustersOracles) {
   for (const char* const name : {"foreign_directory", "bootstrap_again", "lost_majority",
                                  "s3_upgrade", "last_copy", "calm_requests", "calm_tours"}) {

@@ -49,6 +49,24 @@ void ClusterScript::fail(std::string_view oracle, std::string_view kind,
   unwind_if_failed();
 }
 
+// --- mistakes of a script, for which the cluster must not be blamed ---
+
+void ClusterScript::check_runs_storm(const char* verb) const {
+  if (runs_storm_) return;
+  misuse(fmt::format("this script may not call {}(), because its storm runs by itself", verb));
+}
+
+std::size_t ClusterScript::checked(std::size_t node) const {
+  if (node >= 1 && node <= size()) return node;
+  misuse(fmt::format("the script names node {}, but the nodes are 1 to {}, spare ones included",
+                     node, size()));
+}
+
+GroupId ClusterScript::checked(GroupId group) const {
+  if (group.value < storm().group_count()) return group;
+  misuse(fmt::format("the script names {}, but this run has no such group", to_string(group)));
+}
+
 // --- the course of a scenario ---
 
 StormOptions& ClusterScript::options() {
@@ -57,22 +75,26 @@ StormOptions& ClusterScript::options() {
 }
 
 void ClusterScript::start() {
+  check_runs_storm("start");
   (void)storm().begin();
   unwind_if_failed();
   storm().oracles().start();
 }
 
 void ClusterScript::rage() {
+  check_runs_storm("rage");
   storm().rage();
   unwind_if_failed();
 }
 
 void ClusterScript::finish() {
+  check_runs_storm("finish");
   if (!std::exchange(has_finished_, true)) storm().finish();
   stop_machines(world());
 }
 
 void ClusterScript::finish_unhealed() {
+  check_runs_storm("finish_unhealed");
   if (!std::exchange(has_finished_, true) && !context().report.failed()) storm().check();
   stop_machines(world());
 }
@@ -169,7 +191,7 @@ void ClusterScript::as_client(std::string_view what, Duration bound,
 HttpResponse ClusterScript::ask(std::size_t node, const HttpRequest& request, int port,
                                 const std::function<void()>& meanwhile) {
   constexpr Duration kPatience = std::chrono::seconds(3);
-  const Endpoint endpoint{world(), node, port,
+  const Endpoint endpoint{world(), checked(node), port,
                           port == kAdminPort ? Endpoint::Access::direct : Endpoint::Access::usual};
   std::optional<HttpResponse> response;
   client_machine().start([&](Env& env) {
@@ -215,13 +237,15 @@ HttpResponse ClusterScript::recover(std::size_t node, const std::vector<GroupId>
 
 void ClusterScript::achieve(std::size_t node, const char* what, const NodeWork& work,
                             GroupId group) {
-  (void)achieve_in_node(context(), cluster(), node, what, work, group);
+  if (node != kAnyNode && node != kLeader) checked(node);
+  (void)achieve_in_node(context(), cluster(), node, what, work, checked(group));
   unwind_if_failed();
 }
 
 void ClusterScript::set_role(GroupId group, std::size_t node, MemberRole role) {
   storm().oracles().follow_members();
-  const auto take_step = [group, role, id = cluster().id_of(node)](Node& at, Deadline deadline) {
+  const auto take_step = [group, role, id = cluster().id_of(checked(node))](Node& at,
+                                                                            Deadline deadline) {
     const raft::Raft& core = at.raft().core(group);
     if (!core.may_change_configuration()) return false;
     const auto step = step_to_role(core.configuration(), id, role);
@@ -234,7 +258,7 @@ void ClusterScript::set_role(GroupId group, std::size_t node, MemberRole role) {
 }
 
 void ClusterScript::hand_over(GroupId group, std::size_t node) {
-  const auto transfer = [group, id = cluster().id_of(node)](Node& at, Deadline deadline) {
+  const auto transfer = [group, id = cluster().id_of(checked(node))](Node& at, Deadline deadline) {
     const raft::Raft& core = at.raft().core(group);
     if (core.leader() != id) (void)at.raft().transfer_leadership(group, id, deadline);
     return core.leader() == id;

@@ -28,8 +28,10 @@ void run_script(const std::function<void()>& script);
 
 class ClusterScript {
  public:
-  // `name` is that of its stream of choices, and of its client machine.
-  ClusterScript(StormDraft& draft, std::string name) : draft_(draft), name_(std::move(name)) {}
+  // `name` is that of its stream of choices, and of its client machine. Only a script that
+  // `runs_storm` may start, rage and finish.
+  ClusterScript(StormDraft& draft, std::string name, bool runs_storm = false)
+      : draft_(draft), name_(std::move(name)), runs_storm_(runs_storm) {}
 
   // --- the course of a scenario. An episode or a test's script finds the storm under way ---
 
@@ -56,7 +58,7 @@ class ClusterScript {
   Cluster& cluster() const { return storm().cluster(); }
   const NodeConfig& config() const { return storm().config(); }
   std::size_t size() const { return cluster().size(); }
-  sim::Machine& machine(std::size_t node) const { return cluster().machine(node); }
+  sim::Machine& machine(std::size_t node) const { return cluster().machine(checked(node)); }
   // Returns the node that was last seen to become leader of the default group, or else 1.
   std::size_t leader() const { return storm().latest_leader().value_or(0) + 1; }
   // Returns the positions, from 0, of the nodes on the machine of the node at this position.
@@ -105,7 +107,7 @@ class ClusterScript {
   // Kills the nodes on this node's machine. They start again unless a fault keeps them down.
   void restart(std::size_t node) { strike_until(FaultKind::kill, {node}, "to restart it")(); }
   // The node starts again with an empty disk, whatever the fault budget says.
-  void lose_disk(std::size_t node) { storm().nemesis().lose_disk(node - 1); }
+  void lose_disk(std::size_t node) { storm().nemesis().lose_disk(checked(node) - 1); }
   // See Storm::calm_down().
   void calm_down();
 
@@ -148,10 +150,14 @@ class ClusterScript {
   void write(const std::vector<kv::Mutation>& rows, std::size_t node = kAnyNode);
 
  private:
+  void check_runs_storm(const char* verb) const;
+  std::size_t checked(std::size_t node) const;
+  GroupId checked(GroupId group) const;
   bool call_in_loop(const std::function<bool()>& function);
 
   StormDraft& draft_;
   const std::string name_;
+  const bool runs_storm_;
   sim::Machine* client_machine_ = nullptr;
   bool has_finished_ = false;
   bool is_in_loop_ = false;

@@ -90,7 +90,7 @@ Storm& StormDraft::storm() {
 
 void StormDraft::run(const std::function<void(ClusterScript&)>& script) {
   if (script) {
-    ClusterScript verbs(*this, "script");
+    ClusterScript verbs(*this, "script", /*runs_storm=*/true);
     run_script([&] {
       script(verbs);
       verbs.finish();
