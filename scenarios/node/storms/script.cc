@@ -204,12 +204,12 @@ HttpResponse ClusterScript::ask(std::size_t node, const HttpRequest& request, in
   return response.value_or(HttpResponse());
 }
 
-HttpResponse ClusterScript::insist(const HttpRequest& request) {
+HttpResponse ClusterScript::insist(const HttpRequest& request, int repeats_from) {
   const sim::TrueTime limit = now() + std::chrono::seconds(20);
   HttpResponse response;
   for (std::size_t node = 1 + choices().choose(size()); now() < limit; node = 1 + node % size()) {
     if (cluster().node(node) != nullptr) response = ask(node, request);
-    if (response.status != 0 && response.status < 500) break;
+    if (response.status != 0 && response.status < repeats_from) break;
     sleep(std::chrono::milliseconds(20));
   }
   return response;

@@ -123,9 +123,9 @@ class ClusterScript {
   // way.
   HttpResponse ask(std::size_t node, const HttpRequest& request, int port = kS3Port,
                    const std::function<void()>& meanwhile = {});
-  // Asks the S3 listeners of the running nodes in turn, until one gives a status below 500.
-  // Returns the last answer if none has within 20 s.
-  HttpResponse insist(const HttpRequest& request);
+  // Asks the S3 listeners of the running nodes in turn, until one gives a status below
+  // `repeats_from`. Returns the last answer if none has within 20 s.
+  HttpResponse insist(const HttpRequest& request, int repeats_from = 500);
 
   // --- the operator ---
 

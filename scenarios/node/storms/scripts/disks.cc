@@ -186,7 +186,7 @@ void last_copy(ClusterScript& s) {
   const HttpResponse recovery = s.recover(3, {GroupId(0)}, {1, 2});
   s.require(recovery.status == 200, "damage", "the recovery failed", recovery.body);
   for (const auto& [name, body] : bodies) {
-    const HttpResponse got = s.insist({"GET", "/data/" + name});
+    const HttpResponse got = s.insist({"GET", "/data/" + name}, /*repeats_from=*/503);
     const bool may_lack = got.status == 404 && !name.starts_with("old");
     s.require(may_lack || (got.status == 200 && got.body == body), "damage",
               got.status == 200 ? "wrong bytes" : "a good copy was not used",
