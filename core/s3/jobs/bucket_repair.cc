@@ -120,7 +120,11 @@ class BucketRows {
 
   // Without the mark, a Deny does not bind root.
   Result<void> settle_policy() {
-    if (found_[kPolicy] && is_lost_row(*found_[kPolicy])) return {};
+    if (found_[kPolicy] && is_lost_row(*found_[kPolicy])) {
+      // If the mark was lost too, nothing says that the policy denied nothing.
+      if (pass_.has_gaps(only(keys_[kDenials]))) wanted_[kDenials] = Bytes();
+      return {};
+    }
     wanted_[kDenials].reset();
     if (!found_[kPolicy]) return {};
     const auto policy = parse_stored_policy(found_[kPolicy]->value);

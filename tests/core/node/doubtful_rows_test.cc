@@ -90,7 +90,10 @@ TEST_F(DoubtfulRowsTest, NoKindOfRowKeepsItsBytes) {
   expect_first_values(false);
   EXPECT_THAT(recovery_state(), HasSubstr(R"("state":"done")"));
   EXPECT_EQ(bench_.cluster.ask({.target = "/kind-bucket-tags/key"}).body, "stays");
+  EXPECT_EQ(bench_.cluster.ask({"DELETE", "/kind-bucket-policy/key"}).status, 500)
+      << "the lost policy may have denied that";
   EXPECT_EQ(bench_.cluster.ask({"DELETE", "/kind-bucket-policy?policy"}).status, 204);
+  EXPECT_EQ(bench_.cluster.ask({.target = "/kind-bucket-policy/key"}).body, "stays");
   as_client([](ClusterClient& client) {
     EXPECT_EQ(client.scan("kind-table-tags").value.size(), 1U);
     EXPECT_EQ(client.receive_messages("kind-queue-policy").value.size(), 1U);
