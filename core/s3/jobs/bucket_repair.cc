@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "core/s3/access/bucket_policy.h"
+#include "core/s3/buckets/settings.h"
 #include "core/s3/store/outbox.h"
 #include "core/s3/store/records.h"
+#include "core/s3/wire/xml.h"
 
 namespace keelson::api::s3 {
 
@@ -19,6 +21,14 @@ constexpr Damage kRelisted{"bucket", "listed_again", false,
                            "the list of buckets had lost it, and has it again"};
 constexpr Damage kRecordLost{"bucket", "settings_lost", true,
                              "some of its settings were lost: check them all"};
+
+// A lost record may have had such a block, and the policy and the objects' ACLs outlive it.
+void block_public_access(BucketRecord& record) {
+  XmlWriter xml("PublicAccessBlockConfiguration", kS3Namespace);
+  xml.add("IgnorePublicAcls", "true");
+  xml.add("RestrictPublicBuckets", "true");
+  keep_setting("publicAccessBlock", xml.finish(), record);
+}
 
 // The rows that describe one bucket, as they are and as they should be.
 class BucketRows {
@@ -111,6 +121,7 @@ class BucketRows {
     if (!found_[kRecord]) {
       TRY(const BucketEntry entry, decoded<BucketEntry>(kEntry));
       record.created_ms = found_[kEntry] ? entry.created_ms : kv::ms_of(pass_.store().now());
+      block_public_access(record);
     }
     record.has_versions = has_versions;
     record.has_rules = has_rules;

@@ -90,6 +90,8 @@ TEST_F(DoubtfulRowsTest, NoKindOfRowKeepsItsBytes) {
   expect_first_values(false);
   EXPECT_THAT(recovery_state(), HasSubstr(R"("state":"done")"));
   EXPECT_EQ(bench_.cluster.ask({.target = "/kind-bucket-tags/key"}).body, "stays");
+  EXPECT_THAT(bench_.cluster.ask({.target = "/kind-bucket-tags?publicAccessBlock"}).body,
+              HasSubstr("<IgnorePublicAcls>true</IgnorePublicAcls><RestrictPublicBuckets>true<"));
   EXPECT_EQ(bench_.cluster.ask({"DELETE", "/kind-bucket-policy/key"}).status, 500)
       << "the lost policy may have denied that";
   EXPECT_EQ(bench_.cluster.ask({"DELETE", "/kind-bucket-policy?policy"}).status, 204);
