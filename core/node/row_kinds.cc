@@ -5,7 +5,7 @@
 
 #include "core/aws/keys.h"
 #include "core/dynamodb/store/table.h"
-#include "core/sqs/store/queue.h"
+#include "core/sqs/store/queue_policy.h"
 
 namespace keelson {
 
@@ -18,6 +18,7 @@ std::optional<Bytes> table_without_settings(BytesView value) {
                              old->key,  old->indexes, old->next_index_id, old->partitions};
   table.is_on_demand = true;
   table.stream = old->stream;
+  table.is_protected = old->is_protected;  // A loss must not lift a protection.
   for (api::dynamodb::Index& index : table.indexes) {
     index.throughput = {};
     index.capacity = {};
@@ -29,7 +30,9 @@ std::optional<Bytes> table_without_settings(BytesView value) {
 std::optional<Bytes> queue_without_settings(BytesView value) {
   auto queue = api::sqs::Queue::decode(value, 0);
   if (!queue) return std::nullopt;
+  const std::string denials = api::sqs::denials_of(*queue);  // A loss must not lift a protection.
   queue->attributes = {{"MessageRetentionPeriod", "1209600"}};
+  if (!denials.empty()) queue->attributes["Policy"] = denials;
   queue->tags.clear();
   return queue->encode();
 }

@@ -15,9 +15,9 @@ namespace keelson::recovery {
 
 namespace {
 
-// Readers fetch the row for each lost value, so it stays small: the closest spans are joined.
+// Readers fetch the row for each lost value, so its size is bounded: the closest spans are joined.
 Bytes encode_versions(kv::LostVersions versions) {
-  constexpr std::size_t kSpansMax = 256;
+  constexpr std::size_t kSpansMax = 16384;
   std::ranges::sort(versions.spans);
   for (std::uint64_t distance = 0;; distance = 2 * distance + 1) {
     kv::LostVersions joined;

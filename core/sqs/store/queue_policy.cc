@@ -145,6 +145,20 @@ Outcome<void> add_permission(const Context& context, Queue& queue, const std::st
   return enforce_policy(context, queue);
 }
 
+std::string denials_of(const Queue& queue) {
+  if (queue.enforced_policy().empty()) return {};
+  json::object policy = policy_of(queue);
+  json::array denials;
+  for (const json::value& statement : list_of(policy.if_contains("Statement"))) {
+    const json::value* const effect =
+        statement.is_object() ? statement.get_object().if_contains("Effect") : nullptr;
+    if (effect != nullptr && *effect == "Deny") denials.push_back(statement);
+  }
+  if (denials.empty()) return {};
+  policy["Statement"] = std::move(denials);
+  return json::serialize(policy);
+}
+
 Outcome<void> remove_permission(Queue& queue, const std::string& label) {
   json::object policy = policy_of(queue);
   json::array left;

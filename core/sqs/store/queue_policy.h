@@ -36,6 +36,8 @@ Outcome<void> add_permission(const Context& context, Queue& queue, const std::st
                              const std::vector<std::string>& accounts,
                              const std::vector<std::string>& actions);
 Outcome<void> remove_permission(Queue& queue, const std::string& label);
+// Returns the enforced policy without its Allow statements, or "" if it denies nothing.
+std::string denials_of(const Queue& queue);
 
 // Access control for queues. Every action gets its queue from read_queue() or find_queue(), which
 // ask core/access whether the caller may act on it. Rights are checked before existence.

@@ -2,8 +2,10 @@
 #include <list>
 
 #include "core/access/users.h"
+#include "core/kv/spread.h"
 #include "core/node/key_owner.h"
 #include "core/node/row_kinds.h"
+#include "core/sqs/store/queue.h"
 #include "scenarios/node/storms/harm/overwrites.h"
 #include "tests/core/node/damage_fixture.h"
 
@@ -107,6 +109,19 @@ TEST(RowKindsTest, ARowOfAUserOrOfAnUnknownKindIsRemoved) {
     EXPECT_FALSE(holds_client_data(key));
     EXPECT_FALSE(remains_of_row(key, "old"));
   }
+}
+
+TEST(RowKindsTest, ADoubtfulQueueKeepsOnlyTheDenialsOfItsPolicy) {
+  api::sqs::Queue queue;
+  queue.name = "orders";
+  queue.id = Bytes(16, 'i');
+  queue.content = Bytes(8, 'c');
+  queue.enforces_policy = true;
+  queue.attributes["Policy"] = R"({"Statement":[{"Effect":"Allow"},{"Effect":"Deny"}]})";
+  const auto remains = remains_of_row(kv::spread("sqs") + "sqs/queue/orders", queue.encode());
+  ASSERT_TRUE(remains);
+  EXPECT_EQ(api::sqs::Queue::decode(*remains, 0)->enforced_policy(),
+            R"({"Statement":[{"Effect":"Deny"}]})");
 }
 
 TEST_F(DoubtfulRowsTest, OneAcceptanceCoversManyItemsButNoLaterLoss) {
