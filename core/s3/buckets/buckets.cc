@@ -88,9 +88,12 @@ Outcome<NewBucket> parse_new_bucket(const Call& call) {
   return bucket;
 }
 
-// A bucket has no region here if it was deleted meanwhile, or if its record is lost.
+// A bucket has no region here if it was deleted meanwhile. The records are in all groups, so one
+// that cannot be read fails only a list that is filtered by region.
 Outcome<void> add_regions(const Context& context, const Call& call, BucketPage& page) {
   constexpr std::size_t kRecordsAtOnce = 200;
+  constexpr Duration kPatience = std::chrono::seconds(3);
+  const bool is_filtered = !call.request.get("bucket-region").empty();
   if (!context.options.follows_client_region) {
     for (const auto& [name, entry] : page.buckets) page.regions[name] = context.options.region;
     return {};
@@ -100,7 +103,11 @@ Outcome<void> add_regions(const Context& context, const Call& call, BucketPage& 
     for (std::size_t i = first; i < std::min(first + kRecordsAtOnce, page.buckets.size()); ++i) {
       keys.push_back(bucket_record_key(page.buckets[i].first));
     }
-    TRY(const auto rows, context.store.get_around_lost(keys, call.deadline()));
+    const Deadline soon = std::min(call.deadline(), Deadline::in(context.clock, kPatience));
+    auto found = is_filtered ? context.store.get(keys, call.deadline())
+                             : context.store.get_around_lost(keys, soon);
+    if (!found && !is_filtered) return {};
+    TRY(const auto rows, std::move(found));
     for (std::size_t i = 0; i < rows.size(); ++i) {
       if (!rows[i] || is_lost_row(*rows[i])) continue;
       TRY(const BucketRecord record, decode_record<BucketRecord>(rows[i]->value));

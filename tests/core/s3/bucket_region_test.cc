@@ -1,5 +1,6 @@
 #include "core/s3/buckets/buckets.h"
 
+#include "core/kv/lost_value.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {
@@ -35,6 +36,20 @@ TEST_F(BucketRegionTest, ABucketIsInTheRegionThatItWasCreatedFor) {
     EXPECT_EQ(refused.headers.get("x-amz-bucket-region"), expected);
   }
   EXPECT_EQ(xml_of(ask("GET", "/?bucket-region=eu-west-1")).find("Buckets")->children.size(), 2U);
+}
+
+TEST_F(BucketRegionTest, ARecordThatCannotBeReadFailsOnlyAListByRegion) {
+  ASSERT_EQ(ask("PUT", "/unread").status, 200);
+  store_.before_call = [&] { store_.failure.reset(); };
+  for (const ErrorCode code : {ErrorCode::unavailable, kv::kValueIsLost}) {
+    store_.before_get = [this, code] { store_.failure = Error{code, "no record"}; };
+    const HttpResponse answer = ask("GET", "/?prefix=unread");
+    ASSERT_EQ(answer.status, 200);
+    const auto list = xml_of(answer);
+    EXPECT_EQ(list.find("Buckets")->children.at(0).get("Name"), "unread");
+    EXPECT_EQ(list.find("Buckets")->children.at(0).get("BucketRegion"), "");
+    EXPECT_GE(ask("GET", "/?bucket-region=us-east-1").status, 500);
+  }
 }
 
 }  // namespace
