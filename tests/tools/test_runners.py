@@ -108,8 +108,9 @@ ENDS = {
     "an expected crash": ("sh -c 'kill -SEGV $$'; exit 1", None),
     "a high exit code": ("echo '***Exception: SegFault'; exit 139", None),
 }
-# The second is how Automake starts a test. Both hide their names from a filter.
-LAUNCHERS = {"ctest": "ctest -j2 -E none | cat; exit 8", "Automake": "sh test-driver --test-name b -- sh test"}
+# The last is how Automake starts a test. All hide their names from a filter.
+LAUNCHERS = {"ctest": "ctest -j2 -E none | cat; exit 8", "verbose ctest": "ctest -V -j2 -E none",
+             "Automake": "sh test-driver --test-name b -- sh test"}
 
 
 @pytest.mark.parametrize("launcher", LAUNCHERS.values(), ids=LAUNCHERS)

@@ -5,6 +5,8 @@
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <optional>
+#include <sstream>
 #include <utility>
 
 #include "scenarios/programs/command/suite/test_programs.h"
@@ -12,6 +14,20 @@
 #include "scenarios/programs/command/test_output.h"
 
 namespace keelson::programs {
+
+namespace {
+
+// With -V, ctest prints the test's command and timeout after its name.
+std::optional<std::string> last_started_test(const std::string& printed) {
+  std::optional<std::string> last;
+  std::istringstream lines(printed);
+  for (std::string line; std::getline(lines, line);) {
+    if (const auto name = match_line("*Start~@: {*}\n", line += '\n')) last = std::string(*name);
+  }
+  return last;
+}
+
+}  // namespace
 
 // Only the children of a runner are tests. A script or a test may crash a child on purpose.
 void TestProcesses::before_exec(const packaged::WatchedThread& thread,
@@ -25,10 +41,7 @@ void TestProcesses::before_exec(const packaged::WatchedThread& thread,
   if (parent == nullptr) return;
   std::string line = parent->command_line;
   std::ranges::replace(line, '\0', ' ');
-  const std::string printed = std::exchange(printed_[thread.process.parent], "");
-  const std::string_view last =
-      std::string_view(printed).substr(printed.rfind('\n', printed.size() - 2) + 1);
-  auto name = match_line("*Start~@: {*}\n", last);
+  auto name = last_started_test(std::exchange(printed_[thread.process.parent], ""));
   if (!name) name = match_line("*test-driver --test-name {%} *", line);  // Automake's.
   // A shell only waits but is no tool. It may have a runner's name in its script.
   if (name || (parent->only_waits == parent->is_tool && matches_any(line, kRunners)))
