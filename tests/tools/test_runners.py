@@ -83,6 +83,13 @@ def test_go_skips_a_test_only_in_its_package(sim, other, words):
     assert words in sim("run", *QUICK, "--accept", "shop.TestB", "--", "go", "test", "./...", expect=1).stdout
 
 
+@pytest.mark.skipif(not IS_CAMPAIGN or not shutil.which("cargo"), reason="cargo compiles slowly")
+def test_a_skip_brings_back_no_test_that_the_user_has_skipped(sim):
+    write(sim, {**PROJECT, "lib.rs": "#[test] fn a() {} #[test] fn b() { panic!() } #[test] fn net_a() { panic!() }"})
+    command = "cargo test --offline --lib -- --skip net".split()
+    assert "net_a" not in sim("run", *QUICK, "--faults", "none", "--accept", "::b", "--", *command).stdout
+
+
 @pytest.mark.parametrize("statement, code", [('t.Error("no")', 1), ('t.Log("no")', 0)])
 def test_an_accepted_subtest_hides_no_check_of_its_parent(sim, statement, code):
     write(sim, {"a_test.go": statement, "said": "--- FAIL: TestA (0s)\n a_test.go:1: no\n --- FAIL: TestA/b (0s)\n"})

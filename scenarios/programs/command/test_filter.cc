@@ -213,7 +213,8 @@ const RunnerSigns kRunnerSigns[] = {
     {{"RSpec"}, "*/ruby* */rspec *", {"-[eE]", "--example*"}},
     {{"minitest"}, "*/ruby* *.rb *", {"-e", "--exclude*"}, true},
     {{"Go"}, "/*.test *", {"-test.run*"}},
-    {{"cargo"}, "*/deps/*", {"--exact"}}};
+    // Our --exact would also apply to the user's --skip, and bring those tests back.
+    {{"cargo"}, "*/deps/*", {"--exact", "--skip*"}}};
 
 }  // namespace
 
