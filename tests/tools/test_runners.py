@@ -96,6 +96,12 @@ def test_an_accepted_subtest_hides_no_check_of_its_parent(sim, statement, code):
     sim("run", *QUICK, "--accept", "TestA/b", "--", "sh", "-c", "cat said; exit 1", expect=code)
 
 
+def test_a_test_that_needs_the_accepted_one_is_not_blamed(sim):
+    write(sim, {"test_a.py": PYTHON % " def test_b(self): T.is_ready = True; assert 0\n def test_c(self): T.is_ready"})
+    text = sim("run", *QUICK, "--accept", "T.test_b)", "--", "/usr/bin/python3", "-m", "unittest").stdout
+    assert "fix or skip 'test_b" in text
+
+
 def test_the_skip_gets_through_make_and_its_later_steps_count(sim):
     write(sim, {"CTestTestfile.cmake": "add_test(a true)\nadd_test(b false)", "Makefile": "all:\n\tctest\n\texit 7"})
     assert "Error 7" in sim("run", *QUICK, "--accept", "b", "--", "make", expect=1).stdout

@@ -220,6 +220,12 @@ bool lacks_only(const std::vector<SkippedTest>& tests, const RunRecord& before,
   const auto is_left = [&](const scenarios::Finding& each) {
     return std::ranges::count(tests, each.facts.test, &SkippedTest::name) > 0;
   };
+  const auto is_new = [&](const auto& each) {
+    return !each.second.facts.test.empty() && !before.failures.contains(each.first);
+  };
+  // No further test has run, so one that fails only now needs what a skipped test leaves behind.
+  if (after.tests.count < before.tests.count && std::ranges::any_of(after.failures, is_new))
+    return false;
   const bool are_counted = before.tests.is_count_known || after.tests.is_count_known;
   return after.has_ended && std::ranges::none_of(after.found, is_left) &&
          after.tests.left_out <= before.tests.left_out + tests.size() &&
