@@ -112,6 +112,18 @@ def test_a_listed_flake_is_not_skipped_when_it_begins_to_fail_always(sim):
     assert "far more frequent" in sim(*GATE, *QUICK, "--seeds", "6", "--", "ctest", expect=1).stdout
 
 
+@pytest.mark.parametrize("steps, code", [("sh a.t && /bin/true && :", 4), ("/bin/true && sh a.t && :", 0)])
+def test_a_step_behind_a_test_that_passes_only_in_the_baseline_has_not_held(sim, steps, code):
+    write(sim, {"usual": "none", "a.t": "true & wait; luck=$(od -An -N4 -tu4 /dev/urandom); read usual <usual\n"
+                                        "echo ok 1 - z; [ $luck = $usual ] && echo ok 2 - a && exit\n"
+                                        "echo not ok 2 - a; echo luck $luck; exit 1"})
+    command = ("--accept", "a", "--", "sh", "-c", steps)
+    findings = report_of(sim, "run", *QUICK, *command[2:], expect=1)["ledger"]["findings"].values()
+    [said] = [each["message"] for each in findings if each["origin"] == "baseline"]
+    write(sim, {"usual": re.search(r"luck (\d+)", said)[1]})
+    sim(*GATE, *QUICK, "--seeds", "6", *command, expect=code)
+
+
 # Each row has a test's script, and the cause of its unfinished test. Otherwise it has only failed.
 ENDS = {
     "a crash": ("kill -SEGV $$", "a crash SIGSEGV"),

@@ -153,9 +153,14 @@ class CommandSearch final : public scenarios::Search {
                                record.tests.count >= all.baseline.tests;
     const Suite::Part& part = is_unfiltered ? suite_.whole() : suite_.present();
     const bool is_alone = part.is_filtered && part.tests.size() == 1;
+    // A later step may count no tests, so only its processes show that it has run.
+    const bool lacks_steps =
+        part.program == nullptr && record.processes - record.tool_processes <
+                                       all.baseline.processes - all.baseline.tool_processes;
     // If the baseline has passed, and as many tests have run now, a failed one has stopped nothing.
     const bool has_run_all = !suite_.whole().baseline.all_failures.may_hide_others &&
-                             all.baseline.tests > 0 && record.tests.count >= all.baseline.tests;
+                             !lacks_steps && all.baseline.tests > 0 &&
+                             record.tests.count >= all.baseline.tests;
     const AllFailures& failures = record.all_failures;
     const bool is_short = failures.have_ended_run || (failures.may_hide_others && !has_run_all);
     for (const std::string& test : part.tests)
