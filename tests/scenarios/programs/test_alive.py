@@ -87,7 +87,8 @@ def test_an_error_without_any_fault_fails_the_run(sim):
     (PYTHON % "ConnectionResetError: reset", "", "slow_machine", "ConnectionResetError"),
     ("connection refused", 'restart = "never"\n', "slow_machine", "It has no restart policy"),
     ("connection refused", "", "slow_machine", None),
-], ids=["farewell", "uncaught", "no policy", "lost peer"])
+    ("FATAL: the vector clock went back", "", "slow_machine", "clock went back. It was restarted."),
+], ids=["farewell", "uncaught", "no policy", "lost peer", "vague words"])
 def test_an_exit_that_a_fault_may_explain_is_at_most_a_warning(sim, words, keys, fault, warning):
     busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
     done = sim.run(N1 + exits_once(words) + keys + busy + storm(fault))

@@ -86,6 +86,8 @@ constexpr std::string_view kPeerMarks[] = {
     "timedout",  "deadline",  "unreach",     "no route",    "unavailable", "unexpected eof",
     ": eof",     "resolve",   "leader",      "quorum",      "heartbeat",   "expired",
     "gone away", "went away", "not respond", "no response", "clock"};
+// These may as well be about the program's own data, so such an exit keeps its warning.
+constexpr std::string_view kVaguePeerMarks[] = {"heartbeat", "expired", "clock"};
 
 constexpr std::string_view kErrorMarks[] = {"error", "fatal", "fail", "cannot", "could not"};
 constexpr std::string_view kFarewells[] = {"exit", "shut", "stop", "bye", "giving up", "terminat"};
@@ -242,7 +244,8 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
     context.report.warn(fmt::format(
         "{}{}. It has no restart policy, so it stayed down until the storm ended.", what, gist));
   } else if (finding.has(Sign::uncaught) || !finding.has(Sign::blames_network) ||
-             !exit.follows_fault) {
+             !exit.follows_fault ||
+             has_any(last_lines_with_reason(exit.last_words), kVaguePeerMarks)) {
     context.report.warn(fmt::format("{}{}. It was restarted.", what, gist));
   }
 }
