@@ -88,7 +88,8 @@ def test_an_error_without_any_fault_fails_the_run(sim):
     ("connection refused", 'restart = "never"\n', "slow_machine", "It has no restart policy"),
     ("connection refused", "", "slow_machine", None),
     ("FATAL: the vector clock went back", "", "slow_machine", "clock went back. It was restarted."),
-], ids=["farewell", "uncaught", "no policy", "lost peer", "vague words"])
+    ("leader election lost", "", "slow_machine", None),
+], ids=["farewell", "uncaught", "no policy", "lost peer", "vague words", "lost leader"])
 def test_an_exit_that_a_fault_may_explain_is_at_most_a_warning(sim, words, keys, fault, warning):
     busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
     done = sim.run(N1 + exits_once(words) + keys + busy + storm(fault))
@@ -98,6 +99,7 @@ def test_an_exit_that_a_fault_may_explain_is_at_most_a_warning(sim, words, keys,
 
 @pytest.mark.parametrize("words, keys", [
     ("giving up", ""), ("giving up", 'restart = "on_failure"\n'), ("FATAL: invariant violated: two leaders", ""),
+    ("FATAL: two leaders in term 5", ""),
     ("error: connection reset\\nFATAL: the sum is wrong, exiting", "")])
 def test_a_fault_alone_explains_no_exit(sim, words, keys):
     busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")

@@ -82,10 +82,14 @@ constexpr std::string_view kNetworkErrors[] = {"connection refused",
 // A program that exits on purpose with one of these in its last line has lost a peer, or the time
 // that it shares with its peers.
 constexpr std::string_view kPeerMarks[] = {
-    "connect",   "econn",     "epipe",       "broken pipe", "timed out",   "timeout",
-    "timedout",  "deadline",  "unreach",     "no route",    "unavailable", "unexpected eof",
-    ": eof",     "resolve",   "leader",      "quorum",      "heartbeat",   "expired",
-    "gone away", "went away", "not respond", "no response", "clock"};
+    "connect",   "econn",   "epipe",     "broken pipe", "timed out",      "timeout",     "timedout",
+    "deadline",  "unreach", "no route",  "unavailable", "unexpected eof", ": eof",       "resolve",
+    "heartbeat", "expired", "gone away", "went away",   "not respond",    "no response", "clock"};
+// These two name a peer's loss only beside a word of lack: "two leaders" reports a bug.
+constexpr std::string_view kConsensusMarks[] = {"leader", "quorum"};
+constexpr std::string_view kLackMarks[] = {"no ",    "not ",    "n't ", "lost",    "lose",
+                                           "losing", "loss",    "miss", "without", "unable",
+                                           "failed", "changed", "stepp"};
 // These may as well be about the program's own data, so such an exit keeps its warning.
 constexpr std::string_view kVaguePeerMarks[] = {"heartbeat", "expired", "clock"};
 
@@ -96,6 +100,11 @@ template <std::size_t kSize>
 bool has_any(std::string_view text, const std::string_view (&marks)[kSize]) {
   return std::ranges::any_of(
       marks, [&](std::string_view mark) { return text.find(mark) != std::string_view::npos; });
+}
+
+bool names_lost_peer(std::string_view words) {
+  return has_any(words, kPeerMarks) ||
+         (has_any(words, kConsensusMarks) && has_any(words, kLackMarks));
 }
 
 // The name of a type ends with "Error" or "Exception", or begins the reason, as in Python.
@@ -216,7 +225,7 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
   read.note(Sign::blames_disk,
             has_any(in_lower_case(error + wrapped_errors_in(last_words)) + said, kDiskMarks));
   read.note(Sign::blames_network,
-            is_uncaught ? is_network_exception(error) : has_any(said, kPeerMarks));
+            is_uncaught ? is_network_exception(error) : names_lost_peer(said));
   read.note(Sign::killed, is_by({SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM}));
   return read.signs;
 }
