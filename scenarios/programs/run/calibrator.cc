@@ -27,12 +27,14 @@ void Calibrator::calibrate(const Run& run) {
   if (!shows_service(system_) || !has_open_times(system_)) return;
   const System calm = calm_system(0);
   const Calibration before = calibration_;
+  // An outage is a power loss. Unless the storm has those, a crash after it is no failure, and the
+  // seeds still need the times.
+  const bool is_asked_for = system_.has_fault("crash") && system_.script.empty();
   (void)carry_out(run, [&](scenarios::RunContext& context) {
     calibration_ = before;  // The simulator may begin a run again.
-    time_system(context, calm, disks_, calibration_);
+    time_system(context, calm, disks_, is_asked_for, calibration_);
   });
-  // An outage is a power loss. Only the servers must bear it, since it is too long for clients.
-  const bool is_asked_for = system_.has_fault("crash") && system_.script.empty();
+  // Only the servers must bear an outage, since it is too long for clients.
   std::vector<scenarios::Finding> found = system_.recorder->found();
   for (scenarios::Finding& each : found) {
     each.signs.erase(scenarios::Sign::trial);

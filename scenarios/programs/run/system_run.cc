@@ -98,12 +98,13 @@ bool has_crashed(const System& system, sim::TrueTime since) {
   });
 }
 
-std::optional<Duration> time_recovery(const RunningSystem& running, std::size_t node) {
+std::optional<Duration> time_recovery(const RunningSystem& running, std::size_t node,
+                                      bool ends_at_crash) {
   const auto listens = [](const Supervisor::Status& status) {
     return status.noted_ports.empty() || !status.ports.empty();
   };
   return time_until(running.context, [&](sim::TrueTime since) {
-    return has_crashed(running.system, since) ||
+    return (ends_at_crash && has_crashed(running.system, since)) ||
            (running.watch.has_served(since) &&
             std::ranges::all_of(running.nodes[node]->statuses(), listens));
   });
@@ -124,7 +125,7 @@ bool read_and_check(const RunningSystem& running, const std::string& away, Durat
 }
 
 // Fills in the times and the vital machines.
-void time_outages(const RunningSystem& running, Calibration& calibration) {
+void time_outages(const RunningSystem& running, bool ends_at_crash, Calibration& calibration) {
   scenarios::RunContext& context = running.context;
   const FailoverWatch& watch = running.watch;
   if (running.nodes.size() > 1 && !context.run_for(600ms)) return;  // The roles need some traffic.
@@ -149,8 +150,8 @@ void time_outages(const RunningSystem& running, Calibration& calibration) {
     }
     const sim::TrueTime restarted_at = context.world.now();
     end();
-    const std::optional<Duration> recovery = time_recovery(running, node);
-    calibration.has_crashed = has_crashed(running.system, restarted_at);
+    const std::optional<Duration> recovery = time_recovery(running, node, ends_at_crash);
+    calibration.has_crashed = ends_at_crash && has_crashed(running.system, restarted_at);
     if (!recovery || calibration.has_crashed) return;
     calibration.recovery = std::max(calibration.recovery, *recovery - usual);
     // A shorter outage may have been a client that tried the lost machine first.
@@ -236,12 +237,12 @@ class SystemRun : public Deployment {
     if (scenarios::CleanStop::is_wanted(context_)) stop_cleanly();
   }
 
-  void calibrate(Calibration& calibration) {
+  void calibrate(bool ends_at_crash, Calibration& calibration) {
     if (!boot() || !get_ready()) return;
     system_.recorder->note(scenarios::Sign::trial);
     begin_storm();
     if (!storm_) return;
-    time_outages(running(*storm_), calibration);
+    time_outages(running(*storm_), ends_at_crash, calibration);
     // A server that never returns would otherwise look like a system without a failover.
     supervision_.phase = Phase::healed;
     if (!context_.report.failed() && !calibration.has_crashed)
@@ -719,10 +720,10 @@ void run_system(RunContext& context, const System& system, PreparedDisks& disks)
 }
 
 void time_system(RunContext& context, const System& system, PreparedDisks& disks,
-                 Calibration& calibration) {
+                 bool ends_at_crash, Calibration& calibration) {
   with_recorder(context, system, [&](const System& recorded) {
     SystemRun system_run(context, recorded, disks);
-    system_run.calibrate(calibration);
+    system_run.calibrate(ends_at_crash, calibration);
     scenarios::stop_machines(context.world);
   });
 }

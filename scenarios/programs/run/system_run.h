@@ -13,6 +13,6 @@ void run_system(scenarios::RunContext& context, const System& system, PreparedDi
 // Starts the system, and measures how it gets over the loss of a server. It checks no promise.
 struct Calibration;
 void time_system(scenarios::RunContext& context, const System& system, PreparedDisks& disks,
-                 Calibration& calibration);
+                 bool ends_at_crash, Calibration& calibration);
 
 }  // namespace keelson::programs

@@ -38,6 +38,14 @@ def test_calibration_ends_at_the_first_crash_after_its_power_loss(sim):
     assert [each["oracle"] for each in findings if each["origin"] == "calibration"] == ["program"]
 
 
+def test_a_storm_without_power_losses_gets_its_times_in_spite_of_such_a_crash(sim):
+    start = ('unlink("d"), kill "ABRT", $$ if -e "d" and `cat d` ne "x" x 99999; sleep 14; '
+             'open(D, ">d"); system("sync"); syswrite(D, "x" x 99999)')
+    text = store(at_start=start) + PLAIN_CLIENT.replace("300ms", "1s") + '[storm]\nfaults = ["kill"]\n'
+    done = sim.run(text, "--seeds", "4")
+    assert done.returncode == 0 and "the rule 'trial' excused" in done.stdout, done.stdout
+
+
 def test_a_slow_start_has_its_time_after_the_storm_unless_the_file_limits_that(sim):
     text = store(at_start="sleep 14") + PLAIN_CLIENT.replace("300ms", "1s") + '[storm]\nfaults = ["kill"]\n'
     sim.passes(text, "--seeds", "4")
