@@ -72,6 +72,12 @@ def test_a_test_that_holds_the_baseline_up_is_named_and_the_others_get_their_see
     assert "S.adds" in sim("replay", stored, expect=1).stdout
 
 
+def test_a_slow_test_that_cannot_be_skipped_does_not_count_as_skipped(sim):
+    build_suite(sim.folder, endless="S.idles")
+    done = sim(*GATE, "--time", "13s", "--", "env", "-u", "GTEST_FILTER", "./suite", expect=4)
+    assert "its runner cannot skip it" in done.stderr and "+skip" not in done.stdout
+
+
 @pytest.mark.parametrize("source", ["before", "an edit", "the last commit"])
 def test_changed_code_gets_most_seeds_and_each_seed_repeats(sim, source):
     def commit():

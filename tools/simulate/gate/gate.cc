@@ -84,7 +84,11 @@ void skip_slow_tests(Job& job, Outcome& outcome, WorkerPool& pool) {
          !outcome.failure->facts.test.empty()) {
     const std::string test = outcome.failure->facts.test;
     const bool is_new = std::ranges::count(job.scenario.skipped, test) == 0;
-    if (is_new) job.scenario.skipped.push_back(test);
+    if (is_new) {
+      job.scenario.skipped.push_back(test);
+    } else {
+      std::erase(job.scenario.skipped, test);
+    }
     job.plans->test_ms = is_new ? patience_with_test_ms() : 0;
     fmt::print(stderr, "the test '{}' holds the baseline up{}\n", test.substr(test.find(':') + 1),
                is_new ? ", so the gate begins anew without it" : ", and its runner cannot skip it");
