@@ -78,6 +78,12 @@ def test_a_slow_test_that_cannot_be_skipped_does_not_count_as_skipped(sim):
     assert "its runner cannot skip it" in done.stderr and "+skip" not in done.stdout
 
 
+def test_a_command_that_fails_without_its_slow_test_is_not_blamed(sim):
+    build_suite(sim.folder, endless="S.idles")
+    done = sim(*GATE, "--time", "9s", "--", "sh", "-c", './suite && test -z "$GTEST_FILTER"', expect=4)
+    assert "the gate waits for all tests" in done.stderr and "+skip" not in done.stdout
+
+
 @pytest.mark.parametrize("source", ["before", "an edit", "the last commit"])
 def test_changed_code_gets_most_seeds_and_each_seed_repeats(sim, source):
     def commit():

@@ -80,6 +80,7 @@ std::int64_t patience_with_test_ms() {
 // A test that takes a quarter of the gate would leave no time for its own seeds, or for those of
 // the others. A runner may ignore that it is to skip the test, which then gets its time.
 void skip_slow_tests(Job& job, Outcome& outcome, WorkerPool& pool) {
+  const std::vector<std::string> given = job.scenario.skipped;
   while (job.plans && job.plans->test_ms > 0 && outcome.failure &&
          !outcome.failure->facts.test.empty()) {
     const std::string test = outcome.failure->facts.test;
@@ -94,6 +95,15 @@ void skip_slow_tests(Job& job, Outcome& outcome, WorkerPool& pool) {
                is_new ? ", so the gate begins anew without it" : ", and its runner cannot skip it");
     outcome = run_one(pool, job);
   }
+  // Another test may need a skipped one, and some runners fail if no test is left.
+  const auto red = std::ranges::find_if_not(outcome.found, &scenarios::Finding::is_excused);
+  if (!job.plans || job.scenario.skipped == given || red == outcome.found.end()) return;
+  fmt::print(stderr,
+             "skipping may be the cause of a failure, so the gate waits for all tests: {}\n",
+             first_lines(red->message, 1));
+  job.scenario.skipped = given;
+  job.plans->test_ms = 0;
+  outcome = run_one(pool, job);
 }
 
 TestedBuild::TestedBuild(const GateOptions& options, std::vector<ScenarioSpec>& specs,
