@@ -64,7 +64,7 @@ def test_a_filter_without_effect_is_not_used(sim):
 
 def test_a_test_that_holds_the_baseline_up_is_named_and_the_others_get_their_seeds(sim):
     build_suite(sim.folder, is_racy=True, endless="S.idles")
-    done = sim(*GATE, "--json", "--time", "16s", "--seeds", "40", "--explain", "0", "--", "./suite", expect=1)
+    done = sim(*GATE, "--json", "--time", "20s", "--seeds", "40", "--explain", "0", "--", "./suite", expect=1)
     assert "the test 'S.idles' holds the baseline up" in done.stderr
     report = json.loads(done.stdout)
     assert any("'S.idles' held the baseline up" in each for each in report["vacuities"])
@@ -74,7 +74,7 @@ def test_a_test_that_holds_the_baseline_up_is_named_and_the_others_get_their_see
 
 def test_a_slow_test_that_cannot_be_skipped_does_not_count_as_skipped(sim):
     build_suite(sim.folder, endless="S.idles")
-    done = sim(*GATE, "--time", "13s", "--", "env", "-u", "GTEST_FILTER", "./suite", expect=4)
+    done = sim(*GATE, "--time", "16s", "--", "env", "-u", "GTEST_FILTER", "./suite", expect=4)
     assert "its runner cannot skip it" in done.stderr and "+skip" not in done.stdout
 
 

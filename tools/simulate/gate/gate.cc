@@ -74,10 +74,10 @@ bool is_error_of_compiler(const scenarios::Finding& finding) {
 
 std::int64_t patience_with_test_ms() {
   constexpr std::int64_t kLeastMs = 4000;
-  return std::max(time_left_ms() / 4, kLeastMs);
+  return std::max(time_left_ms() / 2, kLeastMs);
 }
 
-// A test that takes a quarter of the gate would leave no time for its own seeds, or for those of
+// A test that takes half of the gate would leave no time for its own seeds, or for those of
 // the others. A runner may ignore that it is to skip the test, which then gets its time.
 void skip_slow_tests(Job& job, Outcome& outcome, WorkerPool& pool) {
   const std::vector<std::string> given = job.scenario.skipped;
