@@ -61,7 +61,7 @@ struct Findings {
   std::string fingerprint_of_command = {};
   // The keys are the tests of parts (suite_part.h). The empty name is the whole command.
   std::map<std::string, Turns> turns = {};
-  std::uint64_t changed_tests = 0;  // So many tests reach changed lines.
+  std::uint64_t changed_tests = 0;             // So many tests reach changed lines.
   std::set<std::uint64_t> endless_seeds = {};  // Each has used up most of the time, and not ended.
   // A thread has passed so many places of the user's code while another one was delayed.
   std::uint64_t overtakes = 0;

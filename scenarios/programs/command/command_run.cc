@@ -397,7 +397,7 @@ class CommandRun final : public Extension {
   std::string running_test_;
   std::function<std::uint32_t()> preemption_rate_;
   std::vector<std::shared_ptr<CommandWatch>> tries_;  // The kernel may still know each.
-  std::shared_ptr<CommandWatch> watch_;  // Null until the command starts.
+  std::shared_ptr<CommandWatch> watch_;               // Null until the command starts.
   std::pair<sim::TrueTime, std::uint64_t> progress_;  // The last was then, after so many calls.
   const std::shared_ptr<LastCrash> check_watch_ = std::make_shared<LastCrash>();
   bool is_running_ = false;    // The command or the check runs now.

@@ -43,7 +43,7 @@ struct EarlierFailures {
 // Both include accepted failures.
 struct AllFailures {
   std::set<std::string> fingerprints = {};
-  bool have_ended_run = false;  // Some tests may not have begun.
+  bool have_ended_run = false;   // Some tests may not have begun.
   bool may_hide_others = false;  // They explain the exit code, which so says nothing of the rest.
 };
 

@@ -155,7 +155,8 @@ def test_the_advice_promises_nothing_about_an_empty_state(children, programs):
     for name in ("state.db", "state.db-wal"):
         os.truncate(pathlib.Path(trial.cluster.data_directory(node), "state", name), 0)
     trial.start(node)
-    wait_until("a group is lost", lambda: b'"lost":[{' in node.request("admin", "GET", "/admin/api/v1/recovery").body, 30)
+    wait_until("a group is lost", lambda: b'"lost":[{' in node.request("admin", "GET", "/admin/api/v1/recovery").body,
+               30)
     advice = trial.cluster.ctl("recover").stdout
     assert re.search("ALL ITS DATA (IS|MAY BE) LOST", advice) and "your last backup" in advice
 
