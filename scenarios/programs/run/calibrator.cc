@@ -32,7 +32,7 @@ void Calibrator::calibrate(const Run& run) {
   const bool is_asked_for = system_.has_fault("crash") && system_.script.empty();
   (void)carry_out(run, [&](scenarios::RunContext& context) {
     calibration_ = before;  // The simulator may begin a run again.
-    time_system(context, calm, disks_, is_asked_for, calibration_);
+    time_system(context, calm, disks_, calibration_, is_asked_for);
   });
   // Only the servers must bear an outage, since it is too long for clients.
   std::vector<scenarios::Finding> found = system_.recorder->found();

@@ -720,7 +720,7 @@ void run_system(RunContext& context, const System& system, PreparedDisks& disks)
 }
 
 void time_system(RunContext& context, const System& system, PreparedDisks& disks,
-                 bool ends_at_crash, Calibration& calibration) {
+                 Calibration& calibration, bool ends_at_crash) {
   with_recorder(context, system, [&](const System& recorded) {
     SystemRun system_run(context, recorded, disks);
     system_run.calibrate(ends_at_crash, calibration);

@@ -13,6 +13,6 @@ void run_system(scenarios::RunContext& context, const System& system, PreparedDi
 // Starts the system, and measures how it gets over the loss of a server. It checks no promise.
 struct Calibration;
 void time_system(scenarios::RunContext& context, const System& system, PreparedDisks& disks,
-                 bool ends_at_crash, Calibration& calibration);
+                 Calibration& calibration, bool ends_at_crash = false);
 
 }  // namespace keelson::programs
