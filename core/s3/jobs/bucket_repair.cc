@@ -132,8 +132,10 @@ class BucketRows {
   // Without the mark, a Deny does not bind root.
   Result<void> settle_policy() {
     if (found_[kPolicy] && is_lost_row(*found_[kPolicy])) {
-      // If the mark was lost too, nothing says that the policy denied nothing.
-      if (pass_.has_gaps(only(keys_[kDenials]))) wanted_[kDenials] = Bytes();
+      // If the mark was lost too, nothing says that the policy denied nothing. But a gap of unknown
+      // keys does not show that there was a policy, and must not cost root the whole bucket.
+      const bool had_policy = !pass_.has_gaps(only(keys_[kPolicy] + '\0'));
+      if (had_policy && pass_.has_gaps(only(keys_[kDenials]))) wanted_[kDenials] = Bytes();
       return {};
     }
     wanted_[kDenials].reset();
