@@ -222,7 +222,7 @@ std::vector<Finding> failures_of_tests(const Ending& ending, CauseReader& reader
   for (const TestResults::Test& test : tests.parents) {
     if (reader.has_failed_check(test)) failures.push_back(failure_of_test(test, ending, reader));
   }
-  std::ranges::stable_partition(failures, &Finding::is_unfinished);
+  std::stable_partition(failures.begin(), failures.end(), std::mem_fn(&Finding::is_unfinished));
   return failures;
 }
 

@@ -137,7 +137,7 @@ TEST_F(TokenRowsTest, RowsAreRemovedAfterTheirTimeAndOldTokensStayBehind) {
   execute(put("across"));
   nodes_.run_for(2s);
   EXPECT_GT(token_rows(), 1U);
-  for (const auto& machine : nodes_.world().machines()) machine->clock().step_wall(15 * 60'000);
+  for (const auto& machine : nodes_.world().machines()) machine->clock().step_wall(900'000);
   nodes_.run_for(5s);
   EXPECT_EQ(token_rows(), 0U);
   set("ka", "exists");

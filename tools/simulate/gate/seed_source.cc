@@ -200,7 +200,7 @@ std::string Shares::to_json() const {
 }
 
 Result<Shares> Shares::from_json(const std::string& text) {
-  const Error bad{ErrorCode::corrupt, "not a file that `gate --shares` wrote"};
+  Error bad{ErrorCode::corrupt, "not a file that `gate --shares` wrote"};
   boost::system::error_code failed;
   const json::value value = json::parse(text, failed);
   if (failed || !value.is_object()) return bad;
