@@ -196,7 +196,7 @@ class ExpiryRoutine : public Routine {
   static constexpr std::size_t kMoreThanAPage = 1010;
 
   bool set_up() override {
-    if (!create_bucket("expiring")) return false;
+    if (!create_bucket("overdue")) return false;
     if (is_set_up() || choose(30) != 29) return true;
     ground_.report.reached("all protocols: more than a page of objects was due");
     fill(kMoreThanAPage);
@@ -208,14 +208,14 @@ class ExpiryRoutine : public Routine {
     if (due_.empty()) prefix_ = fmt::format("round-{}-", next_number());
     for (std::size_t i = 0; i < count; ++i) {
       const std::string key = prefix_ + std::to_string(next_number());
-      if (s3({"PUT", "/expiring/" + key, {}, "due"}).status == 200) due_.insert(key);
+      if (s3({"PUT", "/overdue/" + key, {}, "due"}).status == 200) due_.insert(key);
     }
   }
 
   void round() override {
     if (is_undisturbed()) fill(2 + choose(10));
     // The prefix without its last character is the nearest key that the rule does not cover.
-    const std::string spared = "/expiring/" + prefix_.substr(0, prefix_.size() - 1);
+    const std::string spared = "/overdue/" + prefix_.substr(0, prefix_.size() - 1);
     const auto is_put = [&] { return s3({"PUT", spared, {}, "spared"}).status == 200; };
     const auto is_spared = [&] { return s3({"GET", spared}).status == 200; };
     if (await("no object was put", is_put) &&
@@ -228,11 +228,11 @@ class ExpiryRoutine : public Routine {
 
   // A late request may have put an earlier rule back.
   bool has_rule() {
-    const S3Told told = s3({"GET", "/expiring?lifecycle"});
+    const S3Told told = s3({"GET", "/overdue?lifecycle"});
     if (told.response.body.find(prefix_) != Bytes::npos) return true;
     if (told.status != 200 && told.status != 404) return false;
     s3({"PUT",
-        "/expiring?lifecycle",
+        "/overdue?lifecycle",
         {},
         fmt::format("<LifecycleConfiguration><Rule><Status>Enabled</Status><Prefix>{}</Prefix>"
                     "<Expiration><Date>2001-01-01T00:00:00Z</Date></Expiration></Rule>"
@@ -242,7 +242,7 @@ class ExpiryRoutine : public Routine {
   }
 
   bool are_gone() {
-    const auto keys = list_objects("expiring", prefix_);
+    const auto keys = list_objects("overdue", prefix_);
     if (!keys) return false;
     const auto left = std::ranges::find_first_of(*keys, due_);
     if (left != keys->end()) note_detail(*left + " is still listed");
