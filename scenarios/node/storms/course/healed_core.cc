@@ -12,12 +12,25 @@
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/programs/protocols/s3/s3_client.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
 constexpr Duration kRepeatAfter = std::chrono::milliseconds(20);
+
+// A node may need a snapshot first, and each chunk of it costs a round trip and a write. That
+// counts if chunks are tiny and many moves have left their tokens.
+Duration time_for_snapshots(Cluster& cluster, const NodeConfig& config) {
+  constexpr Duration kTimeOfChunk = std::chrono::milliseconds(1);
+  std::uint64_t largest = 0;
+  for (std::size_t number = 1; number <= cluster.size(); ++number) {
+    const auto* const state = cluster.machine(number).disk().visible_file("state/state.db");
+    if (state != nullptr) largest = std::max(largest, state->size());
+  }
+  return kTimeOfChunk * static_cast<std::int64_t>(largest / config.snapshot_chunk_bytes);
+}
 
 bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDemand& demand,
                     const std::vector<std::string>& targets) {
@@ -180,7 +193,7 @@ bool HealedCore::demand_whole_service() {
     demand_service(context_, cluster_, judge_,
                    {.node = position + 1,
                     .groups = oracles_.group_count(),
-                    .bound = options_.liveness_bound,
+                    .bound = options_.liveness_bound + time_for_snapshots(cluster_, config_),
                     .admin_token = config_.admin_token});
   }
   if (!context_.report.failed()) compare_contents();
@@ -249,10 +262,11 @@ bool HealedCore::has_converged() {
 
 // "replicas' digests equal at equal applied index": of everything replicated, tokens included.
 void HealedCore::compare_contents() {
-  const auto limit = context_.world.now() + options_.liveness_bound;
+  const Duration bound = options_.liveness_bound + time_for_snapshots(cluster_, config_);
+  const auto limit = context_.world.now() + bound;
   if (!context_.demand("replicas apart",
-                       "after faults ended, some node did not apply what others have",
-                       options_.liveness_bound, [this] { return has_converged(); })) {
+                       "after faults ended, some node did not apply what others have", bound,
+                       [this] { return has_converged(); })) {
     return;
   }
   std::map<GroupId, std::map<std::pair<raft::LogIndex, std::uint64_t>, std::size_t>> contents;
