@@ -27,21 +27,28 @@ void Transport::dial_loop(Peer& peer) {
   Duration pause = is_first_to_dial ? shortest : longest;
   bool may_dial = is_first_to_dial;
   std::uint64_t sessions = 0;
+  Instant due = env_.clock.now();
   while (true) {
     while (peer.address.empty() && peer.fallback.empty()) {
       (void)peer.changed.wait(Deadline::never());
     }
-    if (std::exchange(may_dial, true) && peer.connection == nullptr) dial(peer);
+    const bool dials = std::exchange(may_dial, true) && peer.connection == nullptr;
+    if (dials) dial(peer);
     while (peer.connection != nullptr) (void)peer.changed.wait(Deadline::never());
     // Both sides dial soon after a session: nodes end their first one when they enter their
     // cluster, and a refused connection shows that the peer's process is gone.
     const bool had_session = std::exchange(sessions, peer.session_number) != peer.session_number;
-    if (std::exchange(peer.was_refused, false)) {
+    const bool was_refused = std::exchange(peer.was_refused, false);
+    if (was_refused) {
       pause = std::min(4 * pause, after_refusals);
     } else {
       pause = had_session ? shortest : std::min(2 * pause, longest);
     }
-    (void)peer.changed.wait(Deadline::in(env_.clock, pause));
+    // A peer that keeps asking who listens here closes without a word too. That must not put this
+    // node's own attempt off for ever.
+    const Instant planned = env_.clock.now() + pause;
+    due = was_refused && !dials ? std::min(due, planned) : planned;
+    (void)peer.changed.wait(Deadline{due});
   }
 }
 

@@ -38,6 +38,24 @@ TEST_F(TransportTest, TwoNodesShareOneConnectionInBothDirections) {
   EXPECT_EQ(world_.network().live_connections(machine(2)), 1u);
 }
 
+// Nodes that wait for a cluster do this until they have a session.
+TEST_F(TransportTest, NodesThatKeepAskingWhoListensStillDial) {
+  for (const std::size_t number : {1, 2}) {
+    machine(number).spawn("seeker", [this, number](Env& env) {
+      env.scheduler.sleep_for(1s + 100ms * number);
+      for (int round = 0; round < 100; ++round) {
+        if (round < 10 || !connected(number, 3 - number)) {
+          (void)endpoint(number).transport.identify(address(3 - number),
+                                                    Deadline::in(env.clock, 1s));
+        }
+        env.scheduler.sleep_for(300ms);
+      }
+    });
+  }
+  world_.run_for(15s);
+  EXPECT_TRUE(connected(1, 2) && connected(2, 1));
+}
+
 TEST_F(TransportTest, AnIdleConnectionStaysUpByPings) {
   ASSERT_TRUE(connect());
   world_.run_for(60s);
