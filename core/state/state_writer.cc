@@ -54,9 +54,14 @@ Result<void> StateWriter::run_whole(const Work& work) {
     bool has_ended = false;
   };
   CHECK(lock.is_held());
+  // A stop may kill a fiber in its transaction while another waits for the lock.
+  if (std::exchange(is_in_work_, true)) {
+    return Error{ErrorCode::io_error, files_.path() + ": no longer in use"};
+  }
   Guard guard(files_);
   auto done = work();
   if (!done) database_->roll_back();
+  is_in_work_ = false;
   guard.has_ended = true;
   CHECK(files_.wal_is_written() || files_.is_abandoned());
   return done;

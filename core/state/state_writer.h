@@ -89,6 +89,7 @@ class StateWriter {
   std::optional<SqliteStatement> put_tokens_;  // It is long, so it is prepared when it is needed.
   std::vector<std::uint64_t> garbage_;
   std::uint64_t next_store_ = 1;
+  bool is_in_work_ = false;  // It stays true if the fiber is killed.
   std::map<GroupId, GroupRow> committed_;
   std::map<GroupId, GroupRow> uncommitted_;  // What the transaction has changed of these.
 };
