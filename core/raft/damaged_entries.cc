@@ -43,6 +43,14 @@ void Raft::end_term(Instant now) {
   wait_.end_restart();
   persistent_.voted_for = options_.id;
   request_votes(/*leadership_transfer=*/false);
+  // The entry may be dropped only if the former voters have also entered this term.
+  for (const NodeId id : committed_configuration().nodes()) {
+    if (id == options_.id || configuration().is_voter(id)) continue;
+    if (!committed_configuration().is_voter(id)) continue;
+    reply(id, RequestVote{.term = persistent_.current_term,
+                          .last_log_index = log_.last_index(),
+                          .last_log_term = log_.last_term()});
+  }
   after_input(now);
 }
 
