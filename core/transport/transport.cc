@@ -359,7 +359,8 @@ void Transport::run_session(Peer& peer, Session session) {
     peer.incarnation = session.incarnation;
     peer.run = session.run;
     if (peer.namesake == session.run) peer.namesake = {};
-    peer.was_refused = true;  // A peer that refuses this node may close without a word.
+    // A peer that refuses this node for its marks closes without a word.
+    peer.was_refused = session.run != RunId();
     peer.version = session.version;
     peer.key_use = session.key_use;
     peer.may_use_leases = session.may_use_leases;
