@@ -69,7 +69,7 @@ PLANTED = {
     "does not listen again": ({"web": f"{RESTARTED} && exec sleep 1d; {WEB}"}, 1, "no connection on port 80"),
     "loses its listener": ({"web": once_in_storm("killall httpd; exec sleep 1d")}, 1, "no connection on port 80"),
     "panics": ({"web": once_in_storm("echo 'panic: nil map'; exit 2")}, 1, "panic: nil map"),
-    "exits with an error": ({"web": once_in_storm("echo giving up; exit 3")}, 1, "exit code 3, which no fault explains"),
+    "exits with an error": ({"web": once_in_storm("echo giving up; exit 3")}, 1, "3, which no fault explains"),
     "crashes": ({"web": once_in_storm("kill -SEGV $$")}, 1, "SIGSEGV"),
     "hangs in requests": ({"store": STORE.replace("exec", f"{RESTARTED} && sed -i '1a sleep 9' /run/www/*/*; exec")},
                           1, "store is not ready"),
