@@ -94,7 +94,7 @@ Result<void> repair_marks(RepairPass& pass, const std::string& name) {
   TRY(const RepairPass::Value again, pass.get_one(key));
   if (!again || again->version != record->version) return changed_during_repair();
   const auto current = static_cast<std::size_t>(std::ranges::count(marks.versions, table.version));
-  // What is left of a doubtful record gets a new version, so that no node keeps the old one.
+  // The remains of a doubtful record get a new version, so that no node keeps the old one.
   if (current == partitions.size() && marks.copies == current && !pass.has_gaps(only(key))) {
     return cancel_removals(pass, table);
   }

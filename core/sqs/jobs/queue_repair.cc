@@ -50,7 +50,7 @@ Result<void> repair_mark(RepairPass& pass, const std::string& name) {
   if (!rows[0] || rows[0]->version != record->version) return changed_during_repair();
   const RepairPass::Value& mark = rows[1];
   TRY(std::optional<Queue> copy, valid_copy(mark, rows[2]));
-  // What is left of a doubtful record gets a new version, so that no node keeps the old one.
+  // The remains of a doubtful record get a new version, so that no node keeps the old one.
   if (copy && copy->version == queue.version && !rows[3] && !pass.has_gaps(only(key))) return {};
 
   if (copy && copy->version > queue.version) queue = *std::move(copy);

@@ -29,7 +29,7 @@ struct Endpoint {
   Access access = Access::usual;
 };
 
-// What came of one request.
+// This is the outcome of one request.
 struct Exchange : CallResult {
   int status = 0;  // It is 0 without a whole answer.
   // Only a GET is taken for a read. Any other request may have an unknown outcome.

@@ -16,7 +16,7 @@
 
 namespace keelson::scenarios {
 
-// What the workloads of DynamoDB have in common.
+// The workloads of DynamoDB share this code.
 class DynamoDbWorkload : public StagedWorkload<DynamoDbClient> {
  public:
   DynamoDbWorkload(sim::World& world, const StagedOptions& options, Report& report)

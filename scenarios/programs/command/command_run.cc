@@ -271,7 +271,7 @@ class CommandRun final : public Extension {
     running_ = deployment_.start(test_.machine, std::move(command));
   }
 
-  // Of several tests that are under way, it stays with one until that ends.
+  // If several tests are under way, it stays with one until that ends.
   void name_running_test() {
     std::vector<TestResults::Test> tests = watch_->output.running();
     if (survey_) std::ranges::move(survey_->running_tests(), std::back_inserter(tests));

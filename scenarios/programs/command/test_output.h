@@ -64,7 +64,7 @@ class TestOutput {
   bool is_waiting_ = false;
 };
 
-// What the lines of each test framework mean. TestOutput applies this table.
+// This table says what each test framework's lines mean. TestOutput applies it.
 
 enum class LineMeaning : std::uint8_t {
   // These lines name a test.

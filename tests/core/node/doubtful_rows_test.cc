@@ -1,4 +1,4 @@
-// What clients and operators see once a recovery has lost writes whose keys it knows.
+// Tests what clients and operators see once a recovery has lost writes whose keys it knows.
 #include <list>
 
 #include "core/access/users.h"

@@ -11,7 +11,7 @@
 
 namespace keelson::scenarios {
 
-// What every node of a healed cluster owes its clients, whichever groups it belongs to.
+// Every node of a healed cluster owes its clients this, whichever groups it belongs to.
 struct ServiceDemand {
   std::size_t node = 0;    // Counts from 1.
   std::size_t groups = 0;  // The cluster has this many.
