@@ -15,6 +15,7 @@ from page_commands import commands_of, matches, save_files
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PATH_OF_A_PUT = "docs/internals/path-of-a-put.md"
+HOW_TO_ADD = ["docs/internals/how-to-add.md", "core/s3/README.md", "core/dynamodb/README.md", "core/sqs/README.md"]
 # Page -> the least number of commands that it has. Those that need packaged programs run in tests/scenarios/programs.
 WITH_COMMANDS = {PATH_OF_A_PUT: 1, "docs/testing/seed-to-cause.md": 6, "docs/testing/first-steps.md": 3,
                  "docs/testing/checker.md": 1}
@@ -51,7 +52,7 @@ class Pages(unittest.TestCase):
                 self.assertTrue(defines(texts, function), f"{function} is not in {files}")
 
     def test_every_name_of_how_to_add_is_in_a_file_beside_it(self):
-        rows = [line for line in read("docs/internals/how-to-add.md").splitlines() if re.match(r"\| [a-z]", line)]
+        rows = [line for page in HOW_TO_ADD for line in read(page).splitlines() if re.match(r"\| [a-z]", line)]
         self.assertGreaterEqual(len(rows), 15)
         for row in rows:
             names, files = names_of(row)
