@@ -101,20 +101,12 @@ jobs:
           tools/setup
           chmod +x build/bin/keelson-sim
           build/bin/keelson-sim merge out/shard-*.json --junit out/junit.xml
-      - uses: actions/cache@v5
-        if: always()
-        with:
-          path: out/reports
-          key: gate-reports-${{ github.sha }}-${{ github.run_attempt }}
-          restore-keys: gate-reports-
       - name: count what ran twice
         if: always()
         run: |
           mkdir -p out/reports
-          for report in out/shard-*.json; do
-            cp "$report" "out/reports/$COMMIT-$(basename "$report")"
-          done
-          tools/release_check out/reports || echo "not enough for a release"
+          cp out/shard-*.json out/reports
+          tools/release_check out/reports --base "$COMMIT" --least 1
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -1,12 +1,16 @@
-"""Tests tools/release_check on reports that are written here and on one that a gate has printed.
+"""Tests tools/release_check on reports that are written here and on gates that it runs.
 
 usage: release_check_test.py PATH_TO_KEELSON_SIM
 """
+import glob
 import json
 import os
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
@@ -67,6 +71,67 @@ class ReleaseCheck(unittest.TestCase):
         parted["regressions"] = [{"file": "P01.repro", "deterministic": False}]
         self.keep("parted", parted)
         self.assertEqual(self.check("--least", "1")[0], 1)
+
+    def test_a_broken_seed_or_stored_run_fails_the_check(self):
+        seed, stored = report("a", 0, 1, pause=10), report("b", 0, 1, pause=10)
+        seed["scenarios"][0]["failures"] = [{"oracle": "lease", "repeat": "run pause --seed 3"}]
+        stored["regressions"] = [{"file": "old.repro", "deterministic": True, "failure": {}}]
+        for base, broken, words in (("a", seed, "run pause --seed 3"), ("b", stored, "old.repro")):
+            self.keep(base, broken)
+            code, text = self.check("--least", "1", "--base", base)
+            self.assertEqual(code, 1, text)
+            self.assertRegex(text, "BROKEN: .*" + words)
+
+    def test_all_seeds_must_be_of_one_build(self):
+        for base in "ab":
+            each = report(base, 0, 1, pause=10)
+            each["seeds_of"]["build"] = base * 12
+            self.keep(base, each)
+        code, text = self.check("--least", "1")
+        self.assertEqual(code, 1, text)
+        self.assertIn("DIFFERENT PROGRAMS", text)
+        self.assertEqual(self.check("--least", "10", "--base", "b")[0], 0)
+
+    def run_flags(self, *options, program=PROGRAM):
+        return ["--run", "--program", program, "--twice", "10", *options,
+                "--", "pause", "raft_walk", "--jobs", "1", "--regressions", os.path.dirname(CHECK) + "/ci"]
+
+    def saved_seeds(self):
+        seeds = 0
+        for path in glob.glob(self.store + "/*/keelson-seed-report-*.json"):
+            with open(path, encoding="utf-8") as file:
+                seeds += sum(each["seeds"] for each in json.load(file)["scenarios"] if each["scenario"] == "pause")
+        return seeds
+
+    def test_a_stopped_check_goes_on_where_it_was(self):
+        for stop in (signal.SIGKILL, signal.SIGTERM):
+            before = self.saved_seeds()
+            with subprocess.Popen([CHECK, self.store, *self.run_flags()], stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, text=True) as check:
+                while self.saved_seeds() <= before and check.poll() is None:
+                    time.sleep(0.05)
+                second = self.check(*self.run_flags())
+                check.send_signal(stop)
+                # The pipe ends only when the gate has ended too.
+                self.assertIn(f"\n{before} of 100000 whole-node seeds", check.communicate(timeout=60)[0])
+                self.assertIn("another check is running", second[1])
+        code, text = self.check(*self.run_flags("--least", str(self.saved_seeds() + 1)))
+        self.assertEqual(code, 0, text)
+        self.assertIn("going on after", text)
+        self.assertIn(f"\n{self.saved_seeds()} seeds of 1 base ran, about 10 % of them twice", text)
+        self.assertRegex(text, r"raft_walk +[1-9]\d* seeds without whole nodes, not counted")
+
+    def test_shards_add_up_and_a_changed_program_begins_again(self):
+        for shard, code_of_count in (("0/2", 1), ("1/2", 0)):
+            self.assertEqual(self.check(*self.run_flags("--least", "8", "--shard", shard))[0], 0)
+            self.assertEqual(self.check("--least", "8", "--twice", "10")[0], code_of_count)
+        self.assertIn("ran only once do not count", self.check("--least", "8")[1])
+        changed = shutil.copy(PROGRAM, self.store)
+        with open(changed, "ab") as file:
+            file.write(b"changed")
+        _, text = self.check(*self.run_flags("--least", "2", "--shard", "0/2", program=changed))
+        self.assertIn("\n0 of 1 whole-node", text)
+        self.assertIn("DIFFERENT PROGRAMS", self.check("--least", "1", "--twice", "10")[1])
 
     def test_what_is_no_report_is_refused(self):
         self.keep("merged", {"scenarios": [], "regressions": []})
