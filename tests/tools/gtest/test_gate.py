@@ -46,6 +46,11 @@ def test_each_test_is_a_case_of_junit_also_over_shards(tester, tmp_path):
         assert {"my build/app:Passes.Prints", "my build/app:PassesWithFixture.EachRunHasACopy"} <= names
 
 
+@pytest.mark.parametrize("tests", ["Passes.Prints:PassesWithFixture.*", "Passes.Pr*:PassesWithFixture.*-*.Pre*:No.ne"])
+def test_a_filter_of_googletest_selects_tests(tester, tests):
+    assert "0 of 2 tests failed" in tester(f"run 'my build/app:{tests}'")
+
+
 def test_the_repeat_line_works_with_other_commands(tester):
     words = re.findall(r"repeat: \S+ run (.*)", tester("run 'my build/app:Gated.UntilFixed' --seeds 5", expect=1))[0]
     tester(f"run {words} --trace trace", expect=1)

@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 #include <set>
+#include <sstream>
 
 #include "core/base/check.h"
 #include "scenarios/base/nearest_names.h"
@@ -51,6 +52,22 @@ std::set<std::string> labels_in(const std::string& program) {
     if (name.find('.') != name.npos) names.insert(name);
   }
   return names;
+}
+
+bool matches_any_pattern(const std::string& patterns, const std::string& name) {
+  std::istringstream in(patterns);
+  for (std::string each; std::getline(in, each, ':');) {
+    if (fnmatch(each.c_str(), name.c_str(), 0) == 0) return true;
+  }
+  return false;
+}
+
+// GoogleTest writes a filter as "A.x:B.*-B.slow". A "-" after a "[" belongs to a range.
+bool passes_filter(const std::string& filter, const std::string& name) {
+  const std::size_t minus = filter.find('-');
+  if (minus >= filter.find('[')) return matches_any_pattern(filter, name);
+  return (minus == 0 || matches_any_pattern(filter.substr(0, minus), name)) &&
+         !matches_any_pattern(filter.substr(minus + 1), name);
 }
 
 }  // namespace
@@ -99,6 +116,10 @@ std::string file_stem(const ScenarioSpec& spec, std::uint64_t seed) {
 
 Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
                                                    const std::string& pattern) {
+  // A name is split at its last colon, but a filter may have colons too.
+  const std::size_t colon = program.find_last_of(":/");
+  if (colon != program.npos && program[colon] == ':' && !files::check_executable(program))
+    return tests_of_program(program.substr(0, colon), program.substr(colon + 1) + ":" + pattern);
   TRY(files::check_executable(program));
   const std::set<std::string> names = labels_in(program);
   if (names.empty()) {
@@ -110,7 +131,7 @@ Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
   std::vector<ScenarioSpec> tests;
   for (const std::string& name : names) {
     const bool is_disabled = ("." + name).find(".DISABLED_") != name.npos;
-    if (name == pattern || (!is_disabled && fnmatch(pattern.c_str(), name.c_str(), 0) == 0))
+    if (name == pattern || (!is_disabled && passes_filter(pattern, name)))
       tests.push_back({.source = name, .program = usual_path_of(program)});
   }
   if (!tests.empty()) return tests;
