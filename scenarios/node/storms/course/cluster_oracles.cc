@@ -315,6 +315,7 @@ void ClusterOracles::check() {
   context_.report.count("states compared", logs_->raft.seen().states_compared);
   const QuorumChecks::Seen& quorums = logs_->raft.seen_quorums();
   if (leases_) context_.report.count("leases seen", leases_->seen());
+  context_.report.count("elections won", quorums.elections);
   context_.report.count("quorums recomputed", quorums.elections + quorums.commits);
   // The oracles must have looked: a run in which they saw nothing proves nothing.
   const bool is_deaf = config_.peers.size() > 1 && logs_->wire->raft_messages() == 0;
