@@ -35,6 +35,10 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
     assert "net.cut_one_way" in verdict(programs, tmp_path, report, "--verbose")
 
 
+def test_a_run_counts_the_probes_of_stale_leaders_too(programs):
+    assert re.search(CLAIM[:-2], run(programs / "keelson-gate", "run", "replaced_leader", "--seeds", "5").stdout)
+
+
 @pytest.fixture(scope="module")
 def short_gate(programs, tmp_path_factory):
     """The folder, the text and the report of a gate of all scenarios."""

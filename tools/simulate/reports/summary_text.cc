@@ -100,7 +100,7 @@ std::string say_verdict(const Summary& summary) {
 std::string say_trials_of_claim(const Summary& summary) {
   const std::optional<Claim>& claim = this_program().claim;
   auto counts = summary.counts;
-  if (!claim || !summary.scenario.is_chosen_storm() || counts[claim->trials] == 0) return "";
+  if (!claim || counts[claim->trials] == 0) return "";
   return fmt::format("  {} {}; {} {}, and {} {}\n", counts[claim->trials], claim->words_for_trials,
                      counts[claim->violations], claim->words_for_violations,
                      counts[claim->examples], claim->words_for_examples);
