@@ -29,7 +29,8 @@ TEST(StormPartsTest, SeedsDrawEveryPartAndMostRunsAreSmall) {
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
     const auto parts = parts_of_seed(seed, {.draws_others = true});
     drawn.insert(parts.begin(), parts.end());
-    if (parts.size() <= 8) ++small;
+    // Sharing victims adds no work.
+    if (std::ssize(parts) - std::ranges::count(parts, "shared_victims") <= 8) ++small;
   }
   for (const StormPart& part : storm_parts()) EXPECT_TRUE(drawn.contains(part.name)) << part.name;
   EXPECT_GT(small, 1200);

@@ -66,7 +66,7 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
     move_on();
     const bool may_go_on = request.may_repeat || answer.sendings == 0;
     if (!may_go_on || env_.clock.now() + kBetweenAttempts >= deadline.at) break;
-    env_.scheduler.sleep_for(kBetweenAttempts);
+    if (!is_racing_ || attempt > 1) env_.scheduler.sleep_for(kBetweenAttempts);
   }
   answer.error.clear();
   answer.outcome = answer.sendings == 0 ? Outcome::fail : Outcome::unknown;

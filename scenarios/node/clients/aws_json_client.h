@@ -59,6 +59,11 @@ class AwsJsonClient {
   // The next request goes to another node than the last one.
   void move_on() { node_ = 1 + node_ % nodes_; }
   void move_to(std::size_t node) { node_ = node; }
+  // Also repeats an abandoned request at once from now on, so that its two sendings race.
+  void race_at(std::size_t node) {
+    node_ = node;
+    is_racing_ = true;
+  }
   // Names the last sending that got no final answer, and says what it got.
   const std::string& last_failure() const { return last_failure_; }
 
@@ -74,6 +79,7 @@ class AwsJsonClient {
   const std::size_t nodes_;
   const AwsJsonService service_;
   std::size_t node_ = 1;
+  bool is_racing_ = false;
   std::string last_failure_;
   std::map<std::size_t, std::unique_ptr<HttpClient>> connections_;
 };

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "scenarios/node/clients/exchange.h"
@@ -37,6 +38,18 @@ void heed_late_error(S3Told& told) {
   told.outcome = is_refused ? Outcome::fail : Outcome::unknown;
 }
 
+bool has_cause(const S3Told& told, sim::World& world) {
+  const auto may_damage = [](const auto& fault) {
+    return fault.first.starts_with("disk.") && fault.first != "disk.slow";
+  };
+  if (told.status == 500) return std::ranges::any_of(world.ledger().counts(), may_damage);
+  constexpr std::string_view kPossible[] = {"NoSuchKey",      "NoSuchVersion",
+                                            "NoSuchUpload",   "InvalidPart",
+                                            "RequestTimeout", "RequestTimeTooSkewed"};
+  return (told.status != 400 && told.status != 403 && told.status != 404) ||
+         std::ranges::count(kPossible, told.error) > 0;
+}
+
 }  // namespace
 
 S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& request,
@@ -55,6 +68,9 @@ S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& req
       send_request(session.env, {asking.world, session.node, kS3Port}, request,
                    Deadline::in(session.env.clock, asking.patience),
                    {manners, &session.connections[session.node], say(request), read});
+  if (asking.are_requests_valid && !has_cause(told, asking.world))
+    asking.report.fail("s3 protocol", told.error, say(request) + " got " + told.response.body,
+                       asking.world.now());
   const bool is_bad = told.status == 0 || told.status >= 500;
   if (!is_bad) return told;
   session.failure =

@@ -52,6 +52,7 @@ struct S3Asking {
   Report& report;
   std::size_t nodes;
   Duration patience;
+  bool are_requests_valid = false;  // Only a fault or another client may make one fail.
 };
 
 // Suspends. After a bad answer the session goes on at the next node.

@@ -33,7 +33,9 @@ std::string describe(const BucketCall& call) {
       return fmt::format("put {} to {} if nothing is there", call.etag, call.keys[0]);
     case Kind::put_if_match:
       return fmt::format("put {} to {} if it has {}", call.etag, call.keys[0], call.expected);
-    case Kind::remove: return fmt::format("remove {}", fmt::join(call.keys, ", "));
+    case Kind::remove:
+      return fmt::format("remove {}{}", fmt::join(call.keys, ", "),
+                         call.expected.empty() ? "" : " if it has " + call.expected);
     case Kind::list:
       return fmt::format("list {} of '{}' after '{}'{}", call.limit, call.prefix, call.after,
                          call.delimiter.empty() ? "" : " folded at " + call.delimiter);
@@ -121,7 +123,11 @@ std::optional<BucketModel::State> BucketModel::compute_step(State state, std::si
     return fits ? std::optional(state) : std::nullopt;
   }
   if (call.kind == Kind::remove) {
-    for (const std::string& key : call.keys) objects.erase(key);
+    const bool held = call.expected.empty() || holds(objects, call);
+    if (is_known && held != answer.condition_held) return std::nullopt;
+    for (const std::string& key : call.keys) {
+      if (held) objects.erase(key);
+    }
   } else {
     const bool held = holds(objects, call);
     if (is_known && held != answer.condition_held) return std::nullopt;
@@ -152,6 +158,7 @@ std::vector<bool> unnoticed(const std::vector<BucketOperation>& operations) {
   // first and come after the second.
   std::set<std::pair<std::string, std::string>> sensed;
   for (const auto& [call, answer, outcome, who] : operations) {
+    if (outcome != Outcome::fail && !call.expected.empty()) shown.insert(call.expected);
     if (outcome != Outcome::ok) continue;
     if (answer.etag) shown.insert(*answer.etag);
     for (const std::string& entry : answer.entries) {
@@ -164,7 +171,6 @@ std::vector<bool> unnoticed(const std::vector<BucketOperation>& operations) {
       sensed.emplace(call.prefix, last.substr(0, last.find(' ')));
     }
     if (!answer.condition_held) sensed.emplace(call.keys[0], "");
-    if (!call.expected.empty()) shown.insert(call.expected);
   }
   std::vector<bool> result;
   for (const auto& [call, answer, outcome, who] : operations) {

@@ -18,13 +18,13 @@ namespace keelson::scenarios {
 
 struct BucketCall {
   enum class Kind {
-    get,            // The ETag of a key, or that there is none.
-    expect,         // Whether the key has the ETag `expected`, or is there at all.
-    put,            // Gives the key the ETag `etag`.
+    get,     // The ETag of a key, or that there is none.
+    expect,  // Whether the key has the ETag `expected`, or is there at all.
+    put,     // Gives the key the ETag `etag`.
     put_if_absent,
-    put_if_match,   // If it has `expected`.
-    remove,         // All of `keys`.
-    list,           // A page.
+    put_if_match,  // If it has `expected`.
+    remove,        // All of `keys`. With `expected`, only if the first has that.
+    list,          // A page.
   };
   Kind kind = Kind::get;
   std::vector<std::string> keys;  // One, but for remove.

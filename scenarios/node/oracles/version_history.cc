@@ -23,6 +23,7 @@ void VersionHistory::has_put(std::size_t write, Outcome outcome, const std::stri
 }
 
 void VersionHistory::removes(const std::string& key, const std::string& id) {
+  if (id == "null") ++null_removals_[key].open;
   const Moment moment = now();
   for (Write& write : writes_) {
     if (write.key == key && write.id == id) {
@@ -33,6 +34,7 @@ void VersionHistory::removes(const std::string& key, const std::string& id) {
 
 void VersionHistory::has_removed(const std::string& key, const std::string& id) {
   const Moment moment = now();
+  if (id == "null") null_removals_[key] = {null_removals_[key].open - 1, moment};
   if (id == "null") return;  // Another may have taken its place since.
   for (Write& write : writes_) {
     if (write.key == key && write.id == id) write.removed = std::min(write.removed, moment);
@@ -77,6 +79,38 @@ const VersionHistory::Write* VersionHistory::find_seen(const SeenVersion& seen) 
   return found;
 }
 
+// Some write must have made the version, and nothing may have removed or replaced it by `since`.
+VersionHistory::Verdict VersionHistory::check_origin(const SeenVersion& seen, Moment since) const {
+  Moment replaced = 0;
+  for (const Write& write : writes_) {
+    if (seen.id == "null" && write.key == seen.key && write.id == "null" && write.returned < since)
+      replaced = write.called;
+  }
+  const Write* const named = seen.id == "null" ? nullptr : find(seen.key, seen.id);
+  const auto explains = [&](const Write& write) {
+    if (named != nullptr && named != &write) return false;
+    return write.key == seen.key && write.etag == seen.etag && write.outcome != Outcome::fail &&
+           (write.id.empty() || write.id == seen.id) && write.removed > since &&
+           write.returned > replaced;
+  };
+  if (std::ranges::any_of(writes_, explains)) return std::nullopt;
+  return fmt::format("{}: the version {} was never written, or should be gone", seen.key, seen.id);
+}
+
+// True if the version "null" was written before `since`, and after all that may have removed it.
+bool VersionHistory::must_have_null(const std::string& key, Moment since) const {
+  const NullRemovals removals =
+      null_removals_.contains(key) ? null_removals_.at(key) : NullRemovals();
+  Moment removed = removals.open > 0 ? kNever : removals.answered;
+  Moment written = 0;
+  for (const Write& write : writes_) {
+    if (write.key != key || write.is_own_version() || write.outcome == Outcome::fail) continue;
+    if (write.etag.empty()) removed = std::max(removed, write.returned);
+    if (write.returned < since) written = write.called;
+  }
+  return written > removed;
+}
+
 // Until when the write may have replaced the version "null": not while each made its own.
 VersionHistory::Moment VersionHistory::last_replacement(const Write& write) const {
   for (const Span& span : enabled_) {
@@ -106,22 +140,22 @@ VersionHistory::Verdict VersionHistory::read_null(const std::string& key, const 
 VersionHistory::Verdict VersionHistory::read_version(const std::string& key, const std::string& id,
                                                      const std::optional<std::string>& etag,
                                                      Moment since) {
+  if (id == "null" && !etag && must_have_null(key, since))
+    return key + ": the version null is gone";
+  if (Verdict wrong = etag ? check_origin({key, id, *etag}, since) : std::nullopt) return wrong;
   if (id == "null") return etag ? read_null(key, *etag, since) : std::nullopt;
   const Write* const write = find(key, id);
   if (write == nullptr) return std::nullopt;  // That of a write whose answer got lost.
   if (!etag && lasts(*write, since)) return fmt::format("{}: the version {} is gone", key, id);
-  if (etag && write->removed < since) {
-    return fmt::format("{}: the version {} was removed, and is there", key, id);
-  }
-  if (etag && *etag != write->etag) {
-    return fmt::format("{}: the version {} is {}, not {}", key, id, *etag, write->etag);
-  }
   return std::nullopt;
 }
 
 VersionHistory::Verdict VersionHistory::read_current(const std::string& key,
                                                      const std::optional<SeenVersion>& seen,
                                                      Moment since) const {
+  if (!seen && must_have_null(key, since))
+    return key + ": there is no object, but the version null";
+  if (Verdict wrong = seen ? check_origin(*seen, since) : std::nullopt) return wrong;
   const Write* const shown = seen ? find_seen(*seen) : nullptr;
   if (seen && shown == nullptr) return std::nullopt;  // Whose outcome is not known yet.
   for (const Write& write : writes_) {
@@ -153,6 +187,7 @@ VersionHistory::Verdict VersionHistory::listed(const std::vector<SeenVersion>& v
       if (write->removed < since) return "removed, and listed: " + name;
       if (write->etag != seen.etag) return "listed with another ETag: " + name;
     }
+    if (Verdict wrong = check_origin(seen, since)) return wrong;
     const Write* const above = is_first ? nullptr : find_seen(*newer);
     if (above != nullptr && write != nullptr && above->returned < write->called) {
       // A version that is put while pages are read follows the newest one that is left by then.
@@ -164,7 +199,8 @@ VersionHistory::Verdict VersionHistory::listed(const std::vector<SeenVersion>& v
     newer = &seen;
   }
   for (const Write& write : writes_) {
-    if (lasts(write, since) && !ids.contains({write.key, write.id})) {
+    const bool is_kept_null = is_quiet && write.id == "null" && must_have_null(write.key, since);
+    if ((lasts(write, since) || is_kept_null) && !ids.contains({write.key, write.id})) {
       return fmt::format("{} {} is not listed", write.key, write.id);
     }
   }
@@ -177,10 +213,11 @@ const std::string& VersionHistory::etag_of(const std::string& key, const std::st
   return write->etag;
 }
 
-std::vector<std::string> VersionHistory::lasting(const std::string& key) const {
+std::vector<std::string> VersionHistory::lasting(const std::string& key, bool with_markers) const {
   std::vector<std::string> ids;
   for (const Write& write : writes_) {
-    if (write.key == key && !write.etag.empty() && lasts(write, kNever)) ids.push_back(write.id);
+    if (write.key == key && (with_markers || !write.etag.empty()) && lasts(write, kNever))
+      ids.push_back(write.id);
   }
   return ids;
 }

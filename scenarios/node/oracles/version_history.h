@@ -57,7 +57,7 @@ class VersionHistory {
   Verdict listed(const std::vector<SeenVersion>& versions, Moment since, bool is_quiet) const;
 
   // Ids that can still be read, to choose from.
-  std::vector<std::string> lasting(const std::string& key) const;
+  std::vector<std::string> lasting(const std::string& key, bool with_markers = false) const;
   // REQUIRES: an answer named this version.
   const std::string& etag_of(const std::string& key, const std::string& id) const;
 
@@ -86,14 +86,22 @@ class VersionHistory {
     Moment answered = 0;
   };
 
+  struct NullRemovals {
+    int open = 0;  // So many were not acknowledged.
+    Moment answered = 0;
+  };
+
   bool lasts(const Write& write, Moment since) const;
   const Write* find(const std::string& key, const std::string& id) const;
   const Write* find_seen(const SeenVersion& seen) const;
+  Verdict check_origin(const SeenVersion& seen, Moment since) const;
+  bool must_have_null(const std::string& key, Moment since) const;
   Moment last_replacement(const Write& write) const;
   Verdict read_null(const std::string& key, const std::string& etag, Moment since);
 
   Moment last_ = 0;
   std::vector<Write> writes_;
+  std::map<std::string, NullRemovals> null_removals_;
   std::vector<Span> enabled_;  // The last may go on.
   std::map<std::string, std::vector<SeenNull>> nulls_;
 };

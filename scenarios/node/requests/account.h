@@ -229,6 +229,8 @@ struct Account {
   std::vector<Iterator> iterators;
   std::vector<Receipt> receipts;
   std::vector<SubscriptionName> subscriptions;
+
+  std::vector<Question>* questions = nullptr;  // If set, it gets each question of permissions.
 };
 
 // Returns null if the map has no such entry.

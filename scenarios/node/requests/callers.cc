@@ -94,11 +94,12 @@ std::string sts_answer(const std::string& action, Members result) {
 void begin_session(Client& client) {
   constexpr const char* kRole = "arn:aws:iam::000000000000:role/any";
   Dice& dice = client.dice();
-  const bool has_role = !dice.one_in(5);
-  const std::string seconds = dice.maybe(2, "900|900|900|43200|43200|899|43201");
-  const Policy limit = has_role && !dice.one_in(4)
-                           ? draw_policy(dice, client.services(), client.name("a"), false)
-                           : Policy();
+  const bool is_aimed = !client.aims().empty();
+  const bool has_role = is_aimed || !dice.one_in(5);
+  const std::string seconds = is_aimed ? "" : dice.maybe(2, "900|900|900|43200|43200|899|43201");
+  Policy limit;
+  if (is_aimed || (has_role && !dice.one_in(4)))
+    limit = draw_policy(dice, client.services(), client.name("a"), false, client.aims());
   Request request{.service = Service::sts, .action = has_role ? "AssumeRole" : "GetSessionToken"};
   add(request.parameters, {{"DurationSeconds", seconds},
                            {"Policy", limit.text},
@@ -139,11 +140,12 @@ void pass_time(Client& client) {
   client.leap((days_pass ? kDay : kLeap) * client.dice().number("1|1|2|3"));
 }
 
-constexpr Operation kCallerOperations[] = {{grant, 4, Operation::kCalm | Operation::kKeys},
-                                           {revoke, 1, Operation::kCalm | Operation::kKeys},
-                                           {begin_session, 10, Operation::kKeys},
-                                           {get_caller_identity, 1, Operation::kKeys},
-                                           {pass_time, 3, Operation::kCalm}};
+constexpr Operation kCallerOperations[] = {
+    {grant, 4, Operation::kCalm | Operation::kKeys},
+    {revoke, 1, Operation::kCalm | Operation::kKeys},
+    {begin_session, 10, Operation::kKeys | Operation::kSetsPolicy},
+    {get_caller_identity, 1, Operation::kKeys},
+    {pass_time, 3, Operation::kCalm}};
 
 }  // namespace
 

@@ -73,13 +73,15 @@ void Client::draw_mix() {
   services_ = pick<Text>(chance_, {"s3", "s3", "s3", "dynamodb", "dynamodb", "sqs", "sqs|sns"});
   has_other_callers_ = chance_.chance(600'000) && has_keys();
   Dice dice(chance_.choose(UINT32_MAX));
-  const int given = (is_calm_ ? Operation::kCalm : 0) | (has_other_callers_ ? Operation::kKeys : 0);
+  const int given = (is_calm_ ? Operation::kCalm : 0) |
+                    (has_other_callers_ ? Operation::kKeys | Operation::kSetsPolicy : 0);
   for (const auto& subject : kSubjects) {
     if (!is_like(services_, subject.services)) continue;
     for (const Operation& each : subject.operations()) {
       const std::int64_t factor = dice.number(each.weight < kBasicWeight ? "0|1|1|3" : "1|1|2");
-      if ((each.needs & ~given) == 0)
-        operations_.insert(operations_.end(), each.weight * factor, each.run);
+      if ((each.needs & ~given) != 0) continue;
+      operations_.insert(operations_.end(), each.weight * factor, each.run);
+      if ((each.needs & Operation::kSetsPolicy) != 0) policy_setters_.push_back(each.run);
     }
   }
 }
@@ -91,10 +93,45 @@ void Client::step() {
   if (seed == 0 || (is_calm_ && is_lost_ && !account_.prefix.empty())) return;
   if (is_lost_ || reads_in_doubt_ >= kReadsInDoubtMax) open_account();
   if (seed % 16 == 0) repeat_writes();
+  if (std::exchange(steps_ahead_, std::max(steps_ahead_ - 1, 0)) > 0) return;
+  std::vector<Question> questions;
+  if (has_other_callers_ && aiming_.chance(700'000)) account_.questions = &questions;
+  const std::int64_t operation = run_operation(seed);
+  account_.questions = nullptr;
+  if (if_written_) if_written_->questions = nullptr;
+  // An operation's rare permissions get as many policies as its usual ones.
+  for (Question& each : questions) {
+    if (!aimed_.insert(decimal(operation) + each.action).second && !aiming_.chance(20'000))
+      continue;
+    std::swap(each, questions.front());
+    aims_ = questions;
+    return run_under_aimed_policy(seed);
+  }
+}
+
+// A drawn policy seldom names just the permission that an operation needs. So this sets a policy
+// about the questions that the model has asked, and draws the same operation again.
+void Client::run_under_aimed_policy(std::uint64_t seed) {
+  const std::size_t callers = account_.callers.size();
+  act_as_root();
+  (dice_->one_in(3) ? policy_setters_.back() : policy_setters_.front())(*this);
+  aims_.clear();
+  std::optional<Caller> session;
+  // The session may do little else, so later steps do not use it.
+  if (account_.callers.size() > callers) session = account_.callers.back();
+  if (session) account_.callers.pop_back();
+  run_operation(seed, session);
+  steps_ahead_ = 2;
+}
+
+// Returns a number that stands for the kind of operation.
+std::int64_t Client::run_operation(std::uint64_t seed, const std::optional<Caller>& caller) {
   dice_ = std::make_unique<Dice>(seed);
   const auto operation = operations_[dice_->below(operations_.size())];
   draw_caller();
+  if (caller) caller_ = *caller;
   operation(*this);
+  return std::ranges::find(operations_, operation) - operations_.begin();
 }
 
 // A write that is still on its way can only reach the old names.
@@ -253,7 +290,7 @@ std::string Client::check(const Request& request, const Model& model, const Answ
 
 void Client::fail(const Request& request, const std::string& objection) {
   is_lost_ = true;
-  if (!is_calm_ && sender_->have_clocks_strayed())
+  if (!is_calm_ && sender_->have_clocks_strayed(request))
     return report_.count("drawn requests that a wrong clock has excused");
   const std::string who = caller_.kind == Caller::Kind::anonymous
                               ? "an unsigned caller"

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <set>
 #include <span>
 
 #include "scenarios/node/requests/prediction.h"
@@ -13,7 +14,7 @@ namespace keelson::scenarios::requests {
 class Client;
 
 struct Operation {
-  enum Needs : std::uint8_t { kNothing = 0, kCalm = 1, kKeys = 2 };
+  enum Needs : std::uint8_t { kNothing = 0, kCalm = 1, kKeys = 2, kSetsPolicy = 4 };
 
   void (*run)(Client& client);
   std::uint32_t weight;
@@ -71,6 +72,8 @@ class Client {
   void wait_for_jobs(int rounds = 2);
   void leap(std::int64_t seconds);
 
+  // A new policy should be about these questions, unless there are none.
+  const std::vector<Question>& aims() const { return aims_; }
   Dice& dice() { return *dice_; }
   Account& account() { return account_; }
   std::string name(Text suffix) const { return concat({account_.prefix, suffix}); }
@@ -93,6 +96,8 @@ class Client {
   void draw_mix();
   void open_account();
   void draw_caller();
+  std::int64_t run_operation(std::uint64_t seed, const std::optional<Caller>& caller = {});
+  void run_under_aimed_policy(std::uint64_t seed);
   Request signed_by_caller(Request request) const;
   bool send(Request request, const Model& model, bool writes);
   void doubt(const Request& request, const Model& model);
@@ -107,6 +112,7 @@ class Client {
   const bool& is_stopping_;
   const bool is_calm_;
   sim::ChoiceStream& chance_;
+  sim::ChoiceStream& aiming_ = world_.choices().stream("requests/aims/" + machine_.name());
   std::unique_ptr<tours::TourClient> sender_;
   bool may_leap_ = true;
   std::int64_t texts_ = 0;
@@ -114,6 +120,8 @@ class Client {
   // The mix of this run. An operation is in the list as often as its weight says.
   Text services_;
   std::vector<void (*)(Client&)> operations_;
+  std::vector<void (*)(Client&)> policy_setters_;  // The first begins a session.
+  std::set<std::string> aimed_;  // A policy was about these operations and actions.
   bool has_other_callers_ = false;
 
   Account account_;
@@ -128,6 +136,8 @@ class Client {
   Caller caller_;
   std::vector<HttpField> headers_of_caller_;
   Fields seen_;
+  std::vector<Question> aims_;
+  int steps_ahead_ = 0;  // The last step has done the work of so many more.
 };
 
 }  // namespace keelson::scenarios::requests

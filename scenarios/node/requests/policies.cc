@@ -301,6 +301,39 @@ bool make_idle(Dice& dice, const ResourceType& type, Statement& statement) {
   }
 }
 
+Statement statement_about(const Question& question) {
+  return {false, {}, {{question.action}}, {{question.resource}}, {}};
+}
+
+// Prefers the keys that the request has.
+std::vector<Condition> draw_conditions_for(Dice& dice, const Question& question) {
+  std::vector<const ConditionRow*> rows = {nullptr, nullptr,
+                                           &kGlobalKeys[dice.below(std::size(kGlobalKeys))]};
+  for (const ConditionRow& row : kKeysOfActions) {
+    if (is_among(question.action, row.actions) &&
+        (!get(question.facts, row.key).empty() || dice.one_in(3)))
+      rows.push_back(&row);
+  }
+  const ConditionRow* const row = rows[dice.below(rows.size())];
+  return row == nullptr ? std::vector<Condition>() : std::vector{draw_condition(dice, *row)};
+}
+
+// The first question gets a Deny or a condition, and the others are allowed by name. So a node
+// that asks one question less, one more or another one gives another answer.
+std::vector<Statement> draw_aimed_statements(Dice& dice, const std::vector<Question>& aims) {
+  const Question& aim = aims.front();
+  std::vector<Statement> statements = {statement_about(aim)};
+  statements[0].denies = !dice.one_in(5);
+  statements[0].conditions = draw_conditions_for(dice, aim);
+  Texts named = {when(!statements[0].denies, aim.action + aim.resource)};
+  for (const Question& each : aims) {
+    if (contains(named, each.action + each.resource) || named.size() > 12) continue;
+    named.push_back(each.action + each.resource);
+    statements.push_back(statement_about(each));
+  }
+  return statements;
+}
+
 std::string one_or_list(Texts entries) {
   for (std::string& each : entries) each = quote(each);
   return entries.size() == 1 ? entries[0] : array_if_any(entries);
@@ -368,13 +401,23 @@ bool Policy::names_senders() const {
 
 // Draws policies from the elements and keys of docs/reference/permissions.md.
 
-Policy draw_policy(Dice& dice, Text services, Text name, bool is_of_resource) {
+Policy draw_policy(Dice& dice, Text services, Text name, bool is_of_resource,
+                   std::vector<Question> aims) {
+  std::erase_if(aims, [&](const Question& each) {
+    return is_of_resource &&
+           !is_like(each.resource + "/", concat({"arn:aws:", services, ":*:", name, "/*"}));
+  });
   Policy policy;
+  if (!aims.empty()) policy.statements = draw_aimed_statements(dice, aims);
+  for (Statement& each : policy.statements) {
+    if (is_of_resource) each.principals = draw_principals(dice, each.denies);
+  }
   // Most requests should get past the permissions, and a Deny shows only beside an Allow.
-  if (dice.below(4) < (is_of_resource ? 1U : 3U))
+  if (aims.empty() && dice.below(4) < (is_of_resource ? 1U : 3U))
     policy.statements.push_back(
         {false, {is_of_resource ? Texts{"*"} : Texts()}, {{"*"}}, {{"*"}}, {}});
-  for (const std::size_t count = 2 + dice.below(3); policy.statements.size() < count;) {
+  for (const std::size_t count = 2 + dice.below(3);
+       aims.empty() && policy.statements.size() < count;) {
     const ResourceType& type = kResourceTypes[dice.below(std::size(kResourceTypes))];
     if (!is_among(type.service, services)) continue;
     Statement& statement = policy.statements.emplace_back(draw_statement(dice, type, name));

@@ -52,6 +52,8 @@ struct Policy {
 };
 
 // The statements are about the resources of this name in one of the services, such as "sqs|sns".
-Policy draw_policy(Dice& dice, Text services, Text name, bool is_of_resource);
+// If some of the `aims` are about those resources, the policy decides just these questions.
+Policy draw_policy(Dice& dice, Text services, Text name, bool is_of_resource,
+                   std::vector<Question> aims = {});
 
 }  // namespace keelson::scenarios::requests

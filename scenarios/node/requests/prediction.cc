@@ -89,6 +89,7 @@ Fields leaves_of(const Request& request, const tours::Answer& answer) {
 
 Decision decide(const Account& account, const Caller& caller, Question question,
                 const Policy& of_resource, bool is_granted) {
+  if (account.questions != nullptr) account.questions->push_back(question);
   const bool is_root = caller.kind == Caller::Kind::root;
   const bool repairs = is_like(question.action, "s3:*BucketPolicy") ||
                        is_like(question.action, "sqs:?etQueueAttributes") ||

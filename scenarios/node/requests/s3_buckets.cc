@@ -142,7 +142,7 @@ void put_access_block(Client& client) {
 
 void put_bucket_policy(Client& client) {
   const std::string name = draw_bucket(client);
-  const Policy policy = draw_policy(client.dice(), "s3", name, true);
+  const Policy policy = draw_policy(client.dice(), "s3", name, true, client.aims());
   if (policy.is_refused && !client.account().buckets.contains(name)) return;
   put_setting(client, name, "policy", policy.text, [&](Prediction& must, Bucket& bucket) {
     must.status = 204;
@@ -205,16 +205,17 @@ void delete_setting(Client& client) {
   });
 }
 
-constexpr Operation kBucketOperations[] = {{create_bucket_again, 2},
-                                           {delete_bucket, 2},
-                                           {put_versioning, 3},
-                                           {put_default_lock, 1},
-                                           {put_ownership, 1},
-                                           {put_access_block, 2},
-                                           {put_bucket_policy, 9, Operation::kKeys},
-                                           {put_bucket_acl, 2},
-                                           {get_setting, 6},
-                                           {delete_setting, 4}};
+constexpr Operation kBucketOperations[] = {
+    {create_bucket_again, 2},
+    {delete_bucket, 2},
+    {put_versioning, 3},
+    {put_default_lock, 1},
+    {put_ownership, 1},
+    {put_access_block, 2},
+    {put_bucket_policy, 9, Operation::kKeys | Operation::kSetsPolicy},
+    {put_bucket_acl, 2},
+    {get_setting, 6},
+    {delete_setting, 4}};
 
 }  // namespace
 

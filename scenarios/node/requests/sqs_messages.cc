@@ -288,9 +288,12 @@ void predict_receive(Prediction& must, const Receive& receive, bool is_calm) {
     messages.push_back(json_of_received(*message, receive));
   }
   const bool is_enough = left.empty() || (!messages.empty() && !is_repeated);
-  // In a storm, a receive may hide messages and then run out of time.
-  must.is_lost |= !is_enough && !is_calm;
-  must.demand(is_enough, "a message should be received");
+  // A node whose clock is ahead makes a message due late, unless it is new in a FIFO queue.
+  const auto may_be_late = [&](const Message* each) {
+    return each->receives > 0 || !is_fifo(receive.queue);
+  };
+  must.demand(is_enough || (!is_calm && std::ranges::any_of(left, may_be_late)),
+              "a message should be received");
   must.body = object({{"Messages", array_if_any(messages)}});
 }
 

@@ -124,8 +124,9 @@ void set_queue_attributes(Client& client) {
 
 void set_queue_policy(Client& client) {
   const std::string name = draw_queue(client);
-  const Policy policy =
-      client.dice().one_in(3) ? Policy() : draw_policy(client.dice(), "sqs", name, true);
+  const Policy policy = client.dice().one_in(3)
+                            ? Policy()
+                            : draw_policy(client.dice(), "sqs", name, true, client.aims());
   set_attributes(client, name, {{"Policy", policy.text}}, policy);
 }
 
@@ -283,16 +284,17 @@ void redrive(Client& client) {
       });
 }
 
-constexpr Operation kQueueOperations[] = {{create_queue_again, 3},
-                                          {set_queue_attributes, 12},
-                                          {set_queue_policy, 7, Operation::kKeys},
-                                          {count_messages, 14},
-                                          {delete_queue, 2},
-                                          {purge_queue, 2},
-                                          {tag_queue, 1},
-                                          {get_queue_url, 1},
-                                          {list_queues, 2},
-                                          {redrive, 3, Operation::kCalm}};
+constexpr Operation kQueueOperations[] = {
+    {create_queue_again, 3},
+    {set_queue_attributes, 12},
+    {set_queue_policy, 7, Operation::kKeys | Operation::kSetsPolicy},
+    {count_messages, 14},
+    {delete_queue, 2},
+    {purge_queue, 2},
+    {tag_queue, 1},
+    {get_queue_url, 1},
+    {list_queues, 2},
+    {redrive, 3, Operation::kCalm}};
 
 }  // namespace
 

@@ -120,7 +120,11 @@ void ClusterScript::sleep_until(sim::TrueTime time) {
 }
 
 void ClusterScript::sleep_up_to(Duration most) {
-  sleep(most / 1000 * static_cast<std::int64_t>(choices().choose(1001)));
+  const Duration span = most / 1000 * static_cast<std::int64_t>(choices().choose(1001));
+  if (!has("shared_victims") || !storm().victims().follows()) return sleep(span);
+  const Victims& victims = storm().victims();
+  holds_by(now() + span,
+           [&victims, before = victims.faults()] { return victims.faults() > before; });
 }
 
 bool ClusterScript::holds_by(sim::TrueTime limit, const std::function<bool()>& condition) {

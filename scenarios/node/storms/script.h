@@ -87,6 +87,7 @@ class ClusterScript {
   sim::TrueTime now() const { return world().now(); }
   void sleep(Duration span) { sleep_until(now() + span); }
   void sleep_until(sim::TrueTime time);
+  // In a run with shared victims, it mostly ends as soon as a fault strikes the victim.
   void sleep_up_to(Duration most);
   // Waits for the condition. Returns false if the time comes first, which breaks no promise.
   bool holds_by(sim::TrueTime limit, const std::function<bool()>& condition);
@@ -98,6 +99,10 @@ class ClusterScript {
 
   // --- faults ---
 
+  // Returns a position below `nodes`. In some runs it is mostly the victim of the other parts.
+  std::size_t draw_victim(std::size_t nodes) const {
+    return storm().victims().node(choices().choose(nodes), nodes);
+  }
   // It does nothing while the storm is calm, or after the healing.
   void strike(FaultKind kind, std::vector<std::size_t> nodes, Duration duration,
               Duration amount = {});

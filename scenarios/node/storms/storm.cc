@@ -73,9 +73,8 @@ using std::chrono::seconds;
 Storm::Storm(RunContext& context, StormOptions options)
     : context_(context),
       options_(std::move(options)),
-      drawn_(draw_cluster(
-          context, options_,
-          batch_hook(std::bind_front(&BatchHolds::maybe_hold, &holds_), context.trial))) {
+      drawn_(draw_cluster(context, options_,
+                          batch_hook(std::bind_front(&Storm::before_batch, this), context.trial))) {
   add_observer(oracles_);
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     // A rolling upgrade that has come so far.
@@ -85,12 +84,11 @@ Storm::Storm(RunContext& context, StormOptions options)
     if (is_old) cluster_.set_protocol_version(number, options_.oldest_version);
   }
   add_object_clients();
-  nemesis_ = std::make_unique<Nemesis>(
-      context_.world, nemesis_targets(),
-      draw_storm_plan(context_.choices, options_, config(), cluster_.size()));
+  nemesis_ = std::make_unique<Nemesis>(context_.world, nemesis_targets(), draw_plan());
   if (options_.operations) {
     operator_ = std::make_unique<Operator>(context_.world, cluster_, *options_.operations, claim(),
                                            context_.report);
+    operator_->aim_at(victims_);
   }
   probes_ = std::make_unique<ProbeWorkload>(
       context_.world, oracles_.probe_options(nemesis_->plan().conditions.links), claim(),
@@ -133,6 +131,28 @@ void Storm::add_shard_operator(const S3WorkloadOptions& s3_options) {
   }
   shard_operator_ = std::make_unique<ShardOperator>(context_.world, cluster_, std::move(options),
                                                     context_.report);
+  shard_operator_->aim_at(victims_);
+}
+
+void Storm::before_batch(Scheduler& scheduler, const kv::Batch& batch) {
+  if (!batch.conditions.empty())
+    victims_.note_row(batch.conditions.back().key, /*is_damaged=*/false);
+  holds_.maybe_hold(scheduler, batch);
+}
+
+FaultPlan Storm::draw_plan() {
+  FaultPlan plan = draw_storm_plan(context_.choices, options_, config(), cluster_.size());
+  if (!plan.draw_later) return plan;
+  plan.draw_later = [this, draw = plan.draw_later](std::size_t slot) {
+    std::optional<FaultAction> fault = draw(slot);
+    if (!fault || fault->targets.empty() || fault->aims_at_leader) return fault;
+    const std::size_t drawn = fault->targets[0];
+    const std::size_t aimed = victims_.node(drawn, cluster_.size());
+    std::ranges::replace(fault->targets, aimed, drawn);
+    fault->targets[0] = aimed;
+    return fault;
+  };
+  return plan;
 }
 
 NemesisTargets Storm::nemesis_targets() {
@@ -145,6 +165,9 @@ NemesisTargets Storm::nemesis_targets() {
   targets.leaders_seen = [this] { return claim().reigns().size(); };
   targets.log_place = "wal/";
   targets.paged_file = "state/state.db";
+  targets.before_begin = [this](const FaultAction& fault) {
+    if (!fault.targets.empty()) victims_.note_fault(fault.targets[0]);
+  };
   targets.before_stop = [this](std::size_t node) {
     claim().told_to_stop(NodeId(node + 1), context_.world.now());
   };
@@ -181,6 +204,11 @@ void Storm::on_applied(const sim::Machine& machine, GroupId group, const raft::E
   for (const auto& episode : episodes_) episode->on_applied(group, entry);
 }
 
+void Storm::on_starting(const sim::Machine& machine, const NodeConfig& config) {
+  started_[cluster_.number_of(machine) - 1] = context_.world.now();
+  ApplyBroadcast::on_starting(machine, config);
+}
+
 // A test may have struck the disk by hand. Neither a full disk nor a damaged value is an excuse.
 bool Storm::may_end(std::size_t node) {
   const sim::SimDisk& disk = cluster_.machine(node + 1).disk();
@@ -188,7 +216,13 @@ bool Storm::may_end(std::size_t node) {
   const auto is_value = [](const sim::DiskHarm& harm) {
     return harm.path.starts_with("wal/kept-");
   };
-  return nemesis_->may_fail(node) || !std::ranges::all_of(disk.harms(), is_value) ||
+  const auto damages = [](const auto& fault) { return row_of(fault.first).has(FaultRow::damages); };
+  if (!std::ranges::all_of(disk.harms(), is_value)) return true;
+  // An error excuses only the process that got it.
+  if (disk.last_error_at().value_or(started_[node]) < started_[node] &&
+      std::ranges::none_of(nemesis_->begun(), damages))
+    return false;
+  return nemesis_->may_fail(node) ||
          (disk.last_error_at() &&
           std::ranges::any_of(context_.world.ledger().counts(), is_io_error));
 }

@@ -181,6 +181,7 @@ class Storm : public ApplyBroadcast {
   const ClusterOracles& oracles() const { return oracles_; }
   ClusterOracles& oracles() { return oracles_; }
   ProbeWorkload& probes() { return *probes_; }
+  Victims& victims() { return victims_; }
   // These two may be null.
   Operator* member_operator() { return operator_.get(); }
   ShardOperator* shard_operator() { return shard_operator_.get(); }
@@ -222,16 +223,20 @@ class Storm : public ApplyBroadcast {
   bool play_episodes();
   void add_object_clients();
   void add_shard_operator(const S3WorkloadOptions& s3_options);
+  void before_batch(Scheduler& scheduler, const kv::Batch& batch);
+  FaultPlan draw_plan();
   NemesisTargets nemesis_targets();
   bool may_end(std::size_t node);
   bool node_ended(std::size_t node, sim::EndReason reason, const std::string& why);
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
+  void on_starting(const sim::Machine& machine, const NodeConfig& config) override;
   void watch_for_leaders(std::size_t reigns_seen);
   void stop_clock_of_leader(std::size_t leader);
 
   RunContext& context_;
   StormOptions options_;
   BatchHolds holds_{context_.world};
+  Victims victims_{context_.choices, context_.report};
   const DrawnCluster drawn_;
   Cluster cluster_{context_.world, drawn_.config, this, options_.joiners};
   ClusterOracles oracles_{context_, cluster_, drawn_.config, options_};
@@ -247,6 +252,7 @@ class Storm : public ApplyBroadcast {
   sim::TrueTime rage_ends_;  // It is 0 until the faults begin.
   bool is_healed_ = false;
   std::set<std::size_t> damaged_;
+  std::map<std::size_t, sim::TrueTime> started_;  // It has the latest start of each node.
 };
 
 // A storm with these options, from its set-up to its checks: what most scenarios are.

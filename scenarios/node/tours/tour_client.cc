@@ -118,8 +118,15 @@ using std::chrono::milliseconds;
 constexpr Duration kPatience = milliseconds(2500);
 constexpr Duration kVariantPatience = milliseconds(500);
 constexpr int kAttemptsMax = 14;
-// No script relies on a span shorter than the five minutes in which a FIFO queue deduplicates.
-constexpr std::int64_t kWallSpanMsMax = 240'000;
+
+// Returns the shortest span on which a client may rely for the answer to this request.
+std::chrono::minutes shortest_span_of(const Request& request) {
+  const auto names = [&](const char* word) { return request.action.find(word) != Bytes::npos; };
+  if (names("Message") || names("Publish") || names("GetQueueAttributes") || names("Purge"))
+    return std::chrono::minutes(5);  // FIFO queues and topics deduplicate for so long.
+  // Tokens of writes last ten minutes, and signatures and sessions fifteen.
+  return std::chrono::minutes(request.service == Service::dynamodb ? 10 : 15);
+}
 
 Result<Step> expanded(Step step, const Variables& variables) {
   Request& request = step.request;
@@ -229,7 +236,7 @@ void TourClient::check(const Tour& tour, const Step& step, const Answer& answer)
   if (demand.empty() || !knows_state_) return;
   last_failure_ =
       fmt::format("{}:{} demands '{}', but {}", tour.file, step.line, demand, last_exchange_);
-  if (have_clocks_strayed()) {
+  if (have_clocks_strayed(step.request)) {
     knows_state_ = false;
   } else {
     report_.fail("tour", tour.name, last_failure_, world_.now());
@@ -318,8 +325,9 @@ void TourClient::watch_clocks_anew() {
   watch_clocks();
 }
 
-bool TourClient::have_clocks_strayed() const {
-  return latest_wall_ms_ - earliest_wall_ms_ > kWallSpanMsMax;
+bool TourClient::have_clocks_strayed(const Request& request) const {
+  return milliseconds(latest_wall_ms_ - earliest_wall_ms_) >
+         shortest_span_of(request) - std::chrono::minutes(1);
 }
 
 void TourClient::watch_clocks() {

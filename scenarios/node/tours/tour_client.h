@@ -69,8 +69,8 @@ class TourClient {
   Answer send_variant(Request request);
   const std::string& last_exchange() const { return last_exchange_; }
   void watch_clocks_anew();
-  // Returns whether the wall clocks have spanned over four minutes since then.
-  bool have_clocks_strayed() const;
+  // Returns whether the wall clocks since then have spanned enough to change this answer.
+  bool have_clocks_strayed(const Request& request) const;
 
  private:
   bool take_step(const Tour& tour, const Step& written);

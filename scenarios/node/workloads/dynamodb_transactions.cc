@@ -73,7 +73,7 @@ void DynamoDbBankWorkload::work(Client& client) {
 }
 
 void DynamoDbBankWorkload::move(Client& client) {
-  const std::size_t from = client.chance.choose(kAccounts);
+  const std::size_t from = draw_key_number(client.chance, kAccounts);
   const std::size_t into = (from + 1 + client.chance.choose(kAccounts - 1)) % kAccounts;
   const auto amount = static_cast<std::int64_t>(1 + client.chance.choose(9));
   Moves& moves = moves_[client.number - 1];
@@ -89,7 +89,7 @@ void DynamoDbBankWorkload::move(Client& client) {
   if (told.is_done()) {
     ++moves.confirmed;
     report_.reached("dynamodb: a transaction over several tables was committed");
-  } else if (told.error == "TransactionCanceledException") {
+  } else if (told.body.find(R"([{"Code":"ConditionalCheckFailed")") != Bytes::npos) {
     --moves.asked;
     report_.reached("dynamodb: a transaction was cancelled by a condition");
   } else if (!told.error.empty()) {
@@ -113,6 +113,7 @@ bool DynamoDbBankWorkload::look_at_all(Client& client) {
     fail("serializability", "bank",
          fmt::format("all accounts together have {}: {}", sum, told.body));
   }
+  if (std::ranges::min(numbers) < 0) fail("serializability", "overdraft", told.body);
   const Moves& moves = moves_[client.number - 1];
   const auto counted = static_cast<std::uint64_t>(numbers.back());
   if (counted < moves.confirmed || counted > moves.asked) {
@@ -166,7 +167,9 @@ bool DynamoDbAppendWorkload::set_up(Client& client) {
 
 void DynamoDbAppendWorkload::work(Client& client) {
   const bool only_reads = client.chance.chance(300'000);
-  const std::vector<std::size_t> lists = draw_lists(client.chance);
+  std::vector<std::size_t> lists = draw_lists(client.chance);
+  // Large transactions mostly write a common list, which hides a write skew.
+  if (races_.one_in(2)) lists = {0, 1};
   if (only_reads) {
     (void)read(client, lists);
   } else {

@@ -17,6 +17,12 @@ AwsJsonAnswer DynamoDbWorkload::ask(Client& client, std::string_view operation,
   AwsJsonAnswer answer = client.protocol.ask(
       {.operation = operation, .body = body, .may_repeat = true}, options_.patience);
   if (!answer.violation.empty()) fail("dynamodb protocol", "answer", answer.violation);
+  // No fault makes a valid request invalid, or a table disappear.
+  const bool has_no_condition = operation.find("Item") != Bytes::npos &&
+                                !operation.starts_with("Batch") &&
+                                body.find("Condition") == Bytes::npos;
+  if (has_no_condition && !answer.error.empty())
+    fail("dynamodb protocol", answer.error, answer.body);
   if (answer.sendings > 1 && answer.outcome == Outcome::ok) {
     report_.reached("dynamodb: a request of unknown outcome was answered through another node");
   }
@@ -98,7 +104,7 @@ void DynamoDbItemWorkload::work(Client& client) {
 }
 
 void DynamoDbItemWorkload::perform(Client& client) {
-  const std::string item = fmt::format("item-{}", client.chance.choose(kItems));
+  const std::string item = fmt::format("item-{}", draw_key_number(client.chance, kItems));
   const auto last = last_read_.find({client.number, item});
   Call call;
   switch (client.chance.choose(8)) {
@@ -229,7 +235,7 @@ bool DynamoDbIndexWorkload::set_up(Client& client) {
 
 void DynamoDbIndexWorkload::work(Client& client) {
   if (client.number == 1 && client.chance.chance(100'000)) return change_index(client);
-  const std::size_t item = client.chance.choose(kIndexedItems);
+  const std::size_t item = draw_key_number(client.chance, kIndexedItems);
   switch (client.chance.choose(5)) {
     case 0:
       (void)ask(client, "DeleteItem", "{" + key_of(item) + "}");
@@ -273,8 +279,8 @@ bool DynamoDbIndexWorkload::scan(Client& client, const std::string& index,
   for (const auto& item : answer->at("Items").as_array()) {
     const auto* const group = item.as_object().if_contains("g");
     if (group == nullptr) continue;
-    found.emplace(std::string(item.at("p").at("S").as_string()),
-                  std::string(group->at("S").as_string()));
+    // A stale entry beside the right one must show.
+    found[std::string(item.at("p").at("S").as_string())] += group->at("S").as_string().c_str();
   }
   return true;
 }

@@ -25,10 +25,6 @@ namespace {
 constexpr Duration kPatience = std::chrono::milliseconds(150);
 constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
-NodeId pick(sim::ChoiceStream& chance, const std::vector<NodeId>& from) {
-  return from[chance.choose(from.size())];
-}
-
 std::vector<NodeId> members_where(const raft::Configuration& configuration, bool is_voter) {
   std::vector<NodeId> found;
   for (const auto& [id, member] : configuration.members) {
@@ -79,8 +75,24 @@ void Operator::start() {
   });
 }
 
+GroupId Operator::draw_group() {
+  const GroupId drawn(chance_.choose(options_.groups));
+  const std::optional<Bytes> row = victims_ != nullptr ? victims_->row() : std::nullopt;
+  Node* const node = leader_of(drawn);
+  const GroupId aimed = row && node != nullptr ? node->coordinator().group_of(*row) : drawn;
+  return aimed.value < options_.groups ? aimed : drawn;
+}
+
+NodeId Operator::draw_node(const std::vector<NodeId>& from) {
+  const NodeId drawn = from[chance_.choose(from.size())];
+  if (victims_ == nullptr) return drawn;
+  const NodeId aimed =
+      cluster_.id_of(1 + victims_->node(cluster_.number_of(drawn) - 1, cluster_.size()));
+  return std::ranges::count(from, aimed) > 0 ? aimed : drawn;
+}
+
 void Operator::act() {
-  const GroupId group(chance_.choose(options_.groups));
+  const GroupId group = draw_group();
   Node* const leader = leader_of(group);
   if (leader == nullptr) return;
   if (chance_.chance(options_.transfers_per_thousand * 1000)) return transfer(*leader, group);
@@ -125,7 +137,7 @@ void Operator::transfer(Node& leader, GroupId group) {
   std::optional<NodeId> target;
   const auto voters = members_where(leader.raft().core(group).configuration(), true);
   const bool is_targeted = chance_.chance(500'000);
-  if (is_targeted) target = pick(chance_, voters);
+  if (is_targeted) target = draw_node(voters);
   const std::string what = fmt::format("hands {} to {}", to_string(group),
                                        target ? to_string(*target) : "the most up-to-date voter");
   sim::Machine& machine = cluster_.machine(cluster_.number_of(leader.config().node_id));
@@ -157,25 +169,25 @@ std::optional<Operator::Change> Operator::draw_change(const raft::Configuration&
   switch (chance_.choose(5)) {
     case 0:
       if (others.empty()) return std::nullopt;
-      return step_to_role(present, pick(chance_, others), MemberRole::learner);
+      return step_to_role(present, draw_node(others), MemberRole::learner);
     case 1: {
       if (learners.empty() || voters.size() >= options_.voters_most) return std::nullopt;
-      const NodeId learner = pick(chance_, learners);
+      const NodeId learner = draw_node(learners);
       return raft::Promote{.id = learner, .forced = chance_.chance(100'000)};
     }
     case 2:
       if (!may_lose_voter) return std::nullopt;
-      return raft::Demote{pick(chance_, voters)};
+      return raft::Demote{draw_node(voters)};
     case 3:
       if (!learners.empty() && chance_.chance(300'000)) {
-        return raft::Remove{pick(chance_, learners)};
+        return raft::Remove{draw_node(learners)};
       }
       if (!may_lose_voter) return std::nullopt;
-      return raft::Remove{pick(chance_, voters)};
+      return raft::Remove{draw_node(voters)};
     default: {
       if (learners.empty()) return std::nullopt;
-      const NodeId voter = pick(chance_, voters);
-      return raft::Replace{.voter = voter, .learner = pick(chance_, learners)};
+      const NodeId voter = draw_node(voters);
+      return raft::Replace{.voter = voter, .learner = draw_node(learners)};
     }
   }
 }
@@ -319,7 +331,12 @@ void ShardOperator::act() {
   const kv::ShardMap known = node->coordinator().shards();
   const bool splits = chance_.chance(options_.splits_per_thousand * 1000) &&
                       known.shards().size() < options_.shards_most;
-  const kv::ShardChange change = splits ? draw_split() : draw_move(known);
+  kv::ShardChange change = splits ? draw_split() : draw_move(known);
+  if (const std::optional<Bytes> row = victims_ != nullptr ? victims_->row() : std::nullopt) {
+    const GroupId next((known.group_of(*row).value + 1) % options_.groups);
+    change = splits ? kv::ShardChange(kv::SplitShard{*row})
+                    : kv::MoveShard{known.range_of(*row).from, next};
+  }
   cluster_.spawn_client(
       number, [this, number, change, splits, version = known.version()](Env& env, Node& its_node) {
         sim::Machine& machine = cluster_.machine(number);

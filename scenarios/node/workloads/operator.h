@@ -15,6 +15,7 @@
 #include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/probe_claim.h"
+#include "scenarios/node/workloads/victims.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 
@@ -55,6 +56,8 @@ class Operator {
   // Begins nothing more, except to settle.
   void stop() { is_stopped_ = true; }
 
+  void aim_at(Victims& victims) { victims_ = &victims; }
+
   // Gives the leader of the default group one more order, now.
   void order_transfer();
   void order_change();
@@ -73,6 +76,8 @@ class Operator {
   using Reign = std::pair<NodeId, raft::Term>;
 
   void act();
+  GroupId draw_group();
+  NodeId draw_node(const std::vector<NodeId>& from);
   void settle_more();
   // The node that leads the group by its own word, if any does.
   Node* leader_of(GroupId group) const;
@@ -93,6 +98,7 @@ class Operator {
   ProbeClaim& claim_;
   Report& report_;
   sim::ChoiceStream& chance_;
+  Victims* victims_ = nullptr;
   bool is_stopped_ = false;
   bool is_settling_ = false;
   std::map<GroupId, Reign> confirmed_;
@@ -122,6 +128,7 @@ class ShardOperator {
   void start();
   void stop() { is_stopped_ = true; }
   void set_paused(bool is_paused) { is_paused_ = is_paused; }
+  void aim_at(Victims& victims) { victims_ = &victims; }
 
   // Whether no shard is moving, by what every one of these nodes (from 1) knows.
   bool is_settled(const std::vector<std::size_t>& nodes) const;
@@ -136,6 +143,7 @@ class ShardOperator {
   const ShardOperatorOptions options_;
   Report& report_;
   sim::ChoiceStream& chance_;
+  Victims* victims_ = nullptr;
   bool is_stopped_ = false;
   bool is_paused_ = false;
 };

@@ -83,7 +83,7 @@ bool S3EventsWorkload::put_rules(Client& client, const std::string& bucket) {
 }
 
 void S3EventsWorkload::work(Client& client) {
-  const std::string bucket = kBuckets[client.chance.choose(std::size(kBuckets))];
+  const std::string bucket = kBuckets[draw_key_number(client.chance, std::size(kBuckets))];
   const std::string path = "/" + bucket + "/" + kKeys[client.chance.choose(std::size(kKeys))];
   if (client.chance.chance(200'000)) {
     client.protocol.s3.node = 1 + client.chance.choose(options_.nodes);

@@ -65,17 +65,24 @@ bool S3FullWorkload::set_up(Client& client) {
   return is_there;
 }
 
-void S3FullWorkload::perform(S3FullClient& client) {
+std::string S3FullWorkload::draw_key(S3FullClient& client) {
+  return kKeys[draw_key_number(client.chance, std::size(kKeys))];
+}
+
+void S3FullWorkload::perform(Client& staged) {
+  S3FullClient& client = staged.protocol;
   const bool moves = client.chance.chance(200'000);
   if (moves) client.node = 1 + client.chance.choose(options_.nodes);
+  // A condition on a stale ETag fails before it can race.
+  if (races_.are_on()) client.last_etag = latest_etags_;
   switch (client.chance.choose(11)) {
-    case 0: case 1: (void)get(client, client.draw_key()); return;
+    case 0: case 1: (void)get(client, draw_key(client)); return;
     case 2: case 3: case 4: return put(client);
     case 5: return remove(client);
     case 6: return copy(client);
     case 7: case 8: return list(client);
     case 10: return tag(client);
-    default: return upload(client);
+    default: return upload(staged);
   }
 }
 
@@ -103,8 +110,8 @@ bool S3FullWorkload::get(S3FullClient& client, const std::string& key) {
   if (told.outcome == Outcome::ok) {
     const std::string* const header = told.response.header("ETag");
     const std::string etag = header == nullptr ? "" : unquoted(*header);
-    // That of an upload in parts is no MD5 of the whole, and says nothing about the octets.
-    if (etag.find('-') == std::string::npos && etag != etag_of(told.response.body)) {
+    const Bytes& body = told.response.body;
+    if (uploaded_.contains(etag) ? body != uploaded_[etag] : etag != etag_of(body)) {
       report_.fail("s3 protocol", "etag", fmt::format("the ETag of {} is {}", key, etag),
                    world_.now());
     }
@@ -119,7 +126,7 @@ bool S3FullWorkload::get(S3FullClient& client, const std::string& key) {
 }
 
 void S3FullWorkload::put(S3FullClient& client) {
-  const std::string key = client.draw_key();
+  const std::string key = draw_key(client);
   const Bytes body = new_body(client, 0);
   BucketCall call{.kind = Kind::put, .keys = {key}, .etag = etag_of(body)};
   HttpRequest request{.method = "PUT", .target = target(key), .body = body};
@@ -158,7 +165,7 @@ void S3FullWorkload::put(S3FullClient& client) {
 }
 
 void S3FullWorkload::remove(S3FullClient& client) {
-  BucketCall call{.kind = Kind::remove, .keys = {client.draw_key()}};
+  BucketCall call{.kind = Kind::remove, .keys = {draw_key(client)}};
   HttpRequest request{.method = "DELETE", .target = target(call.keys[0])};
   if (client.chance.chance(500'000)) {
     call.keys.push_back(client.draw_key());
@@ -175,9 +182,14 @@ void S3FullWorkload::remove(S3FullClient& client) {
                .target = "/" + full_.bucket + "?delete",
                .headers = {{"Content-MD5", api::base64_encode(api::md5(xml))}},
                .body = xml};
+  } else if (races_.are_on() && client.last_etag.contains(call.keys[0])) {
+    call.expected = client.last_etag[call.keys[0]];
+    request.headers.push_back({"If-Match", '"' + call.expected + '"'});
   }
   const std::size_t op = called(client, call);
   const Told told = ask(client, std::move(request));
+  if (told.status == 412 || told.is_refusal(404, "NoSuchKey"))
+    return returned(op, Outcome::ok, {.condition_held = false});
   if (told.outcome == Outcome::ok && call.keys.size() > 1) {
     report_.reached("s3 full: two objects were deleted at once");
   }
@@ -187,7 +199,7 @@ void S3FullWorkload::remove(S3FullClient& client) {
 // Writes the object's record anew, and must not bring back what another client has replaced: the
 // object stays what it is for everybody who looks.
 void S3FullWorkload::tag(S3FullClient& client) {
-  const std::string key = client.draw_key();
+  const std::string key = draw_key(client);
   const std::string xml = fmt::format(
       "<Tagging><TagSet><Tag><Key>of</Key><Value>{}</Value></Tag></TagSet></Tagging>",
       client.machine.name().substr(1));
@@ -201,7 +213,7 @@ void S3FullWorkload::tag(S3FullClient& client) {
 // Always on condition that the source is what was read last: a copy reads at one moment and writes
 // at a later one, and both are judged.
 void S3FullWorkload::copy(S3FullClient& client) {
-  const std::string from = client.draw_key(), to = client.draw_key();
+  const std::string from = draw_key(client), to = client.draw_key();
   const auto last = client.last_etag.find(from);
   // An object that came in parts gets another ETag, which only the octets tell.
   if (last == client.last_etag.end() || last->second.find('-') != std::string::npos) return;
@@ -289,8 +301,9 @@ std::optional<BucketAnswer> S3FullWorkload::list_page(S3FullClient& client, Buck
 
 // --- uploads in parts ---
 
-void S3FullWorkload::upload(S3FullClient& client) {
-  const std::string key = client.draw_key();
+void S3FullWorkload::upload(Client& staged) {
+  S3FullClient& client = staged.protocol;
+  const std::string key = draw_key(client);
   const Told begun = ask(client, {.method = "POST", .target = target(key, "?uploads")});
   const auto xml = api::parse_xml(begun.response.body);
   if (begun.outcome != Outcome::ok || !xml) return;
@@ -300,13 +313,32 @@ void S3FullWorkload::upload(S3FullClient& client) {
     parts.push_back(new_body(client, full_.part_bytes_min));
   }
   parts.push_back(new_body(client, 0));
+  for (const Bytes& part : parts) uploaded_[etag_of(parts)] += part;
+  client.failure.clear();
   if (!send_parts(client, target(key, query), parts)) return;  // Left behind, for the collector.
   const std::size_t op =
       called(client, {.kind = Kind::put, .keys = {key}, .etag = etag_of(parts)});
+  // A part of unknown outcome could still arrive, and replace that of the rival.
+  if (client.failure.empty() && races_.one_in(2))
+    return race_for_upload(staged, {"POST", target(key, query), {}, parts_xml(parts)}, op);
   if (client.chance.chance(800'000)) return complete(client, target(key, query), parts, op);
   const Told aborted = ask(client, {.method = "DELETE", .target = target(key, query)});
   if (aborted.outcome == Outcome::ok) report_.reached("s3 full: an upload was aborted");
   returned(op, Outcome::fail);  // Nobody has asked for its completion.
+}
+
+void S3FullWorkload::race_for_upload(Client& staged, const HttpRequest& completion,
+                                     std::size_t op) {
+  UploadRace& race = upload_races_.emplace_back(UploadRace{completion.target});
+  HttpRequest other{"PUT", race.target + "&partNumber=1", {}, Bytes(full_.part_bytes_min, 'r')};
+  if (races_.one_in(2)) other = races_.one_in(2) ? completion : HttpRequest{"DELETE", race.target};
+  race_with(staged, [this, &race, other](Client& rival) {
+    const Outcome outcome = ask(rival.protocol, other).outcome;
+    if (other.method != "POST") race.undoing = outcome;
+  });
+  const Told told = ask(staged.protocol, completion);
+  if (told.status != 408 && told.error != "RequestTimeout") race.status = told.status;
+  returned(op, other.method == "POST" && told.status != 200 ? Outcome::unknown : told.outcome);
 }
 
 // In any order; a part whose fate is not known is sent again.
@@ -369,7 +401,8 @@ void S3FullWorkload::complete(S3FullClient& client, const std::string& target,
 S3Told S3FullWorkload::ask(S3FullClient& client, const HttpRequest& request,
                            const Manners& manners) {
   Told told =
-      ask_s3({world_, report_, options_.nodes, options_.patience}, client, request, manners);
+      ask_s3({world_, report_, options_.nodes, options_.patience, /*are_requests_valid=*/true},
+             client, request, manners);
   if (told.failed_late) report_.reached("s3 full: a copy failed after its 200");
   return told;
 }
@@ -384,6 +417,9 @@ std::size_t S3FullWorkload::called(S3FullClient& client, BucketCall call) {
 
 void S3FullWorkload::returned(std::size_t op, Outcome outcome, BucketAnswer answer) {
   operations_[op].outcome = outcome;
+  const BucketCall& call = operations_[op].call;
+  if (outcome == Outcome::ok && answer.condition_held && !call.etag.empty())
+    latest_etags_[call.keys[0]] = call.etag;
   operations_[op].answer = std::move(answer);
   if (outcome != Outcome::unknown) events_.push_back({op, true});
 }
@@ -400,6 +436,12 @@ std::string S3FullWorkload::target(const std::string& key, const std::string& qu
 }
 
 void S3FullWorkload::check() {
+  for (const auto& [upload, status, undoing] : upload_races_) {
+    if (status == 200 && undoing == Outcome::ok)
+      fail("s3 protocol", "complete", upload + " was completed, but aborted or given another part");
+    if (status / 100 == 4 && undoing == Outcome::fail)
+      fail("s3 protocol", "complete", upload + " was not completed, although it was whole");
+  }
   const std::vector<bool> left_out = unnoticed(operations_);
   std::vector<checker::HistoryEvent> evidence;
   for (const checker::HistoryEvent& event : events_) {

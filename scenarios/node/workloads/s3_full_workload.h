@@ -4,6 +4,7 @@
 // whole (bucket_model.h).
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -49,13 +50,20 @@ class S3FullWorkload : public StagedWorkload<S3FullClient> {
 
  private:
   using Told = S3Told;
+  // One client completes an upload, while a rival completes it, aborts it or replaces a part.
+  struct UploadRace {
+    std::string target;
+    int status = 0;                   // The first client got this.
+    Outcome undoing = Outcome::fail;  // This became of the abort or the new part.
+  };
 
   bool set_up(Client& client) override;
-  void work(Client& client) override { perform(client.protocol); }
+  void work(Client& client) override { perform(client); }
   // Everything that is listed is there to be read.
   bool look_at_all(Client& client) override { return read_all(client.protocol); }
 
-  void perform(S3FullClient& client);
+  std::string draw_key(S3FullClient& client);
+  void perform(Client& staged);
   bool read_all(S3FullClient& client);
   bool get(S3FullClient& client, const std::string& key);
   void put(S3FullClient& client);
@@ -63,7 +71,8 @@ class S3FullWorkload : public StagedWorkload<S3FullClient> {
   void copy(S3FullClient& client);
   void tag(S3FullClient& client);
   void list(S3FullClient& client);
-  void upload(S3FullClient& client);
+  void upload(Client& staged);
+  void race_for_upload(Client& staged, const HttpRequest& completion, std::size_t op);
   bool send_parts(S3FullClient& client, const std::string& target, const std::vector<Bytes>& parts);
   void complete(S3FullClient& client, const std::string& target, const std::vector<Bytes>& parts,
                 std::size_t op);
@@ -82,6 +91,9 @@ class S3FullWorkload : public StagedWorkload<S3FullClient> {
   std::vector<BucketOperation> operations_;
   std::vector<checker::HistoryEvent> events_;
   std::uint64_t next_body_ = 1;
+  std::map<std::string, Bytes> uploaded_;  // It has the bodies of uploads in parts, by ETag.
+  std::deque<UploadRace> upload_races_;
+  std::map<std::string, std::string> latest_etags_;  // It has the latest write of each key.
 };
 
 }  // namespace keelson::scenarios

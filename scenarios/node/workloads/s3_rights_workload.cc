@@ -58,6 +58,11 @@ bool S3RightsWorkload::prepare(Client& client) {
 
 void S3RightsWorkload::act(Client& client) {
   const std::uint64_t kind = client.chance.choose(16);
+  // Both changes rewrite the user's record, and neither may undo the other.
+  if (client.number == 1 && races_.one_in(10)) {
+    race_with(client, [this](Client& rival) { use_deleted_key(rival); });
+    return set_user_policy(client, client.chance.choose(kBoth + 1));
+  }
   if (client.number == 1 && kind == 15) return set_user_policy(client, client.chance.choose(kBoth));
   if (client.number == 2 && kind == 15) return use_deleted_key(client);
   if (client.number == 1 && kind >= 12) return set_bucket_policy(client);

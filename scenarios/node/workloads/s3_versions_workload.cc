@@ -53,6 +53,13 @@ void S3VersionsWorkload::work(Client& client) {
     return switch_versions(protocol, !is_on_);
   }
   const std::string key = draw_key(protocol);
+  // The newest version may be a delete marker. Its removal makes the next one current.
+  if (const auto ids = history_.lasting(key, /*with_markers=*/true);
+      !ids.empty() && races_.one_in(4)) {
+    remove_version(protocol, key, ids.back());
+    (void)read(protocol, key, {});
+    return;
+  }
   switch (client.chance.choose(10)) {
     case 0:
     case 1:
@@ -244,15 +251,16 @@ std::optional<std::vector<SeenVersion>> S3VersionsWorkload::list(Protocol& clien
 }
 
 S3Told S3VersionsWorkload::ask(Protocol& client, const HttpRequest& request) {
-  return ask_s3({world_, report_, options_.nodes, options_.patience}, client, request);
+  return ask_s3({world_, report_, options_.nodes, options_.patience, /*are_requests_valid=*/true},
+                client, request);
 }
 
 void S3VersionsWorkload::judge(const VersionHistory::Verdict& verdict) {
   if (verdict) fail("s3 versions", "history", *verdict);
 }
 
-std::string S3VersionsWorkload::draw_key(Protocol& client) const {
-  return kVersionedKeys[client.chance.choose(std::size(kVersionedKeys))];
+std::string S3VersionsWorkload::draw_key(Protocol& client) {
+  return kVersionedKeys[draw_key_number(client.chance, std::size(kVersionedKeys))];
 }
 
 }  // namespace keelson::scenarios

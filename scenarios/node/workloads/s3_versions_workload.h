@@ -43,7 +43,7 @@ class S3VersionsWorkload : public StagedWorkload<S3VersionsClient> {
 
   S3Told ask(Protocol& client, const HttpRequest& request);
   void judge(const VersionHistory::Verdict& verdict);
-  std::string draw_key(Protocol& client) const;
+  std::string draw_key(Protocol& client);
 
   void switch_versions(Protocol& client, bool on);
   void put(Protocol& client);

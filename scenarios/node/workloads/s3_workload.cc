@@ -17,7 +17,8 @@ S3Workload::S3Workload(sim::World& world, const S3WorkloadOptions& options, Repo
                       .clients = options.clients,
                       .interval = options.interval,
                       .patience = options.patience,
-                      .draws_only_at_work = true},
+                      .draws_only_at_work = true,
+                      .may_race = false},
                      report, "client", "c"),
       s3_(options) {
   is_settled_ = true;  // There is no last look.

@@ -98,6 +98,7 @@ void SqsWorkload::work(Client& client) {
     const std::int64_t hidden = kHiddenSeconds[client.chance.choose(5)];
     return receive(client, queue, most, hidden, client.chance.chance(300'000) ? 1 : 0);
   }
+  if (races_.one_in(5)) return hide(client);
   if (kind < 13) return remove(client, client.chance.chance(kBatchesPerMillion) ? 3 : 1);
   if (kind == 13) return hide(client);
   if (kind == 14 && is_fifo_) return send_again(client);
@@ -110,12 +111,17 @@ void SqsWorkload::work(Client& client) {
 void SqsWorkload::send(Client& client) {
   const std::size_t count =
       client.chance.chance(kBatchesPerMillion) ? 2 + client.chance.choose(3) : 1;
-  const std::string group = fmt::format("group-{}", client.chance.choose(kMessageGroups));
+  const std::string group = fmt::format("group-{}", draw_key_number(client.chance, kMessageGroups));
   std::vector<Sent> messages;
   for (std::size_t i = 0; i < count; ++i) {
     messages.push_back({.value = fmt::format("message {}", next_name_++), .group = group});
     if (is_fifo_ || !client.chance.chance(kDelaysPerMillion)) continue;
     messages.back().delay_seconds = 1 + static_cast<std::int64_t>(client.chance.choose(2));
+  }
+  if (is_fifo_ && races_.one_in(4)) {
+    race_with(client, [this, twin = messages.back()](Client& rival) {
+      (void)send_to(rival, queue_, {twin});
+    });
   }
   (void)send_to(client, queue_, messages);
 }
@@ -239,6 +245,10 @@ void SqsWorkload::take_messages(Client& client, std::size_t op, const Bytes& bod
     const auto* const attributes = message.if_contains("Attributes");
     if (attributes == nullptr) return refuse("no attributes: " + body);
     received.count = std::stoull(text_member(attributes->as_object(), "ApproximateReceiveCount"));
+    // Lost answers hide from the history how often a message was received, but not from its count.
+    const bool is_dead = history_.operations[op].queue == dead_letters_;
+    if (received.value.starts_with("message") && is_dead != (received.count > kReceivesMax))
+      refuse("a message is in the wrong queue for its count: " + body);
     held_[client.number].push_back(
         {.queue = history_.operations[op].queue, .receipt = received.receipt});
     history_.operations[op].received.push_back(std::move(received));
@@ -281,6 +291,13 @@ void SqsWorkload::hide(Client& client) {
   if (all.empty()) return;
   const Held held = all[client.chance.choose(all.size())];
   const std::size_t seconds = client.chance.choose(3);
+  if (races_.one_in(2)) {
+    race_with(client, [this, held](Client& rival) {
+      std::vector<Held> own = std::exchange(held_[rival.number], {held});
+      remove(rival, 1);
+      held_[rival.number] = std::move(own);
+    });
+  }
   const std::size_t op = call(client, held.queue,
                               {.act = MessageAct::hide,
                                .receipt = held.receipt,

@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -12,6 +14,7 @@
 #include "core/runtime/env.h"
 #include "scenarios/base/report.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/workloads/races.h"
 #include "scenarios/node/workloads/workload.h"
 #include "sim/choices.h"
 #include "sim/machine.h"
@@ -26,6 +29,7 @@ struct StagedOptions {
   sim::Duration patience = std::chrono::seconds(4);
   // The set-up and the last look draw nothing: they are no items of the clients' choices.
   bool draws_only_at_work = false;
+  bool may_race = true;
 };
 
 // `Protocol` is a client of one server or another: Protocol(env, machine, chance, nodes).
@@ -37,7 +41,12 @@ class StagedWorkload : public Workload {
   // References outlive it.
   StagedWorkload(sim::World& world, const StagedOptions& options, Report& report, std::string name,
                  const std::string& letter)
-      : world_(world), options_(fitted(options, world)), report_(report), name_(std::move(name)) {
+      : world_(world),
+        options_(fitted(options, world)),
+        report_(report),
+        races_(world, report, fmt::format("{}/{}", name, world.machines().size()), options.interval,
+               options.may_race),
+        name_(std::move(name)) {
     const auto name_of = [&](std::size_t client) {
       return fmt::format("{}{}", letter, earlier_clients_ + client);
     };
@@ -72,9 +81,22 @@ class StagedWorkload : public Workload {
     report_.fail(oracle, what, why, world_.now());
   }
 
+  // The calling client uses this key, which is below `keys`, until its operation ends.
+  std::size_t draw_key_number(sim::ChoiceStream& chance, std::size_t keys) {
+    return races_.key(world_.running()->index(), chance.choose(keys), keys);
+  }
+  // Waits for the next beat, on which another client runs `rival` in place of its own operation.
+  // That may also happen later, or never. REQUIRES: races_.are_on().
+  void race_with(Client& client, std::function<void(Client&)> rival) {
+    rival_ = std::move(rival);
+    rival_beat_ = races_.beat() + 1;
+    client.env.scheduler.sleep_for(races_.pause());
+  }
+
   sim::World& world_;
   const StagedOptions options_;
   Report& report_;
+  Races races_;
 
  private:
   static StagedOptions fitted(StagedOptions options, const sim::World& world) {
@@ -85,6 +107,22 @@ class StagedWorkload : public Workload {
   static std::string last_failure_of(const Protocol& protocol) {
     if constexpr (requires { protocol.last_failure(); }) return protocol.last_failure();
     return {};
+  }
+
+  // A node orders some of its own requests, so racing clients begin at different nodes.
+  void prepare_for_races(Client& client) {
+    const std::size_t node = 1 + client.number % options_.nodes;
+    if constexpr (requires { client.protocol.node; }) client.protocol.node = node;
+    if constexpr (requires { client.protocol.race_at(node); }) client.protocol.race_at(node);
+  }
+
+  void take_turn(Client& client) {
+    if (rival_ && races_.beat() >= rival_beat_) {
+      std::exchange(rival_, nullptr)(client);
+    } else {
+      work(client);
+    }
+    races_.release(world_.running()->index());
   }
 
   void run_client(Env& env, std::uint32_t number) {
@@ -99,12 +137,13 @@ class StagedWorkload : public Workload {
       last_failure_ = is_set_up_ ? "" : last_failure_of(client.protocol);
     }
     while (!is_set_up_) env.scheduler.sleep_for(std::chrono::milliseconds(20));
+    if (races_.are_on()) prepare_for_races(client);
     while (!is_stopping_) {
       chance.begin_item();
       const auto spread = static_cast<std::uint64_t>(1 + options_.interval.count());
-      env.scheduler.sleep_for(options_.interval * 3 / 2 -
-                              Duration(static_cast<std::int64_t>(chance.choose(spread))));
-      if (!is_resting_) work(client);
+      env.scheduler.sleep_for(races_.pause(
+          options_.interval * 3 / 2 - Duration(static_cast<std::int64_t>(chance.choose(spread)))));
+      if (!is_resting_) take_turn(client);
     }
     while (number == 1 && !is_settled_) {
       env.scheduler.sleep_for(std::chrono::milliseconds(50));
@@ -121,6 +160,8 @@ class StagedWorkload : public Workload {
   std::vector<sim::Machine*> machines_;
   std::size_t earlier_clients_ = 0;
   std::size_t working_ = 0;
+  std::function<void(Client&)> rival_;
+  std::int64_t rival_beat_ = 0;
 };
 
 }  // namespace keelson::scenarios

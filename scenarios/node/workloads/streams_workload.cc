@@ -67,7 +67,9 @@ std::uint32_t partition_of_item(std::size_t item) {
 
 StreamsWorkload::StreamsWorkload(sim::World& world, Report& report, const ItemLog& log,
                                  std::vector<sim::Machine*> nodes)
-    : DynamoDbWorkload(world, {.clients = 5, .interval = std::chrono::milliseconds(10)}, report),
+    : DynamoDbWorkload(world,
+                       {.clients = 5, .interval = std::chrono::milliseconds(10), .may_race = false},
+                       report),
       log_(log),
       nodes_(std::move(nodes)),
       clocks_leap_(world.choices().stream("streams/knobs").chance(350'000)) {}

@@ -16,8 +16,13 @@ namespace keelson::scenarios {
 TransactionWorkload::TransactionWorkload(sim::World& world, Cluster& cluster,
                                          const TransactionClients& clients, std::string_view name,
                                          Report& report)
-    : world_(world), report_(report), cluster_(cluster), interval_(clients.interval),
-      patience_(clients.patience), turns_(clients.count) {
+    : world_(world),
+      report_(report),
+      races_(world, report, std::string(name), clients.interval, /*may_race=*/true),
+      cluster_(cluster),
+      interval_(clients.interval),
+      patience_(clients.patience),
+      turns_(clients.count) {
   for (std::size_t i = 0; i < turns_.size(); ++i) {
     turns_[i].chance = &world.choices().stream(fmt::format("{}/{}/op", name, i));
   }
@@ -48,7 +53,7 @@ void TransactionWorkload::tick(std::size_t client) {
   if (is_settled_ || (is_stopping_ && !is_settling_)) return;
   Turns& turns = turns_[client];
   const auto spread = static_cast<std::uint64_t>(1 + interval_.count());
-  const Duration pause = interval_ / 2 + Duration(turns.chance->choose(spread));
+  const Duration pause = races_.pause(interval_ / 2 + Duration(turns.chance->choose(spread)));
   world_.at(world_.now() + pause, [this, client] { tick(client); });
   if (is_resting_ || is_busy(turns)) return;
   const std::size_t node = 1 + turns.chance->choose(cluster_.size());
@@ -63,6 +68,7 @@ void TransactionWorkload::take_turn(Env& env, Node& node, std::size_t client) {
   struct Turn {
     ~Turn() {
       workload.turn_has_ended(client);
+      workload.races_.release(client);
       workload.turns_[client].busy_on = nullptr;
     }
     TransactionWorkload& workload;
@@ -292,6 +298,7 @@ std::vector<Bytes> AppendWorkload::keys(const AppendOptions& options) {
 bool AppendWorkload::touch_all(Env& env, Node& node) {
   std::vector<Step> steps;
   for (std::size_t folder = 0; folder < options_.folders; ++folder) {
+    if (races_.are_on()) steps.push_back({.kind = Step::Kind::scan, .folder = folder});
     for (std::size_t list = 0; list < options_.lists_a_folder; ++list) {
       steps.push_back({.kind = Step::Kind::read, .folder = folder, .list = list});
       steps.push_back(
@@ -313,13 +320,14 @@ AppendWorkload::Step AppendWorkload::draw_step(std::size_t client, bool only_rea
   sim::ChoiceStream& chance = TransactionWorkload::chance(client);
   Step step;
   const std::size_t kind = chance.choose(only_reads ? 4 : 8);
-  if (kind == 3) step.kind = Step::Kind::scan;
+  if (kind == 3 || races_.one_in(2)) step.kind = Step::Kind::scan;
   if (kind > 3) {
     step.kind = Step::Kind::append;
     step.value = next_value_++;
   }
-  step.folder = chance.choose(options_.folders);
+  step.folder = races_.key(client, chance.choose(options_.folders), options_.folders, /*width=*/2);
   step.list = chance.choose(options_.lists_a_folder);
+  if (races_.are_on()) step.list = (step.list + static_cast<std::size_t>(races_.beat())) % lists_;
   return step;
 }
 
@@ -329,7 +337,7 @@ std::vector<TransactionStep> AppendWorkload::as_told(const std::vector<Step>& st
     const bool is_append = step.kind == Step::Kind::append;
     const bool is_scan = step.kind == Step::Kind::scan;
     const std::size_t first = is_scan ? 0 : step.list;
-    const std::size_t last = is_scan ? options_.lists_a_folder - 1 : step.list;
+    const std::size_t last = is_scan ? lists_ - 1 : step.list;
     for (std::size_t list = first; list <= last; ++list) {
       told.push_back(
           {.kind = is_append ? TransactionStep::Kind::append : TransactionStep::Kind::read,
@@ -412,11 +420,11 @@ bool AppendWorkload::scan(kv::Transaction& transaction, std::size_t folder,
   const Bytes from = kv::spread(folder_name(folder)) + folder_name(folder);
   Bytes to = from;
   ++to.back();
-  const auto rows = transaction.scan(from, to, options_.lists_a_folder + 1, deadline);
+  const auto rows = transaction.scan(from, to, lists_ + 1, deadline);
   if (!rows) return false;
   std::map<Bytes, Values> found;
   for (const auto& [key, value] : *rows) found.emplace(key, parse(value));
-  for (std::size_t list = 0; list < options_.lists_a_folder; ++list) {
+  for (std::size_t list = 0; list < lists_; ++list) {
     lists.push_back(std::move(found[key_of(folder, list)]));
   }
   return true;

@@ -13,6 +13,7 @@
 #include "scenarios/base/report.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/transaction_history.h"
+#include "scenarios/node/workloads/races.h"
 #include "scenarios/node/workloads/workload.h"
 #include "sim/choices.h"
 #include "sim/world.h"
@@ -61,6 +62,7 @@ class TransactionWorkload : public Workload {
 
   sim::World& world_;
   Report& report_;
+  Races races_;
 
  private:
   struct Turns {
@@ -186,6 +188,8 @@ class AppendWorkload : public TransactionWorkload {
   }
 
   const AppendOptions options_;
+  // Racing clients go on to new lists, so that rows appear in the ranges that others have read.
+  const std::size_t lists_ = options_.lists_a_folder * (races_.are_on() ? 6 : 1);
   TransactionHistory history_;
   std::uint64_t next_value_ = 1;
   std::uint64_t over_several_groups_ = 0;  // Of those that append and were committed.

@@ -301,6 +301,15 @@ TEST(MessageRulesTest, AGroupIsReceivedFromItsHead) {
   EXPECT_EQ(followed.figures.followed_in_group, 1u);
 }
 
+TEST(MessageRulesTest, ALostAnswerExcusesOnlyAHeadThatNeverComesBack) {
+  Story story = with_dead_letters();
+  story.begin("s", R"("op":"send","key":"q","value":"b","group":"g")").end("s");
+  story.begin("s", R"("op":"send","key":"q","value":"c","group":"g")").end("s");
+  story.ask("x", "q").lose("x").pass(2000).receive("c", "r1", "", "q");
+  EXPECT_EQ(story.broken(), "");  // The head may be a dead letter.
+  EXPECT_EQ(story.receive("b", "r2", "", "q").broken(), "group");
+}
+
 TEST(MessageRulesTest, ABatchHasItsGroupInOrder) {
   const auto batch = [](const char* first, const char* second) {
     return Story()

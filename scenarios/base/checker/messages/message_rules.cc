@@ -250,7 +250,12 @@ class MessageJudge {
         if (is_ahead_in(receive, delivery.place, ahead.value)) continue;
         has_followed = true;
         if (lives_.may_be_deleted(*ahead.life, receive.returned)) continue;
-        if (lives_.may_be_dead(*ahead.life, receive.returned)) continue;
+        // A message that its own queue hands out later was no dead letter.
+        const bool has_stayed = std::ranges::any_of(ahead.life->deliveries, [&](const auto& later) {
+          return lives_.op_of(later).queue == receive.queue &&
+                 lives_.op_of(later).called > receive.returned;
+        });
+        if (!has_stayed && lives_.may_be_dead(*ahead.life, receive.returned)) continue;
         fail("group",
              fmt::format("{} was received while {}, which was sent before it, was there",
                          member.value, ahead.value),

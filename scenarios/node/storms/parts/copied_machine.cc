@@ -160,7 +160,7 @@ class CopiedMachine : public ImageEpisode {
   }
 
   const std::vector<std::size_t> originals_ =
-      with_siblings(chance_.choose(storm_.config().peers.size()));
+      with_siblings(draw_victim(storm_.config().peers.size()));
   const bool names_originals_;
   std::vector<sim::Machine*> copies_;  // By core.
   std::size_t recovered_cores_ = 0;

@@ -61,7 +61,7 @@ class Damage : public DrawnEpisode {
     // A disk has few pages and files of values until the log is cut.
     if (!chance_.chance(150'000)) operator_.compact_all();
     if (cluster_.first_nodes() >= 3 && chance_.chance(400'000)) {
-      absent_ = chance_.choose(cluster_.first_nodes());
+      absent_ = draw_victim(cluster_.first_nodes());
       (void)take_down(*absent_, "until the faults end");
     }
     if (draft_.has("wiped_machine") || chance_.chance(100'000)) wipe_machine();
@@ -105,7 +105,7 @@ class Damage : public DrawnEpisode {
   }
 
   void wipe_machine() {
-    const std::size_t machine = chance_.choose(storm_.config().peers.size());
+    const std::size_t machine = draw_victim(storm_.config().peers.size());
     const DamageCost all{DamageCost::kPromises};
     sleep_up_to(milliseconds(300));
     if (!census_.can_afford(machine, all)) return;
@@ -125,7 +125,8 @@ class Damage : public DrawnEpisode {
       sleep_up_to(milliseconds(node == leader ? 500 : 60));
       starts.push_back(take_down(node, "while its disk is damaged"));
     }
-    const std::size_t first = leader + chance_.rarely(500'000, cluster_.size());
+    const std::size_t drawn = leader + chance_.rarely(500'000, cluster_.size());
+    const std::size_t first = storm_.victims().node(drawn % cluster_.size(), cluster_.size());
     for (std::size_t turn = 0; turn < cluster_.size(); ++turn) {
       const std::size_t node = (first + turn) % cluster_.size();
       if (!chance_.chance(node == absent_ ? 700'000 : 100'000)) damage_node(node);
@@ -213,6 +214,7 @@ class Damage : public DrawnEpisode {
 
   void note(std::size_t node, const DamageCost& cost) {
     vault_.is_damaged = true;
+    for (const Bytes& row : cost.rows) storm_.victims().note_row(row, /*is_damaged=*/true);
     census_.note(machine_of_node(node), cost);
     give_up_rows();
   }

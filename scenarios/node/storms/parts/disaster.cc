@@ -155,7 +155,7 @@ std::vector<sim::Machine*> Disaster::nodes_of(std::size_t machine) {
 }
 
 std::size_t Disaster::any_survivor() {
-  std::size_t machine = 1 + chance_.choose(founders_);
+  std::size_t machine = 1 + draw_victim(founders_);
   while (lost_.contains(machine)) machine = 1 + machine % founders_;
   return machine;
 }

@@ -58,7 +58,7 @@ class GrowthOrders : public DrawnEpisode {
   static constexpr Duration kQuiet = std::chrono::seconds(9);
 
   placement::Order draw_order() {
-    const NodeId machine(1 + chance_.choose(cluster_.size()));
+    const NodeId machine(1 + draw_victim(cluster_.size()));
     const auto draw_name = [this] { return pick<std::string>(chance_, {"", "a", "b"}); };
     switch (chance_.choose(7)) {
       case 0:

@@ -77,7 +77,7 @@ void forge_row(ClusterScript& s) {
     s.write({{fmt::format("{}-{}", key, row), Bytes(kRowBytes, 'b')}});
   s.write({{key, "right"}});
   await_row(s, key, "right", "a replica did not catch up");
-  const std::size_t victim = 1 + s.choices().choose(s.config().peers.size());
+  const std::size_t victim = 1 + s.draw_victim(s.config().peers.size());
   s.storm().excuse_ends_of(victim - 1);
   s.storm().keep_all_nodes();
   change_stored_row(s, victim, key);

@@ -12,7 +12,7 @@ void wipe_a_machine(ClusterScript& s) {
   s.sleep_up_to(milliseconds(800));
   Storm& storm = s.storm();
   if (storm.nemesis().budget().harmed_count() > 0 || storm.oracles().has_rolled_back()) return;
-  for (const std::size_t position : s.with_siblings(s.choices().choose(s.config().peers.size())))
+  for (const std::size_t position : s.with_siblings(s.draw_victim(s.config().peers.size())))
     s.lose_disk(position + 1);
   s.reached("all protocols: a wiped machine started with the same flags");
 }
@@ -61,8 +61,8 @@ class JoiningMachine : public DrawnEpisode {
 // The operator asks a node to stop, which it refuses if a group needs its machine.
 void drain_a_node(ClusterScript& s) {
   s.sleep_up_to(milliseconds(1500));
-  const HttpResponse answer = s.ask_admin(1 + s.choices().choose(s.size()),
-                                          {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
+  const HttpResponse answer =
+      s.ask_admin(1 + s.draw_victim(s.size()), {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
   if (answer.status / 100 == 2) s.reached("operator: a node was drained");
   if (answer.status == 409) s.reached("operator: a drain was refused");
 }

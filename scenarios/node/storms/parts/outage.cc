@@ -126,7 +126,7 @@ class Outage : public DrawnEpisode {
   // Takes away one node, some, or all.
   std::vector<FaultAction> draw_faults() {
     const FaultKind kind = cluster_.size() < nodes_needed(kind_) ? FaultKind::pause : kind_;
-    const std::size_t first = chance_.choose(cluster_.size());
+    const std::size_t first = draw_victim(cluster_.size());
     std::vector<FaultAction> faults(1 + chance_.rarely(500'000, cluster_.size()));
     for (std::size_t i = 0; i < faults.size(); ++i) {
       faults[i] = {.kind = kind, .targets = {(first + i) % cluster_.size()}};

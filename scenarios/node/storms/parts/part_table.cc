@@ -98,6 +98,11 @@ void add_small_knobs(StormDraft& draft) {
   draft.add_episode<SmallKnobs>();
 }
 
+// It comes first, because some episodes draw their victims when they are made.
+void add_shared_victims(StormDraft& draft) {
+  draft.additions.emplace(draft.additions.begin(), [](Storm& storm) { storm.victims().turn_on(); });
+}
+
 void add_changing_settings(StormDraft& draft) {
   draft.flags.emplace_back([&draft](NodeConfig& config) {
     sim::ChoiceStream& chance = draft.stream("settings/" + to_string(config.node_id));
@@ -502,6 +507,7 @@ std::vector<StormPart> shape_rows() {
     {"failed_batches", add_failed_batches, 100},
     {"changing_settings", add_changing_settings, 300},
     {"small_knobs", add_small_knobs, 500},
+      {"shared_victims", add_shared_victims, 400},
   };
 }
 

@@ -86,7 +86,7 @@ class RestoredImage : public Restoring {
 
  private:
   const std::vector<std::size_t> machine_ =
-      with_siblings(chance_.choose(storm_.config().peers.size()));
+      with_siblings(draw_victim(storm_.config().peers.size()));
 };
 
 // A backup tool takes one image after the other, while clients write. The last is taken when its
@@ -99,7 +99,7 @@ class ClusterImages : public Restoring {
 
   void play() override {
     const std::size_t count = cluster_.size();
-    const std::size_t newest = chance_.choose(count);
+    const std::size_t newest = draw_victim(count);
     if (count == 1) return;
     // Most faults would keep the machines from seeing each other's later states.
     calm_down();

@@ -111,7 +111,7 @@ class LostKeys : public DrawnEpisode {
     }
   }
 
-  const std::size_t victim_ = chance_.choose(storm_.config().peers.size());
+  const std::size_t victim_ = draw_victim(storm_.config().peers.size());
   bool are_lost_ = false;
 };
 

@@ -56,6 +56,7 @@ constexpr std::pair<std::string_view, std::string_view> kMeaningsOfParts[] = {
     {"failed_batches", "The store fails some batches, before or after they take effect"},
     {"changing_settings", "A node may have other settings at each start"},
     {"small_knobs", "Internal pages and timeouts are small"},
+    {"shared_victims", "Episodes, operators and faults mostly strike the same node and row"},
     {"tours", "Clients follow scripts through the operations of all services"},
     {"requests", "Clients draw requests to all services, and a model checks the answers"},
     {"keys", "The cluster has a root key, with which clients sign"},

@@ -41,6 +41,15 @@ class BucketModelTest : public testing::Test {
   std::vector<checker::HistoryEvent> events_;
 };
 
+TEST_F(BucketModelTest, AConditionalRemovalNeedsItsETag) {
+  did(put("a", "2"));
+  did({.kind = Kind::remove, .keys = {"a"}, .expected = "1"}, {.condition_held = false});
+  did(list(), {.entries = {"a 2"}});
+  EXPECT_TRUE(is_linearizable());
+  did({.kind = Kind::remove, .keys = {"a"}, .expected = "1"});
+  EXPECT_FALSE(is_linearizable());
+}
+
 TEST_F(BucketModelTest, APageIsOfOneMoment) {
   const std::size_t first = call(put("a", "1"));
   const std::size_t second = call(put("b", "2"));

@@ -63,6 +63,23 @@ TEST_F(VersionHistoryTest, AVersionThatLastsCanBeRead) {
   EXPECT_TRUE(history_.read_current("a", std::nullopt, history_.now()));
 }
 
+TEST_F(VersionHistoryTest, OnlyAWriteOfUnknownOutcomeExplainsAnUnknownVersion) {
+  history_.has_put(history_.put("a", "refused"), Outcome::fail, "");
+  history_.has_put(history_.put("a", "open"), Outcome::unknown, "");
+  EXPECT_TRUE(history_.read_current("a", seen("v1", "refused"), history_.now()));
+  EXPECT_FALSE(history_.read_current("a", seen("v1", "open"), history_.now()));
+}
+
+TEST_F(VersionHistoryTest, TheNullVersionStaysUntilItIsReplacedOrRemoved) {
+  put("one", "");
+  put("two", "");
+  EXPECT_TRUE(history_.read_version("a", "null", "one", history_.now()));
+  EXPECT_TRUE(history_.read_version("a", "null", std::nullopt, history_.now()));
+  EXPECT_EQ(judge({}), "a null is not listed");
+  history_.removes("a", "null");
+  EXPECT_FALSE(history_.read_version("a", "null", std::nullopt, history_.now()));
+}
+
 TEST_F(VersionHistoryTest, TheNullVersionIsNotReplacedWhileVersionsAreOn) {
   put("before", "");
   const std::size_t in_flight = history_.put("a", "late");
