@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "core/runtime/clock.h"
 #include "scenarios/base/report.h"
 #include "sim/choices.h"
 #include "sim/world.h"
@@ -23,7 +24,6 @@ class Races {
         are_on_(may_race && beat_ > Duration::zero() && choices_.chance(667'000)) {}
 
   bool are_on() const { return are_on_; }
-  // Returns false in a run without races.
   bool one_in(std::uint32_t times) { return are_on_ && choices_.chance(1'000'000 / times); }
   // Counts the beats so far. REQUIRES: are_on().
   std::int64_t beat() const { return world_.now().ns / beat_.count(); }
