@@ -935,6 +935,11 @@ std::vector<ScenarioRow> scenario_rows() {
      .paths = {"tours: every tour has passed"},
      .options = {.probes = false},
      .script = scripts::calm_tours},
+    {.name = "planned_operations",
+     .promise = "A planned operation costs no request, and what it revokes opens nothing.",
+     .paths = {"planned: a secret was replaced"},
+     .options = {.joiners = 1, .probes = false},
+     .script = scripts::planned_operations},
     {.name = "storm",
      .promise = "Whichever shape, workloads, faults, damage and operator a seed draws, the node "
                 "keeps every promise that those do not weaken.",

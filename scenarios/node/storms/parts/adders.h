@@ -25,6 +25,10 @@ void add_false_refusals(StormDraft& draft);
 // secrets.cc
 void add_new_peer_secret(StormDraft& draft);
 void add_lost_keys(StormDraft& draft);
+// Both dial a node as a peer that proves the first secret, and accepts any. The visitor pauses
+// before its hello, and stays for some seconds. It returns whether the node began a session.
+bool visit_as_peer(Env& env, std::size_t node, const std::vector<Bytes>& secrets, Duration pause);
+void demand_peer_refused(ClusterScript& s, std::size_t node, const std::vector<Bytes>& secrets);
 
 // outage.cc
 void add_outage(StormDraft& draft);

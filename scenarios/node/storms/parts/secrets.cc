@@ -30,14 +30,20 @@ class NewPeerSecret : public DrawnEpisode {
         for (const std::size_t node : with_siblings(machine)) reload(node);
       }
     }
+    sleep(milliseconds(10));
+    if (last_reloaded_ != 0) demand_peer_refused(*this, last_reloaded_, {kOld, kNew});
   }
 
   void at_rest() override {
     await("secrets", "a node still reports that the peer secrets differ", std::chrono::seconds(30),
           [this] { return !is_difference_reported(); });
+    for (const std::size_t node : storm_.core()) demand_peer_refused(*this, node + 1, {kOld, kNew});
   }
 
  private:
+  static constexpr const char* kOld = "the old secret of a storm";
+  static constexpr const char* kNew = "the new secret of a storm";
+
   bool is_difference_reported() const {
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {
       if (cluster_.node(number) == nullptr) continue;
@@ -49,8 +55,6 @@ class NewPeerSecret : public DrawnEpisode {
   }
 
   void set_secrets(NodeConfig& config) const {
-    constexpr const char* kOld = "the old secret of a storm";
-    constexpr const char* kNew = "the new secret of a storm";
     const int step = steps_[machine_of(config.node_id).value - 1];
     config.peer_secret = step < 2 ? kOld : kNew;
     config.other_peer_secrets.clear();
@@ -65,15 +69,15 @@ class NewPeerSecret : public DrawnEpisode {
       renewed.admin_keys = cluster_.admin_keys(position + 1);
       for (const Error& error : node.reload(renewed))
         context_.fail("secrets", "reload", error.message);
-      if (is_difference_reported()) {
-        reached("secrets: a node saw that a peer has others");
-      }
+      if (renewed.other_peer_secrets.empty()) last_reloaded_ = position + 1;
+      if (is_difference_reported()) reached("secrets: a node saw that a peer has others");
       if (std::ranges::min(steps_) == 3) reached("secrets: a node gave up the peers' old secret");
     });
     if (!serves) restart(position + 1);
   }
 
   std::vector<int> steps_ = std::vector<int>(cluster_.first_nodes());  // By machine.
+  std::size_t last_reloaded_ = 0;  // This node has surely given up the old secret.
 };
 
 // One machine starts without its credentials for a while. It must not serve a stranger.
@@ -116,6 +120,32 @@ class LostKeys : public DrawnEpisode {
 };
 
 }  // namespace
+
+bool visit_as_peer(Env& env, std::size_t node, const std::vector<Bytes>& secrets, Duration pause) {
+  const Deadline soon = Deadline::in(env.clock, pause + milliseconds(300));
+  const Deadline end = Deadline::in(env.clock, std::chrono::seconds(5));
+  auto connection = env.network.connect(Cluster::address(node, kRaftPort), soon);
+  if (!connection) return false;
+  env.scheduler.sleep_for(pause);
+  const raft::Hello hello{raft::kProtocolVersionMin, raft::kProtocolVersionMax, NodeId(99),
+                          Incarnation(1), /*has_secret=*/true, env.random.identifier(), "scenario"};
+  const auto anyone = [](NodeId) { return Result<void>(); };
+  auto session = raft::dial_with_secrets(*std::move(connection), hello, secrets, anyone, soon);
+  if (!session) return false;
+  for (bool has_begun = !session->received.empty(); true; has_begun = true) {
+    Bytes ping, unread(1024, ' ');
+    append_frame(ping, raft::FrameKind::ping, {}, {}, session->sending.get());
+    (void)session->connection->write(ping, end);
+    const auto count = session->connection->read(unread, has_begun ? end : soon);
+    if (!count || *count == 0) return has_begun;
+  }
+}
+
+void demand_peer_refused(ClusterScript& s, std::size_t node, const std::vector<Bytes>& secrets) {
+  s.run_client("a handshake did not end", std::chrono::seconds(20), [&](Env& env) {
+    s.require(!visit_as_peer(env, node, secrets, {}), "revocation", "the old peer secret works");
+  });
+}
 
 void add_new_peer_secret(StormDraft& draft) {
   draft.allow_restarts();

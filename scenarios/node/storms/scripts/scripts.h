@@ -30,6 +30,8 @@ void liveness(ClusterScript& s);
 // calm_runs.cc
 void calm_requests(ClusterScript& s);
 void calm_tours(ClusterScript& s);
+// planned_operations.cc
+void planned_operations(ClusterScript& s);
 
 // growth.cc
 struct GrowthStory {
