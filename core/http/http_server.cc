@@ -229,7 +229,7 @@ void HttpServer::end_session(std::uint64_t session_id) {
 }
 
 void HttpServer::await_requests(Deadline deadline) {
-  CHECK(draining_);  // So each connection has one more request at most.
+  CHECK(draining_);  // So each connection begins one more request at most.
   const auto is_awaited = [first_new = next_session_](const auto& entry) {
     return entry.first < first_new && !entry.second->waits_for_request;
   };
@@ -329,7 +329,9 @@ bool HttpServer::respond(Session& session, RequestBody* body) {
       response.source && !response.source->size() && request.minor_version == 0;
   const bool close = draining_ || session.is_spare || !session.parser().keep_alive() ||
                      ends_with_connection || (body != nullptr && !body->can_be_skipped());
-  return answer(session, response, close) && !close && !draining_;
+  // If a drain begins during the answer, its head has already invited the next request. So the
+  // connection stays for as long as an idle one would.
+  return answer(session, response, close) && !close && listener_ != nullptr;
 }
 
 HttpServer::Reading HttpServer::read_request(Session& session) {

@@ -164,6 +164,17 @@ TEST_F(BodySourceTest, ASourceEndsWhenItsClientGoesAway) {
   EXPECT_EQ(server_.connection_count(), 0u);
 }
 
+TEST_F(BodySourceTest, AStreamThatEndsInTheGracePeriodKeepsItsConnection) {
+  Event gate(scheduler_);
+  streams_.plan.gate = &gate;
+  streams_.plan.pieces = {Bytes("one"), Bytes("two")};
+  send(kGetRoot);
+  server_.begin_drain();
+  gate.set();
+  network_.settle();
+  EXPECT_TRUE(receive().ends_with("0\r\n\r\n"));
+}
+
 TEST_F(BodySourceTest, ADrainLetsAStreamFinishAndEndsItsConnection) {
   Event gate(scheduler_);
   streams_.plan.gate = &gate;
