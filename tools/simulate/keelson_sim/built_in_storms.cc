@@ -19,13 +19,15 @@ std::vector<TimeShare> shares_of_gate() {
       // It has every workload and fault, and finds the widest range of bugs.
       {61, first, {"storm"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
-      {14, first, {"replaced_leader", "late_replies"}},
+      {10, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
       {8, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
       {6, early, {"calm_requests"}},
       // They reach the rare decisions of a repair ten times as often as the other runs.
       {6, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
+      // Only these runs demand every answer during an operation, and try all that it has revoked.
+      {4, early, {"planned_operations"}},
       // Each has a promise about the leader probe, so no gate should end without it.
       {2,
        early,

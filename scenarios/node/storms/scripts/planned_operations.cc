@@ -155,7 +155,9 @@ class Runbooks {
     clients_.begin_burst();
     for (const std::size_t node : members_) {
       restarts ? restart(node) : reload(node);
-      if (node != members_.back() && !reason.empty() && one_in(2)) await_reason(reason);
+      if (node == members_.back() || !one_in(2)) continue;
+      reason.empty() ? s_.sleep(150ms) : await_reason(reason);
+      await_ready();  // A quick operator would hide that the nodes cannot work together meanwhile.
     }
     await_overview();
   }
