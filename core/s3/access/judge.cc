@@ -36,13 +36,15 @@ constexpr access::KeyGroups kKeysOfUpload = access::keys::kAcl | access::keys::k
                                             access::keys::kNewObject | access::keys::kRequestTags |
                                             access::keys::kLock;
 
-Outcome<access::Facts> read_facts_of_upload(const Context& context, const Call& call) {
+Outcome<access::Facts> read_facts_of_upload(const Context& context, const Call& call,
+                                            const BucketRecord& in) {
   const auto& [bucket, key, operation, parameters] = call.request;
   const auto id = parse_id(call.request.get("uploadId"));
   if (!id) return access::Facts();
   TRY(const auto found, context.store.get({upload_record_key(bucket, key, *id)}, call.deadline()));
   if (!found[0]) return access::Facts();
   TRY(const UploadRecord upload, decode_record<UploadRecord>(found[0]->value));
+  if (upload.bucket_created_ms != in.created_ms) return access::Facts();
   return facts_of_upload(upload, call.clock.wall_ms());
 }
 
@@ -219,7 +221,7 @@ Outcome<void> BucketRules::check_call(const Context& context, const access::Iden
     return Refusal{error::no_such_bucket};
   }
   if (has_bucket() && continues_upload(request.operation) && ask_for(who, kKeysOfUpload)) {
-    TRY(known_facts_, read_facts_of_upload(context, call));
+    TRY(known_facts_, read_facts_of_upload(context, call, *bucket_));
   }
   known_facts_.merge(known);
   awaits_body_ = has_facts_in_body(request.operation) &&

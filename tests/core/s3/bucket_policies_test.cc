@@ -1,5 +1,6 @@
 // Bucket policies of the kinds that people write. Each is accepted, lets one request pass and,
 // where a request can meet it, refuses another.
+#include "core/http/xml.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {
@@ -294,6 +295,17 @@ TEST_F(BucketPoliciesTest, ADenyOfAVersionBindsCopiesAndDeleteObjects) {
   const HttpHeaders sum = {{"Content-MD5", base64_encode(md5(list))}};
   EXPECT_EQ(error_of(send({"POST /bucket?delete", sum, Signed::in_header, list})),
             "200 AccessDenied");
+}
+
+TEST_F(BucketPoliciesTest, AnUploadOfADeletedBucketGivesNoFacts) {
+  const auto begun = ask("POST", "/bucket/new?uploads", {{"x-amz-storage-class", "STANDARD_IA"}});
+  const Probe part{"PUT /bucket/new?partNumber=1&uploadId=" +
+                   std::string(parse_xml(begun.body)->get("UploadId"))};
+  const std::string rule =
+      deny("'s3:PutObject'", "'StringNotEquals':{'s3:x-amz-storage-class':'STANDARD_IA'}");
+  expect_to_work({{"in its own bucket", rule, part}});
+  store_.values[bucket_record_key("bucket")].value = BucketRecord{.created_ms = 1}.encode();
+  expect_to_work({{"in a later bucket", rule, kGet, part}});
 }
 
 TEST_F(BucketPoliciesTest, S3ControlForAnotherAccountIsRefused) {
