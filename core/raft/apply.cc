@@ -120,7 +120,12 @@ void RaftNode::give_up_proposals_before(Group& group, LogIndex index) {
 void RaftNode::end_with_damaged_state(const Error& error) {
   // Only what is surely lost: after io_error the same state may be read at the next start, and what
   // the log has forgotten is nowhere else on this node.
-  if (error.code == ErrorCode::corrupt) {
+  if (is_setting_aside_) {
+    // Every other use of the state fails meanwhile. Ending for that would cut the renaming off, in
+    // the same way at each start.
+    env_.scheduler.sleep_for(std::chrono::seconds(10));
+  } else if (error.code == ErrorCode::corrupt) {
+    is_setting_aside_ = true;
     if (auto aside = state_machine_.set_aside(); !aside) {
       env_.log.event("raft", "the damaged state cannot be put aside: " + aside.error().message);
     }

@@ -405,6 +405,7 @@ class RaftNode {
   bool waits_to_give_back_ = false;
   bool gives_back_ = false;  // The compaction of now is there for what was removed.
   bool has_given_back_ = false;  // The last one was, and there may be more.
+  bool is_setting_aside_ = false;
   bool is_compacting_ = false;
   WaitQueue compaction_ended_;
 
