@@ -78,10 +78,13 @@ bool Survey::is_lost(GroupId group) const {
   const raft::Epoch epoch = epoch_of(group);
   const Replica* const best = best_replica(group);
   // Only a leader replaces a damaged state, and a learner cannot become one. A removed node stands
-  // for as long as it has not heard of the commit, but nobody extends its log any more.
+  // for as long as it has not heard of the commit, but nobody extends its log any more, and no
+  // leader hands over to it.
+  const Replica* const leading = leader(group);
   const auto is_whole = [&](const Replica* one) {
+    const bool has_turn = one->may_stand && (leading == nullptr || leading == one);
     const bool may_lead =
-        best->configuration.is_voter(one->node) || (one->may_stand && could_win(*one, replicas));
+        best->configuration.is_voter(one->node) || (has_turn && could_win(*one, replicas));
     const bool needs_snapshot = is_outdated(*one) || is_owed_snapshot(*this, *one);
     return may_lead && one->has_data && !one->is_damaged && !needs_snapshot;
   };
