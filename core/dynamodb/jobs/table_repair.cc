@@ -153,7 +153,8 @@ Result<void> restore_table(RepairPass& pass, Marks marks) {
   return pass.commit(std::move(batch));
 }
 
-// Damage may have taken both the record and the marks. A new mark keeps the items for good.
+// Damage may have taken both the record and the marks, at once or in two recoveries. A new mark
+// keeps the items for good.
 Result<void> keep_items(RepairPass& pass, const StrayTable& stray) {
   for (const PartitionKeys& partition : stray.partitions) {
     TRY(const auto row, pass.first_key(partition.all_but_streams()));
@@ -172,9 +173,12 @@ Result<void> repair_stray(RepairPass& pass, const StrayTable& stray) {
                     .is_catalogue_in_doubt = pass.is_in_doubt(table_records()),
                     .are_marks_in_doubt = marks.are_in_doubt};
   const std::string name = marks.newest ? marks.newest->name : to_hex(stray.id);
-  if (!facts.has_mark && !facts.is_deleted && pass.has_gaps(table_records())) {
-    return keep_items(pass, stray);
-  }
+  const auto has_lost_mark = [&](const PartitionKeys& partition) {
+    return facts.is_catalogue_in_doubt && pass.has_gaps(only(partition.mark()));
+  };
+  const bool is_damaged =
+      pass.has_gaps(table_records()) || std::ranges::any_of(stray.partitions, has_lost_mark);
+  if (!facts.has_mark && !facts.is_deleted && is_damaged) return keep_items(pass, stray);
   if (facts.fate() == Stray::Fate::keep) return pass.report(kTableLost, name);
   if (facts.fate() == Stray::Fate::restore) return restore_table(pass, std::move(marks));
   if (facts.has_mark) {

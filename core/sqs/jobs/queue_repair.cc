@@ -130,7 +130,9 @@ Result<void> repair_stray(RepairPass& pass, const StrayContent& stray) {
                     .are_marks_in_doubt = pass.is_in_doubt(only(mark))};
   const std::string name = copy ? copy->name : id_of(stray.keys);
   // Damage may have taken both the record and the mark. A new mark keeps the messages for good.
-  if (!facts.has_mark && !facts.is_deleted && pass.has_gaps(queue_records())) {
+  const bool is_damaged =
+      pass.has_gaps(queue_records()) || (facts.is_catalogue_in_doubt && pass.has_gaps(only(mark)));
+  if (!facts.has_mark && !facts.is_deleted && is_damaged) {
     TRY(pass.report(kQueueLost, name));
     return pass.commit({.mutations = {{mark, Bytes()}}});
   }
