@@ -137,7 +137,9 @@ void append_summary(Bytes& out, BytesView command) {
   summary.raw(command.substr(0, kHeadBytes));
   command.remove_prefix(kHeadBytes);
   for (protobuf::ReadField read, key; protobuf::take_field(command, read);) {
-    if (!is_batch && read.number == 1) summary.octets(1, read.octets);  // It is the transaction.
+    // Field 1 is the token or the transaction. Field 6 has the conditions, which a Prepare locks.
+    if (read.number == 1 || (!is_batch && read.number == 6))
+      summary.octets(read.number, read.octets);
     BytesView rest = read.octets;
     if (read.number != mutations || !protobuf::take_field(rest, key)) continue;
     summary.octets(mutations, read.octets.substr(0, read.octets.size() - rest.size()));

@@ -6,8 +6,9 @@
 
 namespace keelson::kv {
 
-// The summary of a batch or a Prepare is a command of that kind, without conditions and values. It
-// is not to be applied. Another command is its own summary, unless it is long: then it has none.
+// The summary of a batch or a Prepare is a command of that kind, without values. Only a Prepare
+// keeps its conditions. It is not to be applied. Another command is its own summary, unless it is
+// long: then it has none. Releases up to 0.9.0 leave out all conditions, and a batch's token.
 void append_summary(Bytes& out, BytesView command);
 
 }  // namespace keelson::kv

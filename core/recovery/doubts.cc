@@ -14,19 +14,25 @@ kv::KeyRange row_under(BytesView prefix, const Bytes& rest = {}) {
   return range_of_key(Bytes(prefix) + rest);
 }
 
-// Returns the transaction that the command may end, or null.
+}  // namespace
+
 const Bytes* ended_by(const kv::Command& command) {
   if (const auto* const decide = std::get_if<kv::Decide>(&command)) return &decide->transaction;
   if (const auto* const finish = std::get_if<kv::Finish>(&command)) return &finish->transaction;
   return nullptr;
 }
 
-}  // namespace
+const Bytes* surely_ended_by(const kv::Command& command) {
+  const auto* const decide = std::get_if<kv::Decide>(&command);
+  const bool may_wait = decide != nullptr && decide->kind == kv::Decide::Kind::abort_if_expired;
+  return may_wait ? nullptr : ended_by(command);
+}
 
 Doubts::Doubts(const std::vector<kv::KeyRange>& missing) {
   for (const kv::KeyRange& range : missing) add(range);
   remove(row_under(kv::kClockRow));
   remove(row_under(kv::kMissingRangesRow));
+  remove(row_under(kDoubtsRow));
   remove({Bytes(kv::kHistoryRows), kv::end_of(kv::kHistoryRows)});
 }
 
@@ -78,30 +84,54 @@ void Doubts::note_all_prepared(const std::vector<kv::Row>& rows) {
 void Doubts::note_prepared(const kv::Prepare& prepare, kv::Timestamp at) {
   Transaction& known = transactions_[prepare.transaction] = {{}, at};
   for (const kv::Mutation& mutation : prepare.mutations) known.keys.push_back(mutation.key);
+  (locks_[prepare.transaction] = {}).add(prepare, at);
 }
 
-bool Doubts::depends_on_doubt(const std::vector<kv::Condition>& conditions) const {
-  return std::ranges::any_of(conditions, [this](const kv::Condition& one) {
+void Doubts::note_applied(const kv::Command& command) {
+  if (const auto* const prepare = std::get_if<kv::Prepare>(&command))
+    note_prepared(*prepare, kv::Timestamp());
+  if (const Bytes* const id = surely_ended_by(command)) locks_.erase(*id);
+}
+
+bool Doubts::depends_on_doubt(const std::vector<kv::Condition>& conditions,
+                              const std::vector<kv::Mutation>& mutations) const {
+  for (const kv::Condition& one : conditions) {
     const bool is_range = one.kind == kv::Condition::Kind::range_is;
-    return intersects(is_range ? kv::KeyRange{one.key, one.end} : range_of_key(one.key));
+    if (intersects(is_range ? kv::KeyRange{one.key, one.end} : range_of_key(one.key))) return true;
+  }
+  const kv::KeyRange prepared{Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)};
+  if (!intersects(prepared)) return false;
+  // A transaction of which only the name is left may lock any key.
+  const auto is_unknown = [this](const Bytes& row) {
+    return !transactions_.contains(row.substr(kv::kPreparedRows.size()));
+  };
+  if (std::any_of(keys_.lower_bound(prepared.from), keys_.lower_bound(prepared.to), is_unknown))
+    return true;
+  return std::ranges::any_of(locks_, [&](const auto& held) {
+    return held.second.conflict_with(conditions, mutations) != nullptr &&
+           intersects(row_under(kv::kPreparedRows, held.first));
   });
+}
+
+bool Doubts::is_doubtful(const Bytes& transaction) const {
+  return intersects(row_under(kv::kPreparedRows, transaction)) ||
+         intersects(row_under(kv::kRecordRows, transaction));
 }
 
 void Doubts::follow(const kv::StampedCommand& stamped, BytesView result) {
   const kv::Command& command = stamped.command;
   if (const auto* const batch = std::get_if<kv::Batch>(&command)) {
-    const kv::BatchResult done = kv::decode_batch_result(result);
-    const bool met_doubtful_lock =
-        done.lock && intersects(row_under(kv::kPreparedRows, done.lock->transaction));
-    if (met_doubtful_lock || depends_on_doubt(batch->conditions)) return add_writes_of(command);
+    if (tokens_.contains(batch->token) || depends_on_doubt(batch->conditions, batch->mutations))
+      return add_writes_of(command);
     // A repeated batch gets the version of its first time, and writes nothing.
+    const kv::BatchResult done = kv::decode_batch_result(result);
     if (!done.outcome || done.outcome->version != stamped.stamp.at.value) return;
     for (const kv::Mutation& mutation : batch->mutations) remove(range_of_key(mutation.key));
   } else if (const auto* const prepare = std::get_if<kv::Prepare>(&command)) {
+    if (is_doubtful(prepare->transaction) ||
+        depends_on_doubt(prepare->conditions, prepare->mutations))
+      return add_writes_of(command);
     const auto done = kv::decode_command_result(result);
-    const bool met_doubtful_lock =
-        done->lock && intersects(row_under(kv::kPreparedRows, done->lock->transaction));
-    if (met_doubtful_lock || depends_on_doubt(prepare->conditions)) return add_writes_of(command);
     if (done->status == kv::CommandResult::Status::done) note_prepared(*prepare, done->at);
   } else if (const Bytes* const id = ended_by(command)) {
     follow_end(stamped, *id, result);
@@ -114,14 +144,19 @@ void Doubts::follow(const kv::StampedCommand& stamped, BytesView result) {
 
 void Doubts::follow_end(const kv::StampedCommand& stamped, const Bytes& id, BytesView result) {
   const auto* const finish = std::get_if<kv::Finish>(&stamped.command);
-  if (intersects(row_under(kv::kPreparedRows, id))) {
+  // A Decide that finds a record does nothing, but an open transaction has none.
+  const bool may_differ =
+      finish == nullptr && !locks_.contains(id) && intersects(row_under(kv::kRecordRows, id));
+  if (may_differ || intersects(row_under(kv::kPreparedRows, id))) {
     add_writes_of(stamped.command);
-    if (finish != nullptr) remove(row_under(kv::kPreparedRows, id));
-    return;
+    if (surely_ended_by(stamped.command) == nullptr) return;
+    locks_.erase(id);
+    return remove(row_under(kv::kPreparedRows, id));
   }
   using Status = kv::CommandResult::Status;
   const auto done = kv::decode_command_result(result);
   if (done->status != Status::done && done->status != Status::aborted) return;
+  locks_.erase(id);
   const auto known = transactions_.extract(id);
   if (!known || known.mapped().prepared_at == kv::Timestamp()) return;
   const bool has_committed = finish != nullptr ? known.mapped().prepared_at < finish->committed_at
@@ -146,6 +181,9 @@ void Doubts::add_writes_of(const kv::Command& command) {
   const auto add_writes = [this]<typename Command>(const Command& one) {
     if constexpr (requires { one.mutations; }) {
       for (const kv::Mutation& mutation : one.mutations) add(range_of_key(mutation.key));
+    }
+    if constexpr (requires { one.token; }) {
+      if (!one.token.empty()) tokens_.insert(one.token);
     }
     if constexpr (requires { one.rows; }) {
       for (const kv::Row& row : one.rows) add(range_of_key(row.key));

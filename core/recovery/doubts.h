@@ -1,8 +1,12 @@
 // Doubts: the keys whose rows a damaged replica cannot vouch for, as it applies its log.
 //
-// They begin as the rows that it could not read. A write with a condition on such a key may have
-// gone either way, so its keys are in doubt afterwards. A write that surely took effect ends the
-// doubt about its keys. All other rows are exactly those of a healthy replica.
+// They begin as the rows that it could not read. A command may have gone either way if anything
+// that decides it is in doubt: the key of a condition, a lock, a transaction's record, or its own
+// first attempt. Its keys are in doubt afterwards. A write that surely took effect ends the doubt
+// about its keys. All other rows are exactly those of a healthy replica.
+//
+// A transaction of which not even the name is left locks nothing here. So a write that it has
+// refused may appear, as any failed write may in a recovery.
 #pragma once
 
 #include <map>
@@ -11,12 +15,20 @@
 
 #include "core/kv/command.h"
 #include "core/kv/key_range.h"
+#include "core/kv/locks.h"
 
 namespace keelson::recovery {
+
+// A sealed replica keeps its doubts in this row, once it has passed over a damaged entry (merge.h).
+inline constexpr BytesView kDoubtsRow{"\0sd", 3};
 
 inline kv::KeyRange range_of_key(const Bytes& key) {
   return {key, key + '\0'};
 }
+
+// These return the transaction that the command may end, or is sure to end. Otherwise null.
+const Bytes* ended_by(const kv::Command& command);
+const Bytes* surely_ended_by(const kv::Command& command);
 
 class Doubts {
  public:
@@ -40,6 +52,9 @@ class Doubts {
   void note_all_prepared(const std::vector<kv::Row>& rows);
   // Takes a transaction that the replica has prepared, from its row.
   void note_prepared(const kv::Prepare& prepare, kv::Timestamp at);
+  // Takes a command that the state includes. The row of an open transaction may be lost, and
+  // nothing else says which keys it locks.
+  void note_applied(const kv::Command& command);
   // Takes the next command of the log, with the result that this replica got.
   void follow(const kv::StampedCommand& stamped, BytesView result);
   // Puts every key in doubt that the command may write.
@@ -51,12 +66,16 @@ class Doubts {
     kv::Timestamp prepared_at;  // It is 0 unless the transaction is known to be prepared.
   };
 
-  bool depends_on_doubt(const std::vector<kv::Condition>& conditions) const;
+  bool depends_on_doubt(const std::vector<kv::Condition>& conditions,
+                        const std::vector<kv::Mutation>& mutations) const;
+  bool is_doubtful(const Bytes& transaction) const;
   void follow_end(const kv::StampedCommand& stamped, const Bytes& id, BytesView result);
 
   std::map<Bytes, Bytes> ranges_;  // These are disjoint. An empty end is no end.
   std::set<Bytes> keys_;
   std::map<Bytes, Transaction> transactions_;
+  std::map<Bytes, kv::LockTable> locks_;  // Each transaction holds these if it is open.
+  std::set<Bytes> tokens_;                // These batches may have gone either way.
   bool knows_all_prepared_ = false;
   bool has_unknown_writes_ = false;
 };

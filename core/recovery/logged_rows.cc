@@ -5,12 +5,34 @@
 
 namespace keelson::recovery {
 
+namespace {
+
+// A page that has one of the `removed` rows of transactions may be too old. Only those that are
+// `gone` are sure to be absent, because a late copy of a command makes its row anew.
+void note_removals(const kv::Command& command, std::set<Bytes>& removed, std::set<Bytes>& gone) {
+  const Bytes prepared(kv::kPreparedRows);
+  const Bytes record(kv::kRecordRows);
+  if (const Bytes* const id = ended_by(command)) removed.insert(prepared + *id);
+  if (const Bytes* const id = surely_ended_by(command)) gone.insert(prepared + *id);
+  if (const auto* const prepare = std::get_if<kv::Prepare>(&command)) {
+    gone.erase(prepared + prepare->transaction);
+  } else if (const auto* const decide = std::get_if<kv::Decide>(&command)) {
+    gone.erase(record + decide->transaction);
+  } else if (const auto* const forget = std::get_if<kv::Forget>(&command)) {
+    removed.insert(record + forget->transaction);
+    gone.insert(record + forget->transaction);
+  }
+}
+
+}  // namespace
+
 std::optional<kv::UnsureRows> rows_written(const raft::Log& log, raft::LogIndex oldest,
                                            const raft::LogStart& newest) {
   kv::UnsureRows rows;
   if (oldest == newest.index) return rows;
   if (oldest < log.start().index || !log.contains(newest.index, newest.term)) return std::nullopt;
   Doubts written;
+  std::set<Bytes> gone;
   rows.plain_after = oldest;
   for (auto index = log.start().index.next(); index <= newest.index; index = index.next()) {
     if (log.at(index).kind != raft::EntryKind::command) continue;
@@ -29,18 +51,11 @@ std::optional<kv::UnsureRows> rows_written(const raft::Log& log, raft::LogIndex 
       };
     };
     if (!std::visit(is_plain, stamped->command)) rows.plain_after = index;
-    const auto* const decide = std::get_if<kv::Decide>(&stamped->command);
-    if (const auto* const finish = std::get_if<kv::Finish>(&stamped->command)) {
-      rows.removed.insert(Bytes(kv::kPreparedRows) + finish->transaction);
-    } else if (const auto* const forget = std::get_if<kv::Forget>(&stamped->command)) {
-      rows.removed.insert(Bytes(kv::kRecordRows) + forget->transaction);
-    } else if (decide != nullptr && decide->kind != kv::Decide::Kind::abort_if_expired) {
-      rows.removed.insert(Bytes(kv::kPreparedRows) + decide->transaction);
-    }
+    note_removals(stamped->command, rows.removed, gone);
   }
   if (written.has_unknown_writes()) return std::nullopt;
   for (const Bytes& key : written.keys()) {
-    if (!rows.removed.contains(key)) rows.versions[key] = 0;
+    if (!gone.contains(key)) rows.versions[key] = 0;
   }
   return rows;
 }
@@ -123,6 +138,12 @@ const std::vector<kv::Row>* LoggedRows::newest(const Bytes& key) const {
 }
 
 bool LoggedRows::is_untouched(const Bytes& key) const {
+  // Only a page shows that a transaction was prepared or decided.
+  if (key.starts_with(kv::kPreparedRows) || key.starts_with(kv::kRecordRows)) {
+    const auto row = found_.versions.find(key);
+    if (row == found_.versions.end() || row->second == 0 || found_.removed.contains(key))
+      return false;
+  }
   return !newest_.contains(key) && !unsure_.intersects(range_of_key(key));
 }
 

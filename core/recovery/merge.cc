@@ -68,6 +68,19 @@ Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>&
   return failure;
 }
 
+Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft& core,
+                                                kv::StateStore& state) {
+  const raft::LogIndex applied = state.applied_index(group);
+  if (!core.is_replaced() || applied == raft::LogIndex()) return std::vector<kv::KeyRange>();
+  TRY(const std::vector<kv::Row> rows, state.scan(group, kDoubtsRow, kv::end_of(kDoubtsRow), 1));
+  if (rows.empty()) return std::vector<kv::KeyRange>();
+  // They say nothing about the entries that were applied later.
+  const Bytes& row = rows.front().value.value;
+  const Bytes index = packed(applied);
+  if (!row.starts_with(index)) return std::vector<kv::KeyRange>(1);
+  return Gaps::of({row.substr(index.size())}).ranges;
+}
+
 Merge::Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
              const std::vector<kv::KeyRange>& missing, CallPeer call)
     : group_(group),
@@ -102,7 +115,17 @@ Result<void> Merge::advance(raft::LogIndex last, const std::vector<NodeId>& dono
     TRY(replay(last, donors));
   }
   for (const NodeId donor : donors) TRY(take_rows(donor));
-  return {};
+  return store_doubts(doubted());
+}
+
+// A salvaged state needs no such row, because a start drops it.
+Result<void> Merge::store_doubts(const std::vector<kv::KeyRange>& ranges) {
+  if (at_.index == raft::LogIndex()) return {};
+  const Bytes key(kDoubtsRow);
+  std::vector<kv::Row> rows;
+  if (!ranges.empty() && !state_.set_aside_state().missing(group_))
+    rows.push_back({key, {packed(at_.index) + Gaps{ranges}.to_row().value.value}});
+  return state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key), rows);
 }
 
 Result<void> Merge::finish(const std::vector<NodeId>& donors,
@@ -138,7 +161,9 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
     }
     TRY(state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key), rows));
   }
-  return store_gaps(std::move(gaps), undecided.version);
+  is_finished_ = true;
+  TRY(store_gaps(std::move(gaps), undecided.version));
+  return store_doubts({});
 }
 
 // A value of which no node has a good copy now leaves nothing.
@@ -207,6 +232,7 @@ Result<void> Merge::pass_over_damaged_entry() {
   CHECK(!core_.log().has_intact(entry.index));
   const auto stamped = kv::decode_command(std::exchange(entry.data, {}));
   entry.kind = raft::EntryKind::no_op;
+  TRY(store_doubts(std::vector<kv::KeyRange>(1)));
   TRY(apply(entry));
   lacks_entry_ = lacks_entry_ || !stamped;
   if (stamped) doubts_.add_writes_of(stamped->command);
@@ -216,8 +242,22 @@ Result<void> Merge::pass_over_damaged_entry() {
 // --- the rows ---
 
 Result<void> Merge::take(const kv::KeyRange& range, const std::vector<kv::Row>& rows) {
+  for (const kv::Row& row : rows) TRY(remove_rivals_of(row));
   TRY(state_.set_aside_state().replace_rows(group_, at_.index, range, rows));
   doubts_.remove(range);
+  return {};
+}
+
+// A replica that lacks a lock may prepare a transaction that the healthy ones have refused.
+Result<void> Merge::remove_rivals_of(const kv::Row& row) {
+  if (!row.key.starts_with(kv::kPreparedRows)) return {};
+  TRY(const kv::StampedCommand stamped, kv::decode_command(row.value.value));
+  const auto* const open = std::get_if<kv::Prepare>(&stamped.command);
+  if (open == nullptr) return Error{ErrorCode::corrupt, "a prepared transaction's row"};
+  while (const kv::Lock* const rival = state_.memory(group_).locks.conflict_with(
+             open->conditions, open->mutations, open->transaction)) {
+    TRY(take(range_of_key(Bytes(kv::kPreparedRows) + rival->transaction), {}));
+  }
   return {};
 }
 
@@ -254,10 +294,7 @@ Result<void> Merge::read_log(LoggedRows& logged, raft::LogIndex plain_after) {
     // Every replica has refused a command whose stamp is not the latest.
     if (stamped->stamp.at <= latest) continue;
     latest = std::max(latest, stamped->stamp.at);
-    // The row of an open transaction may be lost, and nothing else says which keys it will write.
-    if (const auto* const prepare = std::get_if<kv::Prepare>(&stamped->command)) {
-      doubts_.note_prepared(*prepare, kv::Timestamp());
-    }
+    doubts_.note_applied(stamped->command);
     std::optional<kv::BatchOutcome> outcome;
     if (const auto* const batch = std::get_if<kv::Batch>(&stamped->command)) {
       if (!logged.wants(*batch)) continue;

@@ -26,6 +26,11 @@ using RemainsOf = std::function<std::optional<Bytes>(BytesView key, BytesView va
 Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
                                 GroupId group, const raft::LogStart& entry);
 
+// Returns the doubts that an unfinished merge has stored with the replica's state, if there are
+// any. That state may be saved, and would look whole after a restart. Suspends.
+Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft& core,
+                                                kv::StateStore& state);
+
 // Functions that return a Result suspend, and may be called again after an error.
 class Merge {
  public:
@@ -33,6 +38,8 @@ class Merge {
   Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
         const std::vector<kv::KeyRange>& missing, CallPeer call);
 
+  GroupId group() const { return group_; }
+  bool is_finished() const { return is_finished_; }
   // False once something else has changed the state.
   bool is_current() const { return state_.applied_index(group_) == at_.index; }
   // Returns where the rows may differ from those of a healthy replica at the same index.
@@ -63,8 +70,10 @@ class Merge {
   std::optional<kv::BatchOutcome> decide_again(const kv::Batch& batch, kv::Timestamp at,
                                                const LoggedRows& logged);
   Result<std::vector<kv::Row>> find_remains(const Bytes& key, const RemainsOf& remains_of);
+  Result<void> store_doubts(const std::vector<kv::KeyRange>& ranges);
   Result<void> store_gaps(Doubts gaps, std::uint64_t version);
   Result<void> take(const kv::KeyRange& range, const std::vector<kv::Row>& rows);
+  Result<void> remove_rivals_of(const kv::Row& row);
   Result<void> take_rows(NodeId donor);
   Result<void> take_range(NodeId donor, const raft::LogStart& its_state, const kv::KeyRange& range);
   Result<std::vector<kv::KeyRange>> outdated_at(NodeId donor, const Reply& its_doubts);
@@ -77,6 +86,7 @@ class Merge {
   const CallPeer call_;
   raft::LogStart at_;
   Doubts doubts_;
+  bool is_finished_ = false;
   bool lacks_entry_ = false;  // It has passed over an entry whose keys are not known.
 };
 

@@ -89,7 +89,14 @@ Result<Replica> Recovery::report_on(GroupId group, const ReportRequest& request,
   } else if (request.examines && (is_set_aside || !state_.damage().groups().empty())) {
     missing = salvage_.examine(group);
   }
+  // A mere survey must also work on a damaged state.
+  const auto doubts = stored_doubts(group, raft_.core(group), state_);
+  if (!doubts && !request.seal.empty()) return doubts.error();
   Replica replica = describe(group);
+  if (doubts && !doubts->empty() && !is_set_aside) {
+    missing = *doubts;
+    replica.lacks_entries = true;
+  }
   replica.is_examined = request.examines && missing;
   if (missing) replica.missing = *std::move(missing);
   if (!is_set_aside) return replica;
@@ -164,9 +171,10 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   }
   // After a restart since the seal, the node has yet to apply its whole log again.
   if (raft_.core(request.group).is_replaced()) TRY(raft_.seal(request.group, deadline));
+  TRY(const auto doubts, stored_doubts(request.group, raft_.core(request.group), state_));
   Replica own = describe(request.group);
   Reply reply;
-  if (own.lacks_entries || salvage_.is_needed(request.group)) {
+  if (own.lacks_entries || !doubts.empty() || salvage_.is_needed(request.group)) {
     if (raft::epoch_of(own.term) > request.epoch) {
       return Error{ErrorCode::conflict, "a later recovery has sealed " + to_string(request.group)};
     }

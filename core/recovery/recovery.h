@@ -67,6 +67,7 @@ class Recovery {
   Repairs& repairs() { return repairs_; }
   PeerSnapshots& snapshots() { return snapshots_; }
   Losses& losses() { return losses_; }
+  void observe_merges(Salvage::Observer observer) { salvage_.set_observer(std::move(observer)); }
   void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
 
   bool is_of_image() const { return options_.is_of_image(options_.incarnation); }

@@ -39,6 +39,7 @@ Result<std::vector<kv::KeyRange>> Salvage::run(GroupId group, Work work, Deadlin
       raft_.end_with_damaged_state(*failure);
     }
     if (done) {
+      if (observer_) observer_(merges_.at(group));
       result_ = merges_.at(group).lost();
     } else {
       result_ = done.error();
@@ -67,6 +68,8 @@ Result<void> Salvage::begin_merge(GroupId group) {
     missing = state_.set_aside_state().missing(group);
   }
   if (!missing) return Error{ErrorCode::io_error, "the saved rows cannot be read"};
+  TRY(const std::vector<kv::KeyRange> earlier, stored_doubts(group, core, state_));
+  missing->insert(missing->end(), earlier.begin(), earlier.end());
   Merge merge(group, core, state_, *missing, call_);
   TRY(merge.take_logged_rows(unsure.value_or(kv::UnsureRows())));
   merges_.emplace(group, std::move(merge));
@@ -86,7 +89,8 @@ Result<std::vector<kv::KeyRange>> Salvage::doubted(GroupId group) const {
   if (fibers_.size() > 0) return Error{ErrorCode::unavailable, "it is still saving its rows"};
   const auto merge = merges_.find(group);
   if (merge != merges_.end() && merge->second.is_current()) return merge->second.doubted();
-  return std::vector<kv::KeyRange>(raft_.core(group).needs_snapshot() ? 1 : 0);
+  if (raft_.core(group).needs_snapshot()) return std::vector<kv::KeyRange>(1);
+  return stored_doubts(group, raft_.core(group), state_);
 }
 
 // A bad sector may become readable, so a result is renewed, in a tenth of the time at most.

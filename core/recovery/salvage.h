@@ -44,6 +44,10 @@ class Salvage {
   // until a read in the background has ended.
   std::optional<std::vector<kv::KeyRange>> examine(GroupId group);
 
+  // Only simulations set it. It sees each merge after each of its steps, and may suspend.
+  using Observer = std::function<void(const Merge&)>;
+  void set_observer(Observer observer) { observer_ = std::move(observer); }
+
   // Sets the state aside and ends the node, after the caller has had time to answer.
   void restart_soon();
 
@@ -61,6 +65,7 @@ class Salvage {
   raft::RaftNode& raft_;
   kv::StateStore& state_;
   const CallPeer call_;
+  Observer observer_;
   std::map<GroupId, Merge> merges_;
   std::map<GroupId, Examination> examined_;
   std::uint64_t runs_ = 0;

@@ -22,7 +22,7 @@ class SetAsideFiles;
 // The log names these rows between the oldest and the newest page of a state.
 struct UnsureRows {
   std::map<Bytes, std::uint64_t> versions;  // salvage() sets the newest one that it has found.
-  std::set<Bytes> removed;                  // These are known to be gone.
+  std::set<Bytes> removed;                  // No page counts for these.
   // No transaction or move follows this index, so only its conditions have decided each batch.
   raft::LogIndex plain_after{UINT64_MAX};
 };

@@ -96,6 +96,39 @@ TEST(DoubtsTest, TheEndOfATransactionWritesOnlyTheKeysOfItsRow) {
   }
 }
 
+TEST(DoubtsTest, AWriteIsInDoubtIfAnythingThatDecidesItIs) {
+  const auto summary_of = [](const kv::Command& command) {
+    Bytes summary;
+    kv::append_summary(summary, kv::encode_command(command));
+    return kv::decode_command(summary)->command;
+  };
+  const kv::Batch write{"token", {}, {{"x", "v"}}};
+  struct Case {
+    const char* name;
+    std::vector<kv::Command> lost_entries;
+    Bytes lost_row;
+    kv::Command next;
+    bool is_in_doubt;
+  };
+  const Case cases[] = {
+      {"a lock of a writer", {transaction_on("a", "x")}, "z", write, true},
+      {"a lock of a reader", {transaction_on("x", "a")}, "z", write, true},
+      {"a lock of other keys", {transaction_on("a", "b")}, "z", write, false},
+      {"unknown locks", {}, Bytes(kv::kPreparedRows) + "t", write, true},
+      {"its first attempt", {write}, "z", write, true},
+      {"another batch", {kv::Batch{"other", {}, {{"x", "v"}}}}, "z", write, false},
+      {"its record", {}, Bytes(kv::kRecordRows) + "t", transaction_on("a", "x"), true},
+      {"another record", {}, Bytes(kv::kRecordRows) + "u", transaction_on("a", "x"), false}};
+  for (const Case& one : cases) {
+    Doubts doubts({range_of_key(one.lost_row)});
+    for (const kv::Command& entry : one.lost_entries) doubts.add_writes_of(summary_of(entry));
+    doubts.remove(range_of_key("x"));
+    const bool is_batch = std::holds_alternative<kv::Batch>(one.next);
+    doubts.follow({kFifth, one.next}, is_batch ? applied_at(5) : done_at(5));
+    EXPECT_EQ(doubts.keys().contains("x"), one.is_in_doubt) << one.name;
+  }
+}
+
 TEST(DoubtsTest, ASummaryNamesTheKeysOfItsCommand) {
   const kv::Batch batch{"token", {{"a"}}, {{"x", Bytes(5000, 'v')}, {"y", {}}}};
   for (const kv::Command& command : {kv::Command(batch), kv::Command(transaction_on("a", "x"))}) {
