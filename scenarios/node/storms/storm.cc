@@ -142,7 +142,8 @@ void Storm::before_batch(Scheduler& scheduler, const kv::Batch& batch) {
 
 FaultPlan Storm::draw_plan() {
   FaultPlan plan = draw_storm_plan(context_.choices, options_, config(), cluster_.size());
-  if (!plan.draw_later) return plan;
+  // A user's plan may have a reason for each target.
+  if (!plan.draw_later || options_.plan || options_.make_plan) return plan;
   plan.draw_later = [this, draw = plan.draw_later](std::size_t slot) {
     std::optional<FaultAction> fault = draw(slot);
     if (!fault || fault->targets.empty() || fault->aims_at_leader) return fault;
