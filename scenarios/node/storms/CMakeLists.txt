@@ -1,1 +1,1 @@
-keelson_library(keelson_scenarios keelson_all_protocols keelson_requests keelson_walk PARTS course harm parts scripts user)
+keelson_library(keelson_scenarios keelson_all_protocols keelson_requests keelson_walk PARTS course harm parts repairs scripts user)

@@ -6,6 +6,7 @@
 
 #include "scenarios/base/canary.h"
 #include "scenarios/node/model/model.h"
+#include "scenarios/node/storms/repairs/repair_walk.h"
 #include "scenarios/node/storms/scripts/scripts.h"
 #include "scenarios/node/walk/walk.h"
 #include "scenarios/node/workloads/operation_paths.h"
@@ -974,6 +975,7 @@ const std::vector<Scenario>& all_scenarios() {
       all.push_back({row.name, row.promise, row.paths, std::bind_front(run_row, row)});
       if (row.draws_parts) all.back().deck = storm_deck;
     }
+    all.push_back(repair_walk());
     // These two have no cluster.
     all.push_back(raft_walk());
     all.push_back(canary());

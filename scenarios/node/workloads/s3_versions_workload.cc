@@ -2,9 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <utility>
-
 #include "core/digest/checksums.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"

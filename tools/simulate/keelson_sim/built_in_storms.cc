@@ -21,11 +21,13 @@ std::vector<TimeShare> shares_of_gate() {
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
       {10, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
-      {8, first, {"raft_walk"}},
+      {5, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
       {6, early, {"calm_requests"}},
-      // They reach the rare decisions of a repair ten times as often as the other runs.
-      {6, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
+      // It checks each decision of a repair, and costs a tenth of a storm.
+      {7, early, {"repair_walk"}},
+      // They bring damage to the services' rows, amid other faults.
+      {2, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
       // Only these runs demand every answer during an operation, and try all that it has revoked.
       {4, early, {"planned_operations"}},
       // Each has a promise about the leader probe, so no gate should end without it.
@@ -77,7 +79,7 @@ ProgramParts built_in_storms() {
         "liveness"}},
       {"Disks, damage and recovery",
        {"*disk*", "torn_write", "lost_*", "rot", "*_pages", "damaged_*", "last_copy", "snapshot_*",
-        "crash_loop", "foreign_directory", "deleted_space", "nearly_full"}},
+        "crash_loop", "foreign_directory", "deleted_space", "nearly_full", "repair_walk"}},
       {"Members, shards and upgrades",
        {"membership_*", "replace_node", "transfer", "rolling_restart", "mixed_version",
         "bootstrap_*", "cut_while_adding", "split_*", "move_range", "grow", "machine_*",

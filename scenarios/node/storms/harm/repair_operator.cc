@@ -8,40 +8,64 @@
 #include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
 #include "core/state/state_damage.h"
+#include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 
-std::optional<RepairOperator::Trouble> RepairOperator::find_trouble() const {
-  for (std::size_t number = 1; number <= cluster_.size(); ++number) {
-    if (cluster_.start_failure(number).empty()) continue;
-    return Trouble{"a node does not start", fmt::format("n{} does not run after its damage: {}",
-                                                        number, cluster_.start_failure(number))};
+namespace {
+
+std::optional<ClusterTrouble> trouble_of_member(Cluster& cluster, GroupId group, NodeId id,
+                                                const raft::Member& member) {
+  Node* const node = cluster.node(cluster.number_of(id));
+  if (node == nullptr) {
+    return ClusterTrouble{"a node does not start",
+                          to_string(id) + " does not run after its damage"};
   }
-  for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
-    const auto leader = cluster_.leader_of(group);
-    if (!leader) return Trouble{"a group has no leader", to_string(group) + " has no leader"};
-    const raft::Raft& core = cluster_.node(*leader)->raft().core(group);
+  if (const std::string problem = node->state_replacement().problem(); !problem.empty()) {
+    return ClusterTrouble{
+        "a state is not repaired",
+        fmt::format("the state of {} is not repaired: {}", to_string(id), problem)};
+  }
+  const bool may_stand = node->raft().has_group(group) && node->raft().core(group).may_stand();
+  if (member.is_voter ? may_stand : !member.regains_vote) return std::nullopt;
+  return ClusterTrouble{"a group is not whole",
+                        fmt::format("{} lacks its voter {}", to_string(group), to_string(id))};
+}
+
+}  // namespace
+
+std::optional<ClusterTrouble> find_trouble(Cluster& cluster, std::size_t groups) {
+  for (std::size_t number = 1; number <= cluster.size(); ++number) {
+    if (cluster.start_failure(number).empty()) continue;
+    return ClusterTrouble{"a node does not start",
+                          fmt::format("n{} does not run after its damage: {}", number,
+                                      cluster.start_failure(number))};
+  }
+  for (GroupId group(0); group.value < groups; group = group.next()) {
+    const auto leader = cluster.leader_of(group);
+    if (!leader)
+      return ClusterTrouble{"a group has no leader", to_string(group) + " has no leader"};
+    const raft::Raft& core = cluster.node(*leader)->raft().core(group);
     for (const auto& [id, member] : core.committed_configuration().members) {
-      if (auto trouble = find_trouble(group, id, member)) return trouble;
+      if (auto trouble = trouble_of_member(cluster, group, id, member)) return trouble;
     }
   }
   return std::nullopt;
 }
 
-std::optional<RepairOperator::Trouble> RepairOperator::find_trouble(
-    GroupId group, NodeId id, const raft::Member& member) const {
-  Node* const node = cluster_.node(cluster_.number_of(id));
-  if (node == nullptr) {
-    return Trouble{"a node does not start", to_string(id) + " does not run after its damage"};
-  }
-  if (const std::string problem = node->state_replacement().problem(); !problem.empty()) {
-    return Trouble{"a state is not repaired",
-                   fmt::format("the state of {} is not repaired: {}", to_string(id), problem)};
-  }
-  const bool may_stand = node->raft().has_group(group) && node->raft().core(group).may_stand();
-  if (member.is_voter ? may_stand : !member.regains_vote) return std::nullopt;
-  return Trouble{"a group is not whole",
-                 fmt::format("{} lacks its voter {}", to_string(group), to_string(id))};
+bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number) {
+  sim::SimDisk& disk = cluster.machine(number).disk();
+  disk.set_conditions({.at_power_loss = {.lose_write_per_million = 500'000}});
+  bool has_begun = false;
+  disk.lose_writes([&has_begun](const std::string& path, std::uint64_t) {
+    has_begun = has_begun || path == "state/state.db";
+    return false;  // It only watches.
+  });
+  cluster.spawn_client(number, [](Env&, Node& node) { (void)node.raft().compact_now(); });
+  (void)context.run_until([&] { return has_begun; },
+                          context.world.now() + std::chrono::milliseconds(100));
+  disk.lose_writes({});
+  return has_begun;
 }
 
 void RepairOperator::compact(std::size_t node) {

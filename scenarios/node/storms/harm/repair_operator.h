@@ -9,18 +9,22 @@
 
 namespace keelson::scenarios {
 
+struct ClusterTrouble {
+  const char* kind;
+  std::string message;
+};
+
+// Returns what keeps the cluster from being whole.
+std::optional<ClusterTrouble> find_trouble(Cluster& cluster, std::size_t groups);
+// Runs the world until a loss of power would tear the node's database. Returns false if it writes
+// no page.
+bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number);
+
 class RepairOperator {
  public:
-  struct Trouble {
-    const char* kind;
-    std::string message;
-  };
-
   // The arguments outlive this object, which outlives the nodes' processes.
   RepairOperator(Storm& storm, sim::ChoiceStream& chance) : storm_(storm), chance_(chance) {}
 
-  // Returns what keeps the cluster from being whole.
-  std::optional<Trouble> find_trouble() const;
   // Tells the node at this position to save its state and cut its log, and does not wait.
   void compact(std::size_t node);
   // Lets readers pass the losses that the nodes know of, and does not wait.
@@ -35,7 +39,6 @@ class RepairOperator {
   bool has_warned_of_old_values() const;
 
  private:
-  std::optional<Trouble> find_trouble(GroupId group, NodeId id, const raft::Member& member) const;
   void recover_at(Node& node, Deadline deadline);
 
   Storm& storm_;

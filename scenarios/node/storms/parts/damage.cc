@@ -252,7 +252,7 @@ class Damage : public DrawnEpisode {
     const sim::TrueTime limit = now() + seconds(20);
     for (int calm = 0; calm < 4;) {
       sleep(milliseconds(300));
-      const auto trouble = operator_.find_trouble();
+      const auto trouble = find_trouble(cluster_, storm_.group_count());
       calm = trouble ? 0 : calm + 1;
       if (!trouble) continue;
       if (now() > limit) fail("damage", trouble->kind, trouble->message);

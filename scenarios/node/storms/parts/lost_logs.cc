@@ -71,7 +71,7 @@ class LostLogs : public DrawnEpisode {
   bool follow_runbook() {
     for (int round = 0; round < 8; ++round) {
       sleep(milliseconds(500));
-      if (!operator_.find_trouble()) return true;
+      if (!find_trouble(cluster_, storm_.group_count())) return true;
       operator_.follow_advice();
     }
     return false;

@@ -1,6 +1,5 @@
 // An outage outlasts one of the node's fixed timeouts, which no setting can shorten. Mostly it
 // begins in the middle of work that two groups share, and takes away the one that has yet to hear.
-#include <algorithm>
 #include <map>
 
 #include "core/kv/command.h"

@@ -34,7 +34,7 @@ class Ruin : public DrawnEpisode {
     for (const auto& start : starts) start();
     for (int round = 0; round < 6; ++round) {
       sleep(std::chrono::milliseconds(500));
-      if (!operator_.find_trouble()) break;
+      if (!find_trouble(cluster_, storm_.group_count())) break;
       operator_.follow_advice();
     }
     as_client(kUnfinished, kBound, [this](ClusterClient& client) { read(client); });
@@ -59,18 +59,9 @@ class Ruin : public DrawnEpisode {
 
   // Returns a function that starts the machine again.
   std::function<void()> crash_in_checkpoint(std::size_t node) {
-    sim::SimDisk& disk = cluster_.machine(node + 1).disk();
-    disk.set_conditions({.at_power_loss = {.lose_write_per_million = 500'000}});
-    bool has_begun = false;
-    disk.lose_writes([&has_begun](const std::string& path, std::uint64_t) {
-      has_begun = has_begun || path == "state/state.db";
-      return false;  // It only watches.
-    });
-    operator_.compact(node);
-    if (holds_by(now() + std::chrono::milliseconds(100), [&] { return has_begun; })) {
+    if (begin_checkpoint(context_, cluster_, node + 1))
       reached("ruin: power was lost in a checkpoint");
-    }
-    disk.lose_writes({});
+    unwind_if_failed();
     return strike_until(FaultKind::crash, {node + 1}, "while its disk is damaged");
   }
 

@@ -1,0 +1,381 @@
+// Tested by the planted bugs R08 and following.
+#include "scenarios/node/storms/repairs/repair_walk.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+
+#include "core/recovery/advice.h"
+#include "core/recovery/recovery.h"
+#include "core/state/state_damage.h"
+#include "scenarios/node/routines/vault.h"
+#include "scenarios/node/storms/harm/repair_operator.h"
+#include "scenarios/node/storms/repairs/walked_rows.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+// Damage spares the entries that the outline of the log does not have yet.
+constexpr Duration kOutlineDelay = 120ms;
+
+NodeConfig draw_small_cluster(sim::ChoiceStream& draws) {
+  const auto nodes = sim::pick<std::size_t>(draws, {3, 3, 3, 3, 3, 3, 1, 1, 2, 2, 4, 5});
+  NodeConfig config = scenario_config(nodes, draws.chance(200'000) ? 2 : 1);
+  config.heartbeat_interval = 100ms;
+  config.body_bytes_least = Vault::kLargeBytes;
+  config.scrub_interval = {};
+  if (draws.chance(300'000)) config.snapshot_chunk_bytes = 2000;
+  config.bootstrap_wait = 100ms;  // A wiped node first hears of the running cluster.
+  return config;
+}
+
+// Nodes are named by their numbers, from 1.
+class RepairWalk {
+ public:
+  explicit RepairWalk(RunContext& context) : context_(context) {
+    for (std::size_t node = 1; node <= size_; ++node) {
+      cluster_.machine(node).set_on_ended([this, node](sim::EndReason, const std::string&) {
+        context_.world.at(context_.world.now() + 20ms, [this, node] { start_unless_held(node); });
+      });
+    }
+  }
+  ~RepairWalk() { stop_machines(context_.world); }
+  RepairWalk(const RepairWalk&) = delete;
+  RepairWalk& operator=(const RepairWalk&) = delete;
+
+  void run() {
+    cluster_.start();
+    if (!context_.demand("start", "the cluster did not start", 20s, [&] { return !trouble(); }))
+      return;
+    on(leader(), 1s, [this](Node& node, Deadline deadline) { rows_.fill(node, deadline); });
+    for (auto rounds = 1 + draws_.choose(2); rounds > 0 && goes_on(); --rounds) {
+      write_history();
+      checks_.set_consent(false);
+      damage_disks();
+      repair_without_some();
+      if (draws_.chance(150'000)) strike_amid_repair();
+      repair_with_all();
+      accept_losses();
+    }
+  }
+
+ private:
+  // --- the machines ---
+
+  bool goes_on() const {
+    return !context_.report.failed() && !checks_.has_lost_track() && !is_over_;
+  }
+  std::optional<ClusterTrouble> trouble() { return find_trouble(cluster_, groups_); }
+  std::size_t leader() const { return cluster_.leader_of(group_).value_or(1); }
+  std::size_t draw_node() { return 1 + draws_.choose(size_); }
+  sim::SimDisk& disk_of(std::size_t node) { return cluster_.machine(node).disk(); }
+
+  // Runs the world until the work or its node has ended.
+  void on(std::size_t node, Duration patience, const std::function<void(Node&, Deadline)>& work) {
+    bool is_done = false;
+    const auto run = [&](Env& env, Node& its) {
+      work(its, Deadline::in(env.clock, patience));
+      is_done = true;
+    };
+    if (!goes_on() || !cluster_.spawn_client(node, run)) return;
+    if (!context_.demand("repair", "a call did not return", patience + 30s,
+                         [&] { return is_done || cluster_.node(node) == nullptr; })) {
+      stop_machines(context_.world);  // The fiber refers to this function's variables.
+    }
+  }
+
+  void start_unless_held(std::size_t node) {
+    if (!held_.contains(node) && !cluster_.machine(node).is_running())
+      cluster_.machine(node).restart();
+  }
+
+  void release(std::size_t node) {
+    held_.erase(node);
+    start_unless_held(node);
+  }
+
+  void hold_down(std::size_t node) {
+    checks_.learn_logs();
+    if (Node* const running = cluster_.node(node)) {
+      const raft::Log& log = running->raft().core(group_).log();
+      const raft::LogIndex last = std::max(log.stable_index(), log.start().index);
+      checks_.holder(node).stored = {last, log.term_at(last)};
+    }
+    held_.insert(node);
+    cluster_.machine(node).crash();
+  }
+
+  // --- before the damage ---
+
+  // The -wal file has a second copy of each saved page, until the next save begins it anew.
+  void save(const std::vector<std::size_t>& nodes, std::uint32_t cuts_per_million) {
+    for (const std::size_t node : nodes)
+      on(node, 1s, [](Node& its, Deadline) { (void)its.state().make_durable(); });
+    if (draws_.chance(100'000)) return;
+    write_nothing();
+    for (const std::size_t node : nodes) {
+      on(node, 1s, [cuts_log = draws_.chance(cuts_per_million)](Node& its, Deadline) {
+        cuts_log ? (void)its.raft().compact_now() : (void)its.state().make_durable();
+      });
+    }
+  }
+
+  // The followers hear of the last commit with it.
+  void write_nothing() {
+    on(leader(), 3ms, [this](Node& node, Deadline deadline) {
+      (void)node.coordinator().client().command(group_, kv::CollectGarbage(), {}, deadline);
+    });
+  }
+
+  void write_history() {
+    std::vector<std::size_t> all(size_);
+    std::iota(all.begin(), all.end(), 1);
+    on(leader(), 1s, [this](Node& node, Deadline deadline) {
+      is_over_ = !node.coordinator().execute({.mutations = {{checks_.mark(), Bytes()}}}, deadline);
+    });
+    save(all, 950'000);
+    for (auto left = 4 + draws_.choose(20); left > 0 && goes_on(); --left) {
+      on(leader(), 3ms, [this](Node& node, Deadline deadline) { rows_.write(node, deadline); });
+      const std::size_t node = draw_node();
+      if (draws_.chance(150'000)) save({node}, 300'000);
+      if (draws_.chance(20'000) && node != leader()) change_role(node);
+      if (!draws_.chance(left < 5 ? 250'000 : 50'000)) continue;
+      if (node != leader()) {
+        (void)context_.run_for(kOutlineDelay);
+        hold_down(node);
+      } else if (size_ > 2 && !held_.empty()) {
+        replace_leader(node);
+      }
+    }
+    (void)context_.run_for(kOutlineDelay);
+  }
+
+  void change_role(std::size_t member) {
+    on(leader(), 3ms, [this, id = NodeId(member)](Node& node, Deadline deadline) {
+      const raft::Configuration present = node.raft().core(group_).configuration();
+      const MemberRole role = present.is_voter(id) ? MemberRole::learner : MemberRole::voter;
+      if (const auto step = step_to_role(present, id, role, config_.peers.at(id)))
+        (void)node.raft().change_configuration(group_, *step, present.index, deadline);
+    });
+  }
+
+  // The old leader may keep entries that the new one replaces.
+  void replace_leader(std::size_t old) {
+    const std::set<std::size_t> others = held_;
+    hold_down(old);
+    for (const std::size_t node : others) release(node);
+    (void)context_.run_until([this] { return cluster_.leader_of(group_).has_value(); },
+                             context_.world.now() + 2s);
+    (void)context_.run_for(10ms);
+  }
+
+  // --- the damage ---
+
+  void damage_disks() {
+    const bool spares_pages = draws_.chance(250'000);
+    const bool damages_logs = spares_pages || draws_.chance(400'000);
+    victims_ = {};
+    std::set<std::size_t> torn;
+    for (std::size_t node = 1; node <= size_; ++node) {
+      if (damages_files_ && draws_.chance(500'000) && begin_checkpoint(context_, cluster_, node))
+        torn.insert(node);
+      hold_down(node);
+      disk_of(node).set_conditions({});
+    }
+    for (std::size_t node = 1; node <= size_ && goes_on(); ++node) {
+      if (draws_.chance(50'000)) continue;
+      if (torn.contains(node)) damage(node, Structure::other, "state/state.db-wal");
+      if (damages_files_ && draws_.chance(400'000)) damage(node, Structure::other);
+      if (!spares_pages && !torn.contains(node)) damage(node, Structure::page);
+      if (damages_logs) damage(node, Structure::log);
+      if (!rows_.large_values().empty()) damage(node, Structure::value);
+    }
+  }
+
+  // Half of the injuries strike what another has struck, in whichever structure.
+  void damage(std::size_t node, Structure structure, std::string_view file = {}) {
+    const std::vector<Spot> spots = find_spots(disk_of(node), structure, rows_.large_values());
+    DamageCost& own = checks_.holder(node).damage;
+    for (auto left = 1 + draws_.rarely(400'000, 3); left > 0; --left) {
+      const bool meets = draws_.chance(500'000);
+      std::vector<std::uint32_t> weights;
+      for (const Spot& spot : spots)
+        weights.push_back(spot.path.starts_with(file) ? weight_of(spot.cost, meets) : 0);
+      if (std::ranges::count(weights, 0U) == std::ssize(weights)) return;
+      const Injury injury = draw_injury(draws_, spots, spots[draws_.choose_weighted(weights)]);
+      // Damage to both a log and its outline counts as a lost disk.
+      if (DamageCost{own.parts | injury.cost.parts}.has(DamageCost::kPromises)) continue;
+      if (!injury.inflict(disk_of(node))) continue;
+      own.add(injury.cost);
+      victims_.add(injury.cost);
+    }
+  }
+
+  std::uint32_t weight_of(const DamageCost& cost, bool meets) const {
+    const auto shares = [](const auto& some, const auto& others) {
+      return std::ranges::any_of(some, [&](const auto& one) { return others.contains(one); });
+    };
+    if (meets && shares(cost.entries, victims_.entries)) return 1000;
+    if (meets && (shares(cost.rows, victims_.rows) || shares(cost.rows, victims_.logged_rows)))
+      return 100;
+    return cost.rows.empty() && cost.entries.empty() ? 1 : 4;
+  }
+
+  // --- the repair ---
+
+  // The node reads all of its state, as the scrub would. Returns false if it meets damage.
+  bool scrub(std::size_t node) {
+    bool is_whole = false;
+    on(node, 1s, [&](Node& its, Deadline) {
+      for (const GroupId group : its.raft().groups()) {
+        if (its.state().applied_index(group) == raft::LogIndex()) continue;
+        const auto rows = its.state().scan_sizes(group, {}, {}, SIZE_MAX);
+        if (!rows) return its.state().damage().note(group, rows.error());
+      }
+      is_whole = true;
+    });
+    return is_whole;
+  }
+
+  // Returns false if a node has met damage.
+  bool pass_time() {
+    (void)context_.run_for(50ms);
+    bool are_whole = true;
+    for (std::size_t node = 1; node <= size_; ++node) are_whole = scrub(node) && are_whole;
+    (void)context_.run_for(200ms);
+    return are_whole;
+  }
+
+  bool read_rows() {
+    bool are_answered = false;
+    const std::size_t reader = draw_node();
+    on(cluster_.node(reader) != nullptr ? reader : leader(), 500ms,
+       [&](Node& node, Deadline deadline) { are_answered = rows_.read(node, deadline); });
+    return are_answered;
+  }
+
+  // Some machines are still down, or cannot read their values. The operator may give the former up.
+  void repair_without_some() {
+    const bool are_some_absent = draws_.chance(350'000);
+    const std::size_t survivor = draw_node();
+    for (std::size_t node = 1; node <= size_; ++node) {
+      if (!are_some_absent || node == survivor || draws_.chance(400'000)) release(node);
+      checks_.holder(node).is_absent = held_.contains(node);
+    }
+    const bool fails_reads = !rows_.large_values().empty() && draws_.chance(250'000);
+    if (fails_reads) disk_of(survivor).fail_next(sim::DiskOperation::read, 1000, "wal/kept-");
+    if (held_.empty() && !fails_reads) return;
+    const bool gives_up = draws_.chance(600'000);
+    for (auto turns = 3 + draws_.choose(4); turns > 0 && goes_on(); --turns) {
+      (void)pass_time();
+      if (turns <= 3) follow_advice(survivor, gives_up);
+    }
+    if (cluster_.leader_of(group_)) (void)read_rows();
+    disk_of(survivor).heal();
+    if (held_.size() == 1 && size_ > 2 && draws_.chance(400'000)) {
+      checks_.holder(*held_.begin()).is_given_up = true;
+      disk_of(*held_.begin()).wipe();
+    }
+    for (const std::size_t node : std::set(held_)) release(node);
+  }
+
+  // The nodes may have half of a snapshot, or states that are set aside.
+  void strike_amid_repair() {
+    (void)context_.run_for(3ms * draws_.choose(200));
+    damage_disks();
+    for (const std::size_t node : std::set(held_)) release(node);
+  }
+
+  // The nodes get some time for themselves first.
+  void repair_with_all() {
+    const auto unattended = sim::pick<int>(draws_, {0, 0, 8});
+    for (int turn = 0; goes_on(); ++turn) {
+      const bool are_whole = pass_time();
+      if (are_whole && !trouble() && read_rows() && !trouble()) break;
+      if (turn >= unattended) follow_advice(draw_node(), /*gives_up=*/false);
+      if (turn < 120) continue;
+      const auto left = trouble().value_or(ClusterTrouble{"no answer", "a read fails"});
+      context_.fail("repair", left.kind, left.message);
+    }
+    for (std::size_t node = 1; node <= size_; ++node) {
+      if (!trouble()) on(node, 1s, [&](Node&, Deadline) { checks_.check_replica(node); });
+    }
+    if (goes_on()) context_.report.count("repairs checked");
+  }
+
+  void follow_advice(std::size_t asked, bool gives_up) {
+    on(asked, 5s, [&](Node& node, Deadline deadline) {
+      const recovery::Advice advice = recovery::advise(node.recovery().survey(deadline));
+      if (advice.groups.empty()) return;
+      std::set<NodeId> lost;
+      for (const std::size_t absent : gives_up ? held_ : std::set<std::size_t>()) {
+        lost.emplace(absent);
+        checks_.holder(absent).is_given_up = true;
+      }
+      if (advice.loss != recovery::Loss::nothing) checks_.set_consent(true);
+      if (draws_.chance(150'000)) crash_soon();
+      const auto recovered = node.recovery().recover(advice.groups, lost, deadline);
+      // A group that begins empty has one member, and leaves nothing to check.
+      if (recovered && advice.loss == recovery::Loss::whole_group) is_over_ = true;
+    });
+  }
+
+  void crash_soon() {
+    const std::size_t node = draw_node();
+    context_.world.at(context_.world.now() + 100us * draws_.choose(200), [this, node] {
+      checks_.learn_logs();
+      cluster_.machine(node).crash();
+    });
+  }
+
+  void accept_losses() {
+    on(leader(), 2s, [this](Node& node, Deadline deadline) {
+      rows_.check_acceptance(node, /*was_just_given=*/false, deadline);
+      if (!rows_.has_met_loss() || draws_.chance(400'000)) return;
+      is_over_ = true;  // The run ends unless the outcome is known.
+      if (!node.recovery().accept_losses(deadline)) return;
+      is_over_ = false;
+      context_.report.reached("repair walk: a loss was accepted");
+      if (!checks_.committed().gaps().ranges.empty())
+        context_.fail("repair", "a wrong acceptance", "a gap has outlasted its acceptance");
+      rows_.check_acceptance(node, /*was_just_given=*/true, deadline);
+      (void)rows_.read(node, deadline);
+    });
+  }
+
+  RunContext& context_;
+  sim::ChoiceStream& draws_ = context_.choices.stream("repairs/walk");
+  const NodeConfig config_ = draw_small_cluster(draws_);
+  const std::size_t size_ = config_.peers.size();
+  const std::size_t groups_ = config_.group_count;
+  const GroupId group_{draws_.choose(groups_)};
+  // Such damage may cost the tokens, and a repeated batch may then act twice.
+  const bool damages_files_ = draws_.chance(300'000);
+  const std::vector<Bytes> keys_ = WalkedRows::draw_keys(draws_, group_);
+  RepairChecks checks_{context_, config_, group_, keys_};
+  Cluster& cluster_ = checks_.cluster();
+  WalkedRows rows_{context_, checks_, group_, keys_, !damages_files_};
+  std::set<std::size_t> held_;  // The service manager restarts all other nodes.
+  DamageCost victims_;
+  bool is_over_ = false;
+};
+
+}  // namespace
+
+Scenario repair_walk() {
+  return {
+      .name = "repair_walk",
+      .promise =
+          "Each row that a repair calls good is right, and a row is given up only if it has no "
+          "current copy and an operator agrees.",
+      .must_reach = {"recovery: rows were salvaged", "recovery: ran by itself",
+                     "repair walk: a recovery gave up a row", "repair walk: a loss was accepted",
+                     "kv: a value was repaired from a peer"},
+      .run = [](RunContext& context) { RepairWalk(context).run(); }};
+}
+
+}  // namespace keelson::scenarios
