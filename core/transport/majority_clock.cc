@@ -68,10 +68,14 @@ void MajorityClock::settle() const {
     return;
   }
   // There is no date to go on from. The earliest deletes nothing too soon, but a peer's slow clock
-  // must not overrule one that the log confirms.
+  // must not overrule one that the log confirms. That may be a third machine's, if this one is
+  // fast.
   const std::int64_t stored = offset_at(at, cluster.stored_ms);
-  const bool is_own_nearer = std::abs(own - stored) < std::abs(earliest - stored);
-  offset_ = is_own_nearer ? std::clamp(own, earliest, latest) : earliest;
+  offset_ = earliest;
+  for (const std::int64_t offset : offsets) {
+    if (offset <= own && std::abs(offset - stored) < std::abs(offset_ - stored)) offset_ = offset;
+  }
+  offset_ = std::clamp(offset_, earliest, latest);
   has_majority_agreed_ = hears_majority && latest - earliest <= kToleranceMs;
 }
 

@@ -65,6 +65,17 @@ TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
   }
 }
 
+TEST(WrongClockTest, AStartBetweenAFastAndASlowClockGoesByTheLog) {
+  const ManualClock fast{};
+  const std::int64_t right = -kWrongByMs;
+  raft::MajorityClock clock(fast, NodeId(1), 4s, [&] {
+    return raft::MajorityClock::Cluster{5, right};
+  });
+  clock.note_reading(NodeId(2), right);
+  clock.note_reading(NodeId(3), right - 2 * kWrongByMs);
+  EXPECT_EQ(clock.wall_ms(), right);
+}
+
 TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
   const NodeId n2(2), n3(3), n4(4);
   const struct {
