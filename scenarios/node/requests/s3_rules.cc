@@ -191,7 +191,7 @@ void receive_events(Client& client) {
   const std::string queue = client.name(kEventQueue);
   if (!client.account().queues.contains(queue)) return;
   client.act_as_root();
-  client.wait_for_jobs(0);
+  client.wait_for_jobs(4);  // A busy node leaves the end of a transaction to a later round.
   consume(client, queue);
 }
 
