@@ -99,6 +99,8 @@ void Client::step() {
   const std::int64_t operation = run_operation(seed);
   account_.questions = nullptr;
   if (if_written_) if_written_->questions = nullptr;
+  // No policy can name the dead-letter queue of a subscription that has none.
+  std::erase_if(questions, [](const Question& each) { return each.resource.ends_with(':'); });
   // An operation's rare permissions get as many policies as its usual ones.
   for (Question& each : questions) {
     if (!aimed_.insert(decimal(operation) + each.action).second && !aiming_.chance(20'000))
