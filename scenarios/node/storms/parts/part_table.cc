@@ -507,7 +507,7 @@ std::vector<StormPart> shape_rows() {
     {"failed_batches", add_failed_batches, 100},
     {"changing_settings", add_changing_settings, 300},
     {"small_knobs", add_small_knobs, 500},
-      {"shared_victims", add_shared_victims, 400},
+    {"shared_victims", add_shared_victims, 400},
   };
 }
 
