@@ -127,8 +127,9 @@ bool visit_as_peer(Env& env, std::size_t node, const std::vector<Bytes>& secrets
   auto connection = env.network.connect(Cluster::address(node, kRaftPort), soon);
   if (!connection) return false;
   env.scheduler.sleep_for(pause);
-  const raft::Hello hello{raft::kProtocolVersionMin, raft::kProtocolVersionMax, NodeId(99),
-                          Incarnation(1), /*has_secret=*/true, env.random.identifier(), "scenario"};
+  const raft::Hello hello{
+      raft::kProtocolVersionMin, raft::kProtocolVersionMax, NodeId(99), Incarnation(1),
+      /*has_secret=*/true,       env.random.identifier(),   "scenario"};
   const auto anyone = [](NodeId) { return Result<void>(); };
   auto session = raft::dial_with_secrets(*std::move(connection), hello, secrets, anyone, soon);
   if (!session) return false;
