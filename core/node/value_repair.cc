@@ -41,8 +41,9 @@ std::optional<Bytes> find_in_log(const raft::Raft& core, const kv::DamagedValue&
     if (entry.kind != raft::EntryKind::command || entry.data.size() < value.body.size) continue;
     const auto stamped = kv::decode_command(entry.data);
     const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
-    if (batch == nullptr || stamped->stamp.at.value != value.version) continue;
-    for (const kv::Mutation& mutation : batch->mutations) {
+    const auto* const part = stamped ? std::get_if<kv::Prepare>(&stamped->command) : nullptr;
+    if (part == nullptr && (batch == nullptr || stamped->stamp.at.value != value.version)) continue;
+    for (const kv::Mutation& mutation : part != nullptr ? part->mutations : batch->mutations) {
       if (mutation.value && hash64(*mutation.value) == value.body.checksum) return mutation.value;
     }
   }
@@ -103,7 +104,9 @@ Bytes ValueRepair::serve(BytesView request) {
   if (!unpack(request, group, wanted.version, wanted.body.checksum, sized(wanted.key))) return {};
   if (!raft_.has_group(group)) return Bytes(kHasNoCopy);
   const raft::Raft& core = raft_.core(group);
-  const bool may_be_in_log = !core.needs_snapshot() &&
+  // Only the recovery gets a sealed replica past a damaged entry, and it waits for this answer.
+  const bool is_stuck = core.is_replaced() && core.last_applicable() < core.last_log_index();
+  const bool may_be_in_log = !core.needs_snapshot() && !is_stuck &&
                              state_.applied_index(group) < core.last_log_index() &&
                              state_.memory(group).clock.last.value < wanted.version;
   using State = kv::ValueCopy::State;

@@ -151,7 +151,8 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
       packed(kv::LostValue{1, kv::kChecksumOfUndecided}),
       std::max<std::uint64_t>(1, state_.memory(group_).clock.last.value)};
   Doubts gaps(lost());
-  for (const Bytes& key : doubts_.keys()) {
+  const Doubts left(doubts_.ranges());  // Donors may have narrowed a range to one key.
+  for (const Bytes& key : left.keys()) {
     if (!kv::is_user_key(key)) continue;
     std::vector<kv::Row> rows{{key, undecided, /*is_lost=*/true}};
     if (holds_data && holds_data(key)) {

@@ -319,6 +319,7 @@ class RepairWalk {
       if (advice.loss != recovery::Loss::nothing) checks_.set_consent(true);
       if (draws_.chance(150'000)) crash_soon();
       const auto recovered = node.recovery().recover(advice.groups, lost, deadline);
+      if (!recovered) context_.world.trace().remark("recover: " + recovered.error().message);
       // A group that begins empty has one member, and leaves nothing to check.
       if (recovered && advice.loss == recovery::Loss::whole_group) is_over_ = true;
     });
