@@ -24,17 +24,17 @@ std::vector<TimeShare> shares_of_gate() {
       {5, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
       {6, early, {"calm_requests"}},
-      // It checks each decision of a repair, and costs a tenth of a storm.
-      {7, early, {"repair_walk"}},
       // They bring damage to the services' rows, amid other faults.
       {2, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
-      // Only these runs demand every answer during an operation, and try all that it has revoked.
-      {4, early, {"planned_operations"}},
       // Each has a promise about the leader probe, so no gate should end without it.
       {2,
        early,
        {"stale_leader", "leader_probe", "probe_bounds", "default_group", "broken_clocks",
         "clock_drift", "transfer", "rolling_restart", "shared_port"}},
+      // It checks each decision of a repair, and costs a tenth of a storm.
+      {7, early, {"repair_walk"}},
+      // Only these runs demand every answer during an operation, and try all that it has revoked.
+      {4, early, {"planned_operations"}},
       // Its first seed checks every documented answer, and further ones add little.
       {1, early, {"calm_tours"}},
       // The others seldom find a bug that `storm` misses, so one turn each is nearly all they get.
