@@ -88,6 +88,8 @@ void RepairChecks::check_history(std::size_t founder) {
     if (holder.is_absent && !holder.is_given_up)
       refuse("a member was left out", fmt::format("but n{} is only down", node));
     if (dropped == committed_.end() || holder.may_lack_any_row()) continue;
+    // A damaged entry is no copy. The node drops it if no quorum that it knows can have stored it.
+    if (holder.damage.entries.contains({group_, dropped->index, dropped->term})) continue;
     if (states_.leads_to(*dropped, holder.stored)) {
       refuse("a good copy was not used",
              fmt::format("but n{} also has entry {}", node, dropped->index.value));
