@@ -111,7 +111,7 @@ bool LoggedRows::is_on_a_page(const std::vector<kv::Mutation>& mutations,
                               kv::Timestamp version) const {
   return std::ranges::any_of(mutations, [&](const kv::Mutation& one) {
     const auto row = found_.versions.find(one.key);
-    return row != found_.versions.end() && row->second == version.value;
+    return one.value && row != found_.versions.end() && row->second == version.value;
   });
 }
 
@@ -119,6 +119,19 @@ bool LoggedRows::is_on_a_page(const std::vector<kv::Mutation>& mutations,
 bool LoggedRows::end_transaction(const Bytes& id, kv::Timestamp version) {
   const auto known = prepared_.find(id);
   if (known == prepared_.end()) return false;
+  // The version is from another group's clock, so a batch that met the lock may have the same one.
+  // That batch then only seems to be on a page.
+  const auto has_version = [&](const std::vector<kv::Row>& row) {
+    return !row.empty() && row.front().value.version == version.value;
+  };
+  const auto is_claimed = [&](const kv::Mutation& one) {
+    return newest_.contains(one.key) && has_version(newest_.at(one.key));
+  };
+  if (std::ranges::any_of(known->second, is_claimed)) {
+    for (const auto& [key, row] : newest_) {
+      if (row.empty() || has_version(row)) unsure_.add(range_of_key(key));
+    }
+  }
   if (is_on_a_page(known->second, version)) write(std::exchange(known->second, {}), version);
   return known->second.empty();
 }
