@@ -133,7 +133,16 @@ Result<std::vector<Bytes>> StateStore::apply(const std::vector<raft::Committed>&
   for (const raft::Committed& committed : entries) {
     parts_->pacer.yield_if_due();
     parts_->pacer.add_bytes(committed.entry.data.size());
-    TRY(Bytes result, application.apply(committed.group, committed.entry));
+    // A stop may kill this fiber inside an entry, and must not save half of it.
+    struct Unfinished {
+      ~Unfinished() {
+        if (files != nullptr) files->abandon();
+      }
+      SqliteFiles* files;
+    } unfinished{&*parts_->files};
+    Result<Bytes> applied = application.apply(committed.group, committed.entry);
+    unfinished.files = nullptr;
+    TRY(Bytes result, std::move(applied));
     results.push_back(std::move(result));
     if (parts_->slices.is_awaited()) parts_->slices.read_awaited(committed.group);
   }
