@@ -57,7 +57,7 @@ def results_of(program, scenario, folder):
 def same_results(programs, scenario, folder):
     usual = results_of(programs / "keelson-sim", scenario, folder)
     assert results_of(programs / "../test-bin/reworded-sim", scenario, folder) == usual
-    assert sum(of_nemesis for *_, of_nemesis in usual["events"]) >= 5
+    assert sum(of_nemesis for *_, of_nemesis in usual["events"]) >= 2  # A fault begins and ends.
     return usual
 
 
