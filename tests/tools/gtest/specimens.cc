@@ -264,6 +264,14 @@ KEELSON_PROPERTY(Gated, UntilFixed, (unsigned number)) {
   EXPECT_TRUE(number < 10 || std::getenv("IS_FIXED") != nullptr);
 }
 
+// Each copy of this program stands for another version of the test.
+KEELSON_TEST(Edited, Assertion) {
+  const std::string version = std::filesystem::read_symlink("/proc/self/exe").filename();
+  if (context.choices.stream("test").choose(2) == 0) return;
+  ADD_FAILURE_AT("shop_test.cc", version == "app" ? 12 : 10)
+      << (version == "other" ? "no stock" : "no mail");
+}
+
 KEELSON_TEST(Passes, Prints) {
   std::printf("drew %lu\n", context.choices.stream("test").choose(UINT64_MAX));
 }

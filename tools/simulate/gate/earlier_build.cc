@@ -35,6 +35,16 @@ bool is_same_kind(const scenarios::Failure& earlier, const scenarios::Failure& n
   return scenarios::is_listed_as(earlier.fingerprint, now.fingerprint);
 }
 
+// An edit above an assertion changes its line. The same seed then fails at the same moment, and the
+// test's own words, which follow the place, are the same.
+bool is_moved_assertion(const scenarios::Failure& earlier, const scenarios::Failure& now) {
+  const auto facts_of = [](const scenarios::Failure& failure) {
+    return std::tuple(failure.oracle, failure.at,
+                      failure.message.substr(failure.message.find('\n') + 1));
+  };
+  return now.oracle == scenarios::promise::kAssertion && facts_of(earlier) == facts_of(now);
+}
+
 // A fault without a family only shapes the others, or needs no storm.
 std::set<const scenarios::FaultFamily*> families_among(const scenarios::NeededFaults& needs) {
   std::set<const scenarios::FaultFamily*> families;
@@ -96,9 +106,17 @@ bool EarlierBuild::is_old(const Finding& finding) const {
   return is_among(found_, finding, options_.policy);
 }
 
+std::vector<scenarios::Finding> EarlierBuild::findings_in(const Outcome& outcome) const {
+  std::vector<Finding> findings = findings_of(outcome);
+  for (Finding& each : findings) {
+    if (moved_.contains(each.fingerprint)) each.fingerprint = moved_.at(each.fingerprint);
+  }
+  return findings;
+}
+
 // An exit that a fault explains there must not excuse one that nothing explains here.
 void EarlierBuild::note_failures(const Outcome& outcome) {
-  for (Finding& each : findings_of(outcome)) {
+  for (Finding& each : findings_in(outcome)) {
     each.key = each.identity();
     const bool is_bug = !each.is_excused() || accepts_bug(each.decision.rule);
     if (is_bug && std::ranges::count(found_, each.key, &Finding::key) == 0)
@@ -116,11 +134,15 @@ void EarlierBuild::repeat_seeds(const std::vector<Finding>& findings) {
     if (std::ranges::count(jobs, each.seed, &Job::seed) == 0) jobs.push_back(job_of(each.seed));
   }
   for (const Outcome& each : run_all(pool_, jobs, "")) {
-    note_failures(each);
     for (const Finding& present : findings) {
-      if (each.failure && is_same_kind(*each.failure, present))
+      if (!each.failure) break;
+      const bool has_moved = present_.is_test() && each.seed == present.seed &&
+                             is_moved_assertion(*each.failure, present);
+      if (has_moved) moved_.try_emplace(each.failure->fingerprint, present.fingerprint);
+      if (has_moved || is_same_kind(*each.failure, present))
         failing_jobs_.try_emplace(present.fingerprint, job_of(each.seed));
     }
+    note_failures(each);
   }
 }
 
@@ -146,7 +168,7 @@ bool EarlierBuild::can_pass(const Finding& finding) {
         return job_of(scenarios::seed_in_part_of(finding.seed, finding.seed + 1 + nth));
       },
       [&](std::size_t nth, const Outcome& outcome) {
-        has_passed = std::ranges::none_of(findings_of(outcome), stops_it);
+        has_passed = std::ranges::none_of(findings_in(outcome), stops_it);
         return !has_passed && nth + 1 < kMostRunsToPass;
       });
   return has_passed;
@@ -224,7 +246,7 @@ sim::Rate EarlierBuild::measure(const std::string& what, std::uint64_t like, sim
   };
   if (!goes_on()) return then;
   runs.run(job, [&](std::size_t, const Outcome& outcome) {
-    std::vector<Finding> found = findings_of(outcome);
+    std::vector<Finding> found = findings_in(outcome);
     (void)review_run(found, options_.policy);  // An earlier release ignores the job's policy.
     const bool has_it = std::ranges::any_of(found, [&](const Finding& each) {
       return each.origin == scenarios::Origin::seed && is_it(each);

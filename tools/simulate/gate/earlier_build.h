@@ -27,6 +27,7 @@ class EarlierBuild {
 
   void start();
   bool is_old(const Finding& finding) const;
+  std::vector<Finding> findings_in(const Outcome& outcome) const;
   void note_failures(const Outcome& outcome);
   void repeat_seeds(const std::vector<Finding>& findings);
   bool can_pass(const Finding& finding);
@@ -47,7 +48,8 @@ class EarlierBuild {
   WorkerPool& pool_;
   bool has_started_ = false;
   std::vector<Finding> found_;
-  // These three are by fingerprint.
+  // These four are by fingerprint.
+  std::map<std::string, std::string> moved_;  // It gives an assertion's present one.
   std::map<std::string, Job> failing_jobs_;
   std::map<std::string, bool> can_pass_;
   std::map<std::string, std::uint64_t> searched_runs_;
