@@ -43,6 +43,9 @@ class Doubts {
   const std::set<Bytes>& keys() const { return keys_; }
   // True once a transaction has ended whose writes are not known.
   bool has_unknown_writes() const { return has_unknown_writes_; }
+  // True if a command with these may read a doubtful row, or meet a doubtful lock.
+  bool depends_on_doubt(const std::vector<kv::Condition>& conditions,
+                        const std::vector<kv::Mutation>& mutations) const;
 
   void add(const kv::KeyRange& range);
   void remove(const kv::KeyRange& range);
@@ -66,8 +69,6 @@ class Doubts {
     kv::Timestamp prepared_at;  // It is 0 unless the transaction is known to be prepared.
   };
 
-  bool depends_on_doubt(const std::vector<kv::Condition>& conditions,
-                        const std::vector<kv::Mutation>& mutations) const;
   bool is_doubtful(const Bytes& transaction) const;
   void follow_end(const kv::StampedCommand& stamped, const Bytes& id, BytesView result);
 

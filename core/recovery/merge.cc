@@ -54,6 +54,21 @@ Result<bool> is_in_state_of_peer(const CallPeer& call, const std::vector<NodeId>
   return false;
 }
 
+// Adds the keys that the entries after `after` may have written, up to the entry `last`.
+std::vector<kv::KeyRange> with_writes_between(Doubts keys, const raft::Raft& core,
+                                              raft::LogIndex after, raft::LogIndex last) {
+  for (auto index = after.next(); index <= last; index = index.next()) {
+    if (index <= core.log_start().index || index > core.last_log_index())
+      return std::vector<kv::KeyRange>(1);
+    const raft::Entry& entry = core.log_entry(index);
+    if (entry.kind != raft::EntryKind::command) continue;
+    const auto stamped = kv::decode_command(entry.data);
+    if (!stamped) return std::vector<kv::KeyRange>(1);
+    keys.add_writes_of(stamped->command);
+  }
+  return keys.has_unknown_writes() ? std::vector<kv::KeyRange>(1) : keys.ranges();
+}
+
 }  // namespace
 
 Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
@@ -74,11 +89,15 @@ Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft&
   if (!core.is_replaced() || applied == raft::LogIndex()) return std::vector<kv::KeyRange>();
   TRY(const std::vector<kv::Row> rows, state.scan(group, kDoubtsRow, kv::end_of(kDoubtsRow), 1));
   if (rows.empty()) return std::vector<kv::KeyRange>();
-  // They say nothing about the entries that were applied later.
-  const Bytes& row = rows.front().value.value;
-  const Bytes index = packed(applied);
-  if (!row.starts_with(index)) return std::vector<kv::KeyRange>(1);
-  return Gaps::of({row.substr(index.size())}).ranges;
+  BytesView row = rows.front().value.value;
+  raft::LogIndex index;
+  if (!take_packed(row, index)) return std::vector<kv::KeyRange>(1);
+  // A founder of an earlier release may have copied the row from a donor.
+  if (index < raft::first_index_of(raft::epoch_of(state.label(group).term)))
+    return std::vector<kv::KeyRange>();
+  const std::vector<kv::KeyRange> stored = Gaps::of({Bytes(row)}).ranges;
+  if (stored == std::vector<kv::KeyRange>(1)) return stored;
+  return with_writes_between(Doubts(stored), core, index, applied);
 }
 
 Merge::Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
@@ -233,7 +252,9 @@ Result<void> Merge::pass_over_damaged_entry() {
   CHECK(!core_.log().has_intact(entry.index));
   const auto stamped = kv::decode_command(std::exchange(entry.data, {}));
   entry.kind = raft::EntryKind::no_op;
-  TRY(store_doubts(std::vector<kv::KeyRange>(1)));
+  // After a restart, the row tells from which entry on the writes are in doubt. So it must exist.
+  const std::vector<kv::KeyRange> so_far = doubted();
+  TRY(store_doubts(so_far.empty() ? std::vector{range_of_key(Bytes(kDoubtsRow))} : so_far));
   TRY(apply(entry));
   lacks_entry_ = lacks_entry_ || !stamped;
   if (stamped) doubts_.add_writes_of(stamped->command);
@@ -369,23 +390,17 @@ Result<std::vector<kv::KeyRange>> Merge::outdated_at(NodeId donor, const Reply& 
   TRY(read_rows(donor, its_doubts.at, {Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)},
                 keep));
   written.note_all_prepared(prepared);
-  for (auto index = its_doubts.at.index.next(); index <= at_.index; index = index.next()) {
-    if (!follows_log() || index <= core_.log_start().index) return std::vector<kv::KeyRange>(1);
-    const raft::Entry& entry = core_.log_entry(index);
-    if (entry.kind != raft::EntryKind::command) continue;
-    const auto stamped = kv::decode_command(entry.data);
-    if (!stamped) return std::vector<kv::KeyRange>(1);
-    written.add_writes_of(stamped->command);
-  }
-  return written.has_unknown_writes() ? std::vector<kv::KeyRange>(1) : written.ranges();
+  if (!follows_log()) return std::vector<kv::KeyRange>(1);
+  return with_writes_between(std::move(written), core_, its_doubts.at.index, at_.index);
 }
 
 Result<void> Merge::take_range(NodeId donor, const raft::LogStart& its_state,
                                const kv::KeyRange& range) {
   // A donor that is ahead tells only of the rows that have not changed since. A transaction may
-  // write a row later than its version says.
+  // write a row later than its version says, and this replica may have lost its lock.
   const auto is_unchanged = [this](const kv::Row& row) {
     const kv::GroupMemory& memory = state_.memory(group_);
+    if (kv::is_user_key(row.key) && doubts_.depends_on_doubt({}, {{row.key, {}}})) return false;
     return kv::Timestamp(row.value.version) <= memory.clock.last &&
            memory.locks.writer_of(row.key, kv::Timestamp(UINT64_MAX)) == nullptr;
   };
