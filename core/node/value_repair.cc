@@ -33,19 +33,33 @@ std::set<GroupId> groups_in(const std::vector<std::pair<GroupId, kv::DamagedValu
   return groups;
 }
 
+std::optional<Bytes> find_in_command(BytesView data, const kv::DamagedValue& value) {
+  const auto stamped = kv::decode_command(data);
+  if (!stamped) return std::nullopt;
+  const bool is_batch = std::holds_alternative<kv::Batch>(stamped->command);
+  if (is_batch && stamped->stamp.at.value != value.version) return std::nullopt;
+  const auto find = [&](const auto& command) -> std::optional<Bytes> {
+    if constexpr (requires { command.mutations; }) {
+      for (const kv::Mutation& mutation : command.mutations) {
+        if (mutation.value && hash64(*mutation.value) == value.body.checksum) return mutation.value;
+      }
+    } else if constexpr (requires { command.rows; }) {
+      for (const kv::Row& row : command.rows) {
+        if (hash64(row.value.value) == value.body.checksum) return row.value.value;
+      }
+    }
+    return std::nullopt;
+  };
+  return std::visit(find, stamped->command);
+}
+
 // The newest entries are also in memory, so even a single node may have a second copy.
 std::optional<Bytes> find_in_log(const raft::Raft& core, const kv::DamagedValue& value) {
   for (auto index = core.last_log_index(); index > core.log_start().index;
        index = index.previous()) {
     const raft::Entry& entry = core.log_entry(index);
     if (entry.kind != raft::EntryKind::command || entry.data.size() < value.body.size) continue;
-    const auto stamped = kv::decode_command(entry.data);
-    const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
-    const auto* const part = stamped ? std::get_if<kv::Prepare>(&stamped->command) : nullptr;
-    if (part == nullptr && (batch == nullptr || stamped->stamp.at.value != value.version)) continue;
-    for (const kv::Mutation& mutation : part != nullptr ? part->mutations : batch->mutations) {
-      if (mutation.value && hash64(*mutation.value) == value.body.checksum) return mutation.value;
-    }
+    if (auto copy = find_in_command(entry.data, value)) return copy;
   }
   return std::nullopt;
 }
@@ -114,6 +128,15 @@ Bytes ValueRepair::serve(BytesView request) {
   if (copy.state == State::good) return kHasCopy + copy.value;
   wanted.body.size = static_cast<std::uint32_t>(config_.body_bytes_least);
   if (const auto logged = find_in_log(core, wanted)) return kHasCopy + *logged;
+  if (const auto* const lock =
+          state_.memory(group).locks.writer_of(wanted.key, kv::Timestamp(wanted.version))) {
+    const Bytes key = Bytes(kv::kPreparedRows) + lock->transaction;
+    const auto rows = state_.scan(group, key, key + '\0', 1);
+    const bool has_row = rows && !rows->empty();
+    if (const auto held =
+            has_row ? find_in_command(rows->front().value.value, wanted) : std::nullopt)
+      return kHasCopy + *held;
+  }
   return may_be_in_log || copy.state == State::unreadable ? Bytes() : Bytes(kHasNoCopy);
 }
 
