@@ -67,6 +67,7 @@ void change_stored_row(ClusterScript& s, std::size_t victim, const Bytes& key) {
 // One replica has a wrong row under right checksums, as after a bit has flipped in memory. Only the
 // scrub's comparison with the majority can find that. Other faults wait, because a wrong replica
 // that sends a snapshot would win the vote.
+template <bool kLeads>
 void forge_row(ClusterScript& s) {
   constexpr std::size_t kBallastRows = 12;
   constexpr std::size_t kRowBytes = 32 << 10;
@@ -78,9 +79,13 @@ void forge_row(ClusterScript& s) {
   s.write({{key, "right"}});
   await_row(s, key, "right", "a replica did not catch up");
   const std::size_t victim = 1 + s.draw_victim(s.config().peers.size());
+  GroupId group;
+  if (Node* const node = s.cluster().node(victim)) group = node->coordinator().group_of(key);
   s.storm().excuse_ends_of(victim - 1);
   s.storm().keep_all_nodes();
   change_stored_row(s, victim, key);
+  // A leader compares the replicas, and must also accept a vote against itself.
+  if (kLeads) s.hand_over(group, victim);
   if (s.has("tight_disk")) {
     // The new state does not fit beside the wrong one. Workloads may fill even the room that the
     // old state leaves, so an operator adds space later.
@@ -97,6 +102,11 @@ void forge_row(ClusterScript& s) {
   s.storm().rage_on(std::chrono::milliseconds(500));
 }
 
+void keep_whole_logs(NodeConfig& config) {
+  config.log_bytes_max = 16 << 20;
+  config.wal_bytes_max = std::max(config.wal_bytes_max, 4 * config.log_bytes_max);
+}
+
 }  // namespace
 
 void add_fresh_damage(StormDraft& draft) {
@@ -104,8 +114,7 @@ void add_fresh_damage(StormDraft& draft) {
   draft.spare_durable_data();
   draft.configure([](NodeConfig& config) {
     config.body_bytes_least = std::min<std::uint64_t>(config.body_bytes_least, kFreshBytes);
-    config.log_bytes_max = 16 << 20;
-    config.wal_bytes_max = std::max(config.wal_bytes_max, 4 * config.log_bytes_max);
+    keep_whole_logs(config);
   });
   draft.add_script("vandal", Episode::Turn::first, damage_fresh_value);
 }
@@ -120,7 +129,9 @@ void add_wrong_row(StormDraft& draft) {
       config.snapshot_chunk_bytes = std::max<std::size_t>(config.snapshot_chunk_bytes, 32 << 10);
     });
   }
-  draft.add_script("forger", Episode::Turn::first, forge_row);
+  const bool leads = !draft.has("tight_disk") && draft.stream("forger/leads").chance(700'000);
+  if (leads) draft.configure(keep_whole_logs);  // The victim must not send a snapshot.
+  draft.add_script("forger", Episode::Turn::first, leads ? forge_row<true> : forge_row<false>);
 }
 
 }  // namespace keelson::scenarios

@@ -33,7 +33,9 @@ void RepairChecks::on_started(const sim::Machine& machine) {
 
 void RepairChecks::on_applied(const sim::Machine& machine, GroupId group,
                               const raft::Entry& entry) {
-  if (group != group_) return;
+  for (const kv::Mutation& row : mutations_in(entry.data))
+    is_pass_due_ = is_pass_due_ && row.key != BytesView("\0ud", 3);  // See repairs.h.
+  if (group != group_ || is_frozen_) return;
   const std::size_t node = cluster_.number_of(machine);
   const raft::LogStart at{entry.index, entry.term};
   learn_logs();
@@ -70,6 +72,7 @@ void RepairChecks::move_to(std::size_t node, const raft::LogStart& at) {
 
 void RepairChecks::begin_epoch(std::size_t founder, raft::Epoch epoch) {
   context_.report.count("recoveries checked");
+  is_pass_due_ = true;
   check_history(founder);
   committed_ = {{raft::first_index_of(epoch).next(), raft::first_term_of(epoch)}};
   const auto merged = merged_.extract(founder);
@@ -172,11 +175,15 @@ std::optional<TrueState> RepairChecks::check_good_rows(const Copy& copy, const R
       subsets.push_back(std::move(blank));
     }
   }
-  // See doubts.h for a transaction whose name is lost.
-  for (const kv::Lock& lock : states_.at(copy.at).memory.locks.locks()) {
+  // See doubts.h for a transaction whose name is lost. It affects its keys, and replayed entries.
+  const TrueState& truth = states_.at(copy.at);
+  const bool is_beyond_reach = truth.mentions.contains(*wrong) &&
+                               truth.mentions.at(*wrong).entry.index <= log.start().index &&
+                               truth.memory.locks.holder_of(*wrong) == nullptr;
+  for (const kv::Lock& lock : truth.memory.locks.locks()) {
     const Bytes row = Bytes(kv::kPreparedRows) + lock.transaction;
     if (copy.doubts.intersects(range_of_key(row)) && !copy.doubts.keys().contains(row))
-      has_lost_track_ = true;
+      has_lost_track_ = has_lost_track_ || !is_beyond_reach;
   }
   if (!has_lost_track_)
     fail("a wrong row passed as good", copy, *wrong, "differs from that of an undamaged replica");

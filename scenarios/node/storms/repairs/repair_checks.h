@@ -50,6 +50,10 @@ class RepairChecks : public ApplyObserver {
 
   // Returns the state after the last committed entry. It stays at its address.
   const TrueState& committed() { return states_.at(committed_.back()); }
+  // committed() stays as it is from now on, because the rows are about to leave the group.
+  void freeze() { is_frozen_ = true; }
+  // True if no repair of the services has ended since the latest recovery.
+  bool is_pass_due() const { return is_pass_due_; }
   // True once a recovery has left rows that this class cannot know. The run must end then.
   bool has_lost_track() const { return has_lost_track_; }
   // True if the key has a large value, and every copy of that is damaged.
@@ -101,6 +105,8 @@ class RepairChecks : public ApplyObserver {
   std::vector<Copy> copies_;                 // These are from the recovery that is under way.
   std::set<std::pair<Bytes, std::uint64_t>> lost_values_;
   bool has_consent_ = false;
+  bool is_frozen_ = false;
+  bool is_pass_due_ = false;
   bool has_lost_track_ = false;
 };
 

@@ -22,12 +22,12 @@ using namespace std::chrono_literals;
 // Damage spares the entries that the outline of the log does not have yet.
 constexpr Duration kOutlineDelay = 120ms;
 
-NodeConfig draw_small_cluster(sim::ChoiceStream& draws) {
+NodeConfig draw_small_cluster(sim::ChoiceStream& draws, bool scrubs) {
   const auto nodes = sim::pick<std::size_t>(draws, {3, 3, 3, 3, 3, 3, 1, 1, 2, 2, 4, 5});
-  NodeConfig config = scenario_config(nodes, draws.chance(200'000) ? 2 : 1);
+  NodeConfig config = scenario_config(nodes, draws.chance(300'000) ? 2 : 1);
   config.heartbeat_interval = 100ms;
   config.body_bytes_least = Vault::kLargeBytes;
-  config.scrub_interval = {};
+  config.scrub_interval = scrubs ? 300ms : 0ms;
   if (draws.chance(300'000)) config.snapshot_chunk_bytes = 2000;
   config.bootstrap_wait = 100ms;  // A wiped node first hears of the running cluster.
   return config;
@@ -54,13 +54,19 @@ class RepairWalk {
     on(leader(), 1s, [this](Node& node, Deadline deadline) { rows_.fill(node, deadline); });
     for (auto rounds = 1 + draws_.choose(2); rounds > 0 && goes_on(); --rounds) {
       write_history();
+      if (size_ > 2 && extras_.chance(150'000)) fork_logs();
       checks_.set_consent(false);
       damage_disks();
       repair_without_some();
       if (draws_.chance(150'000)) strike_amid_repair();
       repair_with_all();
+      if (scrubs_) check_repair_lasts();
+      if (extras_.chance(300'000)) await_repair_of_services();
       accept_losses();
     }
+    // In another group, the repair of the services removes the rows.
+    if (groups_ > 1 && group_ == GroupId(0) && extras_.chance(900'000)) move_rows();
+    if (checks_.has_lost_track()) context_.report.count("repairs left unchecked");
   }
 
  private:
@@ -131,6 +137,10 @@ class RepairWalk {
     });
   }
 
+  void write_rows(std::size_t node) {
+    on(node, 3ms, [this](Node& its, Deadline deadline) { rows_.write(its, deadline); });
+  }
+
   void write_history() {
     std::vector<std::size_t> all(size_);
     std::iota(all.begin(), all.end(), 1);
@@ -139,7 +149,7 @@ class RepairWalk {
     });
     save(all, 950'000);
     for (auto left = 4 + draws_.choose(20); left > 0 && goes_on(); --left) {
-      on(leader(), 3ms, [this](Node& node, Deadline deadline) { rows_.write(node, deadline); });
+      write_rows(leader());
       const std::size_t node = draw_node();
       if (draws_.chance(150'000)) save({node}, 300'000);
       if (draws_.chance(20'000) && node != leader()) change_role(node);
@@ -171,6 +181,18 @@ class RepairWalk {
     (void)context_.run_until([this] { return cluster_.leader_of(group_).has_value(); },
                              context_.world.now() + 2s);
     (void)context_.run_for(10ms);
+  }
+
+  // The longest log is then not the latest.
+  void fork_logs() {
+    const std::size_t old = leader();
+    for (std::size_t node = 1; node <= size_; ++node) {
+      if (node != old) hold_down(node);
+    }
+    for (auto left = 3 + extras_.choose(4); left > 0; --left) write_rows(old);
+    replace_leader(old);
+    write_rows(leader());
+    (void)context_.run_for(kOutlineDelay);
   }
 
   // --- the damage ---
@@ -245,7 +267,8 @@ class RepairWalk {
   bool pass_time() {
     (void)context_.run_for(50ms);
     bool are_whole = true;
-    for (std::size_t node = 1; node <= size_; ++node) are_whole = scrub(node) && are_whole;
+    for (std::size_t node = 1; node <= size_ && !scrubs_; ++node)
+      are_whole = scrub(node) && are_whole;
     (void)context_.run_for(200ms);
     return are_whole;
   }
@@ -293,9 +316,9 @@ class RepairWalk {
   // The nodes get some time for themselves first.
   void repair_with_all() {
     const auto unattended = sim::pick<int>(draws_, {0, 0, 8});
-    for (int turn = 0; goes_on(); ++turn) {
-      const bool are_whole = pass_time();
-      if (are_whole && !trouble() && read_rows() && !trouble()) break;
+    for (int turn = 0, calm = 0; goes_on(); ++turn) {
+      calm = pass_time() && !trouble() ? calm + 1 : 0;
+      if (calm > (scrubs_ ? 5 : 0) && read_rows() && !trouble()) break;
       if (turn >= unattended) follow_advice(draw_node(), /*gives_up=*/false);
       if (turn < 120) continue;
       const auto left = trouble().value_or(ClusterTrouble{"no answer", "a read fails"});
@@ -333,6 +356,51 @@ class RepairWalk {
     });
   }
 
+  // --- after the repair ---
+
+  // The scrub must have found all damage, and its repair must outlast a loss of power.
+  void check_repair_lasts() {
+    for (std::size_t node = 1; node <= size_; ++node) {
+      disk_of(node).set_conditions({.at_power_loss = {.lose_all_per_million = 900'000}});
+      hold_down(node);
+      disk_of(node).set_conditions({});
+    }
+    for (const std::size_t node : std::set(held_)) release(node);
+    (void)context_.demand("repair", "a repaired cluster did not start", 10s,
+                          [&] { return !goes_on() || !trouble(); });
+    // A node starts from its last save, and may have damaged values that it has replaced since.
+    for (int round = 0; round < 3; ++round) write_nothing();
+    for (std::size_t node = 1; node <= size_; ++node) {
+      on(node, 1s, [&](Node& its, Deadline) {
+        const bool has_gaps = !its.recovery().losses().problem().empty();
+        if (its.disk_problems().size() > (has_gaps ? 1 : 0) ||
+            !its.state().scan_with_lost(group_, {}, {}, SIZE_MAX) ||
+            its.state().damage().values_repaired() > 0)
+          context_.fail("repair", "damage is left", fmt::format("n{} is still damaged", node));
+        context_.report.reached("repair walk: a repair outlasted a loss of power");
+      });
+    }
+  }
+
+  void await_repair_of_services() {
+    (void)context_.demand("repair", "no repair of the services followed a recovery", 20s,
+                          [&] { return !goes_on() || !checks_.is_pass_due(); });
+  }
+
+  // The target must have every row, and stop readers at every loss. Gaps may hold up the move.
+  void move_rows() {
+    checks_.freeze();
+    on(leader(), 1s, [](Node& node, Deadline deadline) {
+      kv::ShardDirectory& shards = node.coordinator().shard_directory();
+      (void)shards.change(kv::MoveShard{{}, GroupId(1)}, shards.map().version(), deadline);
+    });
+    (void)context_.run_for(800ms);
+    on(leader(), 1s, [this](Node& node, Deadline deadline) {
+      if (rows_.read(node, deadline) && node.coordinator().group_of(keys_[0]) != group_)
+        context_.report.reached("repair walk: repaired rows have moved");
+    });
+  }
+
   void accept_losses() {
     on(leader(), 2s, [this](Node& node, Deadline deadline) {
       rows_.check_acceptance(node, /*was_just_given=*/false, deadline);
@@ -350,7 +418,9 @@ class RepairWalk {
 
   RunContext& context_;
   sim::ChoiceStream& draws_ = context_.choices.stream("repairs/walk");
-  const NodeConfig config_ = draw_small_cluster(draws_);
+  sim::ChoiceStream& extras_ = context_.choices.stream("repairs/extras");
+  const bool scrubs_ = extras_.chance(200'000);  // Otherwise the walk reads the states, for speed.
+  const NodeConfig config_ = draw_small_cluster(draws_, scrubs_);
   const std::size_t size_ = config_.peers.size();
   const std::size_t groups_ = config_.group_count;
   const GroupId group_{draws_.choose(groups_)};
@@ -368,15 +438,16 @@ class RepairWalk {
 }  // namespace
 
 Scenario repair_walk() {
-  return {
-      .name = "repair_walk",
-      .promise =
-          "Each row that a repair calls good is right, and a row is given up only if it has no "
-          "current copy and an operator agrees.",
-      .must_reach = {"recovery: rows were salvaged", "recovery: ran by itself",
-                     "repair walk: a recovery gave up a row", "repair walk: a loss was accepted",
-                     "kv: a value was repaired from a peer"},
-      .run = [](RunContext& context) { RepairWalk(context).run(); }};
+  return {.name = "repair_walk",
+          .promise =
+              "Each row that a repair calls good is right, and a row is given up only if it has no "
+              "current copy and an operator agrees.",
+          .must_reach = {"recovery: rows were salvaged", "recovery: ran by itself",
+                         "repair walk: a recovery gave up a row",
+                         "repair walk: a loss was accepted", "kv: a value was repaired from a peer",
+                         "repair walk: a repair outlasted a loss of power",
+                         "repair walk: repaired rows have moved"},
+          .run = [](RunContext& context) { RepairWalk(context).run(); }};
 }
 
 }  // namespace keelson::scenarios

@@ -32,6 +32,10 @@ void TrueState::apply(const raft::Entry& entry) {
       mention(transactions[command.transaction], false);
   };
   std::visit(mention_transaction, stamped->command);
+  // The machine is the node's own, so it is not trusted to tell a late copy of a lock.
+  auto* const finish = std::get_if<kv::Finish>(&stamped->command);
+  const kv::Lock* const lock = finish ? memory.locks.find(finish->transaction) : nullptr;
+  if (lock != nullptr && lock->prepared_at >= finish->committed_at) finish->committed_at = {};
   if (is_taken) CHECK(machine.apply(stamped->stamp, stamped->command).has_value());
 }
 
