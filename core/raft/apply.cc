@@ -100,7 +100,10 @@ void RaftNode::finish_applying(const Committed& committed, Bytes result) {
   const Entry& entry = committed.entry;
   CHECK(entry.index == group.last_applied.next());  // State machine safety starts here.
   group.last_applied = entry.index;
-  if (observer_ != nullptr) observer_->on_applied(group.id, entry);
+  if (observer_ != nullptr) {
+    observer_->on_applied(group.id, entry);
+    observer_->on_result(group.id, entry, result);
+  }
   give_up_proposals_before(group, entry.index);
   if (group.proposals.empty() || group.proposals.front().index != entry.index) return;
   Proposal& proposal = group.proposals.front();

@@ -71,6 +71,8 @@ class RaftObserver {
  public:
   virtual ~RaftObserver() = default;
   virtual void on_applied(GroupId group, const Entry& entry) = 0;
+  // It follows on_applied(), with the state machine's answer.
+  virtual void on_result(GroupId /*group*/, const Entry& /*entry*/, BytesView /*result*/) {}
   // A snapshot has taken the place of the state.
   virtual void on_installed(GroupId group, const StateLabel& label) = 0;
   // The node starts a group that it founded with these members.

@@ -24,6 +24,9 @@ class Cluster::Observer : public raft::RaftObserver, public raft::ReplicaObserve
   void on_applied(GroupId group, const raft::Entry& entry) override {
     if (told_ != nullptr) told_->on_applied(machine_, group, entry);
   }
+  void on_result(GroupId group, const raft::Entry& entry, BytesView result) override {
+    if (told_ != nullptr) told_->on_result(group, entry, result);
+  }
   void on_installed(GroupId group, const raft::StateLabel& label) override {
     if (told_ != nullptr) told_->on_installed(machine_, group, label);
   }

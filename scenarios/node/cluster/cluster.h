@@ -44,6 +44,7 @@ class ApplyObserver {
   // The node has opened its data directory, and serves.
   virtual void on_started(const sim::Machine& /*machine*/) {}
   virtual void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) = 0;
+  virtual void on_result(GroupId /*group*/, const raft::Entry& /*entry*/, BytesView /*result*/) {}
   virtual void on_installed(const sim::Machine& machine, GroupId group,
                             const raft::StateLabel& label) = 0;
   virtual void on_founded(const sim::Machine& /*machine*/, GroupId /*group*/,

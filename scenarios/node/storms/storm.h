@@ -84,6 +84,9 @@ class ApplyBroadcast : public ApplyObserver {
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override {
     for (ApplyObserver* const each : observers_) each->on_applied(machine, group, entry);
   }
+  void on_result(GroupId group, const raft::Entry& entry, BytesView result) override {
+    for (ApplyObserver* const each : observers_) each->on_result(group, entry, result);
+  }
   void on_installed(const sim::Machine& machine, GroupId group,
                     const raft::StateLabel& label) override {
     for (ApplyObserver* const each : observers_) each->on_installed(machine, group, label);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "scenarios/node/oracles/entry_checks.h"
+
 namespace keelson::scenarios {
 
 namespace {
@@ -30,6 +32,7 @@ ClusterOracles::ClusterOracles(RunContext& context, Cluster& cluster, const Node
     leases_ = std::make_unique<LeaseChecks>(context.world, cluster, group_count_, context.report);
   }
   begin_logs(config.cluster_id);
+  entries_ = std::make_unique<EntryChecks>(context.report);
   if (options.probes) watch_for_stalls();
 }
 
@@ -98,6 +101,7 @@ void ClusterOracles::begin_logs(const std::string& cluster_id) {
 
 void ClusterOracles::end_logs() {
   logs_->have_ended = true;
+  entries_.reset();
   context_.world.network().set_tap(nullptr);
   for (sim::Machine* const machine : cluster_.machines()) machine->disk().set_tap(nullptr);
 }
@@ -169,7 +173,7 @@ void ClusterOracles::on_applied(const sim::Machine& machine, GroupId group,
   if (logs_->have_ended) return;
   const sim::TrueTime now = context_.world.now();
   logs_->raft.on_applied(id_of(machine), group, entry, now);
-  if (logs_->raft.has_left_epoch(id_of(machine), group, entry.index)) return;
+  if (logs_->raft.has_left_epoch(id_of(machine), group, entry.index)) return entries_.reset();
   // A scenario's own oracle expects each log from its first entry, and without a gap.
   const bool is_first_log =
       logs_->cluster_id == config_.cluster_id && raft::epoch_of(entry.term) == raft::Epoch();
@@ -181,6 +185,11 @@ void ClusterOracles::on_applied(const sim::Machine& machine, GroupId group,
   CHECK(members.has_value());
   members->index = entry.index;
   note_members(group, *members);
+}
+
+void ClusterOracles::on_result(GroupId group, const raft::Entry& entry, BytesView result) {
+  if (entries_ && !entries_->on_result(group, entry, result, context_.world.now()))
+    entries_.reset();
 }
 
 void ClusterOracles::note_members(GroupId group, const raft::Configuration& members) {

@@ -23,6 +23,8 @@
 
 namespace keelson::scenarios {
 
+class EntryChecks;
+
 // Nodes are named by their positions, from 0.
 class ClusterOracles : public ApplyObserver {
  public:
@@ -77,6 +79,7 @@ class ClusterOracles : public ApplyObserver {
   void on_starting(const sim::Machine& machine, const NodeConfig& config) override;
   void on_started(const sim::Machine& machine) override;
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
+  void on_result(GroupId group, const raft::Entry& entry, BytesView result) override;
   void on_installed(const sim::Machine& machine, GroupId group,
                     const raft::StateLabel& label) override;
   void on_founded(const sim::Machine& machine, GroupId group,
@@ -109,6 +112,7 @@ class ClusterOracles : public ApplyObserver {
   TurnCheck turn_check_{context_.report, config_.state_slice_rows};
   std::unique_ptr<ModelCheck> model_;
   std::unique_ptr<LeaseChecks> leases_;  // It is null without leases, or with broken clocks.
+  std::unique_ptr<EntryChecks> entries_;
   std::unique_ptr<Logs> logs_;
   bool compares_leases_ = false;
   bool follows_members_ = false;
