@@ -119,7 +119,7 @@ class ReleaseCheck(unittest.TestCase):
         self.assertEqual(code, 0, text)
         self.assertIn("going on after", text)
         self.assertIn(f"\n{self.saved_seeds()} seeds of 1 base ran, about 10 % of them twice", text)
-        self.assertRegex(text, r"raft_walk +[1-9]\d* seeds without whole nodes, not counted")
+        self.assertRegex(text, r"raft_walk +[1-9]\d* seeds of a small world, not counted")
 
     def test_shards_add_up_and_a_changed_program_begins_again(self):
         for shard, code_of_count in (("0/2", 1), ("1/2", 0)):
