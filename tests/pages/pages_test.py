@@ -15,7 +15,8 @@ from page_commands import commands_of, matches, save_files
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PATH_OF_A_PUT = "docs/internals/path-of-a-put.md"
-HOW_TO_ADD = ["docs/internals/how-to-add.md", "core/s3/README.md", "core/dynamodb/README.md", "core/sqs/README.md"]
+HOW_TO_ADD = ["docs/internals/how-to-add.md", "core/s3/README.md", "core/dynamodb/README.md", "core/sqs/README.md",
+              "core/kv/README.md", "scenarios/base/README.md", "scenarios/node/README.md", "tools/README.md"]
 # Page -> the least number of commands that it has. Those that need packaged programs run in tests/scenarios/programs.
 WITH_COMMANDS = {PATH_OF_A_PUT: 1, "docs/testing/seed-to-cause.md": 6, "docs/testing/first-steps.md": 3,
                  "docs/testing/checker.md": 1}
