@@ -137,4 +137,4 @@ def test_the_list_begins_with_the_storm_and_the_claim(gate):
 def test_each_part_is_described(gate):
     listed = gate("list", "--parts").stdout
     assert re.search(r"(?m)^five_voters +The cluster has five voters. It does not fit .*one_voter", listed)
-    assert [line for line in listed.splitlines() if not re.match(r"\w+ +[A-Z]", line)] == [], "see part_meanings.cc"
+    assert [line for line in listed.splitlines() if not re.match(r"\w+ +[A-Z]", line)] == [], "see part_table.cc"

@@ -46,63 +46,6 @@ std::string say_item_values(const ItemValues& values) {
   return text.empty() ? text : text + "}";
 }
 
-}  // namespace
-
-ItemValue ItemValue::of_digits(std::string digits) {
-  ItemValue number(0);
-  number.text = std::move(digits);
-  return number;
-}
-
-ItemRequest ItemRequest::put(const std::string& table, const ItemValues& item,
-                             const ItemExpression& condition) {
-  return {"Put", table, item, {{kItemCondition, condition}}};
-}
-
-ItemRequest ItemRequest::update(const std::string& table, const ItemKey& key,
-                                const ItemExpression& change, const ItemExpression& condition) {
-  return {"Update", table, key.values, {{"UpdateExpression", change}, {kItemCondition, condition}}};
-}
-
-ItemRequest ItemRequest::erase(const std::string& table, const ItemKey& key,
-                               const ItemExpression& condition) {
-  return {"Delete", table, key.values, {{kItemCondition, condition}}};
-}
-
-ItemRequest ItemRequest::check(const std::string& table, const ItemKey& key,
-                               const ItemExpression& condition) {
-  return {"ConditionCheck", table, key.values, {{kItemCondition, condition}}};
-}
-
-boost::json::object ItemRequest::to_json() const {
-  boost::json::object json;
-  json["TableName"] = table;
-  if (!values.empty())
-    add_item_values(values, json[action == "Put" ? "Item" : "Key"].emplace_object());
-  boost::json::object names;
-  boost::json::object operands;
-  for (const auto& [member, expression] : expressions) {
-    if (!expression.text.empty()) json[member] = expression.text;
-    add_attribute_names(expression.text, names);
-    add_item_values(expression.values, operands);
-  }
-  if (!names.empty()) json["ExpressionAttributeNames"] = names;
-  if (!operands.empty()) json["ExpressionAttributeValues"] = operands;
-  return json;
-}
-
-std::string ItemRequest::to_text() const {
-  std::string text = table + say_item_values(values);
-  for (const auto& [member, expression] : expressions) {
-    if (expression.text.empty()) continue;
-    text += (member == kItemCondition ? ", if " : ", ") + expression.text +
-            say_item_values(expression.values);
-  }
-  return text;
-}
-
-namespace {
-
 using JsonObject = boost::json::object;
 
 constexpr Duration kClientPatience = std::chrono::milliseconds(1500);
@@ -219,6 +162,59 @@ std::string say_content(const HttpRequest& request) {
 }
 
 }  // namespace
+
+ItemValue ItemValue::of_digits(std::string digits) {
+  ItemValue number(0);
+  number.text = std::move(digits);
+  return number;
+}
+
+ItemRequest ItemRequest::put(const std::string& table, const ItemValues& item,
+                             const ItemExpression& condition) {
+  return {"Put", table, item, {{kItemCondition, condition}}};
+}
+
+ItemRequest ItemRequest::update(const std::string& table, const ItemKey& key,
+                                const ItemExpression& change, const ItemExpression& condition) {
+  return {"Update", table, key.values, {{"UpdateExpression", change}, {kItemCondition, condition}}};
+}
+
+ItemRequest ItemRequest::erase(const std::string& table, const ItemKey& key,
+                               const ItemExpression& condition) {
+  return {"Delete", table, key.values, {{kItemCondition, condition}}};
+}
+
+ItemRequest ItemRequest::check(const std::string& table, const ItemKey& key,
+                               const ItemExpression& condition) {
+  return {"ConditionCheck", table, key.values, {{kItemCondition, condition}}};
+}
+
+boost::json::object ItemRequest::to_json() const {
+  boost::json::object json;
+  json["TableName"] = table;
+  if (!values.empty())
+    add_item_values(values, json[action == "Put" ? "Item" : "Key"].emplace_object());
+  boost::json::object names;
+  boost::json::object operands;
+  for (const auto& [member, expression] : expressions) {
+    if (!expression.text.empty()) json[member] = expression.text;
+    add_attribute_names(expression.text, names);
+    add_item_values(expression.values, operands);
+  }
+  if (!names.empty()) json["ExpressionAttributeNames"] = names;
+  if (!operands.empty()) json["ExpressionAttributeValues"] = operands;
+  return json;
+}
+
+std::string ItemRequest::to_text() const {
+  std::string text = table + say_item_values(values);
+  for (const auto& [member, expression] : expressions) {
+    if (expression.text.empty()) continue;
+    text += (member == kItemCondition ? ", if " : ", ") + expression.text +
+            say_item_values(expression.values);
+  }
+  return text;
+}
 
 ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes,
                              CallWatcher* watcher)

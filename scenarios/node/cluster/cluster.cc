@@ -158,9 +158,7 @@ NodeConfig Cluster::config_of(std::size_t number) const {
   config.sqs_listen = address(number, kSqsPort);
   config.admin_listen = address(number, kAdminPort);
   if (!config.shared_listen.empty()) config.shared_listen = address(number, kSharedPort);
-  if (Observer* const observer = observers_[number - 1].get()) {
-    config.on_state_row = [observer] { observer->on_row(); };
-  }
+  config.on_state_row = [observer = observers_[number - 1].get()] { observer->on_row(); };
   if (change_flags_) change_flags_(config);
   return config_of_core(std::move(config), core_of(id_of(number)));
 }

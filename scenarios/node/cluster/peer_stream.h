@@ -26,8 +26,6 @@ class PeerStream {
   static constexpr std::size_t kFrameBytesMax = 64 << 20;
 
   Result<std::optional<raft::Frame>> next_frame(BytesView bytes, std::size_t& consumed);
-  template <typename OnFrame>
-  Result<std::size_t> take_frames(BytesView bytes, OnFrame&& on_frame);
 
   bool greeted_ = false;  // A hello has come.
   bool sealed_ = false;   // It spoke of a secret, so that frames have seals.
@@ -39,20 +37,9 @@ class PeerStream {
 template <typename OnFrame>
 Result<void> PeerStream::take(BytesView bytes, OnFrame&& on_frame) {
   if (ignored_) return {};
-  if (partial_.empty()) {
-    // The usual case: whole frames, which need not be copied.
-    KEELSON_TRY(const std::size_t taken, take_frames(bytes, on_frame));
-    if (!ignored_) partial_.assign(bytes.substr(taken));
-    return {};
-  }
-  partial_.append(bytes);
-  KEELSON_TRY(const std::size_t taken, take_frames(partial_, on_frame));
-  partial_.erase(0, taken);
-  return {};
-}
-
-template <typename OnFrame>
-Result<std::size_t> PeerStream::take_frames(BytesView bytes, OnFrame&& on_frame) {
+  // Usually the frames are whole, and need not be copied.
+  const bool continues_frame = !partial_.empty();
+  if (continues_frame) bytes = partial_.append(bytes);
   std::size_t taken = 0;
   while (taken < bytes.size()) {
     std::size_t consumed = 0;
@@ -62,7 +49,9 @@ Result<std::size_t> PeerStream::take_frames(BytesView bytes, OnFrame&& on_frame)
     position_ += consumed;
     on_frame(*frame);
   }
-  return taken;
+  partial_.erase(0, taken);
+  if (!continues_frame && !ignored_) partial_.assign(bytes.substr(taken));
+  return {};
 }
 
 }  // namespace keelson::scenarios

@@ -73,36 +73,36 @@ ExploredCluster::ExploredCluster(const Material& material) : material_(&material
   }
   if (material.bound().begins_with_leader) elect_first();
   if (material.bound().begins_with_rivals) let_two_stand();
+  std::ranges::fill(spent_, 0);
+}
+
+sim::Event ExploredCluster::event_at(NodeId id, Kind kind, std::uint64_t detail) {
+  return {.kind = static_cast<std::uint32_t>(kind),
+          .machine = static_cast<std::uint32_t>(id.value),
+          .detail = detail};
 }
 
 // Each wins the pre-vote of n3. Their pre-votes to each other stay under way.
 void ExploredCluster::let_two_stand() {
-  const auto happens = [this](Kind kind, std::uint32_t machine, std::uint64_t detail) {
-    CHECK(!take({.kind = static_cast<std::uint32_t>(kind), .machine = machine, .detail = detail}));
-  };
   const auto deliver = [&](std::uint32_t from, std::uint32_t to) {
     const auto packet = std::ranges::find_if(packets_, [&](const Packet& each) {
       return each.from == NodeId(from) && each.to == NodeId(to);
     });
     CHECK(packet != packets_.end());
-    happens(Kind::deliver, to, packet->content);
+    CHECK(!take(event_at(NodeId(to), Kind::deliver, packet->content)));
   };
   for (const std::uint32_t rival : {1, 2}) {
-    happens(Kind::timeout, rival, 0);
+    CHECK(!take(event_at(NodeId(rival), Kind::timeout)));
     deliver(rival, 3);
     deliver(3, rival);
   }
-  std::fill(std::begin(spent_), std::end(spent_), 0);
 }
 
 // The first founder is elected, and all hear that its first entry is committed.
 void ExploredCluster::elect_first() {
-  const auto first = static_cast<std::uint32_t>(founders_of(material_->bound()).front().value);
-  std::vector<sim::Event> to_come = {
-      {.kind = static_cast<std::uint32_t>(Kind::timeout), .machine = first, .detail = 0},
-      {.kind = static_cast<std::uint32_t>(Kind::heartbeat), .machine = first, .detail = 0}};
-  for (const sim::Event& event : to_come) {
-    std::optional<sim::Event> next = event;
+  const NodeId first = founders_of(material_->bound()).front();
+  for (const Kind timer : {Kind::timeout, Kind::heartbeat}) {
+    std::optional<sim::Event> next = event_at(first, timer);
     while (next) {
       CHECK(!take(*next));
       next.reset();
@@ -113,8 +113,7 @@ void ExploredCluster::elect_first() {
       }
     }
   }
-  CHECK(node(NodeId(first)).leads() && packets_.empty());
-  std::fill(std::begin(spent_), std::end(spent_), 0);
+  CHECK(node(first).leads() && packets_.empty());
 }
 
 // --- What can happen.
@@ -126,52 +125,46 @@ std::vector<sim::Event> ExploredCluster::events() const {
 }
 
 void ExploredCluster::add_events_of(NodeId id, std::vector<sim::Event>& events) const {
-  const auto add = [&](Kind kind, std::uint64_t detail = 0) {
-    events.push_back({.kind = static_cast<std::uint32_t>(kind),
-                      .machine = static_cast<std::uint32_t>(id.value),
-                      .detail = detail});
-  };
   for (auto packet = packets_.begin(); packet != packets_.end(); ++packet) {
     if (packet->to != id) continue;
     const bool is_first = std::none_of(packets_.begin(), packet, [&](const Packet& other) {
       return other.to == packet->to && other.content == packet->content;
     });
     if (!is_first) continue;
-    add(Kind::deliver, packet->content);
-    if (has_left(Budget::duplicates)) add(Kind::deliver_and_keep, packet->content);
+    events.push_back(event_at(id, Kind::deliver, packet->content));
+    if (has_left(Budget::duplicates))
+      events.push_back(event_at(id, Kind::deliver_and_keep, packet->content));
   }
   const ExploredNode& it = node(id);
-  if (it.has_write()) add(Kind::complete_write);
+  if (it.has_write()) events.push_back(event_at(id, Kind::complete_write));
   if (it.leads()) {
     add_events_of_leader(id, events);
   } else if (has_left(Budget::timeouts) && it.has_timer()) {
     const bool are_all_alike = !material_->bound().begins_with_leader &&
                                !material_->bound().begins_with_rivals &&
                                spent_[static_cast<std::size_t>(Budget::timeouts)] == 0;
-    if (!are_all_alike || id == founders_of(material_->bound()).front()) add(Kind::timeout);
+    if (!are_all_alike || id == founders_of(material_->bound()).front())
+      events.push_back(event_at(id, Kind::timeout));
   }
-  if (has_left(Budget::restarts)) add(Kind::restart);
+  if (has_left(Budget::restarts)) events.push_back(event_at(id, Kind::restart));
 }
 
 void ExploredCluster::add_events_of_leader(NodeId id, std::vector<sim::Event>& events) const {
-  const auto add = [&](Kind kind, std::uint64_t detail = 0) {
-    events.push_back({.kind = static_cast<std::uint32_t>(kind),
-                      .machine = static_cast<std::uint32_t>(id.value),
-                      .detail = detail});
-  };
   const ExploredNode& it = node(id);
-  if (has_left(Budget::heartbeats)) add(Kind::heartbeat);
-  if (has_left(Budget::probes)) add(Kind::probe);
-  if (has_left(Budget::proposals)) add(Kind::propose);
+  if (has_left(Budget::heartbeats)) events.push_back(event_at(id, Kind::heartbeat));
+  if (has_left(Budget::probes)) events.push_back(event_at(id, Kind::probe));
+  if (has_left(Budget::proposals)) events.push_back(event_at(id, Kind::propose));
   if (has_left(Budget::changes) && it.core().may_change_configuration()) {
     const auto& members = material_->bound().members;
     for (std::size_t i = 0; i < members.size(); ++i) {
-      if (it.configuration().members != configuration_of(members[i]).members) add(Kind::change, i);
+      if (it.configuration().members != configuration_of(members[i]).members)
+        events.push_back(event_at(id, Kind::change, i));
     }
   }
   if (!has_left(Budget::transfers)) return;
   for (const auto& [target, member] : it.core().configuration().members) {
-    if (target != id && member.is_voter) add(Kind::transfer, target.value);
+    if (target != id && member.is_voter)
+      events.push_back(event_at(id, Kind::transfer, target.value));
   }
 }
 

@@ -37,7 +37,7 @@ struct Bound {
   std::string name;
   std::string covers;  // In a sentence.
   std::uint64_t nodes = 3;
-  std::vector<NodeId> founders;  // All nodes if empty.
+  std::vector<NodeId> founders = {};  // All nodes if empty.
   // The first of the founders leads, and all have and know its first entry. Otherwise nothing has
   // happened, and who times out first is n1: before that they are all alike.
   bool begins_with_leader = true;
@@ -45,9 +45,9 @@ struct Bound {
   // A link loses what was sent before the message that it delivers. Otherwise messages overtake.
   bool links_keep_order = true;
   bool sends_entries_one_by_one = false;
-  std::vector<std::vector<NodeId>> members;  // What each change leads to.
+  std::vector<std::vector<NodeId>> members = {};  // What each change leads to.
   std::uint32_t budget[kBudgets] = {};
-  std::vector<NodeId> learners;  // They belong to the group from the start, beside the founders.
+  std::vector<NodeId> learners = {};  // They are members from the start, beside the founders.
   // Without a leader at the start: n1 and n2 stand in term 1, and their requests are under way.
   bool begins_with_rivals = false;
   bool restarts_are_quick = false;  // See NodeMaterial.
@@ -86,6 +86,7 @@ class ExploredCluster : public sim::System {
   enum class Kind : std::uint32_t;
 
   ExploredCluster(const ExploredCluster&) = default;
+  static sim::Event event_at(NodeId id, Kind kind, std::uint64_t detail = 0);
   void elect_first();
   void let_two_stand();
   void add_events_of(NodeId id, std::vector<sim::Event>& events) const;

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/raft/messages.h"
+#include "core/base/packed.h"
 
 namespace keelson::scenarios {
 
@@ -169,9 +169,7 @@ void Facts::note_vote(raft::Term term, const Observed& voter, NodeId candidate) 
 
 // Who sends entries leads.
 void Facts::note_leader(const Observed& node, raft::Term term) {
-  const auto found = std::lower_bound(
-      leaders_.begin(), leaders_.end(), term,
-      [](const Leader& leader, raft::Term value) { return leader.term < value; });
+  const auto found = std::ranges::lower_bound(leaders_, term, {}, &Leader::term);
   if (found != leaders_.end() && found->term == term) {
     if (found->disk == node.disk()) return;
     return fail("election safety", fmt::format("{} leads term {}, and so does {}",
@@ -354,41 +352,18 @@ bool Facts::has_led(NodeId node, raft::Term term) const {
 }
 
 void Facts::append_state(Bytes& out) const {
-  append_u64(out, handed_over_.size());
-  for (const raft::Term term : handed_over_) append_u64(out, term.value);
-  append_u64(out, forced_to_end_.size());
-  for (const auto& [term, voters] : forced_to_end_) {
-    append_u64(out, term.value);
-    append_u64(out, voters);
-  }
-  append_u64(out, leaders_.size());
-  for (const Leader& leader : leaders_) {
-    append_u64(out, leader.term.value);
-    append_u64(out, leader.node.value);
-    append_u64(out, leader.log.empty() ? 0 : leader.log.back());
-  }
-  append_u64(out, votes_.size());
-  for (const Vote& vote : votes_) {
-    append_u64(out, vote.term.value);
-    append_u64(out, vote.voter);
-    append_u64(out, vote.candidate.value);
-  }
+  append_packed(out, handed_over_, forced_to_end_, leaders_.size());
+  for (const Leader& leader : leaders_)
+    append_packed(out, leader.term, leader.node, leader.log.empty() ? 0 : leader.log.back());
+  append_packed(out, votes_.size());
+  for (const Vote& vote : votes_) append_packed(out, vote.term, vote.voter, vote.candidate);
   for (const auto& [epoch, entries] : applied_) {
-    for (const Applied& applied : entries) {
-      append_u64(out, applied.prefix);
-      append_u64(out, applied.committed_by.value);
-    }
+    for (const Applied& applied : entries) append_packed(out, applied.prefix, applied.committed_by);
   }
-  append_u64(out, holders_.size());
-  for (const Holders& holders : holders_) {
-    append_u64(out, holders.prefix);
-    append_u64(out, holders.disks);
-  }
-  for (const Probe& probe : probes_) {
-    append_u64(out, probe.node.value);
-    append_u64(out, probe.token.value);
-    append_u64(out, probe.newest_leader.value);
-  }
+  append_packed(out, holders_.size());
+  for (const Holders& holders : holders_) append_packed(out, holders.prefix, holders.disks);
+  for (const Probe& probe : probes_)
+    append_packed(out, probe.node, probe.token, probe.newest_leader);
 }
 
 }  // namespace keelson::scenarios

@@ -17,6 +17,22 @@ std::size_t count_in(const Replicas& voters, const Replicas& replicas) {
   return std::ranges::count_if(voters, [&](Replica each) { return contains(replicas, each); });
 }
 
+using Broken = Model::Broken;
+
+constexpr Broken kDoesNotLead{"leads",
+                              "it has not won this term with stored votes, or has left it"};
+constexpr Broken kLacksQuorum{"has_quorum", "the replicas that agreed in time are no quorum"};
+constexpr Broken kLacksVotes{"has_votes", "it counts a vote that the voter has not stored"};
+constexpr Broken kHasNotReleased{"has_released", "a replica may still use a lease of this term"};
+
+Broken demand(bool holds, const char* guard, const char* reason) {
+  return holds ? Broken{} : Broken{guard, reason};
+}
+
+void lift(std::uint64_t& value, std::uint64_t to) {
+  value = std::max(value, to);
+}
+
 }  // namespace
 
 bool contains(const Replicas& replicas, Replica replica) {
@@ -54,26 +70,6 @@ std::string describe(const Step& step) {
   if (step.voters->outgoing.empty()) return text;
   return text + fmt::format("/{}", fmt::join(step.voters->outgoing, ","));
 }
-
-namespace {
-
-using Broken = Model::Broken;
-
-constexpr Broken kDoesNotLead{"leads",
-                              "it has not won this term with stored votes, or has left it"};
-constexpr Broken kLacksQuorum{"has_quorum", "the replicas that agreed in time are no quorum"};
-constexpr Broken kLacksVotes{"has_votes", "it counts a vote that the voter has not stored"};
-constexpr Broken kHasNotReleased{"has_released", "a replica may still use a lease of this term"};
-
-Broken demand(bool holds, const char* guard, const char* reason) {
-  return holds ? Broken{} : Broken{guard, reason};
-}
-
-void lift(std::uint64_t& value, std::uint64_t to) {
-  value = std::max(value, to);
-}
-
-}  // namespace
 
 Model::TermState& Model::look_up(std::uint64_t t) {
   last_used_ = &*terms_.try_emplace(t).first;

@@ -4,12 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <bit>
-#include <cstring>
 #include <optional>
-#include <string_view>
 
-#include "core/base/check.h"
+#include "core/base/packed.h"
 #include "core/storage/wal_format.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -24,16 +21,6 @@ std::optional<std::uint32_t> segment_number(std::string_view path) {
   constexpr std::string_view kFolder = "wal/";
   if (!path.starts_with(kFolder)) return std::nullopt;
   return wal_format::segment_of(path.substr(kFolder.size()));
-}
-
-// Takes a fixed-width integer off the front; nothing if there are too few octets.
-std::optional<std::uint64_t> take(BytesView& bytes, std::size_t width) {
-  if (bytes.size() < width) return std::nullopt;
-  std::uint64_t value = 0;
-  static_assert(std::endian::native == std::endian::little);
-  std::memcpy(&value, bytes.data(), width);
-  bytes.remove_prefix(width);
-  return value;
 }
 
 // The image shares memory with the disk each time that it has grown by so much.
@@ -180,40 +167,31 @@ void LogTap::share_memory(std::uint32_t number, Segment& segment) {
 }
 
 bool LogTap::tell(BytesView payload) {
-  constexpr std::uint64_t kHardState = 1;
-  constexpr std::uint64_t kEntries = 2;
-  constexpr std::uint64_t kCut = 3;
-  constexpr std::uint64_t kRestart = 4;
-  constexpr std::uint64_t kOldestSegment = 5;
-  constexpr std::uint64_t kGroupState = 6;
+  using Kind = wal_format::RecordKind;
   while (!payload.empty()) {
-    const auto group = take(payload, 8);
-    const auto kind = take(payload, 1);
-    if (!group || !kind) return false;
+    GroupId group;
+    Kind kind{};
+    if (!take_packed(payload, group, kind)) return false;
     // The state at the front of a segment says again what was told before.
-    if (*kind == kOldestSegment || *kind == kGroupState) {
-      const std::size_t size = *kind == kOldestSegment ? 4 : 48;
+    if (kind == Kind::oldest_segment || kind == Kind::group_state) {
+      const std::size_t size = kind == Kind::oldest_segment ? 4 : 48;
       if (payload.size() < size) return false;
       payload.remove_prefix(size);
       continue;
     }
     ++records_;
-    if (*kind == kHardState) {
-      const auto term = take(payload, 8);
-      const auto vote = take(payload, 8);
-      if (!term || !vote) return false;
+    if (kind == Kind::hard_state) {
       raft::HardState state;
-      state.current_term = raft::Term(*term);
-      if (*vote != 0) state.voted_for = NodeId(*vote);
-      raft_.on_durable_state(node_, GroupId(*group), state, machine_.world().now());
-    } else if (*kind == kEntries) {
-      if (!tell_entries(GroupId(*group), payload)) return false;
-    } else if (*kind == kCut || *kind == kRestart) {
-      const auto index = take(payload, 8);
-      const auto term = take(payload, 8);
-      if (!index || !term) return false;
-      raft_.on_durable_start(node_, GroupId(*group), {raft::LogIndex(*index), raft::Term(*term)},
-                             *kind == kRestart, machine_.world().now());
+      NodeId vote;
+      if (!take_packed(payload, state.current_term, vote)) return false;
+      if (vote != NodeId()) state.voted_for = vote;
+      raft_.on_durable_state(node_, group, state, machine_.world().now());
+    } else if (kind == Kind::entries) {
+      if (!tell_entries(group, payload)) return false;
+    } else if (kind == Kind::cut || kind == Kind::restart) {
+      raft::LogStart start;
+      if (!take_packed(payload, start.index, start.term)) return false;
+      raft_.on_durable_start(node_, group, start, kind == Kind::restart, machine_.world().now());
     } else {
       return false;
     }
@@ -222,20 +200,10 @@ bool LogTap::tell(BytesView payload) {
 }
 
 bool LogTap::tell_entries(GroupId group, BytesView& payload) {
-  const auto count = take(payload, 4);
-  if (!count) return false;
-  raft::Entry entry;
-  for (std::uint64_t i = 0; i < *count; ++i) {
-    const auto term = take(payload, 8);
-    const auto index = take(payload, 8);
-    const auto kind = take(payload, 1);
-    const auto length = take(payload, 4);
-    if (!term || !index || !kind || !length || payload.size() < *length) return false;
-    entry.term = raft::Term(*term);
-    entry.index = raft::LogIndex(*index);
-    entry.kind = static_cast<raft::EntryKind>(*kind);
-    entry.data.assign(payload.substr(0, *length));
-    payload.remove_prefix(*length);
+  std::uint32_t count = 0;
+  if (!take_packed(payload, count)) return false;
+  for (raft::Entry entry; count > 0; --count) {
+    if (!take_packed(payload, entry.term, entry.index, entry.kind, entry.data)) return false;
     raft_.on_durable_entry(node_, group, entry, machine_.world().now());
   }
   raft_.on_durable_append_end(node_, group, machine_.world().now());

@@ -5,7 +5,6 @@
 
 #include <variant>
 
-#include "core/kv/command.h"
 #include "core/raft/epoch.h"
 
 namespace keelson::scenarios {

@@ -29,14 +29,17 @@ void WireTap::on_write(const sim::Machine& from, const sim::Machine& to,
   const auto from_node = node_of(from);
   const auto to_node = node_of(to);
   if (!from_node || !to_node) return;
-  PeerStream& stream = stream_of(from, to, connection);
-  const auto heard = stream.take(
-      bytes, [&](const raft::Frame& frame) { on_frame(*from_node, *to_node, frame); });
-  if (heard) return;
-  report_.fail("peer protocol", "broken frame",
-               fmt::format("{} wrote {} a broken frame: {}", to_string(*from_node),
-                           to_string(*to_node), heard.error().message),
-               world_.now());
+  const auto demand = [&](const Result<void>& parsed, const char* kind) {
+    if (parsed) return;
+    report_.fail("peer protocol", kind,
+                 fmt::format("{} wrote {} a {}: {}", to_string(*from_node), to_string(*to_node),
+                             kind, parsed.error().message),
+                 world_.now());
+  };
+  const auto hear = [&](const raft::Frame& frame) {
+    demand(on_frame(*from_node, *to_node, frame), "broken message");
+  };
+  demand(stream_of(from, to, connection).take(bytes, hear), "broken frame");
 }
 
 PeerStream& WireTap::stream_of(const sim::Machine& from, const sim::Machine& to,
@@ -48,41 +51,23 @@ PeerStream& WireTap::stream_of(const sim::Machine& from, const sim::Machine& to,
   return *last.stream;
 }
 
-void WireTap::on_frame(NodeId from, NodeId to, const raft::Frame& frame) {
+Result<void> WireTap::on_frame(NodeId from, NodeId to, const raft::Frame& frame) {
   ++frames_;
-  switch (frame.kind) {
-    case raft::FrameKind::hello: return on_hello(from, to, frame.body);
-    case raft::FrameKind::raft: return on_raft_frame(from, to, frame.body);
-    case raft::FrameKind::heartbeats: return on_heartbeats(from, to, frame.body);
-    case raft::FrameKind::request: ++calls_; return;
-    default: return;
+  if (frame.kind == raft::FrameKind::request) {
+    ++calls_;
+  } else if (frame.kind == raft::FrameKind::hello) {
+    if (const auto hello = raft::decode_hello(frame.body); !hello) return hello.error();
+  } else if (frame.kind == raft::FrameKind::raft) {
+    TRY(const raft::GroupMessage parsed, raft::parse_raft_body(frame.body));
+    on_message(from, to, parsed);
+  } else if (frame.kind == raft::FrameKind::heartbeats) {
+    raft::GroupMessage beat;
+    for (BytesView rest = frame.body; !rest.empty();) {
+      TRY(raft::take_beat(rest, beat));
+      on_message(from, to, beat);
+    }
   }
-}
-
-void WireTap::on_hello(NodeId from, NodeId to, BytesView body) {
-  const auto hello = raft::decode_hello(body);
-  if (!hello) broken_message(from, to, hello.error().message);
-}
-
-void WireTap::broken_message(NodeId from, NodeId to, const std::string& why) {
-  report_.fail("peer protocol", "broken message",
-               fmt::format("{} wrote {} a broken message: {}", to_string(from), to_string(to), why),
-               world_.now());
-}
-
-void WireTap::on_raft_frame(NodeId from, NodeId to, BytesView body) {
-  const auto parsed = raft::parse_raft_body(body);
-  if (!parsed) return broken_message(from, to, parsed.error().message);
-  on_message(from, to, *parsed);
-}
-
-void WireTap::on_heartbeats(NodeId from, NodeId to, BytesView body) {
-  raft::GroupMessage beat;
-  while (!body.empty()) {
-    const auto taken = raft::take_beat(body, beat);
-    if (!taken) return broken_message(from, to, taken.error().message);
-    on_message(from, to, beat);
-  }
+  return {};
 }
 
 void WireTap::on_message(NodeId from, NodeId to, const raft::GroupMessage& parsed) {

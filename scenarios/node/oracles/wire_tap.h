@@ -44,12 +44,8 @@ class WireTap : public sim::NetworkTap {
   std::uint64_t calls() const { return calls_; }
 
  private:
-  void on_frame(NodeId from, NodeId to, const raft::Frame& frame);
-  void on_hello(NodeId from, NodeId to, BytesView body);
-  void on_raft_frame(NodeId from, NodeId to, BytesView body);
-  void on_heartbeats(NodeId from, NodeId to, BytesView body);
+  Result<void> on_frame(NodeId from, NodeId to, const raft::Frame& frame);
   void on_message(NodeId from, NodeId to, const raft::GroupMessage& parsed);
-  void broken_message(NodeId from, NodeId to, const std::string& why);
   std::optional<NodeId> node_of(const sim::Machine& machine) const;
 
   const sim::World& world_;

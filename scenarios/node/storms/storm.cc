@@ -6,8 +6,6 @@
 
 #include "core/s3/store/records.h"
 #include "scenarios/node/clients/s3_signing.h"
-#include "scenarios/node/cluster/batch_holds.h"
-#include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/script.h"
 #include "sim/side_by_side.h"
 

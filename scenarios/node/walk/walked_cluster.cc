@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <utility>
 
 #include "core/base/check.h"
 #include "scenarios/node/walk/raft_narration.h"

@@ -5,17 +5,13 @@
 
 #include <algorithm>
 #include <iterator>
-#include <memory>
-#include <optional>
 #include <string_view>
-#include <utility>
 #include <variant>
 
 #include "core/base/check.h"
 #include "core/kv/spread.h"
 #include "core/placement/placement.h"
 #include "scenarios/base/client_trace.h"
-#include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
 
@@ -40,6 +36,42 @@ std::string_view name_of(const raft::ConfigurationChange& change) {
                                          "operator: voter replaced"};
   static_assert(std::size(kNames) == std::variant_size_v<raft::ConfigurationChange>);
   return kNames[change.index()];
+}
+
+constexpr Duration kOrderPatience = std::chrono::milliseconds(500);
+
+Duration limit_of_operator(Cluster& cluster) {
+  constexpr Duration kUsual = std::chrono::seconds(20);
+  for (std::size_t number = 1; number <= cluster.size(); ++number) {
+    if (Node* const node = cluster.node(number))
+      return stretched(kUsual, node->config().election_timeout);
+  }
+  return kUsual;
+}
+
+const raft::Configuration* members_at_leader(Cluster& cluster, GroupId group) {
+  for (std::size_t number = 1; number <= cluster.size(); ++number) {
+    Node* const node = cluster.node(number);
+    if (node == nullptr || !node->coordinator().client().leads(group)) continue;
+    return &node->raft().core(group).committed_configuration();
+  }
+  return nullptr;
+}
+
+bool are_groups_spread(Cluster& cluster, Node& node) {
+  const kv::ShardMap& map = node.coordinator().shards();
+  if (map.move() || std::ranges::count(map.shards(), GroupId(0), &kv::Shard::group) > 0) {
+    return false;
+  }
+  bool lacks_sibling = node.config().cores > 1;
+  for (GroupId group(1); group.value < node.config().group_count; group = group.next()) {
+    const raft::Configuration* const members = members_at_leader(cluster, group);
+    if (members == nullptr || members->voters_count() != 3) return false;
+    for (const NodeId id : members->nodes()) {
+      if (core_of(id) > 0 && members->is_voter(id)) lacks_sibling = false;
+    }
+  }
+  return !lacks_sibling;
 }
 
 }  // namespace
@@ -300,12 +332,6 @@ std::optional<Operator::Change> Operator::step_towards(const std::vector<NodeId>
   return std::nullopt;
 }
 
-namespace {
-
-constexpr Duration kOrderPatience = std::chrono::milliseconds(500);
-
-}  // namespace
-
 ShardOperator::ShardOperator(sim::World& world, Cluster& cluster, ShardOperatorOptions options,
                              Report& report)
     : world_(world),
@@ -376,19 +402,6 @@ bool ShardOperator::is_settled(const std::vector<std::size_t>& nodes) const {
   });
 }
 
-namespace {
-
-Duration limit_of_operator(Cluster& cluster) {
-  constexpr Duration kUsual = std::chrono::seconds(20);
-  for (std::size_t number = 1; number <= cluster.size(); ++number) {
-    if (Node* const node = cluster.node(number))
-      return stretched(kUsual, node->config().election_timeout);
-  }
-  return kUsual;
-}
-
-}  // namespace
-
 bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, const char* what,
                      const NodeWork& work, GroupId group) {
   const sim::TrueTime limit = context.world.now() + limit_of_operator(cluster);
@@ -410,35 +423,6 @@ bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, 
   context.fail("liveness", what);
   return false;
 }
-
-namespace {
-
-const raft::Configuration* members_at_leader(Cluster& cluster, GroupId group) {
-  for (std::size_t number = 1; number <= cluster.size(); ++number) {
-    Node* const node = cluster.node(number);
-    if (node == nullptr || !node->coordinator().client().leads(group)) continue;
-    return &node->raft().core(group).committed_configuration();
-  }
-  return nullptr;
-}
-
-bool are_groups_spread(Cluster& cluster, Node& node) {
-  const kv::ShardMap& map = node.coordinator().shards();
-  if (map.move() || std::ranges::count(map.shards(), GroupId(0), &kv::Shard::group) > 0) {
-    return false;
-  }
-  bool lacks_sibling = node.config().cores > 1;
-  for (GroupId group(1); group.value < node.config().group_count; group = group.next()) {
-    const raft::Configuration* const members = members_at_leader(cluster, group);
-    if (members == nullptr || members->voters_count() != 3) return false;
-    for (const NodeId id : members->nodes()) {
-      if (core_of(id) > 0 && members->is_voter(id)) lacks_sibling = false;
-    }
-  }
-  return !lacks_sibling;
-}
-
-}  // namespace
 
 bool turn_placement_on(RunContext& context, Cluster& cluster) {
   const placement::Configure on{.is_on = true, .lost_after_ms = 1000, .groups_per_machine = 0};

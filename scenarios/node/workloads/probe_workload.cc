@@ -14,17 +14,12 @@ namespace keelson::scenarios {
 
 namespace {
 
-using std::chrono::milliseconds;
-
 // A client gives up later than a balancer would, so that a late answer is still judged.
 constexpr Duration kProbePatience = std::chrono::seconds(3);
 
 Manners draw_manners(sim::ChoiceStream& chance, std::uint32_t bad_per_thousand) {
-  Manners manners;
-  const auto kind = chance.rarely(bad_per_thousand * 1000, 6);
-  manners.kind = static_cast<Manners::Kind>(kind);
-  manners.pause = milliseconds(5);
-  return manners;
+  const auto kind = static_cast<Manners::Kind>(chance.rarely(bad_per_thousand * 1000, 6));
+  return {.kind = kind, .pause = std::chrono::milliseconds(5)};
 }
 
 // Some clients say that there is a body, and send none.

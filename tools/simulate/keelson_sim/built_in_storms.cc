@@ -4,7 +4,7 @@
 #include "core/base/version.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/catalogue.h"
-#include "scenarios/node/storms/user/part_meanings.h"
+#include "scenarios/node/storms/parts/part.h"
 #include "tools/simulate/keelson_sim/chosen_storm.h"
 #include "tools/simulate/keelson_sim/cluster_file.h"
 

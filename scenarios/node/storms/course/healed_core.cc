@@ -6,7 +6,6 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "scenarios/base/words.h"
 #include "scenarios/node/clients/exchange.h"

@@ -83,19 +83,14 @@ void add_pages(std::vector<Spot>& spots, const std::string& path, BytesView file
 // --- the log, in the format of core/storage/wal.h ---
 
 void take_entry(BytesView& payload, GroupId group, DamageCost& cost) {
-  raft::Term term;
-  raft::LogIndex index;
-  raft::EntryKind kind{};
-  std::uint32_t length = 0;
-  CHECK(take_packed(payload, term, index, kind, length) && length <= payload.size());
-  if (kind == raft::EntryKind::command) {
-    cost.entries.emplace(group, index, term);
-    for (const kv::Mutation& row : mutations_in(payload.substr(0, length))) {
-      const bool stays_here = row.value && row.value->size() >= Vault::kLargeBytes;
-      (stays_here ? cost.rows : cost.logged_rows).insert(row.key);
-    }
+  raft::Entry entry;
+  CHECK(take_packed(payload, entry.term, entry.index, entry.kind, entry.data));
+  if (entry.kind != raft::EntryKind::command) return;
+  cost.entries.emplace(group, entry.index, entry.term);
+  for (const kv::Mutation& row : mutations_in(entry.data)) {
+    const bool stays_here = row.value && row.value->size() >= Vault::kLargeBytes;
+    (stays_here ? cost.rows : cost.logged_rows).insert(row.key);
   }
-  payload.remove_prefix(length);
 }
 
 // The outline has all but the data of commands.

@@ -32,6 +32,25 @@ std::optional<ClusterTrouble> trouble_of_member(Cluster& cluster, GroupId group,
                         fmt::format("{} lacks its voter {}", to_string(group), to_string(id))};
 }
 
+// A node keeps a damaged state for as long as a healthy group has no other voter. The new one comes
+// from the members of its other groups. A promotion is refused until that node has caught up.
+void add_second_voters(Node& node, Deadline deadline) {
+  raft::RaftNode& raft = node.raft();
+  std::map<NodeId, raft::Member> others;
+  for (const auto& [group, error] : node.state().damage().groups()) {
+    others.merge(std::map(raft.core(group).configuration().members));
+  }
+  others.erase(node.config().node_id);
+  if (others.empty()) return;
+  const auto& [id, member] = *others.begin();
+  for (const GroupId group : raft.groups()) {
+    const raft::Configuration present = raft.core(group).configuration();
+    if (present.voters_count() > 1 || node.state().damage().is_corrupt(group)) continue;
+    if (const auto step = step_to_role(present, id, MemberRole::voter, member.address))
+      (void)raft.change_configuration(group, *step, present.index, deadline);
+  }
+}
+
 }  // namespace
 
 std::optional<ClusterTrouble> find_trouble(Cluster& cluster, std::size_t groups) {
@@ -85,29 +104,6 @@ void RepairOperator::compact_all() {
     storm_.context().run_for(std::chrono::milliseconds(100));
   }
 }
-
-namespace {
-
-// A node keeps a damaged state for as long as a healthy group has no other voter. The new one comes
-// from the members of its other groups. A promotion is refused until that node has caught up.
-void add_second_voters(Node& node, Deadline deadline) {
-  raft::RaftNode& raft = node.raft();
-  std::map<NodeId, raft::Member> others;
-  for (const auto& [group, error] : node.state().damage().groups()) {
-    others.merge(std::map(raft.core(group).configuration().members));
-  }
-  others.erase(node.config().node_id);
-  if (others.empty()) return;
-  const auto& [id, member] = *others.begin();
-  for (const GroupId group : raft.groups()) {
-    const raft::Configuration present = raft.core(group).configuration();
-    if (present.voters_count() > 1 || node.state().damage().is_corrupt(group)) continue;
-    if (const auto step = step_to_role(present, id, MemberRole::voter, member.address))
-      (void)raft.change_configuration(group, *step, present.index, deadline);
-  }
-}
-
-}  // namespace
 
 // The node may end meanwhile. Then the operator tries again later.
 void RepairOperator::follow_advice() {

@@ -49,18 +49,14 @@ void add_damage(StormDraft& draft);
 
 // ruin.cc
 void add_ruin(StormDraft& draft);
-
-// lost_logs.cc
 void add_lost_logs(StormDraft& draft);
 
 // wrong_clocks.cc
 void add_wrong_clocks(StormDraft& draft);
 
-// restored_image.cc
+// images.cc
 void add_restored_image(StormDraft& draft);
 void add_cluster_images(StormDraft& draft);
-
-// copied_machine.cc
 void add_copied_machine(StormDraft& draft);
 
 // stored_rows_check.cc

@@ -8,6 +8,8 @@
 
 namespace keelson::scenarios {
 
+namespace {
+
 // Crowds of clients upload, list and download at the same moment, at nodes whose limits are so
 // small that little data is large. Some clients hang up, also while they wait for memory. Some send
 // or read slowly but steadily.
@@ -15,8 +17,6 @@ namespace keelson::scenarios {
 // The first crowd meets the faults, and must only get no wrong bytes. The second one meets the
 // healed cluster, with whatever the first has left of its budgets. All of its clients that stay
 // must get the right answers, the fast ones soon. TurnCheck bounds the work of each turn.
-namespace {
-
 class Crowds : public DrawnEpisode {
  public:
   explicit Crowds(StormDraft& draft)
@@ -126,8 +126,7 @@ class Crowds : public DrawnEpisode {
     have_slow_ones_begun_ = true;
     call(env, node, request, 200);
     (void)slow.join(Deadline::never());
-    if (fetch(env, download, 200).value_or(film) != film)
-      context_.fail("crowds", "a slow upload differs");
+    require(fetch(env, download, 200).value_or(film) == film, "crowds", "a slow upload differs");
   }
 
   void upload(Env& env, std::size_t client) {
@@ -138,21 +137,16 @@ class Crowds : public DrawnEpisode {
   }
 
   void list(Env& env, std::size_t client) {
-    const Bytes page =
-        fetch(env, {.method = "GET", .target = "/crowds?list-type=2&delimiter=/"}, 200)
-            .value_or("");
+    const Bytes page = fetch(env, {.target = "/crowds?list-type=2&delimiter=/"}, 200).value_or("");
     if (!is_calm()) return;
-    if (page.find(fmt::format("<KeyCount>{}<", kClients * kFoldersOfClient)) == Bytes::npos) {
-      context_.fail("crowds", "a listing has the wrong number of folders");
-    }
+    require(page.find(fmt::format("<KeyCount>{}<", kClients * kFoldersOfClient)) != Bytes::npos,
+            "crowds", "a listing has the wrong number of folders");
     if (client == 0) fetch(env, {.method = "DELETE", .target = "/crowds"}, 409);
   }
 
   void download(Env& env, std::size_t client) {
-    const auto body = fetch(env, {.method = "GET", .target = large_object(client)}, 200);
-    if (body && *body != large_body(client)) {
-      context_.fail("crowds", "a download differs from its upload");
-    }
+    const auto body = fetch(env, {.target = large_object(client)}, 200);
+    require(!body || *body == large_body(client), "crowds", "a download differs from its upload");
   }
 
   // Returns the body of the response, if that has this status.
@@ -200,38 +194,16 @@ class Crowds : public DrawnEpisode {
   std::optional<std::uint64_t> calm_lives_;  // It is set for the second crowd.
 };
 
-}  // namespace
-
-void add_crowds(StormDraft& draft) {
-  draft.configure([&chance = draft.stream("budgets")](NodeConfig& config) {
-    config.state_slice_rows = pick<std::size_t>(chance, {16, 4, 1});
-    config.request_memory_bytes = pick<std::size_t>(chance, {64 << 10, 256 << 10});
-    // An object in its record is read whole, as an item or a message is.
-    config.s3_inline_bytes_max = pick<std::size_t>(chance, {4 << 10, 64 << 10});
-    config.s3_chunk_bytes = std::max<std::size_t>(config.s3_inline_bytes_max, 16 << 10);
-    const NodeConfig production;
-    config.request_timeout = production.request_timeout;
-    config.peer_calls_max = pick<std::size_t>(chance, {production.peer_calls_max, 4});
-    config.peer_queue_bytes_max = production.peer_queue_bytes_max;
-    config.snapshot_chunk_bytes = production.snapshot_chunk_bytes;
-  });
-  draft.add_episode<Crowds>();
-}
-
-// Idle clients use up the connections of a listener. Its probes must still be answered.
-
-namespace {
-
 constexpr std::size_t kListenerLimit = 64;
 
+// Idle clients use up the connections of a listener. Its probes must still be answered.
 class FullListener : public DrawnEpisode {
  public:
   explicit FullListener(StormDraft& draft) : DrawnEpisode(draft, "idlers") {}
 
   // The storm's own probes get the spare connections.
   void play() override {
-    const std::size_t node = 1 + storm_.latest_leader().value_or(0);
-    client_.start([this, node](Env& env) {
+    client_.start([this, node = leader()](Env& env) {
       const auto idle = connect(env, node, kListenerLimit);
       env.scheduler.sleep_for(std::chrono::seconds(1));
     });
@@ -284,6 +256,22 @@ class FullListener : public DrawnEpisode {
 };
 
 }  // namespace
+
+void add_crowds(StormDraft& draft) {
+  draft.configure([&chance = draft.stream("budgets")](NodeConfig& config) {
+    config.state_slice_rows = pick<std::size_t>(chance, {16, 4, 1});
+    config.request_memory_bytes = pick<std::size_t>(chance, {64 << 10, 256 << 10});
+    // An object in its record is read whole, as an item or a message is.
+    config.s3_inline_bytes_max = pick<std::size_t>(chance, {4 << 10, 64 << 10});
+    config.s3_chunk_bytes = std::max<std::size_t>(config.s3_inline_bytes_max, 16 << 10);
+    const NodeConfig production;
+    config.request_timeout = production.request_timeout;
+    config.peer_calls_max = pick<std::size_t>(chance, {production.peer_calls_max, 4});
+    config.peer_queue_bytes_max = production.peer_queue_bytes_max;
+    config.snapshot_chunk_bytes = production.snapshot_chunk_bytes;
+  });
+  draft.add_episode<Crowds>();
+}
 
 void add_full_listener(StormDraft& draft) {
   draft.configure([](NodeConfig& config) { config.connections_max = kListenerLimit; });

@@ -21,51 +21,6 @@ namespace keelson::scenarios {
 
 namespace {
 
-// LogWatch: follows the voters of each group and the shard map through the entries that nodes
-// apply.
-class LogWatch : public ApplyObserver {
- public:
-  // Each group begins with the voters `config.peers`.
-  explicit LogWatch(const NodeConfig& config) {
-    for (GroupId group(0); group.value < config.group_count; group = group.next()) {
-      for (const auto& [id, address] : config.peers) groups_[group].members[id] = {};
-    }
-  }
-
-  // These two are current until a recovery or a restore.
-  const std::map<GroupId, raft::Configuration>& groups() const { return groups_; }
-  const kv::ShardMap& shards() const { return shards_; }
-  // Returns the last index that any node has applied, for each group.
-  const std::map<GroupId, raft::LogIndex>& applied() const { return seen_; }
-  kv::Timestamp latest_stamp() const { return latest_stamp_; }
-
- private:
-  void on_applied(const sim::Machine&, GroupId group, const raft::Entry& entry) override {
-    if (entry.index <= seen_[group]) return;
-    seen_[group] = entry.index;
-    if (raft::is_configuration(entry.kind)) {
-      const auto configuration = raft::decode_configuration(entry.data);
-      CHECK(configuration.has_value());
-      groups_[group] = *configuration;
-    }
-    if (entry.kind != raft::EntryKind::command) return;
-    const auto stamped = kv::decode_command(entry.data);
-    if (!stamped) return;
-    latest_stamp_ = std::max(latest_stamp_, stamped->stamp.at);
-    const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
-    if (change != nullptr && change->version == shards_.version())
-      (void)shards_.apply(change->change);
-  }
-
-  void on_installed(const sim::Machine&, GroupId, const raft::StateLabel&) override {}
-  void on_state(const sim::Machine&, GroupId, raft::LogIndex, std::uint64_t) override {}
-
-  std::map<GroupId, raft::Configuration> groups_;
-  kv::ShardMap shards_;
-  kv::Timestamp latest_stamp_;
-  std::map<GroupId, raft::LogIndex> seen_;
-};
-
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -78,303 +33,299 @@ std::size_t number_in(std::string_view name) {
 
 class Disaster : public DrawnEpisode {
  public:
-  explicit Disaster(StormDraft& draft);
+  explicit Disaster(StormDraft& draft) : DrawnEpisode(draft, "rescuer"), loss_(draft.loss) {
+    for (GroupId group(0); group.value < config().group_count; group = group.next()) {
+      for (const auto& [id, address] : config().peers) groups_[group].members[id] = {};
+    }
+    storm_.keep_all_nodes();
+    draft.flags.emplace_back([this](NodeConfig& config) { config.cluster_id = cluster_id_; });
+  }
 
   Turn turn() const override { return Turn::last; }
-  void play() override;
-  void after_healing() override;
+
+  void play() override {
+    constexpr Duration kFaultSpan = milliseconds(1200);
+    sleep(kFaultSpan);
+    calm_down();
+    (void)storm_.prepare_for_loss();
+    unwind_if_failed();
+    if (!chance_.chance(400'000)) {
+      // The oracles know more about a loss without moves. One that goes on only makes them lenient.
+      pause_moves(true);
+      holds_by(now() + seconds(2), [this] { return !shards_.move(); });
+    }
+    has("recovery") ? lose_and_recover() : back_up_and_restore();
+    pause_moves(false);
+    storm_.rage_on(kFaultSpan);
+    (void)await_repair(now() + kFaultSpan);
+  }
+
+  void after_healing() override {
+    require(await_repair(now() + kOperatorBound), "unfinished",
+            "the repair after a loss did not end");
+  }
+
+  void on_applied(GroupId group, const raft::Entry& entry) override {
+    if (entry.index <= applied_[group]) return;
+    applied_[group] = entry.index;
+    if (raft::is_configuration(entry.kind))
+      groups_[group] = *raft::decode_configuration(entry.data);
+    if (entry.kind != raft::EntryKind::command) return;
+    const auto stamped = kv::decode_command(entry.data);
+    if (!stamped) return;
+    latest_stamp_ = std::max(latest_stamp_, stamped->stamp.at);
+    const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
+    if (change != nullptr && change->version == shards_.version())
+      (void)shards_.apply(change->change);
+  }
 
  private:
-  void await_copies();
-  void lose_and_recover();
-  void recover_lost_groups();
-  void back_up_and_restore();
-  void restore(const Bytes& backup);
+  void pause_moves(bool is_paused) {
+    if (ShardOperator* const mover = storm_.shard_operator()) mover->set_paused(is_paused);
+  }
 
-  void lose_machines(std::size_t count);
+  std::vector<sim::Machine*> nodes_of(std::size_t machine) {
+    std::vector<sim::Machine*> nodes;
+    for (const std::size_t node : with_siblings(machine - 1))
+      nodes.push_back(&cluster_.machine(node + 1));
+    return nodes;
+  }
+
+  std::size_t any_survivor() {
+    std::size_t machine = 1 + draw_victim(founders_);
+    while (lost_.contains(machine)) machine = 1 + machine % founders_;
+    return machine;
+  }
+
+  // --- the loss ---
+
+  // Waits until the open transactions have ended, and then until each voter has applied all that
+  // any node had. A node that claimed this too early would only make the oracles stricter.
+  void await_copies() {
+    copied_until_ = now();
+    shards_before_ = shards_;
+    const auto all_voters = [this](const std::function<bool(Node&, GroupId)>& holds) {
+      for (const auto& [group, members] : groups_) {
+        for (const NodeId id : members.nodes()) {
+          Node* const node = cluster_.node(cluster_.number_of(id));
+          if (members.is_voter(id) && (node == nullptr || !holds(*node, group))) return false;
+        }
+      }
+      return true;
+    };
+    const auto demand = [&](const std::function<bool(Node&, GroupId)>& holds) {
+      const sim::TrueTime limit = now() + kOperatorBound;
+      while (!all_voters(holds)) {
+        sleep(milliseconds(5));
+        require(now() <= limit, "liveness", "a voter did not catch up");
+      }
+    };
+    const kv::Timestamp stamp = latest_stamp_;
+    const auto has_applied = [](std::map<GroupId, raft::LogIndex> applied) {
+      return [applied = std::move(applied)](Node& node, GroupId group) {
+        return node.raft().last_applied(group) >= applied.at(group);
+      };
+    };
+    const auto has_no_old_lock = [stamp](Node& node, GroupId group) {
+      return std::ranges::none_of(node.state().memory(group).locks.locks(),
+                                  [&](const kv::Lock& lock) { return lock.prepared_at <= stamp; });
+    };
+    demand(has_applied(applied_));
+    demand(has_no_old_lock);
+    groups_before_ = groups_;
+    demand(has_applied(applied_));
+  }
+
+  // The loss aims at the voters of one group. The next of them mostly misses the last writes, so
+  // that the groups end at different moments.
+  void lose_machines(std::size_t count) {
+    const GroupId group(groups_before_.size() - 1 - chance_.choose(groups_before_.size()));
+    std::vector<std::size_t> machines;
+    for (const NodeId id : groups_before_.at(group).nodes())
+      machines.push_back(machine_of(id).value);
+    std::erase_if(machines, [this](std::size_t machine) { return machine > founders_; });
+    while (lost_.size() < count && !machines.empty()) {
+      lost_.insert(machines[chance_.choose(machines.size())]);
+      std::erase_if(machines, [this](std::size_t machine) { return lost_.contains(machine); });
+    }
+    std::vector<sim::Machine*> laggard;
+    if (chance_.choose(6) > 0) laggard = nodes_of(machines.empty() ? any_survivor() : machines[0]);
+    for (sim::Machine* const node : laggard) node->kill();
+    sleep(milliseconds(600 + chance_.choose(600)));
+    context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
+    loss_.strike(now());
+    for (const std::size_t machine : lost_) {
+      storm_.claim().given_up(NodeId(machine));
+      for (sim::Machine* const node : nodes_of(machine)) node->kill();
+    }
+    for (sim::Machine* const node : laggard) node->restart();
+    sleep(milliseconds(100 + chance_.choose(400)));
+  }
+
+  bool has_surviving_voter(GroupId group) const {
+    const raft::Configuration& before = groups_before_.at(group);
+    return std::ranges::any_of(before.nodes(), [&](NodeId id) {
+      return before.is_voter(id) && groups_.at(group).is_voter(id) &&
+             !lost_.contains(machine_of(id).value);
+    });
+  }
+
+  // A move may have taken old rows into the entries that are lost.
+  void give_up(GroupId group, bool has_replica) {
+    if (shards_before_.move() || shards_before_ != shards_) {
+      reached("all protocols: a group was lost during a move");
+      return loss_.give_up({}, {});
+    }
+    if (!has_replica) reached("all protocols: a group began empty");
+    for (const auto& [owner, keys] : shards_before_.parts_of({})) {
+      if (owner == group) loss_.give_up(keys, has_replica ? copied_until_ : sim::TrueTime());
+    }
+  }
+
+  // --- recover ---
+
+  // Loses two or three machines, and recovers the groups that this costs their majority. Then the
+  // machines return, with their disks or without.
+  void lose_and_recover() {
+    await_copies();
+    lose_machines(2 + (founders_ == 5 ? chance_.choose(2) : 0));
+    recover_lost_groups();
+    loss_.note_recovery(now());
+    sleep(milliseconds(chance_.choose(400)));
+    const bool are_wiped = chance_.choose(3) == 2;
+    if (are_wiped) reached("all protocols: lost machines returned empty");
+    for (const std::size_t machine : std::exchange(lost_, {})) {
+      for (sim::Machine* const node : nodes_of(machine)) {
+        if (are_wiped) node->disk().wipe();
+        node->restart();
+      }
+    }
+  }
+
+  void recover_lost_groups() {
+    const sim::TrueTime limit = now() + kOperatorBound;
+    HttpResponse answer;
+    for (; now() < limit; sleep(milliseconds(100))) {
+      answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
+      const JsonText survey(answer.body);
+      const auto is_lost = [&](const std::string& node) {
+        return lost_.contains(number_in(survey.text(node)));
+      };
+      if (answer.status != 200 || !std::ranges::all_of(survey.elements("/silent"), is_lost))
+        continue;
+      std::vector<GroupId> groups;
+      for (const std::string& lost : survey.elements("/lost")) {
+        groups.emplace_back(number_in(survey.text(lost + "/id")));
+        give_up(groups.back(), has_surviving_voter(groups.back()));
+      }
+      if (groups.empty()) return;
+      needs_repair_ = true;
+      answer = recover(any_survivor(), groups, lost_);
+      if (answer.status != 200) continue;
+      return reached(groups.size() < groups_.size() ? "all protocols: some groups were recovered"
+                                                    : "all protocols: all groups were recovered");
+    }
+    fail("liveness", "recovery", "the recovery did not succeed: " + answer.body);
+  }
+
+  bool await_repair(sim::TrueTime limit) {
+    while (loss_.phase() == DataLoss::Phase::recovered) {
+      if (now() >= limit) return false;
+      sleep(milliseconds(200));
+      if (!needs_repair_ || is_repair_done()) loss_.note_repair();
+    }
+    return true;
+  }
+
+  bool is_repair_done() {
+    const HttpResponse answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
+    return answer.status == 200 && JsonText(answer.body).text("/repair/state") == "done";
+  }
+
+  // --- restore ---
+
+  void back_up_and_restore() {
+    const Bytes backup = back_up(has("partial_restore"));
+    pause_moves(true);
+    cluster_id_ = "restored";
+    const auto end_outage = strike_until(FaultKind::crash_all, {}, "for a restore");
+    storm_.end_epoch();
+    restore(backup);
+    cluster_.start();
+    if (storm_.options().probes) storm_.probes().start();
+    end_outage();
+    if (storm_.options().places_groups) (void)turn_placement_on(context_, cluster_);
+    unwind_if_failed();
+  }
+
   // Returns a backup, after which clients go on. A partial one follows a loss of two machines.
-  Bytes back_up(bool is_partial);
-  void give_up(GroupId group, bool has_replica);
-  bool await_repair(sim::TrueTime limit);
-  void look_at_repair();
-  void pause_moves(bool is_paused);
-  bool has_surviving_voter(GroupId group) const;
-  std::size_t any_survivor();
-  std::vector<sim::Machine*> nodes_of(std::size_t machine);
+  Bytes back_up(bool is_partial) {
+    if (is_partial) {
+      await_copies();
+      lose_machines(2);
+    }
+    const HttpRequest request{
+        .target = fmt::format("/admin/api/v1/cluster/backup{}", is_partial ? "?partial=true" : "")};
+    const sim::TrueTime limit = now() + kOperatorBound;
+    HttpResponse answer;
+    while (answer.status != 200) {
+      require(now() <= limit, "liveness", "backup", "no backup was taken: " + answer.body);
+      sleep(milliseconds(100));
+      if (!is_partial) copied_until_ = now();
+      answer = ask_admin(any_survivor(), request);
+    }
+    sleep(milliseconds(chance_.choose(300)));
+    return answer.body;
+  }
+
+  void restore(const Bytes& backup) {
+    const bool with_placement = storm_.options().places_groups;
+    if (lost_.empty()) loss_.strike(now());
+    lost_.clear();
+    for (sim::Machine* const node : cluster_.machines()) node->disk().wipe();
+    storage::Identity identity{.cluster_id = cluster_id_, .node_id = {}};
+    for (std::size_t id = 1; id <= founders_; ++id) identity.founders[NodeId(id)] = Incarnation(id);
+    std::optional<Result<admin::backup::Summary>> summary;
+    for (const auto& [id, incarnation] : identity.founders) {
+      identity.node_id = id;
+      identity.incarnation = incarnation;
+      sim::Machine& machine = cluster_.machine(id.value);
+      machine.start([&](Env& env) {
+        admin::Restore work(env, identity, with_placement ? std::optional(3) : std::nullopt);
+        const auto taken = work.put(backup);
+        summary = taken ? work.finish() : taken.error();
+      });
+      await("restore", "a restore did not end", kOperatorBound,
+            [&] { return !machine.is_running(); });
+      machine.kill();
+      if (!*summary) fail("restore", "refused", summary->error().message);
+    }
+    const std::vector<GroupId> absent = (*summary)->header.absent();
+    for (const GroupId group : absent) give_up(group, /*has_replica=*/false);
+    needs_repair_ = !absent.empty();
+    reached(needs_repair_ ? "all protocols: a partial backup was restored"
+                          : "all protocols: a whole backup was restored");
+    loss_.give_up({}, copied_until_);
+    loss_.note_recovery(now());
+  }
 
   DataLoss& loss_;
-  LogWatch logs_{storm_.config()};
   const std::size_t founders_ = storm_.config().peers.size();  // Only these machines are lost.
   std::string cluster_id_ = storm_.config().cluster_id;
   std::set<std::size_t> lost_;
   bool needs_repair_ = false;
+
+  // These follow the entries that any node applies, and are current until a recovery or a restore.
+  std::map<GroupId, raft::LogIndex> applied_;
+  std::map<GroupId, raft::Configuration> groups_;
+  kv::ShardMap shards_;
+  kv::Timestamp latest_stamp_;
 
   // Every voter has the writes that had ended by this time. The logs then said what follows.
   sim::TrueTime copied_until_;
   std::map<GroupId, raft::Configuration> groups_before_;
   kv::ShardMap shards_before_;
 };
-
-Disaster::Disaster(StormDraft& draft) : DrawnEpisode(draft, "rescuer"), loss_(draft.loss) {
-  storm_.add_observer(logs_);
-  storm_.keep_all_nodes();
-  draft.flags.emplace_back([this](NodeConfig& config) { config.cluster_id = cluster_id_; });
-}
-
-void Disaster::play() {
-  constexpr Duration kFaultSpan = milliseconds(1200);
-  sleep(kFaultSpan);
-  calm_down();
-  (void)storm_.prepare_for_loss();
-  unwind_if_failed();
-  if (!chance_.chance(400'000)) {
-    // The oracles know more about a loss without moves. One that goes on only makes them lenient.
-    pause_moves(true);
-    holds_by(now() + seconds(2), [this] { return !logs_.shards().move(); });
-  }
-  has("recovery") ? lose_and_recover() : back_up_and_restore();
-  pause_moves(false);
-  storm_.rage_on(kFaultSpan);
-  (void)await_repair(now() + kFaultSpan);
-}
-
-void Disaster::after_healing() {
-  require(await_repair(now() + kOperatorBound), "unfinished",
-          "the repair after a loss did not end");
-}
-
-void Disaster::pause_moves(bool is_paused) {
-  if (ShardOperator* const mover = storm_.shard_operator()) mover->set_paused(is_paused);
-}
-
-std::vector<sim::Machine*> Disaster::nodes_of(std::size_t machine) {
-  std::vector<sim::Machine*> nodes;
-  for (const std::size_t node : with_siblings(machine - 1))
-    nodes.push_back(&cluster_.machine(node + 1));
-  return nodes;
-}
-
-std::size_t Disaster::any_survivor() {
-  std::size_t machine = 1 + draw_victim(founders_);
-  while (lost_.contains(machine)) machine = 1 + machine % founders_;
-  return machine;
-}
-
-// --- the loss ---
-
-// Waits until the open transactions have ended, and then until each voter has applied all that any
-// node had. A node that claimed this too early would only make the oracles stricter.
-void Disaster::await_copies() {
-  copied_until_ = now();
-  shards_before_ = logs_.shards();
-  const auto all_voters = [this](const std::function<bool(Node&, GroupId)>& holds) {
-    for (const auto& [group, members] : logs_.groups()) {
-      for (const NodeId id : members.nodes()) {
-        Node* const node = cluster_.node(cluster_.number_of(id));
-        if (members.is_voter(id) && (node == nullptr || !holds(*node, group))) return false;
-      }
-    }
-    return true;
-  };
-  const auto demand = [&](const std::function<bool(Node&, GroupId)>& holds) {
-    const sim::TrueTime limit = now() + kOperatorBound;
-    while (!all_voters(holds)) {
-      sleep(milliseconds(5));
-      require(now() <= limit, "liveness", "a voter did not catch up");
-    }
-  };
-  const kv::Timestamp stamp = logs_.latest_stamp();
-  const auto has_applied = [](std::map<GroupId, raft::LogIndex> applied) {
-    return [applied = std::move(applied)](Node& node, GroupId group) {
-      return node.raft().last_applied(group) >= applied.at(group);
-    };
-  };
-  const auto has_no_old_lock = [stamp](Node& node, GroupId group) {
-    return std::ranges::none_of(node.state().memory(group).locks.locks(),
-                                [&](const kv::Lock& lock) { return lock.prepared_at <= stamp; });
-  };
-  demand(has_applied(logs_.applied()));
-  demand(has_no_old_lock);
-  groups_before_ = logs_.groups();
-  demand(has_applied(logs_.applied()));
-}
-
-// The loss aims at the voters of one group. The next of them mostly misses the last writes, so that
-// the groups end at different moments.
-void Disaster::lose_machines(std::size_t count) {
-  const GroupId group(groups_before_.size() - 1 - chance_.choose(groups_before_.size()));
-  std::vector<std::size_t> machines;
-  for (const NodeId id : groups_before_.at(group).nodes()) machines.push_back(machine_of(id).value);
-  std::erase_if(machines, [this](std::size_t machine) { return machine > founders_; });
-  while (lost_.size() < count && !machines.empty()) {
-    const auto next =
-        machines.begin() + static_cast<std::ptrdiff_t>(chance_.choose(machines.size()));
-    lost_.insert(*next);
-    std::erase_if(machines, [this](std::size_t machine) { return lost_.contains(machine); });
-  }
-  std::vector<sim::Machine*> laggard;
-  if (chance_.choose(6) > 0) laggard = nodes_of(machines.empty() ? any_survivor() : machines[0]);
-  for (sim::Machine* const node : laggard) node->kill();
-  sleep(milliseconds(600 + chance_.choose(600)));
-  context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
-  loss_.strike(now());
-  for (const std::size_t machine : lost_) {
-    storm_.claim().given_up(NodeId(machine));
-    for (sim::Machine* const node : nodes_of(machine)) node->kill();
-  }
-  for (sim::Machine* const node : laggard) node->restart();
-  sleep(milliseconds(100 + chance_.choose(400)));
-}
-
-bool Disaster::has_surviving_voter(GroupId group) const {
-  const raft::Configuration& before = groups_before_.at(group);
-  return std::ranges::any_of(before.nodes(), [&](NodeId id) {
-    return before.is_voter(id) && logs_.groups().at(group).is_voter(id) &&
-           !lost_.contains(machine_of(id).value);
-  });
-}
-
-// A move may have taken old rows into the entries that are lost.
-void Disaster::give_up(GroupId group, bool has_replica) {
-  if (shards_before_.move() || shards_before_ != logs_.shards()) {
-    reached("all protocols: a group was lost during a move");
-    return loss_.give_up({}, {});
-  }
-  if (!has_replica) reached("all protocols: a group began empty");
-  for (const auto& [owner, keys] : shards_before_.parts_of({})) {
-    if (owner == group) loss_.give_up(keys, has_replica ? copied_until_ : sim::TrueTime());
-  }
-}
-
-// --- recover ---
-
-// Loses two or three machines, and recovers the groups that this costs their majority. Then the
-// machines return, with their disks or without.
-void Disaster::lose_and_recover() {
-  await_copies();
-  lose_machines(2 + (founders_ == 5 ? chance_.choose(2) : 0));
-  recover_lost_groups();
-  loss_.note_recovery(now());
-  sleep(milliseconds(chance_.choose(400)));
-  const bool are_wiped = chance_.choose(3) == 2;
-  if (are_wiped) reached("all protocols: lost machines returned empty");
-  for (const std::size_t machine : std::exchange(lost_, {})) {
-    for (sim::Machine* const node : nodes_of(machine)) {
-      if (are_wiped) node->disk().wipe();
-      node->restart();
-    }
-  }
-}
-
-void Disaster::recover_lost_groups() {
-  const sim::TrueTime limit = now() + kOperatorBound;
-  HttpResponse answer;
-  for (; now() < limit; sleep(milliseconds(100))) {
-    answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
-    const JsonText survey(answer.body);
-    const auto is_lost = [&](const std::string& node) {
-      return lost_.contains(number_in(survey.text(node)));
-    };
-    if (answer.status != 200 || !std::ranges::all_of(survey.elements("/silent"), is_lost)) continue;
-    std::vector<GroupId> groups;
-    for (const std::string& lost : survey.elements("/lost")) {
-      groups.emplace_back(number_in(survey.text(lost + "/id")));
-      give_up(groups.back(), has_surviving_voter(groups.back()));
-    }
-    if (groups.empty()) return;
-    needs_repair_ = true;
-    answer = recover(any_survivor(), groups, lost_);
-    if (answer.status != 200) continue;
-    return reached(groups.size() < logs_.groups().size()
-                       ? "all protocols: some groups were recovered"
-                       : "all protocols: all groups were recovered");
-  }
-  fail("liveness", "recovery", "the recovery did not succeed: " + answer.body);
-}
-
-bool Disaster::await_repair(sim::TrueTime limit) {
-  while (loss_.phase() == DataLoss::Phase::recovered) {
-    if (now() >= limit) return false;
-    sleep(milliseconds(200));
-    look_at_repair();
-  }
-  return true;
-}
-
-void Disaster::look_at_repair() {
-  if (needs_repair_) {
-    const HttpResponse answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
-    if (answer.status != 200) return;
-    if (JsonText(answer.body).text("/repair/state") != "done") return;
-  }
-  loss_.note_repair();
-}
-
-// --- restore ---
-
-void Disaster::back_up_and_restore() {
-  const Bytes backup = back_up(has("partial_restore"));
-  pause_moves(true);
-  cluster_id_ = "restored";
-  const auto end_outage = strike_until(FaultKind::crash_all, {}, "for a restore");
-  storm_.end_epoch();
-  restore(backup);
-  cluster_.start();
-  if (storm_.options().probes) storm_.probes().start();
-  end_outage();
-  if (storm_.options().places_groups) (void)turn_placement_on(context_, cluster_);
-  unwind_if_failed();
-}
-
-Bytes Disaster::back_up(bool is_partial) {
-  if (is_partial) {
-    await_copies();
-    lose_machines(2);
-  }
-  const HttpRequest request{
-      .target = fmt::format("/admin/api/v1/cluster/backup{}", is_partial ? "?partial=true" : "")};
-  const sim::TrueTime limit = now() + kOperatorBound;
-  HttpResponse answer;
-  while (answer.status != 200) {
-    require(now() <= limit, "liveness", "backup", "no backup was taken: " + answer.body);
-    sleep(milliseconds(100));
-    if (!is_partial) copied_until_ = now();
-    answer = ask_admin(any_survivor(), request);
-  }
-  sleep(milliseconds(chance_.choose(300)));
-  return answer.body;
-}
-
-void Disaster::restore(const Bytes& backup) {
-  const bool with_placement = storm_.options().places_groups;
-  if (lost_.empty()) loss_.strike(now());
-  lost_.clear();
-  for (sim::Machine* const node : cluster_.machines()) node->disk().wipe();
-  storage::Identity identity{.cluster_id = cluster_id_, .node_id = {}};
-  for (std::size_t id = 1; id <= founders_; ++id) identity.founders[NodeId(id)] = Incarnation(id);
-  std::optional<Result<admin::backup::Summary>> summary;
-  for (const auto& [id, incarnation] : identity.founders) {
-    identity.node_id = id;
-    identity.incarnation = incarnation;
-    sim::Machine& machine = cluster_.machine(id.value);
-    machine.start([&](Env& env) {
-      admin::Restore work(env, identity, with_placement ? std::optional(3) : std::nullopt);
-      const auto taken = work.put(backup);
-      summary = taken ? work.finish() : taken.error();
-    });
-    await("restore", "a restore did not end", kOperatorBound,
-          [&] { return !machine.is_running(); });
-    machine.kill();
-    if (!*summary) fail("restore", "refused", summary->error().message);
-  }
-  const std::vector<GroupId> absent = (*summary)->header.absent();
-  for (const GroupId group : absent) give_up(group, /*has_replica=*/false);
-  needs_repair_ = !absent.empty();
-  reached(needs_repair_ ? "all protocols: a partial backup was restored"
-                        : "all protocols: a whole backup was restored");
-  loss_.give_up({}, copied_until_);
-  loss_.note_recovery(now());
-}
 
 }  // namespace
 

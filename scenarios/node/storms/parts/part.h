@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string_view>
 #include <vector>
 
@@ -48,7 +49,8 @@ struct Odds {
 
 struct StormPart {
   std::string_view name;
-  void (*add)(StormDraft& draft);  // It may be null.
+  std::string_view meaning;              // One sentence without its full stop, for `list --parts`.
+  std::function<void(StormDraft&)> add;  // It may be null.
   std::uint32_t per_thousand;      // This share of the runs draws it, and has it if it fits.
   std::uint32_t needs = 0;         // These two are sets of guarantees.
   std::uint32_t weakens = 0;
@@ -58,6 +60,8 @@ struct StormPart {
 
 // If two parts conflict, the earlier one stays. Episodes that play alone have this order, too.
 const std::vector<StormPart>& storm_parts();
+// REQUIRES: the table has a part of this name.
+std::string_view meaning_of_part(std::string_view part);
 
 struct PartWishes {
   std::vector<Odds> odds = {};  // These replace the table's. A part with 0 is left out.

@@ -94,10 +94,6 @@ class SmallKnobs : public Episode {
   DrawnKnobs knobs_;
 };
 
-void add_small_knobs(StormDraft& draft) {
-  draft.add_episode<SmallKnobs>();
-}
-
 // It comes first, because some episodes draw their victims when they are made.
 void add_shared_victims(StormDraft& draft) {
   draft.additions.emplace(draft.additions.begin(), [](Storm& storm) { storm.victims().turn_on(); });
@@ -129,9 +125,11 @@ WorkloadDemands of_bucket(std::string no_end) {
 }
 
 template <typename Clients>
-void add_table_clients(StormDraft& draft, std::string no_end) {
-  add_clients<Clients>(draft, {"dynamodb", "a healthy cluster made no table", std::move(no_end)},
-                       StagedOptions());
+auto table_clients(const char* no_end) {
+  return [no_end](StormDraft& draft) {
+    add_clients<Clients>(draft, {"dynamodb", "a healthy cluster made no table", no_end},
+                         StagedOptions());
+  };
 }
 
 template <typename Clients, typename Options>
@@ -199,8 +197,8 @@ void add_queue_clients(StormDraft& draft) {
       std::ref(*clock));
 }
 
-void add_routine(StormDraft& draft, std::unique_ptr<Routine> (*make)(const RoutineGround&),
-                 const char* service) {
+void add_routine(std::unique_ptr<Routine> (*make)(const RoutineGround&), const char* service,
+                 StormDraft& draft) {
   draft.shard_keys.push_back(kv::spread(service));
   // An upload must end within the collector's grace, and those of slow clients take 3 s.
   const Duration longest_upload = std::chrono::seconds(draft.has("crowds") ? 10 : 0);
@@ -305,25 +303,9 @@ void add_s3_events(StormDraft& draft) {
 
 // --- DynamoDB ---
 
-void add_dynamodb_item(StormDraft& draft) {
-  add_table_clients<DynamoDbItemWorkload>(draft, "no item was read");
-}
-
-void add_dynamodb_bank(StormDraft& draft) {
-  add_table_clients<DynamoDbBankWorkload>(draft, "the accounts were not read");
-}
-
-void add_dynamodb_append(StormDraft& draft) {
-  add_table_clients<DynamoDbAppendWorkload>(draft, "no transaction over all lists came through");
-}
-
-void add_dynamodb_index(StormDraft& draft) {
-  add_table_clients<DynamoDbIndexWorkload>(draft, "the index did not have what its table has");
-}
-
 void add_dynamodb_expiry(StormDraft& draft) {
   draft.configure([](NodeConfig& config) { config.dynamodb_sweep_interval = milliseconds(100); });
-  add_table_clients<DynamoDbLeaseWorkload>(draft, "leases that had ended were still there");
+  table_clients<DynamoDbLeaseWorkload>("leases that had ended were still there")(draft);
 }
 
 void add_streams(StormDraft& draft) {
@@ -380,28 +362,12 @@ void add_object_jobs(StormDraft& draft) {
     draft.shard_keys.push_back(api::s3::object_record_prefix(bucket));
   // This key lies between the objects of the bucket with versions and their old versions.
   prefer_shard_key(draft, api::s3::object_records(kRoutineBuckets[0]).to, 4);
-  add_routine(draft, object_routine, "s3");
-}
-
-void add_expiry_jobs(StormDraft& draft) {
-  add_routine(draft, expiry_routine, "s3");
-}
-
-void add_item_jobs(StormDraft& draft) {
-  add_routine(draft, item_routine, "dynamodb");
-}
-
-void add_table_jobs(StormDraft& draft) {
-  add_routine(draft, table_routine, "dynamodb");
+  add_routine(object_routine, "s3", draft);
 }
 
 void add_topic_jobs(StormDraft& draft) {
   for (const char* const queue : kRoutineQueues) draft.shard_keys.push_back(kv::spread(queue));
-  add_routine(draft, topic_routine, "sqs");
-}
-
-void add_redrive_jobs(StormDraft& draft) {
-  add_routine(draft, redrive_routine, "sqs");
+  add_routine(topic_routine, "sqs", draft);
 }
 
 // --- the table ---
@@ -430,55 +396,79 @@ std::vector<Odds> with_jobs(std::vector<Odds> odds) {
 // clang-format off
 std::vector<StormPart> episode_rows() {
   return {
-    // name, function, runs in 1,000, needs, weakens, brings
+    // name, meaning, function, runs in 1,000, needs, weakens, brings
     // Only a majority can outvote a row.
-    {"wrong_row", add_wrong_row, 15, kStableReplicas | kThreeVoters},
-    {"tight_disk", nullptr, 10, 0, 0, {{"wrong_row"}}},
+    {"wrong_row", "One replica has a wrong row under right checksums",
+     add_wrong_row, 15, kStableReplicas | kThreeVoters},
+    {"tight_disk", "The disk of that wrong row has no room for two states",
+     nullptr, 10, 0, 0, {{"wrong_row"}}},
     // An operator with a token could cut the logs, which have the last good copy.
-    {"fresh_damage", add_fresh_damage, 15, kStableReplicas | kOpenAdmin, 0, {{"one_voter", 400}}},
-    {"damaged_values", nullptr, 50, 0, 0, {{"damage"}, {"damaged_pages", 200}}},
-    {"damaged_pages", nullptr, 50, 0, kOneEpoch, {{"damage"}, {"placement", 150}}},
-    {"damaged_logs", nullptr, 60, 0, 0, {{"damage"}, {"two_voters", 200}}},
-    {"damaged_files", nullptr, 20, 0, kOneEpoch, {{"damage"}}},
-    {"passing_errors", nullptr, 20, 0, 0, {{"damage"}}},
+    {"fresh_damage", "A new value is damaged on every disk, and is good only in memory",
+     add_fresh_damage, 15, kStableReplicas | kOpenAdmin, 0, {{"one_voter", 400}}},
+    {"damaged_values", "Stored values are damaged, on any number of disks",
+     nullptr, 50, 0, 0, {{"damage"}, {"damaged_pages", 200}}},
+    {"damaged_pages", "Pages of the state are damaged, on any number of disks",
+     nullptr, 50, 0, kOneEpoch, {{"damage"}, {"placement", 150}}},
+    {"damaged_logs", "Logs are damaged, on any number of disks",
+     nullptr, 60, 0, 0, {{"damage"}, {"two_voters", 200}}},
+    {"damaged_files", "Whole files are damaged, on any number of disks",
+     nullptr, 20, 0, kOneEpoch, {{"damage"}}},
+    {"passing_errors", "Disks give errors that pass", nullptr, 20, 0, 0, {{"damage"}}},
     // It spends all that a group can lose. Earlier releases repair less.
-    {"damage", add_damage, 0, kFaultBudget | kJobs | kNewestVersion, kFaultBudget | kReadableValues,
+    {"damage", "Disks are damaged at any moment, in the ways that other parts choose",
+     add_damage, 0, kFaultBudget | kJobs | kNewestVersion, kFaultBudget | kReadableValues,
      {{"one_voter", 150}}},
     // With fewer voters, the machine is no minority.
-    {"wiped_machine", add_wiped_machine, 30, kThreeVoters},
+    {"wiped_machine", "A machine returns with an empty disk", add_wiped_machine, 30, kThreeVoters},
     // The operator of members would admit or remove the same machine.
-    {"joining_machine", add_joining_machine, 30, kFixedMembers | kNewVersions},
-    {"new_peer_secret", add_new_peer_secret, 30, kNewVersions},
-    {"lost_keys", add_lost_keys, 30, kNewVersions, 0, {{"keys"}}},
-    {"replaced_leader", add_replaced_leader, 250, 0, 0,
+    {"joining_machine", "A new machine joins",
+     add_joining_machine, 30, kFixedMembers | kNewVersions},
+    {"new_peer_secret", "The peers' secret is replaced", add_new_peer_secret, 30, kNewVersions},
+    {"lost_keys", "A machine starts without its credentials",
+     add_lost_keys, 30, kNewVersions, 0, {{"keys"}}},
+    {"replaced_leader", "The leader is replaced without knowing it, and is probed",
+     add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
-    {"late_replies", add_late_replies, 100, 0, kRunningClocks},
-    {"false_refusals", add_false_refusals, 120},
-    {"outage", add_outage, 200, 0, 0,
+    {"late_replies", "The leader is replaced, and old replies reach it afterwards",
+     add_late_replies, 100, 0, kRunningClocks},
+    {"false_refusals", "A firewall refuses connections between the leader and some followers",
+     add_false_refusals, 120},
+    {"outage", "Nodes or a group are away for longer than the node's fixed timeouts",
+     add_outage, 200, 0, 0,
      {{"placement", 350}, {"three_groups", 900}, {"cycle", 750}, {"appends", 250}}},
-    {"drain", add_drain, 30, 0, 0, {{"two_cores", 300}}},
+    {"drain", "An operator stops a node in an orderly way",
+     add_drain, 30, 0, 0, {{"two_cores", 300}}},
     // It demands that all are served soon, and a megabyte in tiny chunks takes longer.
-    {"crowds", add_crowds, 60, kPlainClients | kLargeChunks | kFreeListeners},
-    {"full_listener", add_full_listener, 30, 0, kFreeListeners},
-    {"recovery", add_disaster, 55, kBeforeLoss, kLoss,
-     with_jobs({{"placement", 500}, {"three_groups", 700}})},
-    {"restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
-    {"partial_restore", add_disaster, 10, kBeforeLoss, kLoss, with_jobs({{"placement"}})},
+    {"crowds", "Large and slow requests use up the memory",
+     add_crowds, 60, kPlainClients | kLargeChunks | kFreeListeners},
+    {"full_listener", "Idle clients use up the connections of a listener",
+     add_full_listener, 30, 0, kFreeListeners},
+    {"recovery", "Machines are lost for good, and the operator forces a recovery",
+     add_disaster, 55, kBeforeLoss, kLoss, with_jobs({{"placement", 500}, {"three_groups", 700}})},
+    {"restore", "Machines are lost for good, and the operator restores a backup",
+     add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
+    {"partial_restore", "Machines are lost for good, and the operator restores a partial backup",
+     add_disaster, 10, kBeforeLoss, kLoss, with_jobs({{"placement"}})},
     // It counts as a lost disk. Only peers of this release notice it, if they have been members.
-    {"restored_image", add_restored_image, 120,
+    {"restored_image", "A machine starts from an old image of its disks",
+     add_restored_image, 120,
      kFaultBudget | kThreeVoters | kFixedMembers | kNewestVersion, kFaultBudget},
     // The newest image must have every group. The recovery leaves one voter at first.
-    {"cluster_images", add_cluster_images, 30,
+    {"cluster_images", "All machines start from images that were taken one after the other",
+     add_cluster_images, 30,
      kFaultBudget | kFixedMembers | kNewestVersion | kNoPlanner,
      kFaultBudget | kFixedMembers | kOneEpoch | kThreeVoters, {{"two_voters", 200}}},
     // A copy whose files are damaged may not know that its addresses have changed.
-    {"copied_machine", add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}},
+    {"copied_machine", "A copy of a machine starts beside the cluster, and is recovered",
+     add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}},
     // The wrong clocks must stay a minority, also after a loss. Earlier releases hide theirs.
-    {"wrong_clocks", add_wrong_clocks, 120,
+    {"wrong_clocks", "The clocks of a minority step by hours or years",
+     add_wrong_clocks, 120,
      kTrueDate | kThreeVoters | kFixedMembers | kNewestVersion | kKeptWrites, kCloseClocks,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
     // Its oracle demands three voters, and a recovery begins with one.
-    {"growth_orders", add_growth_orders, 20, kFaultBudget, 0, {{"placement"}}},
+    {"growth_orders", "An operator changes zones and replicas, pins groups and undoes moves",
+     add_growth_orders, 20, kFaultBudget, 0, {{"placement"}}},
   };
 }
 
@@ -486,86 +476,131 @@ std::vector<StormPart> shape_rows() {
   using enum StormOptions::Spread;
   return {
     // The planner would undo the changes.
-    {"member_changes", add_member_changes, 120, kNoPlanner, kFixedMembers, {{"few_voters", 400}}},
-    {"few_voters", add_few_voters, 0, 0, kThreeVoters, {{"member_changes"}}},
-    {"transfers", add_transfers, 120},
-    {"shard_moves", add_shard_moves, 200, 0, kFixedShards, {{"three_groups", 800}, {"bulk", 100}}},
+    {"member_changes", "An operator adds and removes members",
+     add_member_changes, 120, kNoPlanner, kFixedMembers, {{"few_voters", 400}}},
+    {"few_voters", "Those changes of members go down to one voter",
+     add_few_voters, 0, 0, kThreeVoters, {{"member_changes"}}},
+    {"transfers", "An operator hands leadership over", add_transfers, 120},
+    {"shard_moves", "An operator splits and moves shards",
+     add_shard_moves, 200, 0, kFixedShards, {{"three_groups", 800}, {"bulk", 100}}},
     // A cluster has one shape.
-    {"placement", add_spread<placement>, 50, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
-    {"two_cores", add_spread<two_cores>, 40, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
-    {"one_voter", add_voters<1>, 80, kUsualShape, kUsualShape | kThreeVoters},
-    {"two_voters", add_voters<2>, 50, kUsualShape, kUsualShape | kThreeVoters},
-    {"three_voters", nullptr, 0, kUsualShape, kUsualShape},
-    {"four_voters", add_voters<4>, 50, kUsualShape, kUsualShape},
-    {"five_voters", add_voters<5>, 80, kUsualShape, kUsualShape},
-    {"three_groups", add_groups<3>, 0},
-    {"many_groups", add_groups<6>, 30},
-    {"shared_port", add_shared_port, 200},
-    {"mixed_versions", add_mixed_versions, 40, 0, kNewestVersion},
+    {"placement", "A planner places the groups on five machines",
+     add_spread<placement>, 50, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
+    {"two_cores", "Three machines run two nodes each, with a planner",
+     add_spread<two_cores>, 40, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
+    {"one_voter", "The cluster has one voter",
+     add_voters<1>, 80, kUsualShape, kUsualShape | kThreeVoters},
+    {"two_voters", "The cluster has two voters",
+     add_voters<2>, 50, kUsualShape, kUsualShape | kThreeVoters},
+    {"three_voters", "The cluster has three voters", nullptr, 0, kUsualShape, kUsualShape},
+    {"four_voters", "The cluster has four voters", add_voters<4>, 50, kUsualShape, kUsualShape},
+    {"five_voters", "The cluster has five voters", add_voters<5>, 80, kUsualShape, kUsualShape},
+    {"three_groups", "The cluster has three Raft groups", add_groups<3>, 0},
+    {"many_groups", "The cluster has six Raft groups", add_groups<6>, 30},
+    {"shared_port", "Clients use and probe the one port of --listen", add_shared_port, 200},
+    {"mixed_versions", "Some nodes speak older peer protocols",
+     add_mixed_versions, 40, 0, kNewestVersion},
     // It keeps out the parts whose features are newer than the oldest protocol.
-    {"old_versions", nullptr, 90, 0, kNewVersions, {{"mixed_versions"}}},
-    {"failed_batches", add_failed_batches, 100},
-    {"changing_settings", add_changing_settings, 300},
-    {"small_knobs", add_small_knobs, 500},
-    {"shared_victims", add_shared_victims, 400},
+    {"old_versions", "Some nodes speak a peer protocol from before 0.8.0",
+     nullptr, 90, 0, kNewVersions, {{"mixed_versions"}}},
+    {"failed_batches", "The store fails some batches, before or after they take effect",
+     add_failed_batches, 100},
+    {"changing_settings", "A node may have other settings at each start",
+     add_changing_settings, 300},
+    {"small_knobs", "Internal pages and timeouts are small",
+     &StormDraft::add_episode<SmallKnobs>, 500},
+    {"shared_victims", "Episodes, operators and faults mostly strike the same node and row",
+     add_shared_victims, 400},
   };
 }
 
 std::vector<StormPart> workload_rows() {
   const std::vector<Odds> chunks = {{"small_chunks"}};
-  const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
   const std::vector<Odds> days = {{"passing_days", 800}, {"small_chunks", 900}};
   // These clients sign by their own clocks, and open a connection to each listener.
   constexpr std::uint32_t kAllServices = kCloseClocks | kOpenServices | kTrueDate | kFreeListeners;
   constexpr std::uint32_t kAnyDay = (kCalendar & ~kTrueDate) | kCloseClocks;
   return {
-    {"tours", add_tours, 80, kAllServices | kWholeLogs, kOpenAdmin,
-     {{"keys", 500}, {"small_chunks", 500}}},
-    {"requests", add_requests, 150, kAllServices | kWholeLogs | kNewVersions, 0,
+    {"tours", "Clients follow scripts through the operations of all services",
+     add_tours, 80, kAllServices | kWholeLogs, kOpenAdmin, {{"keys", 500}, {"small_chunks", 500}}},
+    {"requests", "Clients draw requests to all services, and a model checks the answers",
+     add_requests, 150, kAllServices | kWholeLogs | kNewVersions, 0,
      {{"keys", 600}, {"small_chunks", 500}}},
     // A node with a wrong clock refuses signatures until it has heard a peer.
-    {"keys", add_keys, 200, kOpenServices | kTrueDate | kCloseClocks},
+    {"keys", "The cluster has a root key, with which clients sign",
+     add_keys, 200, kOpenServices | kTrueDate | kCloseClocks},
     // A node whose clock stands still remembers a revoked user.
-    {"s3_permissions", add_s3_permissions, 30, (kAnyDay & ~kOpenServices) | kRunningClocks, 0,
-     days},
-    {"s3_locks", add_s3_locks, 30, kAnyDay, 0, days},
-    {"s3_expiry", add_s3_expiry, 30, kAnyDay, 0, days},
-    {"streams", add_streams, 30, kWholeLogs | (kJobs & ~kTrueDate), 0, {{"passing_days", 800}}},
+    {"s3_permissions", "Clients test the permissions of S3",
+     add_s3_permissions, 30, (kAnyDay & ~kOpenServices) | kRunningClocks, 0, days},
+    {"s3_locks", "Clients test the object locks of S3", add_s3_locks, 30, kAnyDay, 0, days},
+    {"s3_expiry", "Clients test the expiry of S3 objects", add_s3_expiry, 30, kAnyDay, 0, days},
+    {"streams", "Clients test the streams of DynamoDB",
+     add_streams, 30, kWholeLogs | (kJobs & ~kTrueDate), 0, {{"passing_days", 800}}},
     // Other clients' signatures, tokens and messages would expire.
-    {"passing_days", nullptr, 0, 0, kTrueDate},
-    {"s3_versions", add_s3_versions, 50, kPlainClients | kJobs, 0, chunks},
-    {"s3_full", add_s3_full, 60, kPlainClients | kTrueDate, 0, chunks},
-    {"s3_events", add_s3_events, 50, kWholeLogs | kJobs},
-    {"cycle", add_transactions<CycleWorkload, CycleOptions>, 50},
-    {"appends", add_transactions<AppendWorkload, AppendOptions>, 50},
-    {"bulk", add_bulk, 0},
-    {"dynamodb_item", add_dynamodb_item, 50, kPlainClients | kTrueDate},
-    {"dynamodb_bank", add_dynamodb_bank, 50, kPlainClients | kTrueDate},
-    {"dynamodb_append", add_dynamodb_append, 40, kPlainClients | kTrueDate},
-    {"dynamodb_index", add_dynamodb_index, 40, kPlainClients},
-    {"dynamodb_expiry", add_dynamodb_expiry, 40, kPlainClients | kTrueDate},
+    {"passing_days", "All clocks leap by days under a workload that waits for dates",
+     nullptr, 0, 0, kTrueDate},
+    {"s3_versions", "Clients test the versions of S3 objects",
+     add_s3_versions, 50, kPlainClients | kJobs, 0, chunks},
+    {"s3_full", "Clients test many operations of S3 on objects of several chunks",
+     add_s3_full, 60, kPlainClients | kTrueDate, 0, chunks},
+    {"s3_events", "Clients test the event notifications of S3",
+     add_s3_events, 50, kWholeLogs | kJobs},
+    {"cycle", "Transactions of the store must keep a cycle of keys whole",
+     add_transactions<CycleWorkload, CycleOptions>, 50},
+    {"appends", "Transactions of the store append to lists",
+     add_transactions<AppendWorkload, AppendOptions>, 50},
+    {"bulk", "A moving shard has many rows", add_bulk, 0},
+    {"dynamodb_item", "Clients test single items of DynamoDB",
+     table_clients<DynamoDbItemWorkload>("no item was read"), 50, kPlainClients | kTrueDate},
+    {"dynamodb_bank", "Transactions of DynamoDB move money between accounts",
+     table_clients<DynamoDbBankWorkload>("the accounts were not read"),
+     50, kPlainClients | kTrueDate},
+    {"dynamodb_append", "Transactions of DynamoDB append to lists",
+     table_clients<DynamoDbAppendWorkload>("no transaction over all lists came through"),
+     40, kPlainClients | kTrueDate},
+    {"dynamodb_index", "Clients test the indexes of DynamoDB",
+     table_clients<DynamoDbIndexWorkload>("the index did not have what its table has"),
+     40, kPlainClients},
+    {"dynamodb_expiry", "Clients test the expiry of DynamoDB items",
+     add_dynamodb_expiry, 40, kPlainClients | kTrueDate},
     // Their oracle takes its time from the log of one group.
-    {"sqs_standard", add_queue_clients<SqsKind::standard>, 50,
+    {"sqs_standard", "Clients test a standard queue of SQS",
+     add_queue_clients<SqsKind::standard>, 50,
      kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
-    {"sqs_fifo", add_queue_clients<SqsKind::fifo>, 50,
-     kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
-    {"topics", add_topics, 40, kWholeLogs | kJobs},
+    {"sqs_fifo", "Clients test a FIFO queue of SQS",
+     add_queue_clients<SqsKind::fifo>, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
+    {"topics", "Clients test the topics of SNS", add_topics, 40, kWholeLogs | kJobs},
     // Its sessions go by the date, and it asks every founder on connections of its own.
-    {"admin", add_admin, 40,
+    {"admin", "Clients test the admin API",
+     add_admin, 40,
      kCloseClocks | kWholeLogs | kTrueDate | kFixedMembers | kFreeListeners,
      kOpenAdmin},
-    {"object_jobs", add_object_jobs, 40, kJobs, 0, jobs},
-    {"expiry_jobs", add_expiry_jobs, 30, kJobs, 0, jobs},
-    {"item_jobs", add_item_jobs, 40, kJobs, 0, jobs},
-    {"table_jobs", add_table_jobs, 30, kJobs, 0, jobs},
-    {"topic_jobs", add_topic_jobs, 30, kJobs, 0, jobs},
-    {"redrive_jobs", add_redrive_jobs, 30, kJobs, 0, jobs},
-    {"small_chunks", add_small_chunks, 50, 0, kLargeChunks},
+  };
+}
+
+std::vector<StormPart> job_and_final_rows() {
+  const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
+  return {
+    {"object_jobs", "Clients start background jobs on objects",
+     add_object_jobs, 40, kJobs, 0, jobs},
+    {"expiry_jobs", "Clients start background jobs of expiry",
+     std::bind_front(add_routine, expiry_routine, "s3"), 30, kJobs, 0, jobs},
+    {"item_jobs", "Clients start background jobs on items",
+     std::bind_front(add_routine, item_routine, "dynamodb"), 40, kJobs, 0, jobs},
+    {"table_jobs", "Clients start background jobs on tables",
+     std::bind_front(add_routine, table_routine, "dynamodb"), 30, kJobs, 0, jobs},
+    {"topic_jobs", "Clients start background jobs on topics", add_topic_jobs, 30, kJobs, 0, jobs},
+    {"redrive_jobs", "Clients start background jobs that redrive messages",
+     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kJobs, 0, jobs},
+    {"small_chunks", "Objects lie in chunks of 64 bytes", add_small_chunks, 50, 0, kLargeChunks},
     // The rows of a lost value stay on purpose.
-    {"stored_rows", add_stored_rows, 200, kReadableValues | kNewVersions | kTrueDate},
+    {"stored_rows", "At the end, the disks must show that every background job has finished",
+     add_stored_rows, 200, kReadableValues | kNewVersions | kTrueDate},
     // Each leaves no cluster, so it comes last.
-    {"lost_logs", add_lost_logs, 30, kOpenServices | kNewestVersion, kKeptWrites},
-    {"ruin", add_ruin, 40, kOpenServices | kNewestVersion, kKeptWrites},
+    {"lost_logs", "At the end, all machines lose the logs that have the latest overwrites",
+     add_lost_logs, 30, kOpenServices | kNewestVersion, kKeptWrites},
+    {"ruin", "At the end, the power fails in a checkpoint, and last copies are damaged",
+     add_ruin, 40, kOpenServices | kNewestVersion, kKeptWrites},
   };
 }
 // clang-format on
@@ -575,7 +610,7 @@ std::vector<StormPart> workload_rows() {
 const std::vector<StormPart>& storm_parts() {
   static const std::vector<StormPart> parts = [] {
     std::vector<StormPart> all;
-    for (const auto& rows : {episode_rows(), shape_rows(), workload_rows()}) {
+    for (const auto& rows : {episode_rows(), shape_rows(), workload_rows(), job_and_final_rows()}) {
       all.insert(all.end(), rows.begin(), rows.end());
     }
     return all;

@@ -85,25 +85,8 @@ sim::TrueTime replace_with_late_replies(ClusterScript& s, std::size_t leader) {
   return end;
 }
 
-}  // namespace
-
-// A lease rests on a running clock, so a clock stops only without leases, or with broken_clocks.
-void add_replaced_leader(StormDraft& draft) {
-  if (!draft.options.broken_clocks && draft.stream("leases").chance(500'000))
-    draft.options.leases = false;
-  draft.add_script("usurper", Episode::Turn::together, replace_twice<replace_unawares>);
-}
-
-void add_late_replies(StormDraft& draft) {
-  if (!draft.options.broken_clocks) draft.options.leases = false;
-  draft.add_script("delayer", Episode::Turn::together, replace_twice<replace_with_late_replies>);
-}
-
 // A firewall resets and refuses the connections between a running leader and some of its followers.
 // To them it looks as if the leader's process were gone.
-
-namespace {
-
 class FalseRefusals : public DrawnEpisode {
  public:
   explicit FalseRefusals(StormDraft& draft) : DrawnEpisode(draft, "firewall") {}
@@ -168,6 +151,18 @@ class FalseRefusals : public DrawnEpisode {
 };
 
 }  // namespace
+
+// A lease rests on a running clock, so a clock stops only without leases, or with broken_clocks.
+void add_replaced_leader(StormDraft& draft) {
+  if (!draft.options.broken_clocks && draft.stream("leases").chance(500'000))
+    draft.options.leases = false;
+  draft.add_script("usurper", Episode::Turn::together, replace_twice<replace_unawares>);
+}
+
+void add_late_replies(StormDraft& draft) {
+  if (!draft.options.broken_clocks) draft.options.leases = false;
+  draft.add_script("delayer", Episode::Turn::together, replace_twice<replace_with_late_replies>);
+}
 
 // A follower must go by its leader's setting, so some nodes do without the others' leases.
 void add_false_refusals(StormDraft& draft) {

@@ -1,13 +1,13 @@
-// At the very end of a run, all machines lose power in a checkpoint, and any of their bytes are
-// damaged. Last copies are not spared, so any read may fail. But none may give an old value, or
-// hide a loss.
+// The parts that damage every disk at the very end of a run, and leave no cluster.
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <list>
 
 #include "core/s3/store/records.h"
+#include "core/storage/wal_format.h"
 #include "scenarios/node/routines/routine.h"
 #include "scenarios/node/storms/harm/disk_spots.h"
+#include "scenarios/node/storms/harm/overwrites.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/parts/adders.h"
 
@@ -15,13 +15,118 @@ namespace keelson::scenarios {
 
 namespace {
 
-class Ruin : public DrawnEpisode {
- public:
-  explicit Ruin(StormDraft& draft)
-      : DrawnEpisode(draft, "wrecker"),
-        may_have_chunks_(draft.has("small_chunks") || draft.has("changing_settings")) {
+using std::chrono::milliseconds;
+
+class FinalDamage : public DrawnEpisode {
+ protected:
+  static constexpr const char* kUnfinished = "a client did not finish";
+
+  FinalDamage(StormDraft& draft, const std::string& name) : DrawnEpisode(draft, name) {
     storm_.keep_all_nodes();
   }
+
+  // Returns true if the cluster is whole again.
+  bool follow_runbook(int rounds) {
+    for (int round = 0; round < rounds; ++round) {
+      sleep(milliseconds(500));
+      if (!find_trouble(cluster_, storm_.group_count())) return true;
+      operator_.follow_advice();
+    }
+    return false;
+  }
+
+  RepairOperator operator_{storm_, chance_};
+};
+
+// A client overwrites rows of several kinds, and all machines lose the
+// logs that have those writes. An operator follows the runbook. The repair must end, and no answer
+// may have an overwritten value, neither before the losses are accepted nor afterwards.
+class LostLogs : public FinalDamage {
+ public:
+  explicit LostLogs(StormDraft& draft) : FinalDamage(draft, "cleaner") {}
+
+  void at_rest() override {
+    for (const Overwrite::Kind& kind : Overwrite::kinds()) {
+      if (chance_.chance(400'000)) rows_.emplace_back(kind);
+    }
+    keep_rows_if(&Overwrite::write_first);
+    operator_.compact_all();
+    keep_rows_if(&Overwrite::write_second);
+    sleep(milliseconds(300));
+    lose_logs();
+    if (follow_runbook(/*rounds=*/8)) {
+      check_rows();
+      await_repair();
+      check_rows();
+    }
+    strike_until(FaultKind::crash_all, {}, "for good");
+  }
+
+ private:
+  static constexpr Duration kBound = std::chrono::seconds(120);
+
+  void keep_rows_if(bool (Overwrite::*step)(ClusterClient&)) {
+    as_client(kUnfinished, kBound, [this, step](ClusterClient& client) {
+      rows_.remove_if([&](Overwrite& row) { return !(row.*step)(client); });
+    });
+  }
+
+  void lose_logs() {
+    std::vector<std::function<void()>> starts(cluster_.first_nodes());
+    for (std::size_t node = 0; node < starts.size(); ++node) {
+      starts[node] = strike_until(FaultKind::kill, {node + 1}, "while its log is erased");
+    }
+    for (std::size_t node = 0; node < cluster_.size(); ++node) {
+      storm_.excuse_ends_of(node);
+      sim::SimDisk& disk = cluster_.machine(node + 1).disk();
+      const sim::DiskContent content = disk.visible_content();
+      for (const auto& [path, bytes] : content.files) {
+        // A segment that ends with its header has nothing to lose.
+        constexpr std::size_t kHeaderBytes = storage::wal_format::kSegmentHeaderBytes;
+        if (!path.ends_with(".log") || bytes.find_first_not_of('\0', kHeaderBytes) == Bytes::npos) {
+          continue;
+        }
+        (void)disk.harm_at(sim::HarmKind::zeroed_sector, path, 0, bytes.size());
+      }
+    }
+    for (const auto& start : starts) start();
+  }
+
+  void await_repair() {
+    for (int round = 0; round < 60; ++round) {
+      operator_.accept_losses();
+      sleep(milliseconds(300));
+      const JsonText state(ask_admin(1 + storm_.core().front(), {.target = kRecoveryRoute}).body);
+      const std::string stage = state.text("/repair/state");
+      if (stage == "done" || stage == "none") return;
+    }
+    fail("damage", "a repair does not end", "the repair after a recovery does not end");
+  }
+
+  void check_rows() {
+    if (operator_.has_warned_of_old_values()) return;
+    as_client(kUnfinished, kBound, [this](ClusterClient& client) {
+      for (Overwrite& row : rows_) {
+        reached("damage: a row was read after the loss of its last write");
+        if (!row.shows_first(client)) continue;
+        fail("damage", "an old value",
+             fmt::format("{} has its overwritten value again, and no recovery has said so",
+                         row.name()));
+      }
+    });
+  }
+
+  std::list<Overwrite> rows_;
+};
+
+// All machines lose power in a checkpoint, and any of their bytes are
+// damaged. Last copies are not spared, so any read may fail. But none may give an old value, or
+// hide a loss.
+class Ruin : public FinalDamage {
+ public:
+  explicit Ruin(StormDraft& draft)
+      : FinalDamage(draft, "wrecker"),
+        may_have_chunks_(draft.has("small_chunks") || draft.has("changing_settings")) {}
 
   void at_rest() override {
     as_client(kUnfinished, kBound, [this](ClusterClient& client) { write(client, 1, 'o'); });
@@ -32,11 +137,7 @@ class Ruin : public DrawnEpisode {
       starts[node] = crash_in_checkpoint(node);
     for (std::size_t node = 0; node < cluster_.size(); ++node) damage(node);
     for (const auto& start : starts) start();
-    for (int round = 0; round < 6; ++round) {
-      sleep(std::chrono::milliseconds(500));
-      if (!find_trouble(cluster_, storm_.group_count())) break;
-      operator_.follow_advice();
-    }
+    follow_runbook(/*rounds=*/6);
     as_client(kUnfinished, kBound, [this](ClusterClient& client) { read(client); });
     strike_until(FaultKind::crash_all, {}, "for good");
   }
@@ -44,12 +145,10 @@ class Ruin : public DrawnEpisode {
  private:
   static constexpr const char* kBucket = "ruin";
   static constexpr std::size_t kObjects = 24;
-  static constexpr const char* kUnfinished = "a client did not finish";
   static constexpr Duration kBound = std::chrono::seconds(30);
 
   void write(ClusterClient& client, std::size_t step, char filling) {
-    while (!client.create_bucket(kBucket).is_done())
-      client.sleep_for(std::chrono::milliseconds(50));
+    while (!client.create_bucket(kBucket).is_done()) client.sleep_for(milliseconds(50));
     for (std::size_t number = 0; number < kObjects; number += step) {
       const std::string name = std::to_string(number);
       const Bytes& value = values_[name] = Bytes(450, filling);
@@ -101,12 +200,15 @@ class Ruin : public DrawnEpisode {
   }
 
   const bool may_have_chunks_;
-  RepairOperator operator_{storm_, chance_};
   std::map<std::string, Bytes> values_;
   std::set<std::string> unknown_;  // A write of these objects may take effect at any time.
 };
 
 }  // namespace
+
+void add_lost_logs(StormDraft& draft) {
+  draft.add_episode<LostLogs>();
+}
 
 void add_ruin(StormDraft& draft) {
   if (draft.has("lost_logs")) return;  // That part leaves no cluster to ruin.

@@ -109,9 +109,8 @@ class LostKeys : public DrawnEpisode {
                                       {.connection = &connection})
                              .response.status;
       if (status == 503) reached("secrets: a node without its keys refused");
-      if (status != 200) continue;
-      context_.fail("secrets", "lost keys",
-                    fmt::format("n{} listed the buckets for an unsigned request", victim_ + 1));
+      require(status != 200, "secrets", "lost keys",
+              fmt::format("n{} listed the buckets for an unsigned request", victim_ + 1));
     }
   }
 

@@ -126,6 +126,10 @@ Result<std::vector<const StormPart*>> select_parts(sim::Choices& choices,
   return selection.parts;
 }
 
+std::string_view meaning_of_part(std::string_view part) {
+  return (*find_part(part))->meaning;
+}
+
 PartWishes wishes_of_storm() {
   return {.draws_others = true, .is_dealt = true};
 }

@@ -7,7 +7,6 @@
 
 #include "core/base/text.h"
 #include "scenarios/base/faults/fault_names.h"
-#include "scenarios/base/faults/fault_script.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/faults/script_runner.h"
 #include "scenarios/base/nearest_names.h"
@@ -132,6 +131,18 @@ Result<void> add_script(StormRecipe& recipe) {
   return {};
 }
 
+// A report keeps only a view of a count's name.
+std::string_view count_of_fault(std::string_view prefix, std::string_view fault) {
+  static const std::set<std::string> names = [] {
+    std::set<std::string> all;
+    for (const FaultRow& row : fault_table())
+      all.insert(
+          {concat({kCountOfWantedFault, row.name}), concat({kCountOfScriptedFault, row.name})});
+    return all;
+  }();
+  return *names.find(concat({prefix, fault}));
+}
+
 }  // namespace
 
 Result<programs::ScriptStep> step_for_cluster(const std::string& line,
@@ -209,22 +220,6 @@ FaultPlan StormRecipe::draw_plan(sim::Choices& choices, std::size_t nodes,
   };
   return plan;
 }
-
-namespace {
-
-// A report keeps only a view of a count's name.
-std::string_view count_of_fault(std::string_view prefix, std::string_view fault) {
-  static const std::set<std::string> names = [] {
-    std::set<std::string> all;
-    for (const FaultRow& row : fault_table())
-      all.insert(
-          {concat({kCountOfWantedFault, row.name}), concat({kCountOfScriptedFault, row.name})});
-    return all;
-  }();
-  return *names.find(concat({prefix, fault}));
-}
-
-}  // namespace
 
 class ChosenFaults::Runner : public programs::ScriptRunner {
  public:

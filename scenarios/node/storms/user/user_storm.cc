@@ -5,18 +5,12 @@
 
 #include <algorithm>
 #include <deque>
-#include <functional>
 #include <map>
-#include <memory>
-#include <string>
-#include <vector>
 
 #include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/faults/fault_names.h"
-#include "scenarios/base/own_calls.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
-#include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/storm.h"
@@ -25,8 +19,16 @@
 
 namespace keelson::scenarios {
 
-// UserClient: the machine of one script of a test. It records the script's calls, and strikes it at
-// them, because that is where the bugs of an application are.
+namespace {
+
+std::string as_short_line(std::string_view bytes) {
+  constexpr std::size_t kLongest = 300;
+  std::string text = printable_text(bytes.substr(0, kLongest));
+  std::ranges::replace(text, '\n', ' ');
+  return bytes.size() > kLongest ? text + "..." : text;
+}
+
+}  // namespace
 
 // The simplest comes first.
 enum class CallFault : std::uint8_t {
@@ -46,6 +48,8 @@ struct ClientGround {
   std::shared_ptr<std::vector<OwnCallSite>> sites = std::make_shared<std::vector<OwnCallSite>>();
 };
 
+// UserClient: the machine of one script of a test. It records the script's calls, and strikes it at
+// them, because that is where the bugs of an application are.
 class UserClient : private CallWatcher {
  public:
   using Script = std::function<void(ClusterClient& client)>;
@@ -62,11 +66,25 @@ class UserClient : private CallWatcher {
         script_(std::move(script)) {}
 
   // The first call goes to this node.
-  void start(std::size_t node);
+  void start(std::size_t node) {
+    machine_.start([this, node](Env& env) {
+      Storm& storm = *ground_.storm;
+      ClusterClient client(env, machine_, storm.context().report, storm.cluster().size(), this);
+      client.use_node(node);
+      // A killed client forgets what the script has captured by value.
+      const Script fresh = script_;  // NOLINT(performance-unnecessary-copy-initialization)
+      fresh(client);
+    });
+  }
+
   bool is_busy() const { return machine_.is_running() || is_killed_; }
   bool is_calling() const { return machine_.world().running() == &machine_; }
   // Notes that its workload has done something to the cluster.
-  void note_activity();
+  void note_activity() {
+    const auto count = ground_.counts.find(concat({kCountOfActiveRuns, workload_}));
+    if (count != ground_.counts.end()) count->second = 1;
+  }
+
   // The faults of the next calls belong to the operation of this time. So they stay with it when
   // shrinking removes others.
   void begin_operation(Duration at) { operation_at_ = at; }
@@ -74,16 +92,106 @@ class UserClient : private CallWatcher {
   Duration slept() const { return slept_; }
 
  private:
-  void before_call(std::string_view operation, const std::string& arguments) override;
-  void on_answer(const std::string& said) override;
-  bool loses_answer() override;
-  void before_sleep(Duration span) override;
-  void after_call(Outcome outcome, const std::string& refusal, const std::string& value) override;
-  void draw_fault();
   bool is_due(CallFault fault) const { return fault_ == fault && ground_.storm->is_raging(); }
-  void record(const char* fault, std::string_view when);
-  void pause(std::string_view when);
-  void kill(std::string_view when);
+
+  void before_call(std::string_view operation, const std::string& arguments) override {
+    operation_ = as_short_line(operation);
+    call_ = operation_ + " " + as_short_line(arguments);
+    note_activity();
+    draw_fault();
+    if (is_due(CallFault::pause_before)) pause("before");
+    if (is_due(CallFault::kill_before)) kill("before");
+    world_.trace().note(0, OwnCallEvent{machine_.name(), call_});
+  }
+
+  // The draws are in the order that the table of streams expects of an aimed fault.
+  void draw_fault() {
+    using std::chrono::milliseconds;
+    fault_.reset();
+    site_.reset();
+    if (ground_.faults.empty() || !ground_.storm->is_raging()) return;
+    const std::string name =
+        stream_name(sim::StreamKind::aimed_fault,
+                    fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1)));
+    sim::ChoiceStream& stream = world_.choices().stream(name);
+    stream.begin_item();
+    site_ = ground_.sites->size();
+    ground_.sites->push_back(
+        {name, ++items_[name], world_.now().ns, operation_, machine_.name() + ": " + call_});
+    if (!stream.chance(ground_.faults_per_million)) return;
+    fault_ = ground_.faults[stream.choose(ground_.faults.size())];
+    const std::uint64_t step_ms = pick<std::uint64_t>(stream, {1, 3, 10, 30});
+    fault_length_ = milliseconds(step_ms * (1 + stream.choose(100)));
+  }
+
+  void on_answer(const std::string& said) override {
+    said_ = as_short_line(said);
+    if (site_) (*ground_.sites)[*site_].details += " -> " + said_;
+  }
+
+  void before_sleep(Duration span) override {
+    constexpr Duration kShortPause = std::chrono::milliseconds(100);
+    if (span > kShortPause && span - kShortPause <= kLongestSleep - slept_)
+      slept_ += span - kShortPause;
+  }
+
+  bool loses_answer() override {
+    if (!is_due(CallFault::lost_answer)) return false;
+    fault_length_ /= 2;  // The client would not wait longer.
+    record(programs::kAimedReset, "it gets no answer to");
+    world_.ledger().injected("client.lost_answer");
+    world_.ledger().effective("client.lost_answer");
+    machine_.scheduler().sleep_for(fault_length_);
+    return true;
+  }
+
+  void after_call(Outcome outcome, const std::string& refusal, const std::string& value) override {
+    const std::string_view ending = outcome == Outcome::ok     ? kCallDone
+                                    : outcome != Outcome::fail ? kCallUnknown
+                                    : refusal.empty()          ? kCallFailed
+                                                               : kCallRefused;
+    std::string detail = as_short_line(refusal + value);
+    if (!refusal.empty() && !said_.empty()) detail += ": " + said_;
+    const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
+    world_.trace().note(0, OwnCallEvent{machine_.name(), call_, answer});
+    const auto expected =
+        ground_.counts.find(concat({kCountOfExpectedRefusal, refusal.empty() ? ending : refusal}));
+    if (expected != ground_.counts.end()) ++expected->second;
+    ++ground_
+          .counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
+    if (is_due(CallFault::pause_after)) pause("after");
+    if (is_due(CallFault::kill_after)) kill("after");
+  }
+
+  // The call is only a remark, so a stored failure still has its fault when a fix reorders the
+  // calls.
+  void record(const char* fault, std::string_view when) {
+    ++world_.ledger().plans().begun[fault];
+    record_fault(world_, {.name = fault,
+                          .machines = {machine_.name()},
+                          .length = fault_length_,
+                          .remark = concat({when, " ", operation_})});
+  }
+
+  // A machine pauses or ends as soon as its fiber suspends.
+  void pause(std::string_view when) {
+    record(programs::kAimedPause, when);
+    world_.at(world_.now() + fault_length_, [this] { machine_.resume(); });
+    machine_.pause();
+    machine_.scheduler().sleep_for(std::chrono::microseconds(1));
+  }
+
+  void kill(std::string_view when) {
+    record(programs::kAimedKill, when);
+    ++ground_.counts[concat({kCountOfWantedFault, programs::kAimedKill})];
+    is_killed_ = true;
+    world_.at(world_.now() + fault_length_, [this] {
+      is_killed_ = false;
+      if (!machine_.is_running()) machine_.restart();
+    });
+    machine_.kill();
+    machine_.scheduler().sleep_for(fault_length_);
+  }
 
   ClientGround& ground_;
   sim::Machine& machine_;
@@ -103,130 +211,6 @@ class UserClient : private CallWatcher {
   std::optional<CallFault> fault_;
   Duration fault_length_{};
 };
-
-namespace {
-
-std::string as_short_line(std::string_view bytes) {
-  constexpr std::size_t kLongest = 300;
-  std::string text = printable_text(bytes.substr(0, kLongest));
-  std::ranges::replace(text, '\n', ' ');
-  return bytes.size() > kLongest ? text + "..." : text;
-}
-
-}  // namespace
-
-void UserClient::start(std::size_t node) {
-  machine_.start([this, node](Env& env) {
-    Storm& storm = *ground_.storm;
-    ClusterClient client(env, machine_, storm.context().report, storm.cluster().size(), this);
-    client.use_node(node);
-    // A killed client forgets what the script has captured by value.
-    const Script fresh = script_;  // NOLINT(performance-unnecessary-copy-initialization)
-    fresh(client);
-  });
-}
-
-void UserClient::note_activity() {
-  const auto count = ground_.counts.find(concat({kCountOfActiveRuns, workload_}));
-  if (count != ground_.counts.end()) count->second = 1;
-}
-
-void UserClient::before_call(std::string_view operation, const std::string& arguments) {
-  operation_ = as_short_line(operation);
-  call_ = operation_ + " " + as_short_line(arguments);
-  note_activity();
-  draw_fault();
-  if (is_due(CallFault::pause_before)) pause("before");
-  if (is_due(CallFault::kill_before)) kill("before");
-  world_.trace().note(0, OwnCallEvent{machine_.name(), call_});
-}
-
-// The draws are in the order that the table of streams expects of an aimed fault.
-void UserClient::draw_fault() {
-  using std::chrono::milliseconds;
-  fault_.reset();
-  site_.reset();
-  if (ground_.faults.empty() || !ground_.storm->is_raging()) return;
-  const std::string name =
-      stream_name(sim::StreamKind::aimed_fault,
-                  fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1)));
-  sim::ChoiceStream& stream = world_.choices().stream(name);
-  stream.begin_item();
-  site_ = ground_.sites->size();
-  ground_.sites->push_back(
-      {name, ++items_[name], world_.now().ns, operation_, machine_.name() + ": " + call_});
-  if (!stream.chance(ground_.faults_per_million)) return;
-  fault_ = ground_.faults[stream.choose(ground_.faults.size())];
-  const std::uint64_t step_ms = pick<std::uint64_t>(stream, {1, 3, 10, 30});
-  fault_length_ = milliseconds(step_ms * (1 + stream.choose(100)));
-}
-
-void UserClient::on_answer(const std::string& said) {
-  said_ = as_short_line(said);
-  if (site_) (*ground_.sites)[*site_].details += " -> " + said_;
-}
-
-void UserClient::before_sleep(Duration span) {
-  constexpr Duration kShortPause = std::chrono::milliseconds(100);
-  if (span > kShortPause && span - kShortPause <= kLongestSleep - slept_)
-    slept_ += span - kShortPause;
-}
-
-bool UserClient::loses_answer() {
-  if (!is_due(CallFault::lost_answer)) return false;
-  fault_length_ /= 2;  // The client would not wait longer.
-  record(programs::kAimedReset, "it gets no answer to");
-  world_.ledger().injected("client.lost_answer");
-  world_.ledger().effective("client.lost_answer");
-  machine_.scheduler().sleep_for(fault_length_);
-  return true;
-}
-
-void UserClient::after_call(Outcome outcome, const std::string& refusal, const std::string& value) {
-  const std::string_view ending = outcome == Outcome::ok     ? kCallDone
-                                  : outcome != Outcome::fail ? kCallUnknown
-                                  : refusal.empty()          ? kCallFailed
-                                                             : kCallRefused;
-  std::string detail = as_short_line(refusal + value);
-  if (!refusal.empty() && !said_.empty()) detail += ": " + said_;
-  const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
-  world_.trace().note(0, OwnCallEvent{machine_.name(), call_, answer});
-  const auto expected =
-      ground_.counts.find(concat({kCountOfExpectedRefusal, refusal.empty() ? ending : refusal}));
-  if (expected != ground_.counts.end()) ++expected->second;
-  ++ground_.counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
-  if (is_due(CallFault::pause_after)) pause("after");
-  if (is_due(CallFault::kill_after)) kill("after");
-}
-
-// The call is only a remark, so a stored failure still has its fault when a fix reorders the calls.
-void UserClient::record(const char* fault, std::string_view when) {
-  ++world_.ledger().plans().begun[fault];
-  record_fault(world_, {.name = fault,
-                        .machines = {machine_.name()},
-                        .length = fault_length_,
-                        .remark = concat({when, " ", operation_})});
-}
-
-// A machine pauses or ends as soon as its fiber suspends.
-void UserClient::pause(std::string_view when) {
-  record(programs::kAimedPause, when);
-  world_.at(world_.now() + fault_length_, [this] { machine_.resume(); });
-  machine_.pause();
-  machine_.scheduler().sleep_for(std::chrono::microseconds(1));
-}
-
-void UserClient::kill(std::string_view when) {
-  record(programs::kAimedKill, when);
-  ++ground_.counts[concat({kCountOfWantedFault, programs::kAimedKill})];
-  is_killed_ = true;
-  world_.at(world_.now() + fault_length_, [this] {
-    is_killed_ = false;
-    if (!machine_.is_running()) machine_.restart();
-  });
-  machine_.kill();
-  machine_.scheduler().sleep_for(fault_length_);
-}
 
 namespace {
 
