@@ -36,8 +36,8 @@ class ClusterStorm : public UserStorm {
           });
     };
     add_operations(
-        gtest::generate_operations(rc::gen::map(std::move(operations), hide_type), clients,
-                                   length()),
+        gtest::generate_operations(rc::gen::map(std::move(operations), hide_type),
+                                   names_of_next_clients(clients), length()),
         [perform](ClusterClient& client, const void* value) mutable {
           perform(client, *static_cast<const Operation*>(value));
         },

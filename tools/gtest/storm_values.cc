@@ -10,6 +10,19 @@
 
 namespace keelson::gtest {
 
+namespace {
+
+struct NamedRequest : scenarios::Request<AnyOperation> {
+  std::string client_name;
+};
+
+void showValue(const NamedRequest& request, std::ostream& out) {
+  out << scenarios::say(request.at) << " " << request.client_name << ": ";
+  rc::show(request.operation, out);
+}
+
+}  // namespace
+
 AnyOperation::AnyOperation(const void* owned, void (*destroy)(const void* value), Show how_to_show)
     : value(owned, destroy), show(how_to_show) {}
 
@@ -18,11 +31,20 @@ void showValue(const AnyOperation& operation, std::ostream& out) {
 }
 
 std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
-                                                         std::size_t clients, Duration span) {
-  if (clients == 0) misuse("a workload needs at least one client");
+                                                         const std::vector<std::string>& clients,
+                                                         Duration span) {
+  if (clients.empty()) misuse("a workload needs at least one client");
   const scenarios::WorkloadBounds bounds{
-      .clients = clients, .span = span, .are_runs_slow = !replays_file_of_0_8()};
-  const auto requests = *scenarios::workloads(std::move(operations), bounds).as("the operations");
+      .clients = clients.size(), .span = span, .are_runs_slow = !replays_file_of_0_8()};
+  const auto add_names = [clients](const std::vector<scenarios::Request<AnyOperation>>& drawn) {
+    std::vector<NamedRequest> named;
+    named.reserve(drawn.size());
+    for (const auto& each : drawn) named.push_back({each, clients[each.client]});
+    return named;
+  };
+  const auto requests =
+      *rc::gen::map(scenarios::workloads(std::move(operations), bounds), add_names)
+           .as("the operations");
   std::vector<scenarios::OwnOperation> all;
   all.reserve(requests.size());
   for (const auto& each : requests) all.push_back({each.at, each.client, each.operation.value});

@@ -4,6 +4,7 @@
 #include <functional>
 #include <iosfwd>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "scenarios/base/faults/plan_bounds.h"
@@ -30,9 +31,11 @@ struct AnyOperation {
 // How rapidcheck prints it; it demands the name.
 void showValue(const AnyOperation& operation, std::ostream& out);
 
-// Returns them in the order of their times. REQUIRES: called from within a test's body.
+// Returns them in the order of their times. A report calls the clients by these names.
+// REQUIRES: called from within a test's body.
 std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
-                                                         std::size_t clients, Duration span);
+                                                         const std::vector<std::string>& clients,
+                                                         Duration span);
 
 // Returns an empty function, unless the present run is from a file of 0.8, which generated its
 // plan.

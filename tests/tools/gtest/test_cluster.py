@@ -21,7 +21,7 @@ def specimen(programs, tmp_path):
 
 @pytest.mark.parametrize("name, pattern", [
     ("NoLeaderEverChanges", r"'one leader' does not hold.*parts: none\n  1 fault.*kill n\d"),
-    ("NoKeyIsAboveSix", r"the operations:\n    \[0\w+ client 1: 7\]"),
+    ("NoKeyIsAboveSix", r"the operations:\n    \[0\w+ user1: 7\]"),
 ])
 def test_faults_and_operations_shrink(specimen, name, pattern):
     output = specimen(f"Fails.{name}")

@@ -271,12 +271,18 @@ struct UserStorm::State {
     return *ground.storm;
   }
 
+  std::vector<std::string> next_names(std::size_t count) const {
+    std::vector<std::string> names;
+    for (std::size_t number = 1; names.size() < count; ++number) {
+      const std::string name = fmt::format("user{}", number);
+      if (context.world.find_machine(name) == nullptr) names.push_back(name);
+    }
+    return names;
+  }
+
   void add(std::deque<UserClient>& phase, const std::string& workload, Script script) {
-    std::string name;
-    do {
-      name = fmt::format("user{}", ++last_number);
-    } while (context.world.find_machine(name) != nullptr);
-    phase.emplace_back(ground, context.world.add_machine(name), workload, std::move(script));
+    sim::Machine& machine = context.world.add_machine(next_names(1).front());
+    phase.emplace_back(ground, machine, workload, std::move(script));
   }
 
   void note_activity() {
@@ -328,8 +334,6 @@ struct UserStorm::State {
   std::vector<std::pair<std::string, std::function<bool()>>> invariants = {};
   std::vector<std::function<void(ClusterScript&)>> with_verbs = {};
   std::size_t spare_nodes = 0;
-  std::size_t last_number = 0;
-  std::size_t single_clients = 0;
   std::size_t workloads = 0;
   bool has_rules_of_0_9 = false;
 
@@ -441,7 +445,11 @@ void UserStorm::before_faults(Script script) {
 
 void UserStorm::add_client(Script script) {
   State& state = state_before_run();
-  state.add(state.during, fmt::format("client {}", ++state.single_clients), std::move(script));
+  state.add(state.during, state.next_names(1).front(), std::move(script));
+}
+
+std::vector<std::string> UserStorm::names_of_next_clients(std::size_t count) const {
+  return state_->next_names(count);
 }
 
 void UserStorm::add_clients_of_workload(std::vector<Script> scripts) {

@@ -71,6 +71,7 @@ class UserStorm {
   // For a stored run: any part and any size may be drawn.
   void keep_rules_of_0_9();
   Duration length() const;
+  std::vector<std::string> names_of_next_clients(std::size_t count) const;
   // REQUIRES: the operations are in the order of their times.
   void add_operations(const std::vector<OwnOperation>& operations, const PerformOperation& perform,
                       std::size_t clients);
