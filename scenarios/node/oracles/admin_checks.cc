@@ -104,9 +104,7 @@ void AdminChecks::judge_role(const AdminSending& sending) {
 void AdminChecks::judge_ended(const AdminSending& sending, sim::TrueTime ended) {
   if (sending.status == 401) report_.reached("admin: an ended session was refused");
   if (!sending.was_admitted() || sending.start < ended + kSessionBound) return;
-  for (const sim::Machine* const machine : cluster_.machines()) {
-    if (disturbances_.touched(machine->name(), ended, sending.end)) return;
-  }
+  if (disturbances_.touched(cluster_.machine(sending.node).name(), ended, sending.end)) return;
   fail("session", fmt::format("its session was ended at {}", say(ended)), sending);
 }
 

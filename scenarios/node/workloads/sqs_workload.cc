@@ -292,12 +292,18 @@ void SqsWorkload::hide(Client& client) {
   const Held held = all[client.chance.choose(all.size())];
   const std::size_t seconds = client.chance.choose(3);
   if (races_.one_in(2)) {
+    // A message that has moved once makes the deletion search for it, too.
+    if (races_.one_in(2)) hide(client, held, 2);
     race_with(client, [this, held](Client& rival) {
       std::vector<Held> own = std::exchange(held_[rival.number], {held});
       remove(rival, 1);
       held_[rival.number] = std::move(own);
     });
   }
+  hide(client, held, seconds);
+}
+
+void SqsWorkload::hide(Client& client, const Held& held, std::size_t seconds) {
   const std::size_t op = call(client, held.queue,
                               {.act = MessageAct::hide,
                                .receipt = held.receipt,

@@ -61,6 +61,7 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   void take_messages(Client& client, std::size_t op, const Bytes& body);
   void remove(Client& client, std::size_t count);
   void hide(Client& client);
+  void hide(Client& client, const Held& held, std::size_t seconds);
   // True when the queue has been found empty.
   bool drain(Client& client, const std::string& queue);
   bool is_empty(Client& client, const std::string& queue);

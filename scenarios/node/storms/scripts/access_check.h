@@ -32,7 +32,8 @@ class AccessCheck {
   // These two send one request, and leave its answer to the caller.
   tours::Answer ask(std::size_t node, const std::string& text, int patience_ms = 5000) {
     tours::Answer answer;
-    run([&](Env& env) { answer = send(env, node, text, patience_ms); });
+    hold({}, [&](Env& env) { answer = send(env, node, text, patience_ms); });
+    await_requests();
     return answer;
   }
   tours::Answer send(Env& env, std::size_t node, const std::string& text, int patience_ms = 5000) {
@@ -65,17 +66,21 @@ class AccessCheck {
     ends_[grant] = s_.now();
     for (const Grants& grants : held_)
       s_.require(!grants.contains(grant), "revocation", "held", "a connection outlasts " + grant);
-    for (const std::size_t node : nodes_) try_at(node, grant);
+    // Requests that come together meet a cache while the first of them renews it.
+    const bool is_together = s_.stream("planned/together").chance(700'000);
+    for (const std::size_t node : nodes_) try_at(node, grant, is_together);
   }
   // While a node has no credentials on purpose, only the admin API must refuse.
   void set_open(bool is_open) { closed_at_ = is_open ? kNotYet : s_.now(); }
 
   // Sends the node every request with this grant, or else a drawn part of all requests.
-  void try_at(std::size_t node, const std::string& grant = {}) {
+  void try_at(std::size_t node, const std::string& grant = {}, bool is_together = false) {
     for (const Use& use : uses_) {
       if (grant.empty() ? chance_.chance(200'000) : use.grants.contains(grant))
-        run([&](Env& env) { check(env, node, use); });
+        hold({}, [&](Env& env) { check(env, node, use); });
+      if (!is_together) await_requests();
     }
+    await_requests();
   }
   // Returns while several requests are under way, so that the operator's next step meets them.
   void begin_burst() {
@@ -94,8 +99,7 @@ class AccessCheck {
   using Connections = std::map<std::pair<Address, std::uint64_t>, std::unique_ptr<HttpClient>>;
   static constexpr sim::TrueTime kNotYet = sim::TrueTime() + std::chrono::hours(1000);
 
-  void run(const std::function<void(Env&)>& work) {
-    hold({}, work);
+  void await_requests() {
     s_.holds_by(kNotYet, [this] { return held_.empty() || !held_.back().empty(); });
   }
 
@@ -129,7 +133,7 @@ class AccessCheck {
   sim::ChoiceStream& chance_ = s_.stream("planned/clients");
   sim::Machine& machine_ = s_.world().add_machine("clients");
   std::vector<Use> uses_;
-  std::list<Grants> held_;  // The entry of run() is the only empty one.
+  std::list<Grants> held_;  // The empty entries come last, and are single requests.
   std::map<std::string, sim::TrueTime> ends_ = {{kNoGrant, {}}};
   sim::TrueTime closed_at_;
   Connections* idle_ = nullptr;  // All callers share them, as behind a proxy.
