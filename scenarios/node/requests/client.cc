@@ -1,6 +1,7 @@
 // Tested by tests/scenarios/node/requests/requests_test.cc.
 #include "scenarios/node/requests/client.h"
 
+#include "core/runtime/task_group.h"
 #include "scenarios/node/requests/operations.h"
 #include "scenarios/node/tours/encoding.h"
 
@@ -43,6 +44,23 @@ bool changes_only_data(const Request& request) {
          is_like(request.action, "*Message*") || is_like(request.action, "Publish*");
 }
 
+// The others read in one step and write in another, or were drawn to fit the account as it was.
+bool takes_effect_at_once(const Request& request) {
+  return !is_like(request.action, "*Batch*") && request.action != "ReceiveMessage" &&
+         !request.body.starts_with("<Delete>") && !is_like(request.body, "*RedrivePolicy*") &&
+         get(request.headers, "x-amz-copy-source").empty();
+}
+
+// Subscriptions and most settings of a bucket bind only the requests that begin later. An item was
+// drawn to fit its table's keys.
+bool may_overtake(const Request& rival, const Request& held) {
+  if (held.action == "Publish") return changes_only_data(rival);
+  if (rival.action == "CreateTable") return held.action == rival.action;
+  if (!is_like(held.path, "/*/*") || is_like(rival.path, "/*/*")) return true;
+  if (rival.parameters.empty()) return rival.method == "DELETE";
+  return is_among(rival.parameters[0].name, "versioning|object-lock|delete");
+}
+
 // A batch that is repeated reports only what it has consumed and changed itself.
 Fields lasting_part(const Request& request, Fields leaves) {
   std::erase_if(leaves, [&](const auto& leaf) {
@@ -80,7 +98,7 @@ void Client::draw_mix() {
     for (const Operation& each : subject.operations()) {
       const std::int64_t factor = dice.number(each.weight < kBasicWeight ? "0|1|1|3" : "1|1|2");
       if ((each.needs & ~given) != 0) continue;
-      operations_.insert(operations_.end(), each.weight * factor, each.run);
+      operations_.insert(operations_.end(), each.weight * factor, &each);
       if ((each.needs & Operation::kSetsPolicy) != 0) policy_setters_.push_back(each.run);
     }
   }
@@ -128,12 +146,50 @@ void Client::run_under_aimed_policy(std::uint64_t seed) {
 
 // Returns a number that stands for the kind of operation.
 std::int64_t Client::run_operation(std::uint64_t seed, const std::optional<Caller>& caller) {
-  dice_ = std::make_unique<Dice>(seed);
-  const auto operation = operations_[dice_->below(operations_.size())];
+  if (hold_ != nullptr) sender_->keep_to(lagging_.chance(200'000) ? 2 : 1);
+  dice_ = std::make_unique<Dice>(seed_ = seed);
+  operation_ = operations_[dice_->below(operations_.size())];
   draw_caller();
   if (caller) caller_ = *caller;
-  operation(*this);
-  return std::ranges::find(operations_, operation) - operations_.begin();
+  operation_->run(*this);
+  return std::ranges::find(operations_, operation_) - operations_.begin();
+}
+
+// May let other operations run between the reads of this write and its first batch. It must then
+// act as if it had come after them. Returns nothing if the write has yet to be made.
+std::optional<Answer> Client::send_overtaken(const Request& request) {
+  if (hold_ == nullptr || hold_->write || has_other_callers_ || operation_->needs != 0) return {};
+  if (std::ranges::count(rivals_, operation_) == 0) rivals_.push_back(operation_);
+  const bool is_drawn = lagging_.chance(operation_->weight < kBasicWeight ? 800'000 : 300'000);
+  if (!is_drawn || !takes_effect_at_once(request)) return {};
+  *hold_ = {.write = request};
+  sender_->keep_to(2);
+  std::optional<Answer> answer;
+  TaskGroup fibers(env_.scheduler);
+  fibers.spawn("overtaken", [&] { answer = sender_->send(signed_by_caller(request)); });
+  while (!answer && !hold_->has_batch) env_.scheduler.sleep_for(milliseconds(5));
+  sender_->keep_to(1);
+  const sim::TrueTime began = world_.now();
+  if (!answer) run_rivals();
+  is_lost_ |= world_.now() - began > milliseconds(1500);  // The write may run out of time.
+  hold_->write.reset();
+  if (answer) return {};
+  while (!answer) env_.scheduler.sleep_for(milliseconds(2));
+  report_.count("drawn writes overtaken");
+  // A refusal may rest on any state in between.
+  return answer->status / 100 == 4 ? std::nullopt : answer;
+}
+
+// With the same seed, another operation mostly draws the same resource and key.
+void Client::run_rivals() {
+  std::unique_ptr<Dice> own = std::move(dice_);
+  for (auto left = 1 + lagging_.choose(3); left > 0; --left, ++steps_ahead_) {
+    dice_ = std::make_unique<Dice>(seed_ + lagging_.rarely(300'000, 1000));
+    dice_->below(operations_.size());
+    (lagging_.chance(300'000) ? operation_ : rivals_[lagging_.choose(rivals_.size())])->run(*this);
+  }
+  dice_ = std::move(own);
+  repeatable_.clear();
 }
 
 // A write that is still on its way can only reach the old names.
@@ -183,6 +239,8 @@ Request Client::signed_by_caller(Request request) const {
 bool Client::send(Request request, const Model& model, bool writes) {
   const bool is_in_doubt = if_written_.has_value();
   if (is_lost_ || report_.failed() || (writes && is_in_doubt)) return false;
+  if (writes && hold_ != nullptr && hold_->write && !may_overtake(request, *hold_->write))
+    return false;
   if (writes && !changes_only_data(request)) repeatable_.clear();
   // SDKs presign the checksum of an empty body whatever will be sent, so the node ignores that one.
   if (request.style == Style::presigned && request.method == "PUT" && request.body.empty())
@@ -198,11 +256,12 @@ bool Client::send(Request request, const Model& model, bool writes) {
     is_lost_ = writes && (answer.kind == Answer::Kind::unknown || answer.status < 400);
     if (is_lost_) return false;
   }
+  std::optional<Answer> overtaken = writes ? send_overtaken(request) : std::nullopt;
   // The write in doubt may take effect in the middle of one read, but not of two.
   bool may_be_torn = is_in_doubt;
   for (int sending = 1; sending <= kSendingsMax; ++sending) {
-    if (is_stopping_) return false;
-    Answer answer = sender_->send(sent);
+    if (is_stopping_ || is_lost_) return false;
+    Answer answer = overtaken ? *std::exchange(overtaken, {}) : sender_->send(sent);
     // A slow copy is refused in the body of a 200.
     if (is_calm_ && answer.status == 200 && !get(request.headers, "x-amz-copy-source").empty())
       answer.kind = Answer::Kind::final;

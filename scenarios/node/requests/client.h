@@ -36,6 +36,12 @@ inline constexpr const char* kBucketDomain = "s3.test";
 
 inline constexpr sim::TrueTime kNever = sim::TrueTime::end();
 
+// While there is a write, the node n2 lets its batches wait, and says so here.
+struct Hold {
+  std::optional<Request> write;
+  bool has_batch = false;
+};
+
 class Client {
  public:
   // The references outlive it. If `is_calm`, there are no faults and no other clients, and the
@@ -55,6 +61,9 @@ class Client {
   }
   // A node that is down would hold the cluster's date back.
   void end_leaps() { may_leap_ = false; }
+
+  // From now on n1 gets most requests, so that the caches and the reads of n2 become stale.
+  void let_n2_lag(Hold& hold) { hold_ = &hold; }
 
   // --- for operations ---
 
@@ -98,6 +107,8 @@ class Client {
   void draw_caller();
   std::int64_t run_operation(std::uint64_t seed, const std::optional<Caller>& caller = {});
   void run_under_aimed_policy(std::uint64_t seed);
+  std::optional<tours::Answer> send_overtaken(const Request& request);
+  void run_rivals();
   Request signed_by_caller(Request request) const;
   bool send(Request request, const Model& model, bool writes);
   void doubt(const Request& request, const Model& model);
@@ -114,12 +125,15 @@ class Client {
   sim::ChoiceStream& chance_;
   sim::ChoiceStream& aiming_ = world_.choices().stream("requests/aims/" + machine_.name());
   std::unique_ptr<tours::TourClient> sender_;
+  sim::ChoiceStream& lagging_ = world_.choices().stream("requests/lags/" + machine_.name());
+  Hold* hold_ = nullptr;
   bool may_leap_ = true;
   std::int64_t texts_ = 0;
 
   // The mix of this run. An operation is in the list as often as its weight says.
   Text services_;
-  std::vector<void (*)(Client&)> operations_;
+  std::vector<const Operation*> operations_;
+  std::vector<const Operation*> rivals_;  // These have written, and wait for no job.
   std::vector<void (*)(Client&)> policy_setters_;  // The first begins a session.
   std::set<std::string> aimed_;  // A policy was about these operations and actions.
   bool has_other_callers_ = false;
@@ -132,6 +146,8 @@ class Client {
   bool is_lost_ = true;  // The next step opens a new account.
 
   // The current operation.
+  const Operation* operation_ = nullptr;
+  std::uint64_t seed_ = 0;
   std::unique_ptr<Dice> dice_;
   Caller caller_;
   std::vector<HttpField> headers_of_caller_;

@@ -169,13 +169,14 @@ Version assemble(const Upload& upload, const Texts& numbers) {
 }
 
 void predict_completion(Prediction& must, const UploadName& name, const Texts& numbers,
-                        Text mistake) {
+                        const Fields& listed, Text mistake) {
   must.refuse_if(mistake == "order", "400 InvalidPartOrder");
   Upload* const upload = open_upload(must, name, permissions_to_write(must));
   if (upload == nullptr) return;
   if (upload->completion.empty()) {
     for (const std::string& number : numbers) {
       must.refuse_if(!upload->parts.contains(number) || mistake == "part", "400 InvalidPart");
+      must.refuse_if(get(upload->parts, number) != get(listed, number), "400 InvalidPart");
       must.refuse_if(number != numbers.back() && get(upload->parts, number).size() < kPartBytesMin,
                      "400 EntityTooSmall");
     }
@@ -228,8 +229,9 @@ void complete_upload(Client& client) {
                                                  ? digest_of(checksum.algorithm, "other")
                                                  : dice.maybe(3, checksum.value)}});
   draw_write_condition(client, name.target, request);
-  client.write(request,
-               [&](Prediction& must) { predict_completion(must, name, numbers, mistake); });
+  client.write(request, [&](Prediction& must) {
+    predict_completion(must, name, numbers, known.parts, mistake);
+  });
 }
 
 void abort_upload(Client& client) {

@@ -744,7 +744,7 @@ std::vector<ScenarioRow> scenario_rows() {
     {.name = "cross_group_cycle",
      .promise = "Transactions over several groups are serializable, happen wholly or not at all, "
                 "and leave no lock behind, whichever node crashes.",
-     .paths = {"cycle: the ring was permuted",
+     .paths = {"cycle: the ring was permuted", "entries: a commit was checked",
                "cycle: the ring was read beside those who permute it",
                "cycle: a transaction of unknown outcome",
                "kv: a lock was resolved by somebody else", "kv: a transaction was rolled forward",

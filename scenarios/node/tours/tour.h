@@ -31,6 +31,8 @@ struct Request {
   std::vector<HttpField> headers = {};
   Bytes body = {};
   std::optional<S3Keys> keys = {};  // Without them, root signs.
+  std::int64_t age = 0;             // It was signed so many seconds ago.
+  std::string altered = {};         // After the signing, the byte that follows this text changes.
 };
 
 struct Expectation {
@@ -49,6 +51,8 @@ struct Step {
   std::string until = {};  // The step is repeated while it succeeds without this pattern.
   bool only_reads = false;
   bool waits_for_users = false;
+  bool goes_to_n2 = false;
+  std::int64_t leap = 0;  // All clocks first leap by so many seconds.
 };
 
 struct Tour {

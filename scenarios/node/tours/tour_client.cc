@@ -164,6 +164,17 @@ std::optional<int> port_in_host(const Request& request) {
   return parse_number<int>(host->value.substr(host->value.rfind(':') + 1));
 }
 
+void alter(HttpRequest& http, const std::string& before) {
+  std::vector<std::string*> texts = {&http.target, &http.body};
+  for (HttpField& each : http.headers) texts.push_back(&each.value);
+  for (std::string* const text : texts) {
+    const std::size_t at = text->rfind(before);
+    if (at == std::string::npos) continue;
+    char& next = text->at(at + before.size());
+    next = next == '1' ? '2' : '1';
+  }
+}
+
 Outcome outcome_of(const Answer& answer) {
   if (answer.kind == Answer::Kind::unknown) return Outcome::unknown;
   return answer.kind == Answer::Kind::final ? Outcome::ok : Outcome::fail;
@@ -210,9 +221,15 @@ bool TourClient::take_step(const Tour& tour, const Step& written) {
     return false;
   }
   if (step->waits_for_users) wait_for_users();
+  if (step->leap > 0) {
+    for (const auto& machine : world_.machines()) machine->clock().step_wall(step->leap * 1000);
+    env_.scheduler.sleep_for(milliseconds(500));  // The nodes tell each other the time.
+  }
   vary_step(*step);
   for (int attempt = 1; attempt <= kAttemptsMax && world_.now() < end_; ++attempt) {
-    const Answer answer = send(step->request);
+    Answer answer = send(step->request, step->goes_to_n2 ? 2 : draw_node(), kPatience);
+    if (!answer.code.empty() && answer.code == step->expected.code)
+      answer.kind = Answer::Kind::final;
     if (answer.kind == Answer::Kind::unknown && !step->only_reads) {
       report_.reached("tours: a write had an unknown outcome");
       knows_state_ = false;
@@ -276,7 +293,9 @@ Answer TourClient::send(const Request& request, std::size_t node, Duration patie
   const int port = options_.is_calm ? port_in_host(request).value_or(drawn_port) : drawn_port;
   const Address address = Cluster::address(node, port);
   const S3Keys keys = request.keys.value_or(options_.root.value_or(S3Keys{"any", "any"}));
-  HttpRequest http = encode(request, {address, keys, options_.admin_token, env_.clock.wall_ms()});
+  const std::int64_t signed_ms = env_.clock.wall_ms() - request.age * 1000;
+  HttpRequest http = encode(request, {address, keys, options_.admin_token, signed_ms});
+  if (!request.altered.empty()) alter(http, request.altered);
   if (varies_encoding) vary(http, chance_);
 
   const std::string words = describe(request, http);

@@ -68,6 +68,7 @@ class TourClient {
   Answer send(const Request& request);
   Answer send_variant(Request request);
   const std::string& last_exchange() const { return last_exchange_; }
+  void keep_to(std::size_t node) { conduct_.node = node; }
   void watch_clocks_anew();
   // Returns whether the wall clocks since then have spanned enough to change this answer.
   bool have_clocks_strayed(const Request& request) const;

@@ -240,6 +240,14 @@ Result<void> read_detail(const std::string& word, const std::string& rest, Step&
     if (words.size() < 2) return mistake("'as' needs a key and its secret");
     step.request.keys = S3Keys{words[0], words[1]};
     if (words.size() > 2) step.request.headers.push_back({"X-Amz-Security-Token", words[2]});
+  } else if (word == "aged" || word == "after") {
+    const auto seconds = parse_number<std::int64_t>(rest);
+    if (!seconds) return mistake("'" + word + "' needs seconds");
+    (word == "aged" ? step.request.age : step.leap) = *seconds;
+  } else if (word == "altered") {
+    step.request.altered = rest;
+  } else if (word == "elsewhere") {
+    step.goes_to_n2 = true;
   } else if (word == "only-reads") {
     step.only_reads = true;
   } else if (word == "waits-for-users") {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/access/majority_time.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/repairs.h"
 #include "scenarios/node/cluster/drawn_knobs.h"
@@ -52,7 +53,11 @@ void configure(NodeConfig& config, const TourOptions& options) {
 void configure_for_tours(NodeConfig& config, const TourOptions& options) {
   configure(config, options);
   config.allowed_origins = {"https://app.example", "http://devbox:4566"};
-  config.metrics_listen = Cluster::address(1, 9100);
+  config.metrics_listen = Cluster::address(config.node_id.value, 9100);
+  if (options.root) {
+    config.admin_keys.operators["reader"] = {"secret", AdminRole::read_only};
+    config.admin_keys.session_key = Bytes(64, 'k');
+  }
   config.encrypted_at_rest = !options.root;
   if (!options.root) config.admin_token = {};
   if (options.root) config.cluster_id = "with-keys";
@@ -94,7 +99,10 @@ class CalmRequests {
     s_.options().own_cluster = draw_config();
     s_.options().keeps_writes = course_ != Course::loss;
     if (s_.stream("requests/knobs").chance(400'000)) knobs_.emplace(s_.context(), true);
-    s_.cluster().set_flags([this](NodeConfig& config) { configure(config, options_); });
+    s_.cluster().set_flags([this](NodeConfig& config) {
+      configure(config, options_);
+      if (config.node_id == NodeId(2)) obey_hold(config.batch_hook);
+    });
     sim::Machine& machine = s_.client_machine("drawn");
     // Only a leap may pass midnight.
     const std::int64_t excess_ms = machine.clock().wall_ms() % (requests::kLeap * 1000);
@@ -125,10 +133,21 @@ class CalmRequests {
     return config;
   }
 
+  void obey_hold(kv::BatchHook& hook) {
+    hook = [this, next = hook](Scheduler& scheduler, kv::Batch batch, const auto& execute) {
+      // Other requests may wait for the nodes to agree on the time.
+      const bool tells_time = std::ranges::any_of(batch.mutations, [](const kv::Mutation& each) {
+        return each.key == access::MajorityTime::key() || each.key.ends_with("s3/clock-2");
+      });
+      for (; hold_.write && !tells_time; scheduler.sleep_for(5ms)) hold_.has_batch = true;
+      return next(scheduler, std::move(batch), execute);
+    };
+  }
+
   TourOptions draw_options() {
     // A second node remembers what the first has changed since.
     const std::size_t nodes = chance_.chance(200'000) && course_ != Course::loss ? 2 : 1;
-    TourOptions options = calm_options(nodes, !chance_.chance(150'000));
+    TourOptions options = calm_options(does_n2_lag_ ? 2 : nodes, !chance_.chance(150'000));
     options.do_shards_move = course_ != Course::plain;
     return options;
   }
@@ -139,6 +158,7 @@ class CalmRequests {
                             is_stopping,
                             /*is_calm=*/true);
     client_ = &client;
+    if (does_n2_lag_) client.let_n2_lag(hold_);
     while (true) {
       while (steps_left_ == 0) env.scheduler.sleep_for(20ms);
       client.reconnect();
@@ -325,6 +345,8 @@ class CalmRequests {
   sim::ChoiceStream& chance_ = s_.stream("requests/cluster");
   const Course course_ =
       static_cast<Course>(s_.stream("requests/course").choose_weighted({2, 2, 1}));
+  const bool does_n2_lag_ = course_ != Course::loss && s_.stream("requests/lags").chance(500'000);
+  requests::Hold hold_;
   const TourOptions options_ = draw_options();
   std::optional<DrawnKnobs> knobs_;
   sim::ChoiceStream& turns_ = s_.stream("requests/operator");
@@ -341,28 +363,32 @@ void calm_requests(ClusterScript& s) {
   CalmRequests(s).run();
 }
 
-// The node founds two clusters, one without keys and one with them.
+// The nodes found two clusters, one without keys and one with them.
 void calm_tours(ClusterScript& s) {
-  s.options().own_cluster = draw_calm_config(s.stream("requests/cluster"), 1);
-  TourOptions options = calm_options(1, /*has_keys=*/false);
-  s.cluster().set_flags([&options](NodeConfig& config) { configure_for_tours(config, options); });
+  s.options().own_cluster = draw_calm_config(s.stream("requests/cluster"), 2);
+  TourOptions options = calm_options(2, /*has_keys=*/false);
+  s.cluster().set_flags([&](NodeConfig& config) {
+    configure_for_tours(config, options);
+    s.cluster().renew_admin(config.node_id.value, config.admin_keys);
+  });
   const auto take_tours = [&](Env& env) {
     tours::TourClient client(s.world(), s.context().report, options, env, s.client_machine(),
                              requests::kNever);
     for (const tours::Tour* const tour : tours_for(options)) {
       const bool fits = tour->needs.contains(tours::Need::no_keys) != options.root.has_value();
-      if (fits && !client.run(*tour, {})) s.fail("tour", tour->name, client.last_failure());
+      if (fits && !client.run(*tour, {.node = 1}))
+        s.fail("tour", tour->name, client.last_failure());
     }
   };
   s.client_machine("tour");
   s.start();
   await_service(s, options);
   s.run_client(kCalmClient, kCalmBound, take_tours);
-  s.machine(1).kill();
+  for (const std::size_t node : {1, 2}) s.machine(node).kill();
   s.storm().end_epoch();
-  s.machine(1).disk().wipe();
-  options = calm_options(1, /*has_keys=*/true);
-  s.machine(1).restart();
+  for (const std::size_t node : {1, 2}) s.machine(node).disk().wipe();
+  options = calm_options(2, /*has_keys=*/true);
+  s.cluster().start();
   await_service(s, options);
   s.run_client(kCalmClient, kCalmBound, take_tours);
   s.reached("tours: every tour has passed");
