@@ -117,6 +117,9 @@ class Sending {
         TRY(queue, read_queue(context_, call_, name));
         TRY(parse(queue, entries));
         TRY(check_whole(queue));
+        // A node with a stale queue would take the first attempt's success for that of all entries,
+        // if the call is repeated there. So that attempt must fail, which makes it read the queue.
+        if (attempts_ == 0 && !call_.token.empty() && !queue.is_fifo()) --queue.version;
       }
       TRY(const bool is_done, queue.is_fifo() ? send_in_order(queue) : send(queue));
       if (is_done) {
