@@ -167,7 +167,8 @@ std::optional<Answer> Client::send_overtaken(const Request& request) {
   std::optional<Answer> answer;
   TaskGroup fibers(env_.scheduler);
   fibers.spawn("overtaken", [&] { answer = sender_->send(signed_by_caller(request)); });
-  while (!answer && !hold_->has_batch) env_.scheduler.sleep_for(milliseconds(5));
+  // The batch may be a job's, so a write that needs none gets the time to end.
+  while (!answer && !hold_->has_batch) env_.scheduler.sleep_for(milliseconds(15));
   sender_->keep_to(1);
   const sim::TrueTime began = world_.now();
   if (!answer) run_rivals();

@@ -133,7 +133,7 @@ class Client {
   // The mix of this run. An operation is in the list as often as its weight says.
   Text services_;
   std::vector<const Operation*> operations_;
-  std::vector<const Operation*> rivals_;  // These have written, and wait for no job.
+  std::vector<const Operation*> rivals_;           // These have written, and wait for no job.
   std::vector<void (*)(Client&)> policy_setters_;  // The first begins a session.
   std::set<std::string> aimed_;  // A policy was about these operations and actions.
   bool has_other_callers_ = false;

@@ -223,7 +223,7 @@ bool TourClient::take_step(const Tour& tour, const Step& written) {
   if (step->waits_for_users) wait_for_users();
   if (step->leap > 0) {
     for (const auto& machine : world_.machines()) machine->clock().step_wall(step->leap * 1000);
-    env_.scheduler.sleep_for(milliseconds(500));  // The nodes tell each other the time.
+    env_.scheduler.sleep_for(milliseconds(3000));  // The time of the logs follows later.
   }
   vary_step(*step);
   for (int attempt = 1; attempt <= kAttemptsMax && world_.now() < end_; ++attempt) {
