@@ -16,11 +16,11 @@ constexpr PromiseRow kPromiseRows[] = {
      "a process crashes, or a service exits with an error that [no fault "
      "explains](deployments.md#alive)"},
     {promise::kAlive, acceptable | names_replica | of_process,
-     "a service does not stay up, or does not listen again after the storm"},
+     "a service does not stay up, or does not listen again after the fault phase"},
     {promise::kReady, acceptable | names_replica | silence, "a health check does not pass in time"},
     {promise::kAnswerWithin, acceptable | names_replica | silence,
-     "a client or workload gets no good reply in time, before or after the storm, or cannot finish "
-     "its final reads and writes"},
+     "a client or workload gets no good reply in time, before or after the fault phase, or cannot "
+     "finish its final reads and writes"},
     {promise::kPrepare, 0, "a machine's `prepare` command fails"},
     {promise::kSetup, acceptable,
      "a `[[setup]]` command, or the setup of a harness or of the simulated AWS, does not succeed"},

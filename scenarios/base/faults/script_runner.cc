@@ -101,7 +101,7 @@ bool ScriptRunner::is_line_skipped() {
 }
 
 void ScriptRunner::finish() {
-  if (!is_done()) warn("had not struck when the storm ended");
+  if (!is_done()) warn("had not struck when the fault phase ended");
 }
 
 void ScriptRunner::warn(const std::string& what) {

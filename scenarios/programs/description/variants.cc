@@ -34,15 +34,16 @@ std::vector<scenarios::Control> controls_of_disks() {
   return {{.name = kLostData,
            .damage = "all data were lost",
            .advice = "add a [[client]] with a 'protocol', or a [[workload]] that reads back after "
-                     "the storm what it has written",
+                     "the fault phase what it has written",
            .restarts = true},
           {.name = kRolledBackDisks,
-           .damage = "the disks went back to the middle of the storm",
-           .advice = "write throughout the storm, and read every acknowledged write back after it",
+           .damage = "the disks went back to the middle of the fault phase",
+           .advice =
+               "write throughout the fault phase, and read every acknowledged write back after it",
            .restarts = true},
           {.name = kRefusedWrites,
            .damage = "the disks refused all writes for good",
-           .advice = "write again after the storm, and demand that this succeeds"}};
+           .advice = "write again after the fault phase, and demand that this succeeds"}};
 }
 
 std::string excuse_for(const scenarios::Control& control, const System& system) {

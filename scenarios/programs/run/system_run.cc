@@ -638,12 +638,13 @@ class SystemRun : public Deployment {
       if (!node.is_ready() && (!cause || cause->is_waiting)) cause = node.not_ready();
     }
     if (!cause) return false;
-    const char* const when = supervision_.phase == Phase::starting ? "start" : "storm";
-    context_.fail(scenarios::promise::kReady,
-                  fmt::format("{} after the {}{}", cause->service, when, cause->gist),
-                  fmt::format("{} after the {}, {}{}", scenarios::say(within), when, cause->why,
-                              cause->last_lines),
-                  cause->facts);
+    const bool is_start = supervision_.phase == Phase::starting;
+    context_.fail(
+        scenarios::promise::kReady,
+        fmt::format("{} after the {}{}", cause->service, is_start ? "start" : "storm", cause->gist),
+        fmt::format("{} after the {}, {}{}", scenarios::say(within),
+                    is_start ? "start" : "fault phase", cause->why, cause->last_lines),
+        cause->facts);
     return false;
   }
 
@@ -669,7 +670,8 @@ class SystemRun : public Deployment {
                              unanswered.client + error_of_client(unanswered.said);
     context_.fail(
         scenarios::promise::kAnswerWithin, kind,
-        fmt::format("{} {}{}{}", is_start ? "a healthy system" : "after the storm, the system",
+        fmt::format("{} {}{}{}",
+                    is_start ? "a healthy system" : "after the fault phase, the system",
                     unanswered.message, has_service_exited ? "; " + supervision_.last_exit : "",
                     is_start ? last_lines() : ""),
         std::move(facts));

@@ -49,7 +49,7 @@ def test_one_server_of_each_kind_hangs_and_no_job_does(sim):
 
 def test_the_verdict_names_a_blind_spot_and_what_to_add(sim):
     said = sim.run(store() + ends_with(READ % "cat") + ONE_KILL, "--controls").stdout
-    assert "would not notice if the disks refused all writes for good; write again after the storm" in said
+    assert "would not notice if the disks refused all writes for good; write again after the fault phase" in said
     assert said.splitlines()[-1].startswith("Held") and "noticed 3 of 4 controls, but would not" in said
 
 

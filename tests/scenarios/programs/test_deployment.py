@@ -103,7 +103,7 @@ def test_a_health_check_must_pass_again_after_the_storm(sim):
     machine = N1 + shell(script) + 'ready = { command = "test -e /run/up", every = "2s" }\n'
     sim.passes(machine + NO_STORM)
     failure = sim.failure(machine + '[storm]\nlength = "3s"\nfaults = ["kill"]\n', "--seeds", "8", "--until-failure")
-    assert "after the storm, n1 is not ready: its health check exited with code 1" in failure["message"]
+    assert "after the fault phase, n1 is not ready: its health check exited with code 1" in failure["message"]
 
 
 NOISY = "seq -f line%g 30"

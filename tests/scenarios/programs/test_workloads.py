@@ -63,7 +63,7 @@ def test_forms_of_a_valid_history(sim, script):
     ("head -c 17000000 /dev/zero; sleep 1000", "history", "the line is longer than 16 MiB"),
     ("sleep 5", "answer within", "before any fault, workload w recorded no successful operation"),
     (f"[ $KEELSON_PHASE = final ] && sleep 3 && exit 75; printf '{WRITE}'", "answer within",
-     "after the storm, workload w"),
+     "after the fault phase, workload w"),
 ])
 def test_a_wrong_history_fails_the_run(sim, script, oracle, words):
     failure = sim.failure(register_workload(script))

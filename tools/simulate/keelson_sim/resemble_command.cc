@@ -150,7 +150,7 @@ int resemble(const ResembleOptions& options) {
   }
   if (faults.empty()) fmt::print("the recordings show no fault\n");
   if (left_out > 0) {
-    fmt::print("left out {} of {} faults, because the storm has only {} election timeouts\n",
+    fmt::print("left out {} of {} faults, because the fault phase has only {} election timeouts\n",
                left_out, faults.size(), kSlots);
   }
   const auto written = files::write(options.out_file, sim::to_text(repro));

@@ -94,7 +94,7 @@ void discount_server_that_gave_up(ControlResult& result, const Outcome& damaged,
     return;
   }
   result.kind = ControlResult::Kind::undecided;
-  result.detail = "a server exited or complained, and no history has a write after the storm";
+  result.detail = "a server exited or complained, and no history has a write after the fault phase";
 }
 
 // A server may fail to write its log, and keep its data on a machine that the controls spare.

@@ -298,7 +298,8 @@ void ChosenFaults::count_evidence() const {
 void ChosenFaults::watch_roles() {
   if (storm_.nemesis().is_over()) return;
   if (storm_.nemesis().is_held() && world_.now() < end_)
-    storm_.context().report.warn("a part has calmed the storm, and ended a chosen fault early");
+    storm_.context().report.warn(
+        "a part has paused the fault phase, and ended a chosen fault early");
   if (const auto present = storm_.latest_leader(); present && present != leader_) {
     former_leader_ = std::exchange(leader_, present);
     // The usual probes are too rare to meet a leader that a line has just deposed.

@@ -425,7 +425,8 @@ Result<Translation> translate(const Project& project, images::ImageStore& store)
     translation.image_digests[replica.image_name] = replica.image.digest;
   }
   system.antithesis.is_on = true;
-  system.about = "Nothing crashes, and every service is up and healthy again after the storm.";
+  system.about =
+      "Nothing crashes, and every service is up and healthy again after the fault phase.";
   // A correct program may answer these faults by abort(), or needs a replica to recover from them.
   // They would break the promises that hold without any settings, so a file has to ask for them.
   std::erase_if(system.faults, [](const std::string& fault) {

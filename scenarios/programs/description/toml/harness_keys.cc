@@ -46,7 +46,8 @@ Invariant read_invariant(const Keys& keys, std::string name, System& system) {
   invariant.every = keys.time("every", invariant.every);
   invariant.within = keys.time("within", invariant.within);
   if (invariant.must_agree && invariant.runs_in_storm) {
-    keys.refuse("when", "must be \"end\" with 'agree', since replicas may differ during the storm");
+    keys.refuse("when",
+                "must be \"end\" with 'agree', since replicas may differ during the fault phase");
   } else if (invariant.must_agree && invariant.places.size() < 2) {
     keys.refuse("agree", "needs two machines or more");
   }

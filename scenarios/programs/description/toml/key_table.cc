@@ -168,14 +168,15 @@ const KeyTable& supervision_table() {
           "{ anyOf = [{ type = 'integer', minimum = 1, maximum = 65535 }, "
           "{ '$ref' = '#/definitions/command' }, { '$ref' = '#/definitions/ready' }] }",
           &ready_table(), "ready once started", "A TCP port that must accept a connection, or a "
-          "command that must exit with 0, before the storm and again after it."),
+          "command that must exit with 0, before the fault phase and again after it."),
     text_or_texts("after", "none", "What must be ready before the first start: services of this "
                   "machine, other machines, or `machine/service`. Patterns such as `n*` work."),
     flag("once", Service{}.once,
-         "The program must exit with 0 before the storm, and never runs again."),
+         "The program must exit with 0 before the fault phase, and never runs again."),
     word("restart", {"always", "on_failure", "never"}, "`\"always\"`",
          "When a program that exits starts again. `on_failure` also allows failures before the "
-         "storm. With `never`, it stays down until the machine restarts or the storm ends."),
+         "fault phase. With `never`, it stays down until the machine restarts or the fault phase "
+         "ends."),
     span("restart_delay", "100 ms, doubling up to 3.2 s",
          "The pause before a restart. Raise it for programs that are slow to start."),
     span("stop_grace_period", "no limit",
@@ -219,9 +220,10 @@ const KeyTable& request_table() {
     text("until", "the end of a line", "How the reply ends. What follows is ignored."),
     text("expect", "any reply", "A string that the reply must contain."),
     flag("strict", Request{}.is_strict, "A reply without `expect` fails the run even during the "
-         "storm, where it is otherwise a warning. For `get`, only status 200 counts as a reply."),
+         "fault phase, where it is otherwise a warning. For `get`, only status 200 counts as a "
+         "reply."),
     flag("must_grow", Request{}.must_grow, "The first number in each reply must be larger than in "
-         "the previous one, even during the storm."),
+         "the previous one, even during the fault phase."),
     text("only_one", "none", "A label. Among clients with the same label, only one at a time may "
          "get the expected reply, as from a leader. The promise breaks if another gets it between "
          "two good replies to this client that are at most 1 s apart. While two clients get it, "
@@ -303,7 +305,7 @@ const KeyTable& storm_table() {
     span("length", "`\"10s\"`, or longer for [a slow system](calibration.md)",
          "The time during which faults begin. If you set `shortest_fault` or `longest_fault`, "
          "the default is at least three times `longest_fault`. Drivers of a harness "
-         "can make the storm longer."),
+         "can make the fault phase longer."),
     words("faults", fault_names(),
           "all but the clock jumps, `aimed_error`, and "
           "[those that destroy data](scenario-file.md#faults-that-destroy-data)",
@@ -352,9 +354,10 @@ const KeyTable& leader_table() {
 const KeyTable& promises_table() {
   static const KeyTable kTable{"promises", "[promises]",
       "These keys change [what every run checks](scenario-file.md#promises).", {}, {
-    span("start_within", System{}.start_within, "The time limit for each step before the storm."),
+    span("start_within", System{}.start_within,
+         "The time limit for each step before the fault phase."),
     span("answer_within", "`\"10s\"`, or longer for [a slow system](calibration.md)",
-         "How soon after the storm each client must get its expected reply."),
+         "How soon after the fault phase each client must get its expected reply."),
     other("may_crash", "boolean or list of strings",
           "{ anyOf = [{ type = 'boolean' }, { type = 'array', items = { type = 'string' } }] }",
           nullptr, "`false`", "[These crashes](known-failures.md) do not fail the run: "
@@ -442,7 +445,8 @@ const KeyTable& workload_table() {
 
 const KeyTable& test_table() {
   static const KeyTable kTable{"test", "[test]",
-      "A [command](command.md) runs once on a machine of its own. The storm ends with it.", {}, {
+      "A [command](command.md) runs once on a machine of its own. The fault phase ends with it.",
+      {}, {
     command("command", kRequired, "It must exit with 0."),
     command("check", "none", "The power fails during `command`. Then this must exit with 0."),
     text("folder", "that of the file", "Both run in a private copy of it."),
@@ -462,7 +466,7 @@ const KeyTable& invariant_table() {
     command("command", kRequired, "It must exit with 0, or with 75 to be tried again."),
     text_or_texts("on", "all", "Names or patterns of machines."),
     word("when", {"end", "storm"}, "`\"end\"`",
-         "It runs after the final reads, and with `storm` also during the storm."),
+         "It runs after the final reads, and with `storm` also during the fault phase."),
     flag("agree", Invariant{}.must_agree,
          "Its standard output must become the same on all machines. Failures are tried again."),
     span("every", Invariant{}.every, "The pause between two tries."),
@@ -475,14 +479,14 @@ const KeyTable& antithesis_table() {
   static const KeyTable kTable{"antithesis", "[antithesis]",
       "These keys are for [a harness for Antithesis](antithesis.md).", {}, {
     plain("wait_for_setup", KeyType::flag, "it waits if there are signs of a harness",
-          "Without test commands: `true` requires `setup_complete` before the storm, and `false` "
-          "never waits for it."),
+          "Without test commands: `true` requires `setup_complete` before the fault phase, and "
+          "`false` never waits for it."),
     span("setup_within", AntithesisSettings{}.setup_within, "The time limit for `setup_complete`."),
     span("command_within", AntithesisSettings{}.command_within,
-         "The time limit for the first and last command, and for a singleton after the storm. "
-         "Running drivers make the storm longer by at most this."),
+         "The time limit for the first and last command, and for a singleton after the fault "
+         "phase. Running drivers make the fault phase longer by at most this."),
     span("drivers_within", AntithesisSettings{}.drivers_within,
-         "How long other commands may continue after the storm."),
+         "How long other commands may continue after the fault phase."),
   }};
   return kTable;
 }
@@ -515,7 +519,8 @@ const KeyTable& aws_table() {
           "content-based deduplication."),
     tables("table", aws_table_table(), "DynamoDB tables."),
     tables("topic", aws_topic_table(), "SNS topics."),
-    words("faults", aws_faults::all_fault_names(), "all", "What AWS may do during the storm."),
+    words("faults", aws_faults::all_fault_names(), "all",
+          "What AWS may do during the fault phase."),
     words("without", aws_faults::all_fault_names(), "none", "Takes faults out of that list."),
     span("longest_delay", AwsSettings{}.longest_delay,
          "The limit for the time that a fault takes."),
@@ -542,7 +547,7 @@ const KeyTable& top_table() {
     table("test", test_table(), "A command whose exit code is the verdict."),
     tables("invariant", invariant_table(), "Your own checks of the machines."),
     tables("setup", setup_table(), "Commands that run once, before the clients start."),
-    tables("action", action_table(), "Commands of an operator during the storm."),
+    tables("action", action_table(), "Commands of an operator during the fault phase."),
     table("storm", storm_table(), "Which faults strike, and for how long."),
     table("tolerates", tolerates_table(), "Which faults the system is meant to survive."),
     table("leader", leader_table(), "How to tell the leader, which faults prefer."),

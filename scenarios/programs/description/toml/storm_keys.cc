@@ -89,7 +89,8 @@ void read_lengths(const Keys& keys, System& system) {
   if (system.shortest_fault > system.longest_fault) {
     keys.refuse("shortest_fault", "must not be longer than 'longest_fault'");
   } else if (are_faults_set && system.longest_fault > system.storm) {
-    keys.refuse("length", "must be at least 'longest_fault', since all faults end with the storm");
+    keys.refuse("length",
+                "must be at least 'longest_fault', since all faults end with the fault phase");
   } else if (system.storm / system.longest_fault > kMaxStormPerFault) {
     keys.refuse("length",
                 fmt::format("must be at most {} times 'longest_fault'", kMaxStormPerFault));

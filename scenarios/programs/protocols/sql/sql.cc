@@ -262,10 +262,10 @@ class ListWorkload : public GeneratedWorkload {
     const auto append = history_.operations().describe(appended_by_.at(*lost));
     scenarios::fail_with_contradiction(
         setting_.context, scenarios::promise::kHistory, name,
-        fmt::format("{} committed an append of {} to key {} at {}, but after the storm the list "
-                    "is {}",
-                    name, *lost, key, scenarios::say_rounded(append.returned),
-                    json::serialize(read)),
+        fmt::format(
+            "{} committed an append of {} to key {} at {}, but after the fault phase the list "
+            "is {}",
+            name, *lost, key, scenarios::say_rounded(append.returned), json::serialize(read)),
         {append, history_.operations().describe(reader)});
   }
 

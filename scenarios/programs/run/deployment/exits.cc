@@ -251,7 +251,8 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
   if (rule != scenarios::Rule::restart && !is_unsure) return;
   if (exit.service.restart == Restart::never) {
     context.report.warn(fmt::format(
-        "{}{}. It has no restart policy, so it stayed down until the storm ended.", what, gist));
+        "{}{}. It has no restart policy, so it stayed down until the fault phase ended.", what,
+        gist));
   } else if (finding.has(Sign::uncaught) || !finding.has(Sign::blames_network) ||
              !exit.follows_fault ||
              has_any(last_lines_with_reason(exit.last_words), kVaguePeerMarks)) {

@@ -55,17 +55,19 @@ std::vector<ServiceTrouble> wait_for_all(scenarios::RunContext& context,
 }
 
 void demand_of_all(Deployment& deployment, const std::deque<Supervisor>& nodes, Duration within,
-                   std::string_view when, const Check& check) {
+                   bool is_start, const Check& check) {
   // A service that starts just in time still needs the time to show that it stays up.
   within += kStableAfter;
   std::vector<scenarios::Finding> found;
   for (const ServiceTrouble& trouble : wait_for_all(deployment.context(), nodes, within, check)) {
-    found.emplace_back(
-        scenarios::promise::kAlive,
-        fmt::format("{} after the {}: {}", trouble.service, when, trouble.what),
-        fmt::format("{} after the {}, {} {}{}", scenarios::say(within), when, trouble.service,
-                    trouble.what, quote_as_text(trouble.facts.output.front())),
-        trouble.facts);
+    // Lists of known failures have the fingerprint, so it keeps the word "storm".
+    found.emplace_back(scenarios::promise::kAlive,
+                       fmt::format("{} after the {}: {}", trouble.service,
+                                   is_start ? "start" : "storm", trouble.what),
+                       fmt::format("{} after the {}, {} {}{}", scenarios::say(within),
+                                   is_start ? "start" : "fault phase", trouble.service,
+                                   trouble.what, quote_as_text(trouble.facts.output.front())),
+                       trouble.facts);
   }
   if (found.empty()) return;
   // Only one failure ends the run, and an excused one must not take the place of another.
@@ -117,7 +119,7 @@ void wait_for_servers(Deployment& deployment, const std::deque<Supervisor>& node
 }
 
 void check_alive_before_storm(Deployment& deployment, std::deque<Supervisor>& nodes) {
-  demand_of_all(deployment, nodes, deployment.system().start_within, "start",
+  demand_of_all(deployment, nodes, deployment.system().start_within, /*is_start=*/true,
                 [](const Supervisor&, const Status& status) {
                   return status.has_exited ? why_down(status) : "";
                 });
@@ -129,7 +131,7 @@ void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor
   const System& system = deployment.system();
   deployment.context().report.checked(scenarios::promise::kAlive);
   demand_of_all(deployment, nodes, std::max(system.start_within, deployment.time_to_recover()),
-                "storm", [&](const Supervisor& node, const Status& status) {
+                /*is_start=*/false, [&](const Supervisor& node, const Status& status) {
                   if (is_excused(node)) return std::string();
                   const std::string why = why_down(status);
                   return why.empty() ? why_closed(status, nodes) : why;
@@ -137,13 +139,13 @@ void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor
   for (const Supervisor& node : nodes) {
     for (const Status& status : node.statuses()) {
       if (!is_excused(node) || !status.has_exited || why_down(status).empty()) continue;
-      const std::string what = fmt::format("{} after the storm: {}", status.name, why_down(status));
-      (void)record_finding(deployment.context(), system,
-                           {scenarios::promise::kAlive,
-                            what,
-                            what,
-                            {.machines = {node.host().name}},
-                            {scenarios::Sign::damaged_disk}});
+      (void)record_finding(
+          deployment.context(), system,
+          {scenarios::promise::kAlive,
+           fmt::format("{} after the storm: {}", status.name, why_down(status)),
+           fmt::format("{} after the fault phase: {}", status.name, why_down(status)),
+           {.machines = {node.host().name}},
+           {scenarios::Sign::damaged_disk}});
     }
   }
 }

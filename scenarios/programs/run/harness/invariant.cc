@@ -66,8 +66,8 @@ class InvariantRun final : public Extension {
         return context_.fail(invariant_.must_agree ? scenarios::promise::kReplicasAgree
                                                    : scenarios::promise::kInvariant,
                              invariant_.name,
-                             fmt::format("{} does not hold within {} after the storm: {}", label_,
-                                         scenarios::say(invariant_.within), trouble),
+                             fmt::format("{} does not hold within {} after the fault phase: {}",
+                                         label_, scenarios::say(invariant_.within), trouble),
                              facts_of_tries());
       }
       if (!context_.run_for(invariant_.every)) return;

@@ -190,7 +190,7 @@ bool TestSchedule::needs_more_storm() {
   if (driver == running_.end()) return false;
   if (context_.world.now() < drivers_start_until_ + settings_.command_within) return true;
   context_.report.warn(
-      fmt::format("The storm ended while {} still ran, after 'command_within' ({}) more.",
+      fmt::format("The fault phase ended while {} still ran, after 'command_within' ({}) more.",
                   driver->second.command->label(), scenarios::say(settings_.command_within)));
   return false;
 }

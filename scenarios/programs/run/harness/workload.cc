@@ -219,7 +219,7 @@ class WorkloadRun final : public Extension {
     begin(Phase::storm);
     const Duration within = deployment_.system().start_within;
     (void)context_.run_until([this] { return all(&Copy::has_worked); }, now() + within);
-    demand_progress("before any fault", within);
+    demand_progress(/*is_start=*/true, within);
   }
 
   void begin_burst(std::size_t writes) override {
@@ -281,7 +281,7 @@ class WorkloadRun final : public Extension {
     const Duration waited = now() - began;
     stop();
     check_history();
-    demand_progress("after the storm", within);
+    demand_progress(/*is_start=*/false, within);
     if (must_finish) demand_end(began, waited);
   }
 
@@ -449,12 +449,14 @@ class WorkloadRun final : public Extension {
     });
   }
 
-  void demand_progress(std::string_view when, Duration within) {
+  void demand_progress(bool is_start, Duration within) {
+    const char* const when = is_start ? "before any fault" : "after the fault phase";
     context_.report.checked(scenarios::promise::kAnswerWithin);
     for (const Copy& copy : copies_) {
       if (copy.has_worked) continue;
       context_.fail(
-          scenarios::promise::kAnswerWithin, fmt::format("{}: {}", when, name_),
+          scenarios::promise::kAnswerWithin,
+          fmt::format("{}: {}", is_start ? when : "after the storm", name_),
           fmt::format("{}, workload {} {} within {}: it {}", when, name_of(copy),
                       checker_ ? "recorded no successful operation" : "did not exit with code 0",
                       scenarios::say(within), copy.trouble));
@@ -474,7 +476,7 @@ class WorkloadRun final : public Extension {
       context_.fail(
           scenarios::promise::kAnswerWithin, "unfinished final phase: " + name_,
           fmt::format(
-              "after the storm, workload {} did not finish its final phase within {}: it {}",
+              "after the fault phase, workload {} did not finish its final phase within {}: it {}",
               name_of(copy), scenarios::say(waited), copy.trouble));
     }
   }
