@@ -191,7 +191,12 @@ class Sending {
     for (const std::size_t i : numbers) {
       add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch);
     }
-    TRY(const auto outcome, execute(std::move(batch)));
+    // A repeated call may meet a higher limit, and must not take this success for its own.
+    Bytes refused;
+    for (std::size_t i = 0; attempts_ > 0 && i < parsed_.size(); ++i) {
+      if (!parsed_[i]) refused += " without " + std::to_string(i);
+    }
+    TRY(const auto outcome, execute(std::move(batch), refused));
     if (!outcome.applied) return false;
     for (const std::size_t i : numbers) sent_[i] = Sent{parsed_[i]->message.id};
     messages_sent_ = numbers.size();

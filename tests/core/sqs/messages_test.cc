@@ -225,6 +225,19 @@ TEST_F(SqsMessagesTest, ARequestThatIsSentAgainActsOnce) {
   EXPECT_EQ(values_of(received, "MessageId"), Bodies{value_of(sent, "MessageId")});
 }
 
+TEST_F(SqsMessagesTest, ABatchThatIsSentAgainUnderAHigherLimitLosesNothing) {
+  create("jobs", "'MaximumMessageSize':'1024'");
+  const HttpHeaders headers = {{"amz-sdk-invocation-id", "8d6a2e2e"}};
+  const std::string large(2000, 'b');
+  const std::string body =
+      "{'QueueUrl':'jobs','Entries':[{'Id':'a','MessageBody':'a'},{'Id':'b','MessageBody':'" +
+      large + "'}]}";
+  EXPECT_EQ(values_of(ask("SendMessageBatch", body, headers), "MessageId").size(), 1u);
+  ask("SetQueueAttributes", "{'QueueUrl':'jobs','Attributes':{'MaximumMessageSize':'2048'}}");
+  EXPECT_EQ(values_of(ask("SendMessageBatch", body, headers), "MessageId").size(), 2u);
+  EXPECT_NE(receive("jobs", ",'MaxNumberOfMessages':10").find(large), std::string::npos);
+}
+
 TEST_F(SqsMessagesTest, MessagesAreWithinLimits) {
   create("jobs", "'MaximumMessageSize':'1024'");
   EXPECT_EQ(post("jobs", std::string(1025, 'a')).substr(0, 30), "InvalidParameterValueException");
