@@ -81,4 +81,18 @@ S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& req
   return told;
 }
 
+std::string bare_etag(BytesView body) {
+  return unquoted_etag(S3Client::etag_of(body));
+}
+
+std::string unquoted_etag(std::string_view etag) {
+  return std::string(etag.size() < 2 ? etag : etag.substr(1, etag.size() - 2));
+}
+
+HttpRequest set_versioning(const std::string& bucket, std::string_view status) {
+  const Bytes xml =
+      fmt::format("<VersioningConfiguration><Status>{}</Status></VersioningConfiguration>", status);
+  return {"PUT", "/" + bucket + "?versioning", {}, xml};
+}
+
 }  // namespace keelson::scenarios

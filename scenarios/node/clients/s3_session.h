@@ -59,4 +59,10 @@ struct S3Asking {
 S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& request,
               const Manners& manners = {});
 
+// These two return an ETag without its quotes.
+std::string bare_etag(BytesView body);
+std::string unquoted_etag(std::string_view etag);
+
+HttpRequest set_versioning(const std::string& bucket, std::string_view status = "Enabled");
+
 }  // namespace keelson::scenarios

@@ -93,8 +93,8 @@ BucketModel::State BucketModel::number_of(Objects objects) {
 }
 
 bool BucketModel::holds(const Objects& objects, const BucketCall& call) {
+  if (call.kind == Kind::put || (call.kind == Kind::remove && call.expected.empty())) return true;
   const auto found = objects.find(call.keys[0]);
-  if (call.kind == Kind::put) return true;
   if (call.kind == Kind::put_if_absent) return found == objects.end();
   return found != objects.end() && found->second == call.expected;
 }
@@ -122,16 +122,11 @@ std::optional<BucketModel::State> BucketModel::compute_step(State state, std::si
                                                           : answer.etag == found->second);
     return fits ? std::optional(state) : std::nullopt;
   }
-  if (call.kind == Kind::remove) {
-    const bool held = call.expected.empty() || holds(objects, call);
-    if (is_known && held != answer.condition_held) return std::nullopt;
-    for (const std::string& key : call.keys) {
-      if (held) objects.erase(key);
-    }
-  } else {
-    const bool held = holds(objects, call);
-    if (is_known && held != answer.condition_held) return std::nullopt;
-    if (held && is_put(call.kind)) objects[call.keys[0]] = call.etag;
+  const bool held = holds(objects, call);
+  if (is_known && held != answer.condition_held) return std::nullopt;
+  if (held && is_put(call.kind)) objects[call.keys[0]] = call.etag;
+  if (held && call.kind == Kind::remove) {
+    for (const std::string& key : call.keys) objects.erase(key);
   }
   const State next = number_of(std::move(objects));
   if (!is_known && next == state) return std::nullopt;

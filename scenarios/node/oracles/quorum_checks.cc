@@ -87,14 +87,8 @@ void QuorumChecks::on_durable_entry(NodeId node, GroupId id, const raft::Entry& 
   Election& election = group.elections[entry.term];
   election.in_force.try_emplace(node, in_force(group, member));
   judge_election(id, entry.term, election, now);
-  if (raft::is_configuration(entry.kind)) {
-    note_proposal(id, entry);
-    member.in_log.insert_or_assign(entry.index, group.proposed[entry.index][entry.term]);
-  }
-  if (entry.index <= group.last_applied) return;
-  auto& holders = group.holders[entry.index];
-  const std::pair copy(entry.term, node);
-  if (std::find(holders.begin(), holders.end(), copy) == holders.end()) holders.push_back(copy);
+  if (raft::is_configuration(entry.kind)) member.in_log[entry.index] = note_proposal(id, entry);
+  if (entry.index > group.last_applied) group.holders[entry.index][entry.term].insert(node);
 }
 
 void QuorumChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart& start,
@@ -134,21 +128,18 @@ void QuorumChecks::on_sent_entry(GroupId id, const raft::Entry& entry, sim::True
   judge_older_than(now);
 }
 
-void QuorumChecks::note_proposal(GroupId id, const raft::Entry& entry) {
+const raft::Configuration& QuorumChecks::note_proposal(GroupId id, const raft::Entry& entry) {
   auto& proposed = groups_[id].proposed[entry.index];
-  if (proposed.contains(entry.term)) return;
+  if (proposed.contains(entry.term)) return proposed[entry.term];
   const auto decoded = raft::decode_configuration(entry.data);
   CHECK(decoded.has_value());
-  proposed.emplace(entry.term, *decoded);
   ++seen_.configurations;
+  return proposed[entry.term] = *decoded;
 }
 
 void QuorumChecks::on_first_applied(GroupId id, const raft::Entry& entry, sim::TrueTime now) {
   Group& group = groups_[id];
-  if (raft::is_configuration(entry.kind)) {
-    note_proposal(id, entry);
-    group.applied.insert_or_assign(entry.index, group.proposed[entry.index][entry.term]);
-  }
+  if (raft::is_configuration(entry.kind)) group.applied[entry.index] = note_proposal(id, entry);
   if (!founders_.members.empty()) {
     to_judge_.push_back({id, entry.index, entry.term, holders_of(id, entry),
                          configuration_at(group, entry.index), now});
@@ -225,14 +216,8 @@ bool QuorumChecks::would_elect(GroupId id, NodeId candidate, const std::set<Node
   return is_quorum(in_force(groups_.at(id), member->second), votes);
 }
 
-std::set<NodeId> QuorumChecks::holders_of(GroupId id, const raft::Entry& entry) const {
-  std::set<NodeId> holders;
-  const Group& group = groups_.at(id);
-  if (const auto at = group.holders.find(entry.index); at != group.holders.end()) {
-    for (const auto& [term, node] : at->second) {
-      if (term == entry.term) holders.insert(node);
-    }
-  }
+std::set<NodeId> QuorumChecks::holders_of(GroupId id, const raft::Entry& entry) {
+  std::set<NodeId> holders = groups_[id].holders[entry.index][entry.term];
   // A log that begins later stands on a state that has the entry.
   for (const auto& [key, member] : members_) {
     if (key.second == id && member.start >= entry.index) holders.insert(key.first);

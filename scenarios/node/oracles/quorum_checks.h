@@ -15,7 +15,6 @@
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "core/raft/epoch.h"
 #include "core/raft/state_machine.h"
@@ -92,7 +91,7 @@ class QuorumChecks {
     std::map<raft::Term, Election> elections;
     // Who has ever held an entry of this index durably, and of which term; of those not applied
     // yet.
-    std::map<raft::LogIndex, std::vector<std::pair<raft::Term, NodeId>>> holders;
+    std::map<raft::LogIndex, std::map<raft::Term, std::set<NodeId>>> holders;
     Configurations applied;
     // All that were ever sent, or durable anywhere.
     std::map<raft::LogIndex, std::map<raft::Term, raft::Configuration>> proposed;
@@ -120,10 +119,10 @@ class QuorumChecks {
   const raft::Configuration& configuration_at(const Group& group, raft::LogIndex index) const;
   const raft::Configuration& in_force(const Group& group, const Member& member) const;
   void judge_election(GroupId id, raft::Term term, Election& election, sim::TrueTime now);
-  void note_proposal(GroupId id, const raft::Entry& entry);
+  const raft::Configuration& note_proposal(GroupId id, const raft::Entry& entry);
   void judge_older_than(sim::TrueTime time);
   void judge(const Commitment& commitment);
-  std::set<NodeId> holders_of(GroupId id, const raft::Entry& entry) const;
+  std::set<NodeId> holders_of(GroupId id, const raft::Entry& entry);
 
   Report& report_;
   raft::Configuration founders_;

@@ -27,18 +27,6 @@ std::uint64_t hash_of(const raft::Entry& entry) {
   return hash64(entry.data, static_cast<std::uint64_t>(entry.kind) + 1);
 }
 
-void RaftChecks::KnownTerms::put(raft::LogIndex index, raft::Term term) {
-  if (terms_.empty()) first_ = index.value;
-  for (; index.value < first_; --first_) terms_.emplace_front();
-  if (terms_.size() <= index.value - first_) terms_.resize(index.value - first_ + 1);
-  terms_[index.value - first_] = term;
-}
-
-std::optional<raft::Term> RaftChecks::KnownTerms::find(raft::LogIndex index) const {
-  if (index.value < first_ || index.value - first_ >= terms_.size()) return std::nullopt;
-  return terms_[index.value - first_];
-}
-
 void RaftChecks::on_append_entries(NodeId from, GroupId id, const raft::AppendEntries& append,
                                    sim::TrueTime now) {
   ++seen_.appends;
@@ -50,7 +38,7 @@ void RaftChecks::on_append_entries(NodeId from, GroupId id, const raft::AppendEn
   }
   KnownTerms& sent = group.sent[append.term];
   if (epoch_of_index(append.prev_log_index) == raft::epoch_of(append.term)) {
-    sent.put(append.prev_log_index, append.prev_log_term);
+    sent[append.prev_log_index] = append.prev_log_term;
   }
   raft::LogIndex previous_index = append.prev_log_index;
   raft::Term previous_term = append.prev_log_term;
@@ -65,10 +53,10 @@ void RaftChecks::on_append_entries(NodeId from, GroupId id, const raft::AppendEn
                    now);
       return;
     }
-    note_entry(group, id, from, entry.index, entry.term, hash_of(entry), previous_term, now);
+    note_entry(id, from, entry, previous_term, now);
     quorums_.on_sent_entry(id, entry, now);
     check_leader_has(group, id, from, append.term, entry.index, entry.term, now);
-    sent.put(entry.index, entry.term);
+    sent[entry.index] = entry.term;
     previous_index = entry.index;
     previous_term = entry.term;
   }
@@ -112,15 +100,10 @@ void RaftChecks::on_append_reply(NodeId from, NodeId to, GroupId id,
                  now);
   } else {
     check_acknowledged_entry(from, id, reply, now);
-    note_acknowledged(member, reply);
+    const bool is_new_term = std::exchange(member.acknowledged_in, reply.term) != reply.term;
+    if (is_new_term || reply.match_index > member.acknowledged)
+      member.acknowledged = reply.match_index;
   }
-}
-
-void RaftChecks::note_acknowledged(Member& member, const raft::AppendEntriesReply& reply) {
-  const bool is_new_term = member.acknowledged_in != reply.term;
-  if (!is_new_term && reply.match_index <= member.acknowledged) return;
-  member.acknowledged_in = reply.term;
-  member.acknowledged = reply.match_index;
 }
 
 // The entry that is durable there must be the leader's own, not one that it replaces.
@@ -129,15 +112,16 @@ void RaftChecks::check_acknowledged_entry(NodeId from, GroupId id,
                                           sim::TrueTime now) {
   const Member& member = members_[{from, id}];
   if (reply.match_index <= member.durable_start.index) return;
-  const std::optional<raft::Term> sent = groups_[id].sent[reply.term].find(reply.match_index);
-  if (!sent) return;
+  const KnownTerms& known = groups_[id].sent[reply.term];
+  const auto sent = known.find(reply.match_index);
+  if (sent == known.end()) return;
   const raft::Term durable =
       member.durable_terms[reply.match_index.value - member.durable_start.index.value - 1];
-  if (durable == *sent) return;
+  if (durable == sent->second) return;
   report_.fail("durable promise", "acknowledgement of another entry",
                fmt::format("{} acknowledged {} of {} in term {} although its disk holds one of "
                            "term {} there",
-                           to_string(from), entry_name(reply.match_index, *sent),
+                           to_string(from), entry_name(reply.match_index, sent->second),
                            to_string(id), reply.term.value, durable.value),
                now);
 }
@@ -200,7 +184,7 @@ void RaftChecks::on_durable_entry(NodeId node, GroupId id, const raft::Entry& en
   const raft::Term previous = log.empty() ? member.durable_start.term : log.back();
   log.push_back(term);
   groups_[id].holders[term].insert(node);
-  note_entry(groups_[id], id, node, index, term, hash_of(entry), previous, now);
+  note_entry(id, node, entry, previous, now);
   if (on_lone_leader_ && !groups_[id].leaders.contains(term) &&
       quorums_.would_elect(id, node, {node})) {
     note_leader(groups_[id], node, id, term, now);
@@ -295,18 +279,16 @@ void RaftChecks::check_was_applied(NodeId node, GroupId id, const raft::LogStart
   Group& group = groups_[id];
   if (last.index <= group.restored_until || is_of_recovery(last.term)) return;
   if (has_left_epoch(node, id, last.index)) return;
-  const std::optional<Applied>& known = group.applied[last.index];
-  const Applied* const applied = known ? &*known : nullptr;
-  if (applied != nullptr && applied->term == last.term) return;
+  const std::optional<Applied>& applied = group.applied[last.index];
+  if (applied && applied->term == last.term) return;
   // A node may have died after an entry had got into its state and before it could tell.
-  if (applied == nullptr && is_held_by_quorum(id, last)) return;
+  if (!applied && is_held_by_quorum(id, last)) return;
   report_.fail("compaction", "not an applied entry",
                fmt::format("{} {} {} of {}, but {}", to_string(node), what,
                            entry_name(last.index, last.term), to_string(id),
-                           applied == nullptr
-                               ? std::string("no node had applied anything there")
-                               : to_string(applied->by) + " had applied " +
-                                     entry_name(last.index, applied->term)),
+                           !applied ? std::string("no node had applied anything there")
+                                    : to_string(applied->by) + " had applied " +
+                                          entry_name(last.index, applied->term)),
                now);
 }
 
@@ -515,29 +497,28 @@ void RaftChecks::check_vote_is_durable(NodeId voter, NodeId candidate, GroupId i
                now);
 }
 
-void RaftChecks::note_entry(Group& group, GroupId id, NodeId node, raft::LogIndex index,
-                            raft::Term term, std::optional<std::uint64_t> hash,
-                            std::optional<raft::Term> previous_term, sim::TrueTime now) {
-  std::vector<SeenEntry>& entries = group.entries[index];
-  const auto known = std::find_if(entries.begin(), entries.end(),
-                                  [&](const SeenEntry& entry) { return entry.term == term; });
+void RaftChecks::note_entry(GroupId id, NodeId node, const raft::Entry& entry,
+                            raft::Term previous_term, sim::TrueTime now) {
+  const std::uint64_t hash = hash_of(entry);
+  std::vector<SeenEntry>& entries = groups_[id].entries[entry.index];
+  const auto known = std::ranges::find(entries, entry.term, &SeenEntry::term);
   if (known == entries.end()) {
     ++seen_.entries;
-    entries.push_back({term, hash, previous_term});
+    entries.push_back({entry.term, hash, previous_term});
     return;
   }
-  if (hash && known->hash && *hash != *known->hash) {
+  if (hash != known->hash) {
     report_.fail("log matching", "one index and term, two entries",
                  fmt::format("{} holds an {} of {} that differs from the one seen before",
-                             to_string(node), entry_name(index, term), to_string(id)),
+                             to_string(node), entry_name(entry.index, entry.term), to_string(id)),
                  now);
   }
-  if (previous_term && known->previous_term && *previous_term != *known->previous_term) {
+  if (previous_term != known->previous_term) {
     report_.fail("log matching", "one entry, two predecessors",
                  fmt::format("before {} of {} {} has an entry of term {}, where one of term {} was "
                              "seen",
-                             entry_name(index, term), to_string(id), to_string(node),
-                             previous_term->value, known->previous_term->value),
+                             entry_name(entry.index, entry.term), to_string(id), to_string(node),
+                             previous_term.value, known->previous_term.value),
                  now);
   }
 }

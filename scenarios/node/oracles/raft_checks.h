@@ -24,7 +24,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -153,8 +152,8 @@ class RaftChecks {
   // One entry, by its index and term, as it was first seen.
   struct SeenEntry {
     raft::Term term;
-    std::optional<std::uint64_t> hash;
-    std::optional<raft::Term> previous_term;
+    std::uint64_t hash = 0;
+    raft::Term previous_term;
   };
   struct Applied {
     raft::Term term;
@@ -164,16 +163,7 @@ class RaftChecks {
     // that any leader had been seen in when it was applied.)
     raft::Term committed_by;
   };
-  // The terms of some entries of a log, by index; of few gaps.
-  class KnownTerms {
-   public:
-    void put(raft::LogIndex index, raft::Term term);
-    std::optional<raft::Term> find(raft::LogIndex index) const;
-
-   private:
-    std::uint64_t first_ = 0;  // The index of the first of these.
-    std::deque<std::optional<raft::Term>> terms_;
-  };
+  using KnownTerms = std::map<raft::LogIndex, raft::Term>;  // It has some entries of a log.
   struct Group {
     std::map<raft::Term, NodeId> leaders;
     std::map<raft::Term, std::set<NodeId>> holders;  // Of a durable entry of the term.
@@ -219,13 +209,11 @@ class RaftChecks {
                  const char* evidence, sim::TrueTime now);
   void check_acknowledged_entry(NodeId from, GroupId group, const raft::AppendEntriesReply& reply,
                                 sim::TrueTime now);
-  void note_acknowledged(Member& member, const raft::AppendEntriesReply& reply);
   void note_promise(NodeId node, NodeId to, GroupId group, raft::Term term, const char* what,
                     sim::TrueTime now);
   void check_vote_is_durable(NodeId voter, NodeId candidate, GroupId group, raft::Term term,
                              const char* what, sim::TrueTime now);
-  void note_entry(Group& group, GroupId id, NodeId node, raft::LogIndex index, raft::Term term,
-                  std::optional<std::uint64_t> hash, std::optional<raft::Term> previous_term,
+  void note_entry(GroupId id, NodeId node, const raft::Entry& entry, raft::Term previous_term,
                   sim::TrueTime now);
   bool is_held_by_quorum(GroupId group, const raft::LogStart& last) const;
   void check_who_could_win(GroupId group, const raft::Entry& entry, sim::TrueTime now);

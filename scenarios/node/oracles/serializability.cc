@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
-#include <optional>
 #include <utility>
 
 #include "core/base/check.h"
@@ -15,14 +14,11 @@
 #include "scenarios/base/checker/transactions/dependencies.h"
 #include "scenarios/base/checker/transactions/read_anomalies.h"
 #include "scenarios/base/words.h"
+#include "scenarios/node/oracles/store_models.h"
 
 namespace keelson::scenarios {
 
 namespace {
-
-bool contains(const std::vector<Dependency::Kind>& kinds, Dependency::Kind kind) {
-  return std::find(kinds.begin(), kinds.end(), kind) != kinds.end();
-}
 
 // What is before one that is before a third, in real time, is before the third.
 std::vector<Dependency> joined(const std::vector<Dependency>& cycle) {
@@ -51,12 +47,12 @@ std::vector<Dependency> DependencyGraph::smallest_cycle(Kind through,
                                                         const std::vector<Kind>& by) const {
   // The search for G1c begins with a wr edge and goes on by wr and ww. That for G-single begins
   // with an rw edge and takes no other.
-  const bool may_repeat = contains(by, through);
+  const bool may_repeat = std::ranges::count(by, through) > 0;
   const checker::Relation first = may_repeat ? checker::Relation::wr : checker::Relation::rw;
   checker::TransactionGraph graph(static_cast<std::uint32_t>(nodes_));
   for (std::uint32_t index = 0; index < edges_.size(); ++index) {
     const Dependency& edge = edges_[index];
-    if (edge.kind != through && !contains(by, edge.kind)) continue;
+    if (edge.kind != through && std::ranges::count(by, edge.kind) == 0) continue;
     graph.add({.from = static_cast<std::uint32_t>(edge.from),
                .to = static_cast<std::uint32_t>(edge.to),
                .relation = edge.kind == through ? first : checker::Relation::ww,
@@ -109,10 +105,7 @@ checker::Transactions transactions_for_checker(const TransactionHistory& history
                                .argument = steps,
                                .value = steps,
                                .record = steps,
-                               .outcome = transaction.outcome == Outcome::ok ? checker::Outcome::ok
-                                          : transaction.outcome == Outcome::fail
-                                              ? checker::Outcome::fail
-                                              : checker::Outcome::unknown,
+                               .outcome = outcome_for_checker(transaction.outcome),
                                .position = position,
                                .line = id,
                                .invoked_position = invoked[id]};
@@ -125,17 +118,27 @@ checker::Transactions transactions_for_checker(const TransactionHistory& history
   return transactions;
 }
 
-// Returns nothing for a lost update, which also leaves a cycle.
-std::optional<Anomaly> anomaly_of_read(std::string_view name) {
-  if (name == "garbage read") return Anomaly::unwritten_read;
-  if (name == "G1a") return Anomaly::aborted_read;
-  if (name == "G1b") return Anomaly::intermediate_read;
-  if (name == "internal") return Anomaly::internal;
-  if (name == "duplicate elements") return Anomaly::duplicate_append;
-  if (name == "incompatible order") return Anomaly::incompatible_orders;
-  CHECK(name == "lost update");
-  return std::nullopt;
-}
+struct AnomalyNames {
+  Anomaly anomaly;
+  std::string_view name;
+  std::string_view in_checker = {};  // Only the anomalies of single reads have one.
+};
+constexpr AnomalyNames kAnomalies[] = {
+    {Anomaly::unwritten_read, "read of what nobody wrote", "garbage read"},
+    {Anomaly::aborted_read, "G1a (aborted read)", "G1a"},
+    {Anomaly::intermediate_read, "G1b (intermediate read)", "G1b"},
+    {Anomaly::internal, "internal inconsistency", "internal"},
+    {Anomaly::duplicate_append, "duplicate append", "duplicate elements"},
+    {Anomaly::incompatible_orders, "incompatible orders", "incompatible order"},
+    {Anomaly::dirty_write, "G0 (dirty write)"},
+    {Anomaly::circular_information, "G1c (circular information flow)"},
+    {Anomaly::lost_update, "G-single (lost update)"},
+    {Anomaly::read_skew, "G-single (read skew)"},
+    {Anomaly::write_skew, "G2 (write skew)"},
+    {Anomaly::real_time_order, "order against real time"},
+    {Anomaly::stale_read, "stale read"},
+    {Anomaly::stale_skew, "stale reads (G2 in real time)"},
+};
 
 Anomaly anomaly_of_cycle(const checker::Cycle& cycle) {
   const std::string& name = cycle.name;
@@ -170,9 +173,11 @@ class SerializabilityCheck {
     graph.add_order(transactions_, level_.order);
     count(graph);
     for (const checker::Anomaly& each : anomalies.conclusion().anomalies) {
-      const std::optional<Anomaly> anomaly = anomaly_of_read(each.name);
+      if (each.name == "lost update") continue;  // It also leaves a cycle.
+      const auto* const known = std::ranges::find(kAnomalies, each.name, &AnomalyNames::in_checker);
+      CHECK(known != std::end(kAnomalies));
       const std::string sentence = each.explanation.substr(0, each.explanation.find('\n'));
-      if (anomaly) found(*anomaly, sentence + ".", each.lines);
+      found(known->anomaly, sentence + ".", each.lines);
     }
     if (report_.holds()) {
       const std::vector<checker::Cycle> cycles = find_cycles(graph, level_.worst, level_.order);
@@ -257,19 +262,7 @@ TransactionHistory with_readers_list_by_list(const TransactionHistory& history) 
       for (const TransactionStep& step : of_part) {
         if (step.kind == TransactionStep::Kind::read) lists.push_back(step.list);
       }
-      switch (one.outcome) {
-        case Outcome::ok:
-          split.ok(*part++, std::move(lists), one.returned);
-          break;
-        case Outcome::fail:
-          split.abort(*part++, one.returned);
-          break;
-        case Outcome::unknown:
-          split.unknown(*part++, one.returned);
-          break;
-        case Outcome::pending:
-          CHECK(false);  // It has returned.
-      }
+      split.finish(*part++, one.outcome, one.returned, std::move(lists));
     }
   }
   return split;
@@ -278,37 +271,9 @@ TransactionHistory with_readers_list_by_list(const TransactionHistory& history) 
 }  // namespace
 
 std::string_view name_of(Anomaly anomaly) {
-  switch (anomaly) {
-    case Anomaly::unwritten_read:
-      return "read of what nobody wrote";
-    case Anomaly::aborted_read:
-      return "G1a (aborted read)";
-    case Anomaly::intermediate_read:
-      return "G1b (intermediate read)";
-    case Anomaly::internal:
-      return "internal inconsistency";
-    case Anomaly::duplicate_append:
-      return "duplicate append";
-    case Anomaly::incompatible_orders:
-      return "incompatible orders";
-    case Anomaly::dirty_write:
-      return "G0 (dirty write)";
-    case Anomaly::circular_information:
-      return "G1c (circular information flow)";
-    case Anomaly::lost_update:
-      return "G-single (lost update)";
-    case Anomaly::read_skew:
-      return "G-single (read skew)";
-    case Anomaly::write_skew:
-      return "G2 (write skew)";
-    case Anomaly::real_time_order:
-      return "order against real time";
-    case Anomaly::stale_read:
-      return "stale read";
-    case Anomaly::stale_skew:
-      return "stale reads (G2 in real time)";
-  }
-  check_failed("known anomaly", __FILE__, __LINE__);
+  const auto* const known = std::ranges::find(kAnomalies, anomaly, &AnomalyNames::anomaly);
+  CHECK(known != std::end(kAnomalies));
+  return known->name;
 }
 
 SerializabilityReport check_serializability(const TransactionHistory& history, Readers readers) {

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/check.h"
 #include "scenarios/base/checker/linearizability/check_history.h"
 #include "scenarios/base/words.h"
 
@@ -16,68 +15,39 @@ namespace keelson::scenarios {
 
 namespace {
 
-checker::Outcome outcome_of(Outcome outcome) {
-  switch (outcome) {
-    case Outcome::ok: return checker::Outcome::ok;
-    case Outcome::fail: return checker::Outcome::fail;
-    case Outcome::unknown:
-    case Outcome::pending: return checker::Outcome::unknown;
-  }
-  check_failed("known outcome", __FILE__, __LINE__);
-}
-
 std::string in_quotes(const Bytes& value) { return concat({"'", value, "'"}); }
 
 checker::Operation operation_of(const Operation& operation) {
   checker::Operation checked;
   checked.key = operation.key;
-  checked.outcome = outcome_of(operation.outcome);
-  switch (operation.call.kind) {
-    case Call::Kind::get:
-      if (operation.answer.value) checked.value = in_quotes(*operation.answer.value);
-      return checked;
-    case Call::Kind::remove: checked.kind = checker::Kind::remove; return checked;
-    case Call::Kind::put_if_match:
-      checked.expected = in_quotes(operation.call.expected);
-      [[fallthrough]];
-    case Call::Kind::put_if_absent: checked.is_conditional = true; [[fallthrough]];
-    case Call::Kind::put:
-      checked.kind = checker::Kind::write;
-      checked.value = in_quotes(operation.call.value);
-      checked.applied = operation.answer.condition_held;
-      return checked;
+  checked.outcome = outcome_for_checker(operation.outcome);
+  const Call& call = operation.call;
+  if (call.kind == Call::Kind::get) {
+    if (operation.answer.value) checked.value = in_quotes(*operation.answer.value);
+  } else if (call.kind == Call::Kind::remove) {
+    checked.kind = checker::Kind::remove;
+  } else {
+    checked.kind = checker::Kind::write;
+    checked.value = in_quotes(call.value);
+    checked.applied = operation.answer.condition_held;
+    checked.is_conditional = call.kind != Call::Kind::put;
+    if (call.kind == Call::Kind::put_if_match) checked.expected = in_quotes(call.expected);
   }
-  check_failed("known kind of call", __FILE__, __LINE__);
+  return checked;
 }
 
-// What is about one object: its operations' positions in the whole history, and its events, which
-// name operations by those.
-struct ObjectPart {
-  std::vector<History::Id> operations;
-  std::vector<History::Event> events;
-};
+using Events = std::vector<History::Event>;
 
-std::map<std::string_view, ObjectPart> cut_by_key(const History& history) {
-  std::map<std::string_view, ObjectPart> parts;
-  std::vector<ObjectPart*> part_of;  // By operation.
-  for (const Operation& operation : history.operations()) {
-    ObjectPart& part = parts[operation.key];
-    part.operations.push_back(part_of.size());
-    part_of.push_back(&part);
-  }
-  for (const History::Event& event : history.events()) part_of[event.op]->events.push_back(event);
-  return parts;
-}
-
-checker::History history_of(const History& history, const ObjectPart& part) {
+// Returns the history of one object. `ids` gets its operations' positions in the whole history.
+checker::History history_of(const History& history, const Events& events,
+                            std::vector<History::Id>& ids) {
   checker::History checked;
-  checked.operations.reserve(part.operations.size());
-  for (const History::Id op : part.operations) {
-    checked.operations.push_back(operation_of(history.operations()[op]));
-  }
-  for (const History::Event& event : part.events) {
-    const auto found = std::lower_bound(part.operations.begin(), part.operations.end(), event.op);
-    const auto op = static_cast<std::size_t>(found - part.operations.begin());
+  for (const History::Event& event : events) {
+    if (!event.is_return) {
+      ids.push_back(event.op);
+      checked.operations.push_back(operation_of(history.operations()[event.op]));
+    }
+    const auto op = static_cast<std::size_t>(std::ranges::lower_bound(ids, event.op) - ids.begin());
     // What was given up on may still take effect afterwards.
     const bool is_unknown = checked.operations[op].outcome == checker::Outcome::unknown;
     if (!event.is_return || !is_unknown) checked.events.push_back({op, event.is_return});
@@ -99,20 +69,23 @@ HistoryVerdict check_objects(const History& history, std::uint64_t steps_limit_a
   checker::Budget budget;
   budget.steps = steps_limit_a_key;
   HistoryVerdict verdict;
-  for (const auto& object : cut_by_key(history)) {
-    const ObjectPart& part = object.second;
+  std::map<std::string_view, Events> by_key;
+  for (const auto& event : history.events())
+    by_key[history.operations()[event.op].key].push_back(event);
+  for (const auto& [key, events] : by_key) {
+    std::vector<History::Id> ids;
     const auto describe_operation = [&](std::size_t op) {
-      return describe(history.operations()[part.operations[op]]);
+      return describe(history.operations()[ids[op]]);
     };
     const checker::LinearizabilityResult result =
-        checker::check_object(history_of(history, part), {}, budget, describe_operation);
+        checker::check_object(history_of(history, events, ids), {}, budget, describe_operation);
     ++verdict.keys;
     verdict.steps += result.steps;
     if (result.verdict == Verdict::undecided) ++verdict.undecided_keys;
     if (result.verdict == Verdict::linearizable || result.verdict == verdict.verdict) continue;
     verdict.verdict = result.verdict;
-    verdict.key = object.first;
-    verdict.message = message_of(object.first, result);
+    verdict.key = key;
+    verdict.message = message_of(key, result);
     if (result.verdict == Verdict::not_linearizable) break;
   }
   return verdict;

@@ -5,12 +5,18 @@
 #include <cstdint>
 #include <string>
 
+#include "scenarios/base/checker/linearizability/history.h"
 #include "scenarios/base/checker/linearizability/linearizability.h"
 #include "scenarios/base/history.h"
 
 namespace keelson::scenarios {
 
 using checker::Verdict;
+
+inline checker::Outcome outcome_for_checker(Outcome outcome) {
+  if (outcome == Outcome::ok) return checker::Outcome::ok;
+  return outcome == Outcome::fail ? checker::Outcome::fail : checker::Outcome::unknown;
+}
 
 struct HistoryVerdict {
   Verdict verdict = Verdict::linearizable;

@@ -50,9 +50,12 @@ TransactionHistory::Id TransactionHistory::invoke(std::uint32_t client,
   return id;
 }
 
-void TransactionHistory::ok(Id id, std::vector<std::vector<std::uint64_t>> lists,
-                            sim::TrueTime now) {
-  finish(id, Outcome::ok, now);
+void TransactionHistory::finish(Id id, Outcome outcome, sim::TrueTime now, Lists lists) {
+  CHECK(transactions_.at(id).outcome == Outcome::pending && outcome != Outcome::pending);
+  transactions_[id].outcome = outcome;
+  transactions_[id].returned = now;
+  events_.push_back({id, true});
+  if (outcome != Outcome::ok) return;
   auto list = lists.begin();
   for (TransactionStep& step : transactions_[id].steps) {
     if (step.kind != TransactionStep::Kind::read) continue;
@@ -60,16 +63,6 @@ void TransactionHistory::ok(Id id, std::vector<std::vector<std::uint64_t>> lists
     step.list = std::move(*list++);
   }
   CHECK(list == lists.end());
-}
-
-void TransactionHistory::abort(Id id, sim::TrueTime now) { finish(id, Outcome::fail, now); }
-void TransactionHistory::unknown(Id id, sim::TrueTime now) { finish(id, Outcome::unknown, now); }
-
-void TransactionHistory::finish(Id id, Outcome outcome, sim::TrueTime now) {
-  CHECK(transactions_.at(id).outcome == Outcome::pending);
-  transactions_[id].outcome = outcome;
-  transactions_[id].returned = now;
-  events_.push_back({id, true});
 }
 
 }  // namespace keelson::scenarios

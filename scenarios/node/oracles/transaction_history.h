@@ -41,6 +41,7 @@ std::string describe_steps(const Transaction& transaction);
 class TransactionHistory {
  public:
   using Id = std::size_t;
+  using Lists = std::vector<std::vector<std::uint64_t>>;
 
   // The order of calls to this object is the order in which things happened: it is kept, as one
   // true instant can see one transaction return and the next begin.
@@ -49,11 +50,13 @@ class TransactionHistory {
             sim::TrueTime now);
   // It was committed. `lists` are what its reads returned, in their order.
   // REQUIRES: of these three the first one for `id`; as many lists as reads.
-  void ok(Id id, std::vector<std::vector<std::uint64_t>> lists, sim::TrueTime now);
+  void ok(Id id, Lists lists, sim::TrueTime now) { finish(id, Outcome::ok, now, std::move(lists)); }
   // It surely had no effect. What it read is no evidence.
-  void abort(Id id, sim::TrueTime now);
+  void abort(Id id, sim::TrueTime now) { finish(id, Outcome::fail, now); }
   // It may have been committed, or may yet be. So may what never returns.
-  void unknown(Id id, sim::TrueTime now);
+  void unknown(Id id, sim::TrueTime now) { finish(id, Outcome::unknown, now); }
+  // Does one of these three. `lists` count only if the outcome is ok.
+  void finish(Id id, Outcome outcome, sim::TrueTime now, Lists lists = {});
 
   struct Event {
     Id id = 0;
@@ -63,8 +66,6 @@ class TransactionHistory {
   const std::vector<Event>& events() const { return events_; }
 
  private:
-  void finish(Id id, Outcome outcome, sim::TrueTime now);
-
   std::vector<Transaction> transactions_;
   std::vector<Event> events_;
 };

@@ -108,12 +108,6 @@ bool Routine::create_bucket(const std::string& bucket) {
   });
 }
 
-std::optional<std::vector<std::string>> Routine::list_objects(const std::string& bucket,
-                                                              const std::string& prefix) {
-  const auto reply = client_->list_objects(bucket, prefix);
-  return reply.is_done() ? std::optional(reply.value) : std::nullopt;
-}
-
 bool Routine::create_queue(const std::string& queue, const std::string& attributes) {
   const std::string members = fmt::format(
       R"("QueueName":"{}","Attributes":{{"VisibilityTimeout":"0"{}}})", queue, attributes);

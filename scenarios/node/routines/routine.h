@@ -10,7 +10,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/clients/json_clients.h"
@@ -68,9 +67,6 @@ class Routine : public Workload {
   Outcome sns(const std::string& form) { return client_->sns(form); }
 
   bool create_bucket(const std::string& bucket);
-  // Returns the keys in a bucket of at most 1,000 objects, or nothing without an answer.
-  std::optional<std::vector<std::string>> list_objects(const std::string& bucket,
-                                                       const std::string& prefix = {});
   bool create_queue(const std::string& queue, const std::string& attributes = {});
   // Receives and deletes some messages. `name_of` gives a body's name in the ledger; "" skips it.
   void consume(const std::string& queue, DeliveryLedger& ledger,

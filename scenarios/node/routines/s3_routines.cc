@@ -7,7 +7,6 @@
 #include "core/http/xml.h"
 #include "scenarios/node/oracles/stored_rows.h"
 #include "scenarios/node/routines/routine.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 
@@ -29,7 +28,6 @@ class ObjectRoutine : public Routine {
   static std::string path_of(std::size_t object) {
     return fmt::format("/{}/{}", bucket_of(object), object);
   }
-  static std::string bare_etag(BytesView text) { return S3Client::etag_of(text).substr(1, 32); }
   static std::string etag_in_event(const std::string& body) {
     return JsonText(body).text("/Records/0/s3/object/eTag");
   }
@@ -49,13 +47,7 @@ class ObjectRoutine : public Routine {
       };
       if (!create_bucket(bucket) || !await("no notification rule was set", has_rule)) return false;
     }
-    const auto has_versions = [this] {
-      return s3({"PUT",
-                 "/" + bucket_of(0) + "?versioning",
-                 {},
-                 "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>"})
-                 .status == 200;
-    };
+    const auto has_versions = [this] { return s3(set_versioning(bucket_of(0))).status == 200; };
     if (keeps_versions_ && !await("no bucket took versions", has_versions)) return false;
     events_.excuse([](TimeSpan) { return true; });  // A recovery may lose or repeat events.
     return !is_set_up() || read_all();  // New writes would hide what a loss has damaged.
@@ -157,8 +149,9 @@ class ObjectRoutine : public Routine {
   bool read_all() {
     for (std::size_t object = 0; object < kObjects; ++object) {
       const auto is_as_listed = [&] {
-        const auto keys = list_objects(bucket_of(object));
-        return keys && read(object) == (std::ranges::count(*keys, std::to_string(object)) > 0);
+        const auto keys = client().list_objects(bucket_of(object));
+        return keys.is_done() &&
+               read(object) == (std::ranges::count(keys.value, std::to_string(object)) > 0);
       };
       if (!await("an object was not read as it is listed", is_as_listed)) return false;
       const auto wrong = objects_[object].check(ground_.loss.among(keys_of(bucket_of(object))));
@@ -242,11 +235,11 @@ class ExpiryRoutine : public Routine {
   }
 
   bool are_gone() {
-    const auto keys = list_objects("overdue", prefix_);
-    if (!keys) return false;
-    const auto left = std::ranges::find_first_of(*keys, due_);
-    if (left != keys->end()) note_detail(*left + " is still listed");
-    return left == keys->end();
+    const auto keys = client().list_objects("overdue", prefix_);
+    if (!keys.is_done()) return false;
+    const auto left = std::ranges::find_first_of(keys.value, due_);
+    if (left != keys.value.end()) note_detail(*left + " is still listed");
+    return left == keys.value.end();
   }
 
   bool audit() override { return true; }  // Each round has checked its objects.

@@ -37,9 +37,7 @@ class VaultRoutine : public Routine {
         R"(,"RedrivePolicy":"{{\"deadLetterTargetArn\":\"{}\",\"maxReceiveCount\":2}}")",
         queue_arn(kDeadLetters));
     const auto has_fifo = [this] {
-      return client()
-          .create_queue(kFifo, {{"FifoQueue", "true"}, {"VisibilityTimeout", "1"}})
-          .is_done();
+      return client().create_queue(kFifo, {{"VisibilityTimeout", "1"}}).is_done();
     };
     return create_bucket(kName) && create_queue(kDeadLetters) && create_queue(kName, policy) &&
            await("no queue was created", has_fifo) &&
@@ -101,10 +99,7 @@ class VaultRoutine : public Routine {
     const Bytes body = draw_value(name, 0);
     if (kind_of_record(name) == RecordKind::message)
       return client().send_message(kName, body).is_done();
-    const std::string members =
-        fmt::format(R"("MessageBody":"{}","MessageGroupId":"all","MessageDeduplicationId":"{}")",
-                    body, digest_of(body));
-    return sqs("SendMessage", kFifo, members).is_done();
+    return client().send_message(kFifo, body, {"all", digest_of(body)}).is_done();
   }
 
   void round() override {

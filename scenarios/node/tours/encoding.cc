@@ -250,9 +250,7 @@ std::string with_varied_token(const std::string& text, sim::ChoiceStream& chance
     default:
       tokens.resize(at);
   }
-  std::string joined;
-  for (const std::string& each : tokens) joined += each;
-  return joined;
+  return fmt::to_string(fmt::join(tokens, ""));
 }
 
 void collect(json::value& value, std::vector<json::value*>& all) {

@@ -2,16 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "admin/requests/base64url.h"
-#include "core/http/json.h"
 #include "scenarios/base/words.h"
+#include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/oracles/store_models.h"
 
 namespace keelson::scenarios {
-
-namespace json = boost::json;
 
 namespace {
 
@@ -48,15 +44,8 @@ AdminRequest place_request(const std::string& name, const Call& call) {
   return request;
 }
 
-Bytes value_of_place(const std::string& name, const Bytes& body) {
-  if (!is_item_place(name)) return body;
-  const auto answer = api::parse_json(body);
-  return answer ? Bytes(answer->at("item").at("v").at("S").as_string()) : Bytes();
-}
-
-std::string record_text(const json::value& record, const char* name) {
-  const json::value* const value = record.as_object().if_contains(name);
-  return value == nullptr ? "" : std::string(value->as_string());
+AdminRequest bucket_creation(const std::string& name) {
+  return {"POST", "s3/buckets", fmt::format(R"({{"bucket_name":"{}"}})", name)};
 }
 
 // Whether somebody may is asked before whether it makes sense: there is no such node to remove.
@@ -104,17 +93,9 @@ AdminAnswer AdminWorkload::ask(Client& client, const AdminRequest& request,
 bool AdminWorkload::set_up(Client& client) {
   AdminSession& ada = adas_[client.number];
   if (!has_session(client, ada, "ada")) return false;
-  const int bucket =
-      ask(client,
-          {.method = "POST", .endpoint = "s3/buckets", .body = R"({"bucket_name":"console"})"}, ada)
-          .status();
-  const int table =
-      ask(client,
-          {.method = "POST",
-           .endpoint = "dynamo/tables",
-           .body = R"({"table_name":"console","partition_key":{"name":"p","type":"S"}})"},
-          ada)
-          .status();
+  const Bytes schema = R"({"table_name":"console","partition_key":{"name":"p","type":"S"}})";
+  const int bucket = ask(client, bucket_creation("console"), ada).status();
+  const int table = ask(client, {"POST", "dynamo/tables", schema}, ada).status();
   return (bucket == 201 || bucket == 409) && (table == 201 || table == 409);
 }
 
@@ -122,22 +103,13 @@ void AdminWorkload::work(Client& client) {
   AdminSession& ada = adas_[client.number];
   if (!has_session(client, ada, "ada")) return;
   if (client.number == 1 && client.chance.chance(100'000)) return change_role(client);
-  switch (client.chance.choose(16)) {
-    case 9:
-    case 10:
-      return make_bucket_and_remove(client, ada);
-    case 11:
-      return log_out(client, ada);
-    case 12:
-      return use_ended(client);
-    case 13:
-    case 14:
-      return write_as_carl(client);
-    case 15:
-      return forge(client, ada);
-    default:
-      return perform(client, ada);
-  }
+  const std::uint64_t draw = client.chance.choose(16);
+  if (draw < 9) return perform(client, ada);
+  if (draw < 11) return make_bucket_and_remove(client, ada);
+  if (draw == 11) return log_out(client, ada);
+  if (draw == 12) return use_ended(client);
+  if (draw < 15) return write_as_carl(client);
+  forge(client, ada);
 }
 
 void AdminWorkload::perform(Client& client, const AdminSession& session) {
@@ -162,18 +134,15 @@ void AdminWorkload::perform(Client& client, const AdminSession& session) {
     fail("admin", "answer", fmt::format("{}: {} {}", name, told.status(), told.body()));
   }
   Answer answer;
-  if (is_read && told.status() == 200) answer.value = value_of_place(name, told.body());
+  if (is_read && told.status() == 200)
+    answer.value = is_item_place(name) ? JsonText(told.body()).text("/item/v/S") : told.body();
   history_.ok(id, std::move(answer), world_.now());
 }
 
 // Nobody else knows the name: who is told that the bucket is there, or gone, was there before.
 void AdminWorkload::make_bucket_and_remove(Client& client, const AdminSession& session) {
   const std::string name = new_bucket();
-  const AdminAnswer made = ask(client,
-                               {.method = "POST",
-                                .endpoint = "s3/buckets",
-                                .body = fmt::format(R"({{"bucket_name":"{}"}})", name)},
-                               session);
+  const AdminAnswer made = ask(client, bucket_creation(name), session);
   if (made.outcome != Outcome::ok) return;
   if (made.status() != 201) {
     return fail("admin", "acts once",
@@ -198,24 +167,16 @@ void AdminWorkload::log_out(Client& client, AdminSession& session) {
 void AdminWorkload::use_ended(Client& client) {
   if (ended_.empty()) return;
   const Ended ended = ended_[client.chance.choose(ended_.size())];
-  const AdminSending sending =
-      client.protocol.send(client.protocol.any_node(),
-                           {.method = "POST",
-                            .endpoint = "s3/buckets",
-                            .body = fmt::format(R"({{"bucket_name":"{}"}})", new_bucket())},
-                           ended.session);
+  const AdminSending sending = client.protocol.send(client.protocol.any_node(),
+                                                    bucket_creation(new_bucket()), ended.session);
   checks_.on_sending(sending);
   checks_.judge_ended(sending, ended.at);
 }
 
-// Whether he may is asked before whether it makes sense: a node that there is not cannot be
-// removed.
 void AdminWorkload::write_as_carl(Client& client) {
   AdminSession& carl = carls_[client.number];
   if (!has_session(client, carl, "carl")) return;
-  AdminRequest request{.method = "POST",
-                       .endpoint = "s3/buckets",
-                       .body = fmt::format(R"({{"bucket_name":"{}"}})", new_bucket())};
+  AdminRequest request = bucket_creation(new_bucket());
   if (client.chance.chance(500'000)) request = harmless_write();
   const AdminSending sending = client.protocol.send(client.protocol.any_node(), request, carl);
   checks_.on_sending(sending);
@@ -227,11 +188,7 @@ void AdminWorkload::forge(Client& client, const AdminSession& session) {
   AdminSession forged = session;
   forged.csrf = client.protocol.new_token();
   const AdminSending sending =
-      client.protocol.send(client.protocol.any_node(),
-                           {.method = "POST",
-                            .endpoint = "s3/buckets",
-                            .body = fmt::format(R"({{"bucket_name":"{}"}})", new_bucket())},
-                           forged);
+      client.protocol.send(client.protocol.any_node(), bucket_creation(new_bucket()), forged);
   if (sending.status == 403) report_.reached("admin: a forged write was refused");
   if (sending.was_admitted()) {
     fail("admin", "forgery", fmt::format("n{} has taken a forged write", sending.node));
@@ -281,19 +238,18 @@ bool AdminWorkload::look_at_audit(Client& client) {
   const AdminSending sending = client.protocol.send(client.protocol.any_node(),
                                                     {.endpoint = endpoint, .bearer = token_}, {});
   if (sending.status != 200) return false;
-  const auto audit = api::parse_json(sending.body);
-  CHECK(audit.has_value());
+  const JsonText audit(sending.body);
+  CHECK(audit.json("/records").starts_with('[') && audit.json("/silent").starts_with('['));
+  const auto node_at = [&](const std::string& at) { return std::stoul(audit.text(at).substr(1)); };
   std::vector<AuditEntry> entries;
-  for (const json::value& record : audit->at("records").as_array()) {
-    entries.push_back({.node = std::stoul(record_text(record, "node").substr(1)),
-                       .request_id = record_text(record, "id"),
-                       .is_forwarded = record.as_object().contains("forwarded_from"),
-                       .status = static_cast<int>(record.at("status").as_int64())});
+  for (const std::string& record : audit.elements("/records")) {
+    entries.push_back({.node = node_at(record + "/node"),
+                       .request_id = audit.text(record + "/id"),
+                       .is_forwarded = !audit.json(record + "/forwarded_from").empty(),
+                       .status = std::stoi(audit.json(record + "/status"))});
   }
   std::set<std::size_t> silent;
-  for (const json::value& node : audit->at("silent").as_array()) {
-    silent.insert(std::stoul(std::string(node.as_string()).substr(1)));
-  }
+  for (const std::string& node : audit.elements("/silent")) silent.insert(node_at(node));
   // Older records than those are not shown.
   if (entries.size() < kRecordsMost) checks_.judge_audit(entries, silent);
   return true;

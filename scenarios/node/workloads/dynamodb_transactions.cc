@@ -128,7 +128,16 @@ bool DynamoDbBankWorkload::look_at_all(Client& client) {
 namespace {
 
 constexpr std::size_t kLists = 6;
+constexpr std::uint64_t kAllLists = (1 << kLists) - 1;  // It has a bit for each.
 constexpr std::uint32_t kRepeatedPerMillion = 150'000;
+
+std::vector<std::size_t> lists_of(std::uint64_t bits) {
+  std::vector<std::size_t> lists;
+  for (std::size_t list = 0; list < kLists; ++list) {
+    if ((bits >> list & 1) != 0) lists.push_back(list);
+  }
+  return lists;
+}
 
 std::string list_name(std::size_t list) {
   return fmt::format("list-{}", list);
@@ -167,7 +176,7 @@ bool DynamoDbAppendWorkload::set_up(Client& client) {
 
 void DynamoDbAppendWorkload::work(Client& client) {
   const bool only_reads = client.chance.chance(300'000);
-  std::vector<std::size_t> lists = draw_lists(client.chance);
+  std::vector<std::size_t> lists = lists_of(1 + client.chance.choose(kAllLists));
   // Large transactions mostly write a common list, which hides a write skew.
   if (races_.one_in(2)) lists = {0, 1};
   if (only_reads) {
@@ -180,18 +189,7 @@ void DynamoDbAppendWorkload::work(Client& client) {
 // Whatever was left behind in the storm: a transaction over all lists must get through.
 bool DynamoDbAppendWorkload::look_at_all(Client& client) {
   if (!append_to_all(client)) return false;
-  std::vector<std::size_t> all;
-  for (std::size_t list = 0; list < kLists; ++list) all.push_back(list);
-  return read(client, all).has_value();
-}
-
-std::vector<std::size_t> DynamoDbAppendWorkload::draw_lists(sim::ChoiceStream& chance) {
-  const std::uint64_t drawn = 1 + chance.choose((1 << kLists) - 1);  // A bit for each.
-  std::vector<std::size_t> lists;
-  for (std::size_t list = 0; list < kLists; ++list) {
-    if ((drawn >> list & 1) != 0) lists.push_back(list);
-  }
-  return lists;
+  return read(client, lists_of(kAllLists)).has_value();
 }
 
 std::optional<std::vector<DynamoDbAppendWorkload::Values>> DynamoDbAppendWorkload::read(
@@ -206,7 +204,6 @@ std::optional<std::vector<DynamoDbAppendWorkload::Values>> DynamoDbAppendWorkloa
                                   fmt::format("d{}", client.number), world_.now());
   const AwsJsonAnswer told =
       ask(client, "TransactGetItems", fmt::format(R"({{"TransactItems":[{}]}})", gets));
-  if (!told.error.empty()) fail("dynamodb protocol", told.error, told.body);
   if (!told.is_done()) {
     history_.abort(id, world_.now());  // It changes nothing, whatever became of it.
     return std::nullopt;
@@ -232,10 +229,8 @@ void DynamoDbAppendWorkload::change(Client& client, const std::vector<std::size_
   if (!to_read.empty()) {
     const auto found = read(client, to_read);
     if (!found) return;
-    for (ListUse& use : uses) {
-      const auto at = std::find(to_read.begin(), to_read.end(), use.list);
-      if (at != to_read.end()) use.demanded = (*found)[std::size_t(at - to_read.begin())];
-    }
+    for (std::size_t i = 0; i < to_read.size(); ++i)
+      std::ranges::find(uses, to_read[i], &ListUse::list)->demanded = (*found)[i];
   }
   if (write(client, uses) && !to_read.empty()) {
     report_.reached("dynamodb: a transaction appended to lists and read others");
@@ -287,11 +282,8 @@ bool DynamoDbAppendWorkload::write(Client& client, const std::vector<ListUse>& u
   // Lists only grow: a demand that has failed once can never be met by an earlier attempt.
   const bool has_changed = told.body.find("ConditionalCheckFailed") != Bytes::npos;
   if (has_changed) report_.reached("dynamodb: a list had changed since it was read");
-  if (has_changed || told.outcome == Outcome::fail) {
-    history_.abort(id, world_.now());
-  } else {
-    history_.unknown(id, world_.now());
-  }
+  const bool is_aborted = has_changed || told.outcome == Outcome::fail;
+  history_.finish(id, is_aborted ? Outcome::fail : Outcome::unknown, world_.now());
   if (!told.error.empty() && !has_changed) fail("dynamodb protocol", told.error, told.body);
   return false;
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/http/json.h"
+#include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/oracles/store_models.h"
 
 namespace keelson::scenarios {
@@ -43,6 +44,9 @@ bool DynamoDbWorkload::create_table(Client& client, const std::string& name,
 namespace {
 
 constexpr std::size_t kItems = 3;
+// These are in the order of Call::Kind.
+constexpr const char* kItemActions[] = {"GetItem", "PutItem", "PutItem", "UpdateItem",
+                                        "DeleteItem"};
 
 std::string request_for(const std::string& item, const Call& call) {
   const std::string key = fmt::format(R"("p":{{"S":"{}"}})", item);
@@ -67,29 +71,11 @@ std::string request_for(const std::string& item, const Call& call) {
                      key, call.value, call.expected);
 }
 
-std::string_view operation_of(Call::Kind kind) {
-  switch (kind) {
-    case Call::Kind::get:
-      return "GetItem";
-    case Call::Kind::remove:
-      return "DeleteItem";
-    case Call::Kind::put_if_match:
-      return "UpdateItem";
-    case Call::Kind::put:
-    case Call::Kind::put_if_absent:
-      break;
-  }
-  return "PutItem";
-}
-
-// {"Item":{"v":{"S":"v7"}}} -> "v7", for a member, an attribute and its type.
-std::optional<Bytes> attribute_in(const Bytes& body, const char* member, const char* attribute,
-                                  const char* type) {
-  const auto answer = api::parse_json(body);
-  if (!answer || !answer->is_object()) return std::nullopt;
-  const auto* const item = answer->get_object().if_contains(member);
-  if (item == nullptr) return std::nullopt;
-  return Bytes(item->at(attribute).at(type).as_string());
+// Returns the value at `attribute`, such as "/v/S", or nothing if the answer has no such item.
+std::optional<Bytes> attribute_in(const Bytes& body, const std::string& item,
+                                  const char* attribute) {
+  const JsonText answer(body);
+  return answer.json(item).empty() ? std::nullopt : std::optional(answer.text(item + attribute));
 }
 
 }  // namespace
@@ -105,32 +91,19 @@ void DynamoDbItemWorkload::work(Client& client) {
 
 void DynamoDbItemWorkload::perform(Client& client) {
   const std::string item = fmt::format("item-{}", draw_key_number(client.chance, kItems));
-  const auto last = last_read_.find({client.number, item});
+  std::optional<Bytes>& last_read = last_read_[{client.number, item}];
   Call call;
-  switch (client.chance.choose(8)) {
-    case 0:
-    case 1:
-    case 2:
-      break;
-    case 3:
-      call.kind = Call::Kind::put;
-      break;
-    case 4:
-      call.kind = Call::Kind::put_if_absent;
-      break;
-    case 5:
-      call.kind = Call::Kind::remove;
-      break;
-    default:
-      if (last == last_read_.end()) break;
-      call.kind = Call::Kind::put_if_match;
-      call.expected = last->second;
-  }
+  const std::uint64_t draw = client.chance.choose(8);
+  if (draw == 3) call.kind = Call::Kind::put;
+  if (draw == 4) call.kind = Call::Kind::put_if_absent;
+  if (draw == 5) call.kind = Call::Kind::remove;
+  if (draw > 5 && last_read) call = {Call::Kind::put_if_match, {}, *last_read};
   if (call.kind != Call::Kind::get && call.kind != Call::Kind::remove) {
     call.value = fmt::format("v{}", next_value_++);
   }
   const auto id = history_.call(client.number, item, call, "", world_.now());
-  const AwsJsonAnswer told = ask(client, operation_of(call.kind), request_for(item, call));
+  const AwsJsonAnswer told =
+      ask(client, kItemActions[static_cast<int>(call.kind)], request_for(item, call));
   if (told.outcome == Outcome::unknown) return history_.unknown(id, world_.now());
   if (told.outcome != Outcome::ok) return history_.fail(id, world_.now());
   Answer answer;
@@ -140,12 +113,8 @@ void DynamoDbItemWorkload::perform(Client& client) {
   }
   if (!answer.condition_held) report_.reached("dynamodb: a condition was refused");
   if (call.kind == Call::Kind::get) {
-    answer.value = attribute_in(told.body, "Item", "v", "S");
-    if (answer.value) {
-      last_read_[{client.number, item}] = *answer.value;
-    } else {
-      last_read_.erase({client.number, item});
-    }
+    answer.value = attribute_in(told.body, "/Item", "/v/S");
+    last_read = answer.value;
   }
   history_.ok(id, std::move(answer), world_.now());
 }
@@ -158,8 +127,7 @@ void DynamoDbItemWorkload::count(Client& client) {
           R"({"TableName":"items","Key":{"p":{"S":"counter"}},"UpdateExpression":"ADD n :one",)"
           R"("ReturnValues":"UPDATED_NEW","ExpressionAttributeValues":{":one":{"N":"1"}}})");
   if (!told.is_done()) return;
-  const auto count = attribute_in(told.body, "Attributes", "n", "N");
-  steps_[number].number = count ? std::stoull(*count) : 0;
+  steps_[number].number = std::stoull(attribute_in(told.body, "/Attributes", "/n/N").value_or("0"));
   steps_[number].returned = ++events_;
 }
 
@@ -167,8 +135,7 @@ bool DynamoDbItemWorkload::look_at_all(Client& client) {
   last_look_.called = ++events_;
   const AwsJsonAnswer told = ask(client, "GetItem", request_for("counter", {}));
   if (!told.is_done()) return false;
-  const auto count = attribute_in(told.body, "Item", "n", "N");
-  last_look_.number = count ? std::stoull(*count) : 0;
+  last_look_.number = std::stoull(attribute_in(told.body, "/Item", "/n/N").value_or("0"));
   last_look_.returned = ++events_;
   return true;
 }
@@ -197,8 +164,7 @@ void DynamoDbItemWorkload::check_counter() {
          fmt::format("of {} steps {} were confirmed, and the counter is at {}", at_most, at_least,
                      last_look_.number));
   }
-  std::sort(told.begin(), told.end(),
-            [](const Step& a, const Step& b) { return a.number < b.number; });
+  std::ranges::sort(told, {}, &Step::number);
   std::uint64_t last_called = 0;
   for (std::size_t i = 0; i < told.size(); ++i) {
     if (i > 0 && told[i].number == told[i - 1].number) {
@@ -263,11 +229,7 @@ void DynamoDbIndexWorkload::change_index(Client& client) {
 
 std::string DynamoDbIndexWorkload::index_status(Client& client) {
   const AwsJsonAnswer told = ask(client, "DescribeTable", R"({"TableName":"indexed"})");
-  if (!told.is_done()) return {};
-  const auto answer = api::parse_json(told.body);
-  const auto* const indexes = answer->at("Table").as_object().if_contains("GlobalSecondaryIndexes");
-  if (indexes == nullptr) return {};
-  return std::string(indexes->as_array().at(0).at("IndexStatus").as_string());
+  return JsonText(told.body).text("/Table/GlobalSecondaryIndexes/0/IndexStatus");
 }
 
 bool DynamoDbIndexWorkload::scan(Client& client, const std::string& index,
@@ -320,13 +282,8 @@ std::string lease_key(const std::string& lease) {
   return fmt::format(R"("p":{{"S":"client-{}"}},"r":{{"S":"{}"}})", owner_of(lease), lease);
 }
 
-std::string put_of(const std::string& lease, std::int64_t end_s) {
-  return fmt::format(R"({{"PutRequest":{{"Item":{{{},"g":{{"S":"all"}},"ends":{{"N":"{}"}}}}}}}})",
-                     lease_key(lease), end_s);
-}
-
-std::string batch_of(const std::string& puts) {
-  return fmt::format(R"({{"RequestItems":{{"leases":[{}]}}}})", puts);
+std::string batch_of(const std::vector<std::string>& puts) {
+  return fmt::format(R"({{"RequestItems":{{"leases":[{}]}}}})", fmt::join(puts, ","));
 }
 
 // A put of an item that no table with that key and that index takes.
@@ -361,15 +318,22 @@ void DynamoDbLeaseWorkload::work(Client& client) {
 
 // --- taking leases ---
 
-void DynamoDbLeaseWorkload::take_leases(Client& client) {
-  std::string puts;
-  std::set<std::string> names;
+std::vector<std::string> DynamoDbLeaseWorkload::draw_puts(Client& client,
+                                                          std::set<std::string>& names) {
+  std::vector<std::string> puts;
   for (std::size_t left = 1 + client.chance.choose(3); left > 0; --left) {
     const std::string lease = fmt::format("{}/{}", client.number, next_name_++);
-    puts += (puts.empty() ? "" : ",") + put_of(lease, wall_s(client.env) + kDay);
+    puts.push_back(
+        fmt::format(R"({{"PutRequest":{{"Item":{{{},"g":{{"S":"all"}},"ends":{{"N":"{}"}}}}}}}})",
+                    lease_key(lease), wall_s(client.env) + kDay));
     names.insert(lease);
   }
-  const AwsJsonAnswer told = ask(client, "BatchWriteItem", batch_of(puts));
+  return puts;
+}
+
+void DynamoDbLeaseWorkload::take_leases(Client& client) {
+  std::set<std::string> names;
+  const AwsJsonAnswer told = ask(client, "BatchWriteItem", batch_of(draw_puts(client, names)));
   if (!told.error.empty()) fail("dynamodb protocol", told.error, told.body);
   if (!told.is_done()) return;
   const auto answer = api::parse_json(told.body);
@@ -380,21 +344,14 @@ void DynamoDbLeaseWorkload::take_leases(Client& client) {
       names.erase(std::string(item.at("r").at("S").as_string()));
     }
   }
-  for (const std::string& lease : names) leases_[lease] = State::kept;
+  kept_.merge(names);
 }
 
 void DynamoDbLeaseWorkload::take_with_invalid_entry(Client& client) {
-  std::vector<std::string> puts;
-  for (std::size_t left = 1 + client.chance.choose(3); left > 0; --left) {
-    const std::string lease = fmt::format("{}/{}", client.number, next_name_++);
-    puts.push_back(put_of(lease, wall_s(client.env) + kDay));
-    refused_.insert(lease);
-  }
+  std::vector<std::string> puts = draw_puts(client, refused_);
   const std::size_t place = client.chance.choose(puts.size() + 1);
   puts.insert(puts.begin() + static_cast<std::ptrdiff_t>(place), invalid_put(client.chance));
-  std::string all;
-  for (const std::string& put : puts) all += (all.empty() ? "" : ",") + put;
-  const AwsJsonAnswer told = ask(client, "BatchWriteItem", batch_of(all));
+  const AwsJsonAnswer told = ask(client, "BatchWriteItem", batch_of(puts));
   if (told.outcome != Outcome::ok) return;
   if (told.error == "ValidationException") {
     return report_.reached("dynamodb: a batch with an invalid entry was refused");
@@ -410,22 +367,18 @@ void DynamoDbLeaseWorkload::end_and_renew(Client& client) {
   if (own.empty()) return;
   const std::string lease =
       *std::next(own.begin(), static_cast<std::ptrdiff_t>(client.chance.choose(own.size())));
-  leases_.erase(lease);
-  switch (set_end(client, lease, wall_s(client.env) - kDay)) {
-    case Renewal::gone:
-      return fail("expiry", "lost", fmt::format("lease {} went before it had ended", lease));
-    case Renewal::unknown:
-      return;
-    case Renewal::done:
-      break;
-  }
-  leases_[lease] = State::ended;
+  kept_.erase(lease);
+  const Renewal ending = set_end(client, lease, wall_s(client.env) - kDay);
+  if (ending == Renewal::gone)
+    fail("expiry", "lost", fmt::format("lease {} went before it had ended", lease));
+  if (ending != Renewal::done) return;
+  ended_.insert(lease);
   if (client.chance.chance(200'000)) return;  // It is given up.
   client.env.scheduler.sleep_for(std::chrono::milliseconds(client.chance.choose(100)));
-  leases_.erase(lease);
+  ended_.erase(lease);
   const Renewal renewal = set_end(client, lease, wall_s(client.env) + kDay);
   if (renewal == Renewal::done) {
-    leases_[lease] = State::kept;
+    kept_.insert(lease);
     ++renewed_;
   }
   if (renewal == Renewal::gone) report_.reached("dynamodb: an item had expired and was removed");
@@ -485,7 +438,7 @@ std::optional<std::set<std::string>> DynamoDbLeaseWorkload::find_all(Client& cli
 void DynamoDbLeaseWorkload::judge(const std::set<std::string>& kept_before,
                                   const std::set<std::string>& found) {
   for (const std::string& lease : kept_before) {
-    if (found.contains(lease) || !is_kept(lease)) continue;
+    if (found.contains(lease) || !kept_.contains(lease)) continue;
     fail("expiry", "lost", fmt::format("lease {} went before it had ended", lease));
   }
   for (const std::string& lease : refused_) {
@@ -496,28 +449,18 @@ void DynamoDbLeaseWorkload::judge(const std::set<std::string>& kept_before,
 }
 
 std::set<std::string> DynamoDbLeaseWorkload::kept_by(std::uint32_t client) const {
-  std::set<std::string> kept;
-  for (const auto& [lease, state] : leases_) {
-    const bool is_asked_for = client == 0 || owner_of(lease) == std::to_string(client);
-    if (is_asked_for && state == State::kept) kept.insert(lease);
-  }
-  return kept;
-}
-
-bool DynamoDbLeaseWorkload::is_kept(const std::string& lease) const {
-  const auto found = leases_.find(lease);
-  return found != leases_.end() && found->second == State::kept;
+  std::set<std::string> own = kept_;
+  std::erase_if(own, [&](const auto& lease) { return owner_of(lease) != std::to_string(client); });
+  return own;
 }
 
 // Leases that were given up go at the next sweep, from the index, too.
 bool DynamoDbLeaseWorkload::look_at_all(Client& client) {
-  const std::set<std::string> kept = kept_by(0);
+  const std::set<std::string> kept = kept_;
   const auto items = find_all(client, "Scan", "");
   if (!items) return false;
   judge(kept, *items);
-  const bool all_are_gone = std::all_of(leases_.begin(), leases_.end(), [&](const auto& lease) {
-    return lease.second == State::kept || !items->contains(lease.first);
-  });
+  const bool all_are_gone = std::ranges::find_first_of(ended_, *items) == ended_.end();
   return all_are_gone && find_all(client, "Scan", R"(,"IndexName":"by_g")") == items;
 }
 

@@ -56,7 +56,8 @@ class DynamoDbItemWorkload : public DynamoDbWorkload {
   void check_counter();
 
   History history_;
-  std::map<std::pair<std::uint32_t, std::string>, Bytes> last_read_;  // By client and item.
+  // By client and item.
+  std::map<std::pair<std::uint32_t, std::string>, std::optional<Bytes>> last_read_;
   std::uint64_t next_value_ = 1;
   std::uint64_t events_ = 0;  // Orders what was asked and answered.
   std::vector<Step> steps_;
@@ -119,8 +120,6 @@ class DynamoDbAppendWorkload : public DynamoDbWorkload {
   void work(Client& client) override;
   bool look_at_all(Client& client) override;
 
-  // Some lists, at least one, in ascending order.
-  static std::vector<std::size_t> draw_lists(sim::ChoiceStream& chance);
   // Their values, all of one moment; nothing if there was no answer.
   std::optional<std::vector<Values>> read(Client& client, const std::vector<std::size_t>& lists);
   void change(Client& client, const std::vector<std::size_t>& lists);
@@ -169,13 +168,14 @@ class DynamoDbLeaseWorkload : public DynamoDbWorkload {
   void check() override;
 
  private:
-  enum class State { kept, ended };
   enum class Renewal { done, gone, unknown };
 
   bool set_up(Client& client) override;
   void work(Client& client) override;
   bool look_at_all(Client& client) override;
 
+  // Returns the puts of some new leases, and adds their names to `names`.
+  std::vector<std::string> draw_puts(Client& client, std::set<std::string>& names);
   void take_leases(Client& client);
   void take_with_invalid_entry(Client& client);
   void end_and_renew(Client& client);
@@ -188,12 +188,11 @@ class DynamoDbLeaseWorkload : public DynamoDbWorkload {
   // Fails the run if the look missed a lease that was kept all along, or found one that was
   // refused.
   void judge(const std::set<std::string>& kept_before, const std::set<std::string>& found);
-  // The leases of one client, or of all for 0.
   std::set<std::string> kept_by(std::uint32_t client) const;
-  bool is_kept(const std::string& lease) const;
 
-  std::map<std::string, State> leases_;  // Those whose state is known, by name.
-  std::set<std::string> refused_;        // Leases from batches with an invalid entry.
+  std::set<std::string> kept_;  // A lease whose state is unknown is in none of these sets.
+  std::set<std::string> ended_;
+  std::set<std::string> refused_;  // Leases from batches with an invalid entry.
   std::uint64_t next_name_ = 1;
   std::uint64_t renewed_ = 0;
 };

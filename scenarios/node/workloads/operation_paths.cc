@@ -11,13 +11,10 @@ using Kind = Call::Kind;
 enum class End { done, refused, failed, unknown };
 
 End end_of(const Operation& operation) {
-  switch (operation.outcome) {
-    case Outcome::ok: return operation.answer.condition_held ? End::done : End::refused;
-    case Outcome::fail: return End::failed;
-    case Outcome::unknown: return End::unknown;
-    case Outcome::pending: break;
-  }
-  check_failed("an operation that has ended", __FILE__, __LINE__);
+  CHECK(operation.outcome != Outcome::pending);
+  if (operation.outcome == Outcome::fail) return End::failed;
+  if (operation.outcome == Outcome::unknown) return End::unknown;
+  return operation.answer.condition_held ? End::done : End::refused;
 }
 
 struct S3Path {

@@ -326,8 +326,7 @@ std::optional<Operator::Change> Operator::step_towards(const std::vector<NodeId>
     if (auto step = step_to_role(present, id, MemberRole::voter)) return step;
   }
   for (const auto& [id, member] : present.members) {
-    const bool is_wanted = std::find(wanted.begin(), wanted.end(), id) != wanted.end();
-    if (!is_wanted) return raft::Remove{id};
+    if (std::ranges::count(wanted, id) == 0) return raft::Remove{id};
   }
   return std::nullopt;
 }

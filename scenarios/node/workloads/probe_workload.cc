@@ -52,18 +52,7 @@ const std::vector<Listener>& http_listeners() {
 }
 
 // One client of one listener of one node, with the draws and the connection it keeps.
-class ProbeCaller {
- public:
-  ProbeCaller(Env& env, sim::Choices& choices, std::size_t the_node, const Listener& the_listener)
-      : node(the_node),
-        listener(the_listener),
-        node_name(fmt::format("n{}", the_node)),
-        client(env.network, env.scheduler, Cluster::address(the_node, the_listener.port)),
-        chance(choices.stream(fmt::format("probe/n{}/{}", the_node, the_listener.name))),
-        targets(probe_targets(listener.paths)),
-        odd_targets(odd_probe_targets(listener.paths)),
-        leader{.target = leader_target(listener.paths), .expectation = ProbeExpectation::leader} {}
-
+struct ProbeCaller {
   // Mostly the leader probe, which is what the claim is about.
   ProbeTarget draw_target(std::uint32_t odd_per_thousand) {
     if (chance.chance(odd_per_thousand * 1000)) {
@@ -74,16 +63,17 @@ class ProbeCaller {
     return targets[chance.choose(targets.size())];
   }
 
+  Env& env;
+  sim::Choices& choices;
   const std::size_t node;
   const Listener& listener;
-  const std::string node_name;
-  HttpClient client;
-  sim::ChoiceStream& chance;
-
- private:
-  const std::vector<ProbeTarget> targets;
-  const std::vector<ProbeTarget> odd_targets;
-  const ProbeTarget leader;
+  const std::string node_name = fmt::format("n{}", node);
+  HttpClient client{env.network, env.scheduler, Cluster::address(node, listener.port)};
+  sim::ChoiceStream& chance = choices.stream(fmt::format("probe/n{}/{}", node, listener.name));
+  const std::vector<ProbeTarget> targets = probe_targets(listener.paths);
+  const std::vector<ProbeTarget> odd_targets = odd_probe_targets(listener.paths);
+  const ProbeTarget leader{.target = leader_target(listener.paths),
+                           .expectation = ProbeExpectation::leader};
 };
 
 ProbeWorkload::ProbeWorkload(sim::World& world, const ProbeWorkloadOptions& options,
@@ -130,7 +120,7 @@ void ProbeWorkload::send_burst(std::size_t node) {
 
 // Some probes arrive together, and others while the round of an earlier one is under way.
 void ProbeWorkload::probe_in_burst(Env& env, std::size_t node, const Listener& listener) {
-  ProbeCaller caller(env, world_.choices(), node, listener);
+  ProbeCaller caller{env, world_.choices(), node, listener};
   caller.chance.begin_item();
   env.scheduler.sleep_for(std::chrono::microseconds(caller.chance.rarely(500'000, 20'000)));
   caller.chance.begin_item();
@@ -138,7 +128,7 @@ void ProbeWorkload::probe_in_burst(Env& env, std::size_t node, const Listener& l
 }
 
 void ProbeWorkload::probe_listener(Env& env, std::size_t node, const Listener& listener) {
-  ProbeCaller caller(env, world_.choices(), node, listener);
+  ProbeCaller caller{env, world_.choices(), node, listener};
   while (true) {
     // Seldom at 0. Never less than half: a run must end, too.
     caller.chance.begin_item();

@@ -42,7 +42,7 @@ struct ProbeWorkloadOptions {
   std::function<bool(std::size_t node, sim::TrueTime since)> has_stalled = {};
 };
 
-class ProbeCaller;
+struct ProbeCaller;
 
 class ProbeWorkload {
  public:

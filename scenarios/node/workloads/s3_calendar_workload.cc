@@ -176,9 +176,7 @@ std::map<std::string, ListedKey> listed_keys(const api::XmlElement& page) {
 
 bool S3ExpiryWorkload::prepare(Client& client) {
   (void)put(client, "/expiring", {});
-  const S3Told told =
-      put(client, "/expiring?versioning",
-          "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  const S3Told told = ask(client, set_versioning("expiring"));
   return told.outcome == Outcome::ok && set_rule(client, {.prefix = "logs/", .days = 1});
 }
 

@@ -5,8 +5,7 @@
 #include <boost/json.hpp>
 #include <set>
 
-#include "core/http/json.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
+#include "scenarios/node/clients/json_text.h"
 
 namespace keelson::scenarios {
 
@@ -16,19 +15,6 @@ constexpr const char* kEventsOracle = "bucket events";
 constexpr const char* kPutEvent = "ObjectCreated:Put";
 // A healed cluster must deliver what is left within this time.
 constexpr Duration kDeliveryBound = std::chrono::seconds(10);
-
-// Returns "" if the JSON pointer leads to no text.
-std::string text_at_pointer(const Result<boost::json::value>& document,
-                            const std::string& pointer) {
-  boost::system::error_code error;
-  const boost::json::value* const found =
-      document ? document->find_pointer(pointer, error) : nullptr;
-  return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
-}
-
-std::string bare_etag(BytesView body) {
-  return S3Client::etag_of(body).substr(1, 32);
-}
 
 }  // namespace
 
@@ -61,9 +47,7 @@ bool S3EventsWorkload::set_up(Client& client) {
     if (ask(client, {"PUT", "/" + bucket}).status != 200 || !put_rules(client, bucket))
       return false;
   }
-  const Bytes enabled =
-      "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-  return ask(client, {"PUT", "/versioned?versioning", {}, enabled}).status == 200;
+  return ask(client, set_versioning("versioned")).status == 200;
 }
 
 bool S3EventsWorkload::put_rules(Client& client, const std::string& bucket) {
@@ -137,17 +121,15 @@ bool S3EventsWorkload::read(Client& client, const std::string& path) {
 }
 
 bool S3EventsWorkload::consume(Client& client, const std::string& queue) {
-  const auto answer =
-      api::parse_json(ask(client, "ReceiveMessage", queue, R"("MaxNumberOfMessages":10)").body);
+  const JsonText answer(ask(client, "ReceiveMessage", queue, R"("MaxNumberOfMessages":10)").body);
   boost::json::array receipts;
-  while (true) {
-    const std::string message = fmt::format("/Messages/{}/", receipts.size());
-    const std::string id = text_at_pointer(answer, message + "MessageId");
+  for (const std::string& message : answer.elements("/Messages")) {
+    const std::string id = answer.text(message + "/MessageId");
     if (id.empty()) break;
-    const std::string body = text_at_pointer(answer, message + "Body");
+    const std::string body = answer.text(message + "/Body");
     if (std::exchange(bodies_[id], body) != body) note_message(queue, body);
     receipts.push_back({{"Id", std::to_string(receipts.size())},
-                        {"ReceiptHandle", text_at_pointer(answer, message + "ReceiptHandle")}});
+                        {"ReceiptHandle", answer.text(message + "/ReceiptHandle")}});
   }
   if (receipts.empty()) return false;
   ask(client, "DeleteMessageBatch", queue, "\"Entries\":" + boost::json::serialize(receipts));
@@ -155,11 +137,9 @@ bool S3EventsWorkload::consume(Client& client, const std::string& queue) {
 }
 
 void S3EventsWorkload::note_message(const std::string& queue, const std::string& body) {
-  const auto message = api::parse_json(body);
-  if (text_at_pointer(message, "/Event") == "s3:TestEvent") return;
-  const auto field = [&](const std::string& name) {
-    return text_at_pointer(message, "/Records/0/" + name);
-  };
+  const JsonText message(body);
+  if (message.text("/Event") == "s3:TestEvent") return;
+  const auto field = [&](const std::string& name) { return message.text("/Records/0/" + name); };
   const std::string path = "/" + field("s3/bucket/name") + "/" + field("s3/object/key");
   const std::string name = field("eventName");
   const std::string etag = field("s3/object/eTag");
@@ -178,10 +158,10 @@ bool S3EventsWorkload::drain(Client& client) {
   bool is_empty = true;
   for (const std::string queue : kQueues) {
     while (consume(client, queue)) client.chance.begin_item();
-    const auto answer = api::parse_json(
+    const JsonText answer(
         ask(client, "GetQueueAttributes", queue, R"("AttributeNames":["All"])").body);
     for (const std::string kind : {"", "NotVisible", "Delayed"}) {
-      is_empty &= text_at_pointer(answer, "/Attributes/ApproximateNumberOfMessages" + kind) == "0";
+      is_empty &= answer.text("/Attributes/ApproximateNumberOfMessages" + kind) == "0";
     }
   }
   return is_empty;

@@ -22,24 +22,22 @@ using std::chrono::seconds;
 // Some fold, some are prefixes of others, and one is to be escaped.
 constexpr const char* kKeys[] = {"a", "a/1", "a/2", "b+&/c", "z"};
 
-std::string etag_of(BytesView body) { return to_hex(api::md5(body)); }
-
 std::string etag_of(const std::vector<Bytes>& parts) {
   Bytes all;
   for (const Bytes& part : parts) all += api::md5(part);
   return to_hex(api::md5(all)) + "-" + std::to_string(parts.size());
 }
 
-std::string unquoted(std::string_view etag) {
-  if (etag.size() < 2) return std::string(etag);
-  return std::string(etag.substr(1, etag.size() - 2));
+// An entry of a page is "key etag", or a common prefix.
+std::string key_in(const std::string& entry) {
+  return entry.substr(0, entry.find(' '));
 }
 
 std::string parts_xml(const std::vector<Bytes>& parts) {
   std::string xml = "<CompleteMultipartUpload>";
   for (std::size_t i = 0; i < parts.size(); ++i) {
     xml += fmt::format("<Part><PartNumber>{}</PartNumber><ETag>\"{}\"</ETag></Part>", i + 1,
-                       etag_of(parts[i]));
+                       bare_etag(parts[i]));
   }
   return xml + "</CompleteMultipartUpload>";
 }
@@ -69,7 +67,7 @@ std::string S3FullWorkload::draw_key(S3FullClient& client) {
   return kKeys[draw_key_number(client.chance, std::size(kKeys))];
 }
 
-void S3FullWorkload::perform(Client& staged) {
+void S3FullWorkload::work(Client& staged) {
   S3FullClient& client = staged.protocol;
   const bool moves = client.chance.chance(200'000);
   if (moves) client.node = 1 + client.chance.choose(options_.nodes);
@@ -86,19 +84,13 @@ void S3FullWorkload::perform(Client& staged) {
   }
 }
 
-bool S3FullWorkload::read_all(S3FullClient& client) {
+bool S3FullWorkload::look_at_all(Client& staged) {
+  S3FullClient& client = staged.protocol;
   std::string token;
   const auto listed = list_page(client, {.kind = Kind::list, .keys = {}}, token);
-  if (!listed) return false;
-  // A node that is out of the core for good does not answer; whoever does not moves the client on.
-  for (const std::string& entry : listed->entries) {
-    bool is_answered = false;
-    for (std::size_t node = 0; node < options_.nodes && !is_answered; ++node) {
-      is_answered = get(client, entry.substr(0, entry.find(' ')));
-    }
-    if (!is_answered) return false;
-  }
-  return true;
+  return listed && std::ranges::all_of(listed->entries, [&](const std::string& entry) {
+           return try_each_node([&] { return get(client, key_in(entry)); });
+         });
 }
 
 // --- operations ---
@@ -108,12 +100,10 @@ bool S3FullWorkload::get(S3FullClient& client, const std::string& key) {
   const std::size_t op = called(client, {.kind = Kind::get, .keys = {key}});
   const Told told = ask(client, {.target = target(key)});
   if (told.outcome == Outcome::ok) {
-    const std::string* const header = told.response.header("ETag");
-    const std::string etag = header == nullptr ? "" : unquoted(*header);
+    const std::string etag = unquoted_etag(told.header("ETag"));
     const Bytes& body = told.response.body;
-    if (uploaded_.contains(etag) ? body != uploaded_[etag] : etag != etag_of(body)) {
-      report_.fail("s3 protocol", "etag", fmt::format("the ETag of {} is {}", key, etag),
-                   world_.now());
+    if (uploaded_.contains(etag) ? body != uploaded_[etag] : etag != bare_etag(body)) {
+      fail("s3 protocol", "etag", fmt::format("the ETag of {} is {}", key, etag));
     }
     client.last_etag[key] = etag;
     returned(op, Outcome::ok, {.etag = etag});
@@ -128,21 +118,17 @@ bool S3FullWorkload::get(S3FullClient& client, const std::string& key) {
 void S3FullWorkload::put(S3FullClient& client) {
   const std::string key = draw_key(client);
   const Bytes body = new_body(client, 0);
-  BucketCall call{.kind = Kind::put, .keys = {key}, .etag = etag_of(body)};
+  BucketCall call{.kind = Kind::put, .keys = {key}, .etag = bare_etag(body)};
   HttpRequest request{.method = "PUT", .target = target(key), .body = body};
   const auto last = client.last_etag.find(key);
-  switch (client.chance.choose(4)) {
-    case 2:
-      call.kind = Kind::put_if_absent;
-      request.headers.push_back({"If-None-Match", "*"});
-      break;
-    case 3:
-      if (last == client.last_etag.end()) break;
-      call.kind = Kind::put_if_match;
-      call.expected = last->second;
-      request.headers.push_back({"If-Match", '"' + call.expected + '"'});
-      break;
-    default: break;
+  const std::uint64_t draw = client.chance.choose(4);
+  if (draw == 2) {
+    call.kind = Kind::put_if_absent;
+    request.headers.push_back({"If-None-Match", "*"});
+  } else if (draw == 3 && last != client.last_etag.end()) {
+    call.kind = Kind::put_if_match;
+    call.expected = last->second;
+    request.headers.push_back({"If-Match", '"' + call.expected + '"'});
   }
   Manners manners;
   const bool is_slow = client.chance.chance(30'000);
@@ -226,17 +212,11 @@ void S3FullWorkload::copy(S3FullClient& client) {
                                  .target = target(to),
                                  .headers = {{"x-amz-copy-source", target(from)},
                                              {"x-amz-copy-source-if-match", '"' + etag + '"'}}});
-  if (told.outcome == Outcome::ok) {
-    report_.reached("s3 full: an object was copied");
-    returned(read, Outcome::ok);
-    return returned(write, Outcome::ok);
-  }
+  const bool is_done = told.outcome == Outcome::ok;
   const bool is_refused = told.status == 412 || told.is_refusal(404, "NoSuchKey");
-  if (is_refused) {
-    returned(read, Outcome::ok, {.condition_held = false});
-  } else {
-    returned(read, Outcome::fail);
-  }
+  if (is_done) report_.reached("s3 full: an object was copied");
+  returned(read, is_done || is_refused ? Outcome::ok : Outcome::fail,
+           {.condition_held = !is_refused});
   returned(write, told.outcome);
 }
 
@@ -253,7 +233,7 @@ void S3FullWorkload::list(S3FullClient& client) {
     if (page && goes_on) report_.reached("s3 full: a listing went on elsewhere");
     if (!page || token.empty()) return;
     client.node = 1 + client.node % options_.nodes;
-    call.after = page->entries.back().substr(0, page->entries.back().find(' '));
+    call.after = key_in(page->entries.back());
   }
 }
 
@@ -271,30 +251,24 @@ std::optional<BucketAnswer> S3FullWorkload::list_page(S3FullClient& client, Buck
     returned(op, Outcome::fail);
     return std::nullopt;
   }
-  token.clear();
   const auto xml = api::parse_xml(told.response.body);
-  BucketAnswer answer;
-  for (const api::XmlElement& element : xml ? (*xml).children : std::vector<api::XmlElement>{}) {
+  const api::XmlElement page = xml ? *xml : api::XmlElement();
+  token = page.get("NextContinuationToken");
+  BucketAnswer answer{.is_truncated = page.get("IsTruncated") == "true"};
+  for (const api::XmlElement& element : page.children) {
     if (element.name == "Contents") {
       answer.entries.push_back(*api::percent_decode(element.get("Key")) + " " +
-                               unquoted(element.get("ETag")));
+                               unquoted_etag(element.get("ETag")));
     } else if (element.name == "CommonPrefixes") {
       answer.entries.push_back(*api::percent_decode(element.get("Prefix")));
-    } else if (element.name == "IsTruncated") {
-      answer.is_truncated = element.text == "true";
-    } else if (element.name == "NextContinuationToken") {
-      token = element.text;
     }
   }
   // S3 gives objects and common prefixes apart from each other.
-  std::sort(answer.entries.begin(), answer.entries.end(), [](const auto& a, const auto& b) {
-    return a.substr(0, a.find(' ')) < b.substr(0, b.find(' '));
-  });
+  std::ranges::sort(answer.entries, {}, key_in);
   report_.reached("s3 full: a page was listed");
   returned(op, Outcome::ok, answer);
   if (answer.is_truncated != !token.empty() || (answer.is_truncated && answer.entries.empty())) {
-    report_.fail("s3 protocol", "page", "a page says that there are more and not where",
-                 world_.now());
+    fail("s3 protocol", "page", "a page says that there are more and not where");
   }
   return answer;
 }
@@ -387,9 +361,8 @@ void S3FullWorkload::complete(S3FullClient& client, const std::string& target,
     // What was completed is remembered, so this was not.
     if (may_be_aborted && told.is_refusal(404, "NoSuchUpload")) return returned(op, Outcome::fail);
     if (told.status > 0 && told.status < 500) {
-      report_.fail("s3 protocol", "complete",
-                   fmt::format("an upload was not completed: {} {}", told.status, told.error),
-                   world_.now());
+      fail("s3 protocol", "complete",
+           fmt::format("an upload was not completed: {} {}", told.status, told.error));
     }
     may_have_happened = may_have_happened || told.outcome == Outcome::unknown;
   }
@@ -457,8 +430,8 @@ void S3FullWorkload::check() {
   const auto result = checker::check_linearizability(model, evidence, {.steps = 5'000'000});
   if (result.verdict == checker::Verdict::undecided) report_.count("s3 full buckets undecided");
   if (result.verdict == checker::Verdict::not_linearizable) {
-    report_.fail("linearizability", "bucket",
-                 fmt::format("the bucket is not linearizable: {}", result.message), world_.now());
+    fail("linearizability", "bucket",
+         fmt::format("the bucket is not linearizable: {}", result.message));
   }
 }
 

@@ -58,13 +58,11 @@ class S3FullWorkload : public StagedWorkload<S3FullClient> {
   };
 
   bool set_up(Client& client) override;
-  void work(Client& client) override { perform(client); }
+  void work(Client& staged) override;
   // Everything that is listed is there to be read.
-  bool look_at_all(Client& client) override { return read_all(client.protocol); }
+  bool look_at_all(Client& staged) override;
 
   std::string draw_key(S3FullClient& client);
-  void perform(Client& staged);
-  bool read_all(S3FullClient& client);
   bool get(S3FullClient& client, const std::string& key);
   void put(S3FullClient& client);
   void remove(S3FullClient& client);

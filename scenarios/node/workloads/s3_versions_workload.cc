@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "core/digest/checksums.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"
 
@@ -18,10 +17,6 @@ constexpr std::size_t kBodyBytesMost = 300;
 
 std::string target(const std::string& key, const std::string& query = {}) {
   return std::string("/") + S3VersionsWorkload::kBucket + "/" + key + query;
-}
-
-std::string unquoted(const std::string& etag) {
-  return etag.size() < 2 ? etag : etag.substr(1, etag.size() - 2);
 }
 
 }  // namespace
@@ -57,30 +52,17 @@ void S3VersionsWorkload::work(Client& client) {
     (void)read(protocol, key, {});
     return;
   }
-  switch (client.chance.choose(10)) {
-    case 0:
-    case 1:
-    case 2:
-      return put(protocol);
-    case 3:
-      return remove(protocol);
-    case 4:
-      return restore(protocol);
-    case 5:
-      return remove_version(protocol);
-    case 6:
-      (void)read(protocol, key, {});
-      return;
-    case 7:
-      (void)read(protocol, key, "null");
-      return;
-    case 8:
-      (void)list(protocol, 1 + client.chance.choose(4));
-      return;
-    default: {
-      const auto ids = history_.lasting(key);
-      if (!ids.empty()) (void)read(protocol, key, ids[client.chance.choose(ids.size())]);
-    }
+  const std::uint64_t draw = client.chance.choose(10);
+  if (draw < 3) return put(protocol);
+  if (draw == 3) return remove(protocol);
+  if (draw == 4) return restore(protocol);
+  if (draw == 5) return remove_version(protocol);
+  if (draw < 8) {
+    (void)read(protocol, key, draw == 6 ? "" : "null");
+  } else if (draw == 8) {
+    (void)list(protocol, 1 + client.chance.choose(4));
+  } else if (const auto ids = history_.lasting(key); !ids.empty()) {
+    (void)read(protocol, key, ids[client.chance.choose(ids.size())]);
   }
 }
 
@@ -91,12 +73,7 @@ bool S3VersionsWorkload::look_at_all(Client& client) {
   judge(history_.listed(*versions, since, /*is_quiet=*/true));
   for (const SeenVersion& seen : *versions) {
     if (seen.etag.empty()) continue;
-    // A node that is out of the core for good does not answer.
-    bool is_answered = false;
-    for (std::size_t node = 0; node < options_.nodes && !is_answered; ++node) {
-      is_answered = read(client.protocol, seen.key, seen.id);
-    }
-    if (!is_answered) return false;
+    if (!try_each_node([&] { return read(client.protocol, seen.key, seen.id); })) return false;
   }
   for (const char* key : kVersionedKeys) {
     if (!read(client.protocol, key, {})) return false;
@@ -108,12 +85,7 @@ bool S3VersionsWorkload::look_at_all(Client& client) {
 
 void S3VersionsWorkload::switch_versions(Protocol& client, bool on) {
   if (!on) history_.suspends();
-  const S3Told told =
-      ask(client, {.method = "PUT",
-                   .target = std::string("/") + kBucket + "?versioning",
-                   .body = fmt::format("<VersioningConfiguration><Status>{}</Status>"
-                                       "</VersioningConfiguration>",
-                                       on ? "Enabled" : "Suspended")});
+  const S3Told told = ask(client, set_versioning(kBucket, on ? "Enabled" : "Suspended"));
   is_on_ = on && told.outcome == Outcome::ok;
   if (!is_on_) return;
   history_.is_enabled();
@@ -133,7 +105,7 @@ void S3VersionsWorkload::put(Protocol& client) {
   Bytes body = fmt::format("b{}", next_body_++);
   body.resize(body.size() + client.chance.choose(kBodyBytesMost), '.');
   const VersionHistory::Moment since = history_.now();
-  const std::size_t write = history_.put(key, to_hex(api::md5(body)));
+  const std::size_t write = history_.put(key, bare_etag(body));
   has_written(write, ask(client, {.method = "PUT", .target = target(key), .body = body}), since);
 }
 
@@ -193,11 +165,12 @@ bool S3VersionsWorkload::read(Protocol& client, const std::string& key, const st
   if (!is_there && told.status != 404 && told.status != 405) return false;
   std::optional<SeenVersion> seen;
   if (is_there || is_marker) {
-    seen = {
-        .key = key, .id = told.header("x-amz-version-id"), .etag = unquoted(told.header("ETag"))};
+    seen = {.key = key,
+            .id = told.header("x-amz-version-id"),
+            .etag = unquoted_etag(told.header("ETag"))};
     if (seen->id.empty()) seen->id = "null";
   }
-  if (is_there && to_hex(api::md5(told.response.body)) != seen->etag) {
+  if (is_there && bare_etag(told.response.body) != seen->etag) {
     judge(fmt::format("{}: the bytes of {} differ", key, seen->id));
   }
   if (id.empty()) {
@@ -227,7 +200,7 @@ std::optional<std::vector<SeenVersion>> S3VersionsWorkload::list(Protocol& clien
       if (each.name != "Version" && each.name != "DeleteMarker") continue;
       versions.push_back({.key = std::string(each.get("Key")),
                           .id = std::string(each.get("VersionId")),
-                          .etag = unquoted(std::string(each.get("ETag"))),
+                          .etag = unquoted_etag(each.get("ETag")),
                           .is_latest = each.get("IsLatest") == "true"});
     }
     if ((*page).get("IsTruncated") != "true") break;

@@ -91,25 +91,20 @@ void S3Workload::work(Client& client) {
   const S3Answer answer = connection->perform(
       object, call, Deadline::in(client.env.clock, s3_.patience), manners);
   if (!answer.violation.empty()) {
-    report_.fail("s3 protocol", answer.error_code, answer.violation, world_.now());
+    fail("s3 protocol", answer.error_code, answer.violation);
   }
-  switch (answer.outcome) {
-    case Outcome::ok:
-      history_.ok(id, answer.answer, world_.now());
-      trace_return(machine, traced, Outcome::ok, describe_answer(history_.operations()[id]));
-      if (call.kind == Call::Kind::get && answer.answer.value) {
-        client.protocol.last_read[name] = *answer.answer.value;
-      } else if (call.kind == Call::Kind::get) {
-        client.protocol.last_read.erase(name);
-      }
-      return;
-    case Outcome::fail:
-      history_.fail(id, world_.now());
-      break;
-    case Outcome::unknown:
-    case Outcome::pending:
-      history_.unknown(id, world_.now());
-      break;
+  if (answer.outcome == Outcome::ok) {
+    history_.ok(id, answer.answer, world_.now());
+    if (call.kind == Call::Kind::get) {
+      client.protocol.last_read.erase(name);
+      if (answer.answer.value) client.protocol.last_read[name] = *answer.answer.value;
+    }
+    return trace_return(machine, traced, Outcome::ok, describe_answer(history_.operations()[id]));
+  }
+  if (answer.outcome == Outcome::fail) {
+    history_.fail(id, world_.now());
+  } else {
+    history_.unknown(id, world_.now());
   }
   trace_return(machine, traced, answer.outcome, answer.why);
   report_.reached("s3: a client moved on to another node");
@@ -129,7 +124,7 @@ void S3Workload::check() {
   report_.count("s3 objects checked", verdict.keys);
   report_.count("s3 objects undecided", verdict.undecided_keys);
   if (verdict.verdict == Verdict::not_linearizable) {
-    report_.fail("linearizability", "object", verdict.message, world_.now());
+    fail("linearizability", "object", verdict.message);
   }
 }
 

@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
 #include "scenarios/base/checker/messages/message_rules.h"
 #include "scenarios/base/words.h"
+#include "scenarios/node/clients/json_text.h"
 
 namespace keelson::scenarios {
 
@@ -27,23 +27,10 @@ constexpr std::uint32_t kDelaysPerMillion = 200'000;
 // Beyond what a receive waits, and what its way there and back takes.
 constexpr sim::Duration kWaitSlack = seconds(1) + milliseconds(200);
 
-bool has_body(const boost::json::object& message, std::string_view digest_name,
-              std::string_view body) {
-  const auto* const digest = message.if_contains(digest_name);
-  return digest != nullptr && *digest == boost::json::string_view(to_hex(api::md5(body)));
-}
-
-// The elements of a member that is left out if there are none.
-boost::json::array elements_of(const Bytes& body, std::string_view member) {
-  const auto answer = api::parse_json(body);
-  if (!answer || !answer->is_object()) return {};
-  const auto* const found = answer->get_object().if_contains(member);
-  return found == nullptr ? boost::json::array() : found->as_array();
-}
-
-std::string text_member(const boost::json::object& from, std::string_view name) {
-  const auto* const found = from.if_contains(name);
-  return found == nullptr ? "" : std::string(found->as_string());
+// `members` follow the queue's URL.
+AwsJsonRequest queue_request(std::string_view operation, const std::string& queue,
+                             const std::string& members) {
+  return {operation, fmt::format(R"({{"QueueUrl":"{}",{}}})", queue, members), /*may_repeat=*/true};
 }
 
 }  // namespace
@@ -158,17 +145,15 @@ bool SqsWorkload::send_to(Client& client, const std::string& queue,
   }
   if (!invalid_entry.empty()) entries += "," + invalid_entry;
   const AwsJsonAnswer told =
-      ask(client, {.operation = "SendMessageBatch",
-                   .body = fmt::format(R"({{"QueueUrl":"{}","Entries":[{}]}})", queue, entries),
-                   .may_repeat = true});
+      ask(client, queue_request("SendMessageBatch", queue, R"("Entries":[)" + entries + "]"));
   std::size_t done = 0;
-  for (const auto& element : elements_of(told.body, "Successful")) {
-    const boost::json::object& entry = element.as_object();
-    const std::size_t position = std::stoul(text_member(entry, "Id"));
-    if (!has_body(entry, "MD5OfMessageBody", messages.at(position).value)) {
+  const JsonText answer(told.body);
+  for (const std::string& entry : answer.elements("/Successful")) {
+    const std::size_t position = std::stoul(answer.text(entry + "/Id"));
+    if (answer.text(entry + "/MD5OfMessageBody") != to_hex(api::md5(messages.at(position).value))) {
       refuse("MD5OfMessageBody is not that of the body: " + told.body);
     }
-    history_.operations[ops[position]].id = text_member(entry, "MessageId");
+    history_.operations[ops[position]].id = answer.text(entry + "/MessageId");
     end(ops[position], checker::Outcome::ok);
     sent_.push_back(messages[position]);
     ++done;
@@ -234,17 +219,17 @@ void SqsWorkload::check_wait(const AwsJsonAnswer& told, std::int64_t wait_second
 }
 
 void SqsWorkload::take_messages(Client& client, std::size_t op, const Bytes& body) {
-  for (const auto& element : elements_of(body, "Messages")) {
-    const boost::json::object& message = element.as_object();
-    checker::ReceivedMessage received{.value = text_member(message, "Body"),
-                                      .id = text_member(message, "MessageId"),
-                                      .receipt = text_member(message, "ReceiptHandle")};
-    if (!has_body(message, "MD5OfBody", received.value)) {
+  const JsonText answer(body);
+  for (const std::string& message : answer.elements("/Messages")) {
+    checker::ReceivedMessage received{.value = answer.text(message + "/Body"),
+                                      .id = answer.text(message + "/MessageId"),
+                                      .receipt = answer.text(message + "/ReceiptHandle")};
+    if (answer.text(message + "/MD5OfBody") != to_hex(api::md5(received.value))) {
       refuse("MD5OfBody is not that of the body: " + body);
     }
-    const auto* const attributes = message.if_contains("Attributes");
-    if (attributes == nullptr) return refuse("no attributes: " + body);
-    received.count = std::stoull(text_member(attributes->as_object(), "ApproximateReceiveCount"));
+    const std::string count = answer.text(message + "/Attributes/ApproximateReceiveCount");
+    if (count.empty()) return refuse("no attributes: " + body);
+    received.count = std::stoull(count);
     // Lost answers hide from the history how often a message was received, but not from its count.
     const bool is_dead = history_.operations[op].queue == dead_letters_;
     if (received.value.starts_with("message") && is_dead != (received.count > kReceivesMax))
@@ -270,15 +255,14 @@ void SqsWorkload::remove(Client& client, std::size_t count) {
     ops.push_back(call(client, queue, {.act = MessageAct::remove, .receipt = receipt}));
   }
   const AwsJsonAnswer told =
-      ask(client, {.operation = "DeleteMessageBatch",
-                   .body = fmt::format(R"({{"QueueUrl":"{}","Entries":[{}]}})", queue, entries),
-                   .may_repeat = true});
+      ask(client, queue_request("DeleteMessageBatch", queue, R"("Entries":[)" + entries + "]"));
   if (!told.error.empty()) refuse(told.body);
-  for (const auto& entry : elements_of(told.body, "Successful")) {
-    end(ops.at(std::stoul(text_member(entry.as_object(), "Id"))), checker::Outcome::ok);
+  const JsonText answer(told.body);
+  for (const std::string& entry : answer.elements("/Successful")) {
+    end(ops.at(std::stoul(answer.text(entry + "/Id"))), checker::Outcome::ok);
   }
-  for (const auto& entry : elements_of(told.body, "Failed")) {
-    const std::size_t op = ops.at(std::stoul(text_member(entry.as_object(), "Id")));
+  for (const std::string& entry : answer.elements("/Failed")) {
+    const std::size_t op = ops.at(std::stoul(answer.text(entry + "/Id")));
     if (!is_fifo_) refuse("a standard queue refused a receipt: " + told.body);
     report_.reached("sqs: a late receipt was refused");
     // A refusal says nothing of what the same request did when it was first sent.
@@ -341,14 +325,11 @@ bool SqsWorkload::drain(Client& client, const std::string& queue) {
 bool SqsWorkload::is_empty(Client& client, const std::string& queue) {
   const std::size_t op = call(client, queue, {.act = MessageAct::find_empty});
   const AwsJsonAnswer told =
-      ask(client, {.operation = "GetQueueAttributes",
-                   .body = fmt::format(R"({{"QueueUrl":"{}","AttributeNames":["All"]}})", queue),
-                   .may_repeat = true});
-  const auto answer = api::parse_json(told.body);
-  bool is_empty = told.is_done() && answer.has_value();
-  for (const char* const state : {"", "NotVisible", "Delayed"}) {
-    const std::string name = fmt::format("ApproximateNumberOfMessages{}", state);
-    is_empty = is_empty && text_member(answer->at("Attributes").as_object(), name) == "0";
+      ask(client, queue_request("GetQueueAttributes", queue, R"("AttributeNames":["All"])"));
+  const JsonText answer(told.body);
+  bool is_empty = told.is_done();
+  for (const std::string state : {"", "NotVisible", "Delayed"}) {
+    is_empty &= answer.text("/Attributes/ApproximateNumberOfMessages" + state) == "0";
   }
   end(op, is_empty ? checker::Outcome::ok : checker::Outcome::fail);
   return is_empty;
@@ -366,7 +347,7 @@ void SqsWorkload::check() {
     for (const std::size_t op : verdict.broken->operations) {
       why += "; " + describe(history_.operations[op]);
     }
-    return report_.fail("message queue", verdict.broken->rule, why, world_.now());
+    return fail("message queue", std::string(verdict.broken->rule), why);
   }
   const checker::MessageFigures& seen = verdict.figures;
   report_.count("sqs messages sent", seen.messages);

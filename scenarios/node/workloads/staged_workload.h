@@ -81,6 +81,14 @@ class StagedWorkload : public Workload {
     report_.fail(oracle, what, why, world_.now());
   }
 
+  // A node that is out of the core for good does not answer, which moves its client on to the next.
+  bool try_each_node(const std::function<bool()>& is_answered) const {
+    for (std::size_t node = 0; node < options_.nodes; ++node) {
+      if (is_answered()) return true;
+    }
+    return false;
+  }
+
   // The calling client uses this key, which is below `keys`, until its operation ends.
   std::size_t draw_key_number(sim::ChoiceStream& chance, std::size_t keys) {
     return races_.key(world_.running()->index(), chance.choose(keys), keys);

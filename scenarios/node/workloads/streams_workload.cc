@@ -172,10 +172,7 @@ bool StreamsWorkload::discover_shards(Client& client) {
     const std::string_view table = stream.at("TableName").as_string();
     if (table != kStreamedTables[0] && table != kStreamedTables[1]) continue;
     const std::string arn(stream.at("StreamArn").as_string());
-    const auto is_known = [&] {
-      return std::any_of(shards_.begin(), shards_.end(),
-                         [&](const Shard& shard) { return shard.arn == arn; });
-    };
+    const auto is_known = [&] { return std::ranges::count(shards_, arn, &Shard::arn) > 0; };
     if (is_known()) continue;
     const auto told =
         ask_streams(client, "DescribeStream", fmt::format(R"({{"StreamArn":"{}"}})", arn));

@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "core/base/number.h"
-#include "core/http/json.h"
 #include "scenarios/node/clients/exchange.h"
+#include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
@@ -31,16 +30,6 @@ TopicsWorkload::TopicsWorkload(sim::World& world, Report& report)
           world, {.interval = std::chrono::milliseconds(80), .patience = std::chrono::seconds(1)},
           report, "topics", "t") {}
 
-CallResult TopicsWorkload::call(Client& client, const HttpRequest& request, Duration patience) {
-  std::size_t& node = client.protocol.node;
-  CallResult result = send_request(client.env, {world_, node, kSqsPort}, request,
-                                   Deadline::in(client.env.clock, patience));
-  if (result.end != CallResult::End::answered || result.response.status >= 500) {
-    node = node % options_.nodes + 1;
-  }
-  return result;
-}
-
 Outcome TopicsWorkload::ask_sns(Client& client, const std::string& form) {
   std::size_t& node = client.protocol.node;
   const Exchange got = send_to_sns(client.env, world_, node, form,
@@ -52,12 +41,12 @@ Outcome TopicsWorkload::ask_sns(Client& client, const std::string& form) {
 // Returns the body of the answer, or nothing unless the action has succeeded.
 std::optional<std::string> TopicsWorkload::ask_sqs(Client& client, const std::string& action,
                                                    const std::string& body) {
-  const CallResult result =
-      call(client,
-           {.method = "POST", .headers = {{"X-Amz-Target", "AmazonSQS." + action}}, .body = body},
-           3 * options_.patience);
-  if (result.end != CallResult::End::answered || result.response.status != 200) return std::nullopt;
-  return result.response.body;
+  std::size_t& node = client.protocol.node;
+  const Exchange got = send_request(client.env, {world_, node, kSqsPort},
+                                    {"POST", "/", {{"X-Amz-Target", "AmazonSQS." + action}}, body},
+                                    Deadline::in(client.env.clock, 3 * options_.patience));
+  if (got.status == 0 || got.status >= 500) node = node % options_.nodes + 1;
+  return got.status == 200 ? std::optional(got.response.body) : std::nullopt;
 }
 
 bool TopicsWorkload::set_up(Client& client) {
@@ -128,22 +117,19 @@ void TopicsWorkload::drain(Client& client, const std::string& queue) {
     const auto answer =
         ask_sqs(client, "ReceiveMessage",
                 fmt::format(R"({{{},"MaxNumberOfMessages":10,"WaitTimeSeconds":2}})", url));
-    const auto document = api::parse_json(answer.value_or(""));
-    if (!document) {
+    const JsonText document(answer.value_or(""));
+    if (document.json().empty()) {
       client.env.scheduler.sleep_for(options_.interval);
       continue;
     }
-    const boost::json::value* const messages = document->as_object().if_contains("Messages");
-    if (messages == nullptr || messages->as_array().empty()) return;
-    for (const boost::json::value& message : messages->as_array()) {
-      const auto text = [&](const char* name) { return std::string(message.at(name).as_string()); };
+    if (document.elements("/Messages").empty()) return;
+    for (const std::string& message : document.elements("/Messages")) {
+      const auto text = [&](const char* name) { return document.text(message + "/" + name); };
       const auto number = parse_number<std::size_t>(text("Body"));
       if (!number || *number >= publications_.size()) {
         return fail(kTopicsOracle, "invented", queue + " has a message that no client published");
       }
-      if (bodies_by_id_[queue].emplace(text("MessageId"), *number).second) {
-        received_[queue].push_back(*number);
-      }
+      if (ids_[queue].insert(text("MessageId")).second) received_[queue].push_back(*number);
       ask_sqs(client, "DeleteMessage",
               fmt::format(R"({{{},"ReceiptHandle":"{}"}})", url, text("ReceiptHandle")));
     }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,7 +43,6 @@ class TopicsWorkload : public StagedWorkload<TopicClients> {
   void work(Client& client) override;
   bool look_at_all(Client& client) override;
 
-  CallResult call(Client& client, const HttpRequest& request, Duration patience);
   Outcome ask_sns(Client& client, const std::string& form);
   std::optional<std::string> ask_sqs(Client& client, const std::string& action,
                                      const std::string& body);
@@ -54,7 +54,7 @@ class TopicsWorkload : public StagedWorkload<TopicClients> {
   std::vector<Publication> publications_;  // A message's body is its position here.
   // By queue: the bodies in the order of their first receive, and the ids of the messages.
   std::map<std::string, std::vector<std::size_t>> received_;
-  std::map<std::string, std::map<std::string, std::size_t>> bodies_by_id_;
+  std::map<std::string, std::set<std::string>> ids_;
 };
 
 }  // namespace keelson::scenarios

@@ -13,6 +13,12 @@
 
 namespace keelson::scenarios {
 
+static Outcome commit_outcome(kv::Transaction& transaction, Deadline deadline) {
+  const kv::CommitOutcome::Kind kind = transaction.commit(deadline).kind;
+  if (kind == kv::CommitOutcome::Kind::committed) return Outcome::ok;
+  return kind == kv::CommitOutcome::Kind::aborted ? Outcome::fail : Outcome::unknown;
+}
+
 TransactionWorkload::TransactionWorkload(sim::World& world, Cluster& cluster,
                                          const TransactionClients& clients, std::string_view name,
                                          Report& report)
@@ -116,9 +122,7 @@ bool CycleWorkload::touch_all(Env& env, Node& node) {
     transaction.put(link(at), found->value_or(first));
   }
   const auto reading = read_all(transaction, deadline);
-  if (!reading) return false;
-  const auto outcome = transaction.commit(deadline);
-  if (outcome.kind != kv::CommitOutcome::Kind::committed) return false;
+  if (!reading || commit_outcome(transaction, deadline) != Outcome::ok) return false;
   judge(*reading);
   return true;
 }
@@ -153,21 +157,12 @@ Outcome CycleWorkload::permute(Env& env, Node& node, std::size_t number) {
   transaction.put(link(*b), std::to_string(*d));
   transaction.put(counter(number), std::to_string(*count + 1));
   client.is_writing = true;
-  const auto outcome = transaction.commit(deadline);
-  switch (outcome.kind) {
-    case kv::CommitOutcome::Kind::committed:
-      ++client.committed;
-      client.is_writing = false;
-      return Outcome::ok;
-    case kv::CommitOutcome::Kind::aborted:
-      ++aborted_;
-      client.is_writing = false;
-      return Outcome::fail;
-    case kv::CommitOutcome::Kind::unknown:
-      report_.reached("cycle: a transaction of unknown outcome");
-      return Outcome::unknown;
-  }
-  check_failed("known outcome", __FILE__, __LINE__);
+  const Outcome outcome = commit_outcome(transaction, deadline);
+  client.is_writing = outcome == Outcome::unknown;
+  if (outcome == Outcome::ok) ++client.committed;
+  if (outcome == Outcome::fail) ++aborted_;
+  if (outcome == Outcome::unknown) report_.reached("cycle: a transaction of unknown outcome");
+  return outcome;
 }
 
 // Every link and every counter; nothing if one cannot be read.
@@ -204,23 +199,14 @@ void CycleWorkload::judge(const Reading& reading) {
   for (std::size_t i = 0; i < clients_.size(); ++i) {
     judge_count(i, reading.counts[i], reading.least[i]);
   }
-  judge_ring(reading.next);
-}
-
-void CycleWorkload::judge_ring(const std::vector<std::uint64_t>& next) {
-  std::vector<bool> seen(next.size());
+  const std::vector<std::uint64_t>& next = reading.next;
+  std::set<std::uint64_t> seen;
   std::uint64_t at = 0;
-  std::size_t length = 0;
-  while (at < next.size() && !seen[at]) {
-    seen[at] = true;
-    at = next[at];
-    ++length;
-  }
-  if (at == 0 && length == next.size()) return;
-  std::string links;
-  for (const std::uint64_t one : next) links += fmt::format(" {}", one);
+  while (at < next.size() && seen.insert(at).second) at = next[at];
+  if (at == 0 && seen.size() == next.size()) return;
   report_.fail("serializability", "broken ring",
-               fmt::format("the links of {} keys are no ring any more:{}", next.size(), links),
+               fmt::format("the links of {} keys are no ring any more: {}", next.size(),
+                           fmt::join(next, " ")),
                world_.now());
 }
 
@@ -238,14 +224,12 @@ void CycleWorkload::judge_count(std::size_t number, std::uint64_t seen, std::uin
 
 void CycleWorkload::check() {
   std::uint64_t committed = 0;
-  std::uint64_t unknown = 0;
   for (const Client& client : clients_) {
     committed += client.committed;
-    unknown += client.unknown;
+    report_.count("transactions unknown", client.unknown);
   }
   report_.count("transactions committed", committed);
   report_.count("transactions aborted", aborted_);
-  report_.count("transactions unknown", unknown);
   report_.count("rings looked at", looked_);
   if (committed > 0) report_.reached("cycle: the ring was permuted");
   if (looked_ > 0) report_.reached("cycle: the ring was read beside those who permute it");
@@ -269,10 +253,6 @@ Values parse(BytesView bytes) {
     at = parsed.ptr + 1;
   }
   return values;
-}
-
-Bytes with(BytesView list, std::uint64_t value) {
-  return fmt::format("{}{} ", list, value);
 }
 
 }  // namespace
@@ -359,39 +339,20 @@ bool AppendWorkload::perform(Env& env, Node& node, std::size_t client,
   const Transaction& told = history_.transactions()[id];
   sim::Machine& machine = host_of(node);
   const std::uint64_t traced = trace_call(machine, describe_steps(told), told.where);
-  const bool is_committed = carry_out(env, node, steps, id);
-  const Transaction& known = history_.transactions()[id];
-  trace_return(machine, traced, known.outcome, describe_steps(known));
-  return is_committed;
-}
-
-bool AppendWorkload::carry_out(Env& env, Node& node, const std::vector<Step>& steps,
-                               TransactionHistory::Id id) {
   const Deadline deadline = deadline_in(env);
   kv::Transaction transaction(node.coordinator());
-  auto lists = take_steps(transaction, steps, deadline);
-  const kv::CommitOutcome outcome = lists ? transaction.commit(deadline) : kv::CommitOutcome{};
-  switch (outcome.kind) {
-    case kv::CommitOutcome::Kind::committed:
-      history_.ok(id, *std::move(lists), world_.now());
-      if (is_over_several_groups(node, steps)) ++over_several_groups_;
-      return true;
-    case kv::CommitOutcome::Kind::aborted:
-      history_.abort(id, world_.now());
-      return false;
-    case kv::CommitOutcome::Kind::unknown:
-      history_.unknown(id, world_.now());
-      return false;
-  }
-  check_failed("known outcome", __FILE__, __LINE__);
+  const auto lists = take_steps(transaction, steps, deadline);
+  const Outcome outcome = lists ? commit_outcome(transaction, deadline) : Outcome::fail;
+  history_.finish(id, outcome, world_.now(), lists.value_or(TransactionHistory::Lists()));
+  if (outcome == Outcome::ok && is_over_several_groups(node, steps)) ++over_several_groups_;
+  trace_return(machine, traced, outcome, describe_steps(history_.transactions()[id]));
+  return outcome == Outcome::ok;
 }
 
 bool AppendWorkload::is_over_several_groups(Node& node, const std::vector<Step>& steps) {
   std::set<GroupId> groups;
   for (const Step& step : steps) groups.insert(node.coordinator().group_of(key_of(step.folder, 0)));
-  return groups.size() > 1 && std::any_of(steps.begin(), steps.end(), [](const Step& step) {
-           return step.kind == Step::Kind::append;
-         });
+  return groups.size() > 1 && std::ranges::count(steps, Step::Kind::append, &Step::kind) > 0;
 }
 
 std::optional<std::vector<Values>> AppendWorkload::take_steps(kv::Transaction& transaction,
@@ -407,7 +368,7 @@ std::optional<std::vector<Values>> AppendWorkload::take_steps(kv::Transaction& t
     const auto found = transaction.get(key, deadline);
     if (!found) return std::nullopt;
     if (step.kind == Step::Kind::append) {
-      transaction.put(key, with(found->value_or(""), step.value));
+      transaction.put(key, fmt::format("{}{} ", found->value_or(""), step.value));
     } else {
       lists.push_back(parse(found->value_or("")));
     }

@@ -121,7 +121,6 @@ class CycleWorkload : public TransactionWorkload {
   Outcome look(Env& env, Node& node);
   std::optional<std::uint64_t> number_at(kv::Transaction& transaction, const Bytes& key,
                                          Deadline deadline);
-  void judge_ring(const std::vector<std::uint64_t>& next);
   void judge_count(std::size_t client, std::uint64_t seen, std::uint64_t least);
   static Bytes link(std::uint64_t at) { return key("cycle/" + std::to_string(at)); }
   static Bytes counter(std::size_t client) { return key("count/" + std::to_string(client)); }
@@ -169,7 +168,6 @@ class AppendWorkload : public TransactionWorkload {
 
   Step draw_step(std::size_t client, bool only_reads);
   bool perform(Env& env, Node& node, std::size_t client, const std::vector<Step>& steps);
-  bool carry_out(Env& env, Node& node, const std::vector<Step>& steps, TransactionHistory::Id id);
   // What its reads returned; nothing if one failed.
   std::optional<std::vector<Values>> take_steps(kv::Transaction& transaction,
                                                 const std::vector<Step>& steps, Deadline deadline);
