@@ -63,6 +63,8 @@ void ItemLog::on_applied(GroupId group, const raft::Entry& entry) {
   if (!stamped) return;
   replica->apply(*stamped);
   time_ = std::max(time_, stamped->stamp.at);
+  if (const auto* const raise = std::get_if<kv::RaiseCeiling>(&stamped->command))
+    ceiling_ = std::max(ceiling_, raise->at_least);
   Commit commit{stamped->stamp.at.value, ++moment_};
   if (replica->written.empty()) return;
   if (const auto* const decide = std::get_if<kv::Decide>(&stamped->command)) {
@@ -106,6 +108,9 @@ TrueShard ItemLog::shard(const std::string& table, std::int64_t created_ms,
   });
   TrueShard shard{.key = opened->key, .view = std::string(name_of(opened->stream->view))};
   if (closed != tables_.end()) shard.closed = closed->version;
+  // An iterator lasts 15 minutes. The other five allow for a leader that raises its ceiling alone.
+  shard.may_iterators_expire =
+      kv::Timestamp(opened->version) + std::chrono::minutes(10) < std::max(time_, ceiling_);
   const kv::KeyRange items = api::dynamodb::RowSpace{*opened}.rows(partition);
   for (const auto& [key, changes] : changes_) {
     if (!items.contains(key)) continue;
@@ -219,7 +224,7 @@ class ShardJudge {
   }
 
   Checked check_error(const StreamAnswer& answer) const {
-    if (answer.error == "ExpiredIteratorException") return {};  // The reader loses nothing.
+    if (answer.error == "ExpiredIteratorException" && shard_.may_iterators_expire) return {};
     if (answer.error == "ResourceNotFoundException" && is_a_day_old(shard_.closed, answer))
       return {};
     const bool is_at_horizon = reading_->type == "TRIM_HORIZON" && reading_->pages.size() <= 1;

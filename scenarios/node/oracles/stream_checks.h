@@ -40,6 +40,7 @@ struct TrueShard {
   std::string view = {};
   std::uint64_t closed = UINT64_MAX;  // The version at which the stream was disabled.
   std::vector<ItemChange> changes = {};
+  bool may_iterators_expire = true;
 };
 
 class ItemLog {
@@ -72,6 +73,7 @@ class ItemLog {
   std::map<Bytes, std::vector<ItemChange>> changes_;  // By the item's key in the store.
   std::uint64_t moment_ = 0;
   kv::Timestamp time_;
+  kv::Timestamp ceiling_;  // A node's time may come this far before any entry shows it.
 };
 
 struct StreamAnswer {

@@ -288,12 +288,9 @@ void predict_receive(Prediction& must, const Receive& receive, bool is_calm) {
     messages.push_back(json_of_received(*message, receive));
   }
   const bool is_enough = left.empty() || (!messages.empty() && !is_repeated);
-  // A node whose clock is ahead makes a message due late, unless it is new in a FIFO queue.
-  const auto may_be_late = [&](const Message* each) {
-    return each->receives > 0 || !is_fifo(receive.queue);
-  };
-  must.demand(is_enough || (!is_calm && std::ranges::any_of(left, may_be_late)),
-              "a message should be received");
+  // A standard queue is searched only ten seconds back. A sender whose time lags further, after a
+  // cut link or a step of the clocks, is noticed once the receiver's replica has caught up.
+  must.demand(is_enough || (!is_calm && !is_fifo(receive.queue)), "a message should be received");
   must.body = object({{"Messages", array_if_any(messages)}});
 }
 

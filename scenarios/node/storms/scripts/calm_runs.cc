@@ -57,6 +57,7 @@ void configure_for_tours(NodeConfig& config, const TourOptions& options) {
   if (options.root) {
     config.admin_keys.operators["reader"] = {"secret", AdminRole::read_only};
     config.admin_keys.session_key = Bytes(64, 'k');
+    config.trusted_proxies = {config.node_id == NodeId(1) ? "10.0.0.0/31" : "10.0.0.2/31"};
   }
   config.encrypted_at_rest = !options.root;
   if (!options.root) config.admin_token = {};
@@ -380,7 +381,7 @@ void calm_tours(ClusterScript& s) {
         s.fail("tour", tour->name, client.last_failure());
     }
   };
-  s.client_machine("tour");
+  s.client_machine("10.0.0.1");  // The name is its address, which policies can ask for.
   s.start();
   await_service(s, options);
   s.run_client(kCalmClient, kCalmBound, take_tours);
