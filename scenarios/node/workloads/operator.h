@@ -57,6 +57,8 @@ class Operator {
   void stop() { is_stopped_ = true; }
 
   void aim_at(Victims& victims) { victims_ = &victims; }
+  // It gives no orders of its own while it rests.
+  void set_resting(bool is_resting) { is_resting_ = is_resting; }
 
   // Gives the leader of the default group one more order, now.
   void order_transfer();
@@ -96,6 +98,7 @@ class Operator {
   Cluster& cluster_;
   const OperatorOptions options_;
   ProbeClaim& claim_;
+  bool is_resting_ = false;
   Report& report_;
   sim::ChoiceStream& chance_;
   Victims* victims_ = nullptr;

@@ -94,11 +94,18 @@ void forge_row(ClusterScript& s) {
     s.sleep(std::chrono::seconds(3));
     disk.set_capacity(std::nullopt);
   }
+  // Each new leader begins the snapshot anew, so the transfers must pause at some time.
+  Operator* const orders = s.storm().member_operator();
+  if (orders != nullptr) {
+    s.sleep(std::chrono::seconds(2));
+    orders->set_resting(true);
+  }
   await_row(s, key, "right", "the scrub did not repair a wrong row");
   s.reached("damage: the majority outvoted a wrong row");
   // Other damage may follow.
   s.await("damage", "a node did not get its new state", std::chrono::seconds(20),
           [&] { return s.storm().oracles().is_whole(victim - 1); });
+  if (orders != nullptr) orders->set_resting(false);
   s.storm().rage_on(std::chrono::milliseconds(500));
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "core/node/value_repair.h"
 #include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
 #include "core/state/state_damage.h"
@@ -360,7 +361,10 @@ class RepairWalk {
 
   // The scrub must have found all damage, and its repair must outlast a loss of power.
   void check_repair_lasts() {
+    std::set<std::size_t> waiting;  // These have reported a value without a copy, and try it later.
     for (std::size_t node = 1; node <= size_; ++node) {
+      Node* const running = cluster_.node(node);
+      if (running != nullptr && !running->value_repair().unrepaired().empty()) waiting.insert(node);
       disk_of(node).set_conditions({.at_power_loss = {.lose_all_per_million = 900'000}});
       hold_down(node);
       disk_of(node).set_conditions({});
@@ -375,7 +379,7 @@ class RepairWalk {
         const bool has_gaps = !its.recovery().losses().problem().empty();
         if (its.disk_problems().size() > (has_gaps ? 1 : 0) ||
             !its.state().scan_with_lost(group_, {}, {}, SIZE_MAX) ||
-            its.state().damage().values_repaired() > 0)
+            (its.state().damage().values_repaired() > 0 && !waiting.contains(node)))
           context_.fail("repair", "damage is left", fmt::format("n{} is still damaged", node));
         context_.report.reached("repair walk: a repair outlasted a loss of power");
       });
