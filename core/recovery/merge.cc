@@ -54,9 +54,24 @@ Result<bool> is_in_state_of_peer(const CallPeer& call, const std::vector<NodeId>
   return false;
 }
 
+// The log may still name the keys of a transaction whose row is in doubt.
+void note_doubtful_transactions(Doubts& doubts, const raft::Raft& core) {
+  if (!doubts.intersects({Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)})) return;
+  for (auto index = core.last_log_index(); index > core.log_start().index;
+       index = index.previous()) {
+    if (core.log_entry(index).kind != raft::EntryKind::command) continue;
+    const auto stamped = kv::decode_command(core.log_entry(index).data);
+    const auto* const prepare = stamped ? std::get_if<kv::Prepare>(&stamped->command) : nullptr;
+    if (prepare != nullptr &&
+        doubts.intersects(range_of_key(Bytes(kv::kPreparedRows) + prepare->transaction)))
+      doubts.note_prepared(*prepare, kv::Timestamp());
+  }
+}
+
 // Adds the keys that the entries after `after` may have written, up to the entry `last`.
 std::vector<kv::KeyRange> with_writes_between(Doubts keys, const raft::Raft& core,
                                               raft::LogIndex after, raft::LogIndex last) {
+  if (after < last) note_doubtful_transactions(keys, core);
   for (auto index = after.next(); index <= last; index = index.next()) {
     if (index <= core.log_start().index || index > core.last_log_index())
       return std::vector<kv::KeyRange>(1);
