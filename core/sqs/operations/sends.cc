@@ -61,7 +61,8 @@ Outcome<void> add_fifo_members(const Queue& queue, const Members& entry, ToSend&
   return {};
 }
 
-Outcome<ToSend> parse_entry(const Queue& queue, const Members& entry, std::string_view trace) {
+Outcome<ToSend> parse_entry(const Queue& queue, const Members& entry, std::string_view trace,
+                            bool& is_too_large) {
   ToSend to_send;
   Message& message = to_send.message;
   TRY(const auto body, entry.text("MessageBody"));
@@ -75,7 +76,8 @@ Outcome<ToSend> parse_entry(const Queue& queue, const Members& entry, std::strin
   TRY(message.group, optional_id(entry, "MessageGroupId"));
   TRY(message.deduplication_id, optional_id(entry, "MessageDeduplicationId"));
   const auto octets_max = static_cast<std::size_t>(queue.number("MaximumMessageSize"));
-  if (message.size() > octets_max) {
+  is_too_large = message.size() > octets_max;
+  if (is_too_large) {
     return invalid_parameter(
         "One or more parameters are invalid. Reason: Message must be shorter "
         "than " +
@@ -119,7 +121,8 @@ class Sending {
         TRY(check_whole(queue));
         // A node with a stale queue would take the first attempt's success for that of all entries,
         // if the call is repeated there. So that attempt must fail, which makes it read the queue.
-        if (attempts_ == 0 && !call_.token.empty() && !queue.is_fifo()) --queue.version;
+        if (attempts_ == 0 && !too_large_.empty() && !call_.token.empty() && !queue.is_fifo())
+          --queue.version;
       }
       TRY(const bool is_done, queue.is_fifo() ? send_in_order(queue) : send(queue));
       if (is_done) {
@@ -134,11 +137,14 @@ class Sending {
  private:
   Outcome<void> parse(const Queue& queue, const std::vector<Members>& entries) {
     parsed_.clear();
+    too_large_.clear();
     sent_.assign(entries.size(), std::nullopt);
     std::size_t octets = 0;
     for (const Members& entry : entries) {
       const std::size_t number = parsed_.size();
-      parsed_.push_back(parse_entry(queue, entry, call_.trace));
+      bool is_too_large = false;
+      parsed_.push_back(parse_entry(queue, entry, call_.trace, is_too_large));
+      if (is_too_large) too_large_ += " without " + std::to_string(number);
       if (!parsed_.back()) continue;
       Message& message = parsed_.back()->message;
       // Whoever sends the same request again is told the same.
@@ -192,11 +198,7 @@ class Sending {
       add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch);
     }
     // A repeated call may meet a higher limit, and must not take this success for its own.
-    Bytes refused;
-    for (std::size_t i = 0; attempts_ > 0 && i < parsed_.size(); ++i) {
-      if (!parsed_[i]) refused += " without " + std::to_string(i);
-    }
-    TRY(const auto outcome, execute(std::move(batch), refused));
+    TRY(const auto outcome, execute(std::move(batch), attempts_ > 0 ? too_large_ : Bytes()));
     if (!outcome.applied) return false;
     for (const std::size_t i : numbers) sent_[i] = Sent{parsed_[i]->message.id};
     messages_sent_ = numbers.size();
@@ -330,6 +332,7 @@ class Sending {
   const Call& call_;
   const bool is_batch_;
   const Bytes token_;
+  Bytes too_large_;  // It names the entries that exceed the queue's limit.
   std::size_t attempts_ = 0;
   std::size_t messages_sent_ = 0;
   std::vector<Outcome<ToSend>> parsed_;  // By entry.
