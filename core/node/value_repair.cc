@@ -132,10 +132,10 @@ Bytes ValueRepair::serve(BytesView request) {
           state_.memory(group).locks.writer_of(wanted.key, kv::Timestamp(wanted.version))) {
     const Bytes key = Bytes(kv::kPreparedRows) + lock->transaction;
     const auto rows = state_.scan(group, key, key + '\0', 1);
-    const bool has_row = rows && !rows->empty();
-    if (const auto held =
-            has_row ? find_in_command(rows->front().value.value, wanted) : std::nullopt)
-      return kHasCopy + *held;
+    if (!rows && rows.error().code == ErrorCode::io_error) return {};
+    const auto held =
+        find_in_command(rows && !rows->empty() ? rows->front().value.value : "", wanted);
+    if (held) return kHasCopy + *held;
   }
   return may_be_in_log || copy.state == State::unreadable ? Bytes() : Bytes(kHasNoCopy);
 }
