@@ -244,7 +244,10 @@ bool Storm::node_ended(std::size_t node, sim::EndReason reason, const std::strin
     return is_harmed && why.find("cannot be read") != std::string::npos;
   }
   if (failure.empty()) return false;
-  if (!excused) {
+  // A start gives up after a minute by its own clock, and an outage may hold the disk for longer.
+  const bool has_waited_for_disk =
+      now - started_[node] > seconds(50) && context_.world.ledger().counts().contains("disk.stuck");
+  if (!excused && !has_waited_for_disk) {
     context_.report.fail("node end", "start", fmt::format("n{}: {}", node + 1, failure), now);
   }
   if (is_harmed) context_.report.reached("node: refused to start on a harmed disk");
