@@ -268,7 +268,8 @@ KEELSON_PROPERTY(Gated, UntilFixed, (unsigned number)) {
 KEELSON_TEST(Edited, Assertion) {
   const std::string version = std::filesystem::read_symlink("/proc/self/exe").filename();
   if (context.choices.stream("test").choose(2) == 0) return;
-  ADD_FAILURE_AT("shop_test.cc", version == "app" ? 12 : 10)
+  ADD_FAILURE_AT(version == "elsewhere" ? "mail_test.cc" : "shop_test.cc",
+                 version == "app" ? 12 : 10)
       << (version == "other" ? "no stock" : "no mail");
 }
 

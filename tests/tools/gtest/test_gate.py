@@ -35,7 +35,8 @@ def test_a_stored_failure_is_red_until_it_is_fixed(tester, tmp_path):
     assert "bug.repro" in tester(gate.replace("my build", "other") + " --verbose", IS_FIXED="1")
 
 
-@pytest.mark.parametrize("version, code, words", [("moved", 0, "also before"), ("other", 1, "not found before")])
+@pytest.mark.parametrize("version, code, words", [
+    ("moved", 0, "also before"), ("other", 1, "not found before"), ("elsewhere", 1, "not found before")])
 def test_an_assertion_that_has_only_moved_is_not_new(tester, tmp_path, version, code, words):
     shutil.copy(tmp_path / "my build/app", tmp_path / version)
     gate = f"gate 'my build/app:Edited.*' --seeds 12 --search 1 --shrink 0 --before {version}"

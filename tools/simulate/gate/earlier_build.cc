@@ -35,11 +35,12 @@ bool is_same_kind(const scenarios::Failure& earlier, const scenarios::Failure& n
   return scenarios::is_listed_as(earlier.fingerprint, now.fingerprint);
 }
 
-// An edit above an assertion changes its line. The same seed then fails at the same moment, and the
-// test's own words, which follow the place, are the same.
+// An edit above an assertion changes its line. The same seed then fails at the same moment, in the
+// same file, and with the same words of the test.
 bool is_moved_assertion(const scenarios::Failure& earlier, const scenarios::Failure& now) {
   const auto facts_of = [](const scenarios::Failure& failure) {
-    return std::tuple(failure.oracle, failure.at,
+    const std::string place = failure.fingerprint.substr(failure.fingerprint.rfind('/') + 1);
+    return std::tuple(failure.oracle, failure.at, place.substr(0, place.find(':')),
                       failure.message.substr(failure.message.find('\n') + 1));
   };
   return now.oracle == scenarios::promise::kAssertion && facts_of(earlier) == facts_of(now);
@@ -134,12 +135,14 @@ void EarlierBuild::repeat_seeds(const std::vector<Finding>& findings) {
     if (std::ranges::count(jobs, each.seed, &Job::seed) == 0) jobs.push_back(job_of(each.seed));
   }
   for (const Outcome& each : run_all(pool_, jobs, "")) {
+    const auto is_in_place = [&](const Finding& one) { return is_same_kind(*each.failure, one); };
     for (const Finding& present : findings) {
       if (!each.failure) break;
       const bool has_moved = present_.is_test() && each.seed == present.seed &&
-                             is_moved_assertion(*each.failure, present);
+                             is_moved_assertion(*each.failure, present) &&
+                             std::ranges::none_of(findings, is_in_place);
       if (has_moved) moved_.try_emplace(each.failure->fingerprint, present.fingerprint);
-      if (has_moved || is_same_kind(*each.failure, present))
+      if (has_moved || is_in_place(present))
         failing_jobs_.try_emplace(present.fingerprint, job_of(each.seed));
     }
     note_failures(each);
