@@ -45,7 +45,7 @@ def test_a_wrong_use_is_named(specimen, name, words):
 def test_the_bug_of_an_application_shrinks_to_a_few_steps(specimen, name, seed):
     output = specimen(f"Buggy.{name}", KEELSON_SEED=seed, KEELSON_SEEDS="100", KEELSON_JOBS="1",
                       KEELSON_SHRINK_SECONDS="30")
-    assert len(re.findall(r"s client \d: |^    (?:Put|Get) ", output, re.MULTILINE)) in range(1, 6), output
+    assert len(re.findall(r"\dm?s user\d+: |^    (?:Put|Get) ", output, re.MULTILINE)) in range(1, 6), output
     assert "parts: none" in output and re.findall(r"(\d+) faults?[: ]", output) in ([], ["1"], ["2"]), output
 
 
