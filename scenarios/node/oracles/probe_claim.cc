@@ -81,9 +81,7 @@ bool ProbeClaim::had_own_entry(const ProbeObservation& probe) const {
 
 std::optional<Reign> ProbeClaim::latest() const {
   if (reigns_.empty()) return std::nullopt;
-  return *std::max_element(reigns_.begin(), reigns_.end(), [](const Reign& a, const Reign& b) {
-    return a.term < b.term;
-  });
+  return std::ranges::max(reigns_, {}, &Reign::term);
 }
 
 std::optional<raft::Term> ProbeClaim::last_term_led(NodeId node, sim::TrueTime by) const {

@@ -30,90 +30,64 @@ struct Row {
 // The rows that are allowed for a probe of this kind; empty: only 200 is forbidden.
 std::vector<Row> allowed_rows(const ProbeCall& call) {
   const bool reads = call.method == "GET" || call.method == "HEAD";
+  const bool asks_for_leader = call.target.expectation == ProbeExpectation::leader;
   const Row ok{200, "ok\n", false};
   const Row method_not_allowed{405, kMethodNotAllowed, true};
   const Row not_found{404, kNotFound, true};
   switch (call.target.expectation) {
     case ProbeExpectation::liveness: return {reads ? ok : method_not_allowed};
     case ProbeExpectation::leader:
-      if (!call.wired) return {not_found};
-      if (!reads) return {method_not_allowed};
-      return {ok, {503, "not leader\n", false}};
     case ProbeExpectation::ready:
       if (!call.wired) return {not_found};
       if (!reads) return {method_not_allowed};
-      return {ok, {503, "not ready\n", false}};
+      return {ok, {503, asks_for_leader ? "not leader\n" : "not ready\n", false}};
     case ProbeExpectation::not_found: return {not_found};
     case ProbeExpectation::not_200: return {};
   }
   check_failed("known expectation", __FILE__, __LINE__);
 }
 
-class Judge {
- public:
-  Judge(const ProbeCall& call, const HttpResponse& response) : call_(call), response_(response) {}
+std::vector<HttpField> headers_of_row(const Row& row) {
+  std::vector<HttpField> headers = {
+      {"Content-Type",
+       row.is_json ? "application/json; charset=utf-8" : "text/plain; charset=utf-8"},
+      {"Cache-Control", "no-store"}};
+  if (row.is_json) headers.push_back({"X-Content-Type-Options", "nosniff"});
+  if (row.status == 503) headers.push_back({"Retry-After", "1"});
+  if (row.status == 405) headers.push_back({"Allow", "GET, HEAD"});
+  // For HEAD too: the length of what GET would carry.
+  headers.push_back({"Content-Length", std::to_string(row.body.size())});
+  return headers;
+}
 
-  std::optional<ProbeViolation> violation() && { return std::move(violation_); }
-
-  void judge(bool surplus_bytes) {
-    const std::vector<Row> rows = allowed_rows(call_);
-    if (rows.empty()) {
-      if (response_.status == 200) fail("odd path answered 200", "it is no probe path");
-      return;
-    }
-    const auto row = std::find_if(rows.begin(), rows.end(), [&](const Row& candidate) {
-      return candidate.status == response_.status;
-    });
-    if (row == rows.end()) {
-      std::string allowed;
-      for (const Row& candidate : rows) allowed += fmt::format(" {}", candidate.status);
-      fail(fmt::format("status {}", response_.status), "allowed:" + allowed);
-      return;
-    }
-    judge_headers(*row);
-    judge_body(*row, surplus_bytes);
+std::optional<ProbeViolation> judge_whole_answer(const ProbeCall& call, const CallResult& result) {
+  const HttpResponse& response = result.response;
+  const auto violation = [&](std::string kind, std::string_view why) {
+    return ProbeViolation{
+        std::move(kind),
+        fmt::format("{} answered {} on its {} listener to {} {}: {}", call.node, response.status,
+                    call.listener, call.method, call.target.target, why)};
+  };
+  const std::vector<Row> rows = allowed_rows(call);
+  if (rows.empty() && response.status != 200) return std::nullopt;
+  if (rows.empty()) return violation("odd path answered 200", "it is no probe path");
+  const auto row = std::ranges::find(rows, response.status, &Row::status);
+  if (row == rows.end()) {
+    std::string allowed;
+    for (const Row& candidate : rows) allowed += fmt::format(" {}", candidate.status);
+    return violation(fmt::format("status {}", response.status), "allowed:" + allowed);
   }
-
- private:
-  void judge_headers(const Row& row) {
-    expect("Content-Type",
-           row.is_json ? "application/json; charset=utf-8" : "text/plain; charset=utf-8");
-    expect("Cache-Control", "no-store");
-    if (row.is_json) expect("X-Content-Type-Options", "nosniff");
-    if (row.status == 503) expect("Retry-After", "1");
-    if (row.status == 405) expect("Allow", "GET, HEAD");
-    // For HEAD too: the length of what GET would carry.
-    expect("Content-Length", std::to_string(row.body.size()));
+  for (const auto& [name, value] : headers_of_row(*row)) {
+    const std::string* found = response.header(name);
+    if (found != nullptr && *found == value && response.header_count(name) == 1) continue;
+    const std::string seen = found == nullptr ? "missing" : "'" + *found + "'";
+    return violation("header " + name, fmt::format("{} is {} and not '{}'", name, seen, value));
   }
-
-  void judge_body(const Row& row, bool surplus_bytes) {
-    if (surplus_bytes) {
-      fail("bytes after the answer", "more came than the answer has");
-    } else if (call_.method != "HEAD" && response_.body != row.body) {
-      fail("body", fmt::format("the body is '{}' and not '{}'", response_.body, row.body));
-    }
-  }
-
-  void expect(std::string_view name, std::string_view value) {
-    const std::string* found = response_.header(name);
-    if (found != nullptr && *found == value && response_.header_count(name) == 1) return;
-    fail(fmt::format("header {}", name),
-         fmt::format("{} is {} and not '{}'", name,
-                     found == nullptr ? "missing" : "'" + *found + "'", value));
-  }
-
-  void fail(std::string kind, std::string_view why) {
-    if (violation_) return;
-    violation_ = {std::move(kind),
-                  fmt::format("{} answered {} on its {} listener to {} {}: {}", call_.node,
-                              response_.status, call_.listener, call_.method, call_.target.target,
-                              why)};
-  }
-
-  const ProbeCall& call_;
-  const HttpResponse& response_;
-  std::optional<ProbeViolation> violation_;
-};
+  if (result.surplus_bytes)
+    return violation("bytes after the answer", "more came than the answer has");
+  if (call.method == "HEAD" || response.body == row->body) return std::nullopt;
+  return violation("body", fmt::format("the body is '{}' and not '{}'", response.body, row->body));
+}
 
 }  // namespace
 
@@ -165,9 +139,7 @@ std::optional<ProbeViolation> judge_probe_answer(const ProbeCall& call,
                                       result.why)};
   }
   if (result.end != CallResult::End::answered) return std::nullopt;
-  Judge judge(call, result.response);
-  judge.judge(result.surplus_bytes);
-  return std::move(judge).violation();
+  return judge_whole_answer(call, result);
 }
 
 std::optional<ProbeViolation> judge_probe_time(const ProbeCall& call, std::string_view client,

@@ -30,12 +30,10 @@ void ShardChecks::take(const Step& step, const kv::FenceRange& fence) {
 }
 
 void ShardChecks::take(const Step& step, const kv::ReceiveRows& receive) {
-  Move& move = moves_[receive.move];
+  const Move& move = moves_[receive.move];
   demand(move.fenced_by && move.fenced_by != step.group, step, receive.move,
          "rows arrived before any other group had fenced the range");
-  demand(!move.received_by || move.received_by == step.group, step, receive.move,
-         "rows arrived in two groups");
-  move.received_by = step.group;
+  take(step, kv::CopyRows{receive.move, receive.range, {}, {}, {}});
 }
 
 void ShardChecks::take(const Step& step, const kv::CopyRows& copy) {

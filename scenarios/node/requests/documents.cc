@@ -38,12 +38,6 @@ void add_leaves(const boost::json::value& value, const std::string& path, Fields
 
 }  // namespace
 
-std::string concat(std::initializer_list<Text> pieces) {
-  std::string text;
-  for (const Text piece : pieces) text += piece;
-  return text;
-}
-
 std::string join(const Texts& pieces, Text separator) {
   std::string text;
   for (const std::string& piece : pieces)

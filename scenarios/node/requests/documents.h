@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/base/words.h"
 #include "sim/choices.h"
 
 namespace keelson::scenarios::requests {
@@ -29,7 +30,7 @@ struct Member {
 using Members = std::initializer_list<Member>;
 
 // Unlike the operands of +, the pieces are evaluated in order, so each may draw.
-std::string concat(std::initializer_list<Text> pieces);
+using scenarios::concat;
 std::string join(const Texts& pieces, Text separator);
 std::string when(bool condition, Text text);
 std::string either(Text text, Text if_empty);

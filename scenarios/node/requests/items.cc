@@ -35,10 +35,7 @@ void Value::insert(const Value& value) {
 }
 
 bool Value::has(const Value& part) const {
-  for (const Value& each : parts) {
-    if (are_equal(each, part)) return true;
-  }
-  return false;
+  return std::ranges::any_of(parts, [&](const Value& each) { return are_equal(each, part); });
 }
 
 bool is_index(Text step) {

@@ -113,12 +113,10 @@ Decision decide(const Account& account, const Caller& caller, Question question,
 }
 
 Fields facts_of(const Account& account) {
-  Fields facts;
-  set(facts, {{"aws:CurrentTime", decimal(account.now)},
-              {"aws:EpochTime", decimal(account.now)},
-              {"aws:RequestedRegion", "us-east-1"},
-              {"aws:ResourceAccount", kAccountId}});
-  return facts;
+  return fields({{"aws:CurrentTime", decimal(account.now)},
+                 {"aws:EpochTime", decimal(account.now)},
+                 {"aws:RequestedRegion", "us-east-1"},
+                 {"aws:ResourceAccount", kAccountId}});
 }
 
 Prediction::Prediction(Account& its_account, const Caller& its_caller, const Request& its_request,
