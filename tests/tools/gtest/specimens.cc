@@ -265,12 +265,12 @@ KEELSON_PROPERTY(Gated, UntilFixed, (unsigned number)) {
 }
 
 // Each copy of this program stands for another version of the test.
+const std::string kCopy = std::filesystem::read_symlink("/proc/self/exe").filename();
+
 KEELSON_TEST(Edited, Assertion) {
-  const std::string version = std::filesystem::read_symlink("/proc/self/exe").filename();
   if (context.choices.stream("test").choose(2) == 0) return;
-  ADD_FAILURE_AT(version == "elsewhere" ? "mail_test.cc" : "shop_test.cc",
-                 version == "app" ? 12 : 10)
-      << (version == "other" ? "no stock" : "no mail");
+  ADD_FAILURE_AT(kCopy == "elsewhere" ? "mail_test.cc" : "shop_test.cc", kCopy == "app" ? 12 : 10)
+      << (kCopy == "other" ? "no stock" : "no mail");
 }
 
 KEELSON_TEST(Passes, Prints) {
