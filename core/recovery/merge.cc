@@ -110,7 +110,7 @@ Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft&
   // A founder of an earlier release may have copied the row from a donor.
   if (index < raft::first_index_of(raft::epoch_of(state.label(group).term)))
     return std::vector<kv::KeyRange>();
-  const std::vector<kv::KeyRange> stored = Gaps::of({Bytes(row)}).ranges;
+  std::vector<kv::KeyRange> stored = Gaps::of({Bytes(row)}).ranges;
   if (stored == std::vector<kv::KeyRange>(1)) return stored;
   return with_writes_between(Doubts(stored), core, index, applied);
 }

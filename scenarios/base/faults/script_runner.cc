@@ -8,6 +8,7 @@
 #include <numeric>
 
 #include "scenarios/base/controls.h"
+#include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/faults/place_name.h"
 #include "sim/stream_table.h"
 

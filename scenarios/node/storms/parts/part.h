@@ -51,8 +51,8 @@ struct StormPart {
   std::string_view name;
   std::string_view meaning;              // One sentence without its full stop, for `list --parts`.
   std::function<void(StormDraft&)> add;  // It may be null.
-  std::uint32_t per_thousand;      // This share of the runs draws it, and has it if it fits.
-  std::uint32_t needs = 0;         // These two are sets of guarantees.
+  std::uint32_t per_thousand;            // This share of the runs draws it, and has it if it fits.
+  std::uint32_t needs = 0;               // These two are sets of guarantees.
   std::uint32_t weakens = 0;
   // It has more effect beside these later parts, so it makes them this likely.
   std::vector<Odds> brings = {};
