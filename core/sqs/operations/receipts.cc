@@ -123,7 +123,10 @@ class Receipting {
   // A receipt of a FIFO queue must not count any more once its time is over.
   bool can_guess(const Queue& queue, const std::vector<std::size_t>& numbers) const {
     return !queue.is_fifo() || std::all_of(numbers.begin(), numbers.end(), [this](std::size_t i) {
-      return context_.store.now_ms() < kv::ms_of(asked_[i]->receipt.due);
+      // This node's time may still be behind that of the receive.
+      const Receipt& receipt = asked_[i]->receipt;
+      const kv::Timestamp now = std::max(context_.store.now(), kv::Timestamp(receipt.version));
+      return kv::ms_of(now) < kv::ms_of(receipt.due);
     });
   }
 
