@@ -119,11 +119,8 @@ class Sending {
         TRY(queue, read_queue(context_, call_, name));
         TRY(parse(queue, entries));
         TRY(check_whole(queue));
-        // A node with a stale queue would take the first attempt's success for that of all entries,
-        // if the call is repeated there. So that attempt must fail, which makes it read the queue.
-        if (attempts_ == 0 && !too_large_.empty() && !call_.token.empty() && !queue.is_fifo())
-          --queue.version;
       }
+      if (!call_.token.empty() && !queue.is_fifo()) align_attempts(queue);
       TRY(const bool is_done, queue.is_fifo() ? send_in_order(queue) : send(queue));
       if (is_done) {
         context_.metrics.note_sent(name, messages_sent_);
@@ -135,6 +132,16 @@ class Sending {
   }
 
  private:
+  // A call that is repeated at another node must come to the same token, whatever each has cached.
+  void align_attempts(Queue& queue) {
+    // A new queue of this name may be in another group, which knows none of the earlier tokens.
+    const Bytes row = is_current(queue).key;
+    if (std::exchange(row_of_queue_, row) != row) attempts_ = 0;
+    // A node with a stale limit would take the first attempt's success for that of all entries. So
+    // that attempt must fail, which makes it read the queue.
+    if (attempts_ == 0 && !too_large_.empty()) --queue.version;
+  }
+
   Outcome<void> parse(const Queue& queue, const std::vector<Members>& entries) {
     parsed_.clear();
     too_large_.clear();
@@ -332,6 +339,7 @@ class Sending {
   const Call& call_;
   const bool is_batch_;
   const Bytes token_;
+  Bytes row_of_queue_;
   Bytes too_large_;  // It names the entries that exceed the queue's limit.
   std::size_t attempts_ = 0;
   std::size_t messages_sent_ = 0;
