@@ -89,6 +89,14 @@ Result<void> ShardMover::carry_on(const ShardMove& move) {
 }
 
 Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
+  // A gap may reach beyond its group's shards, and readers would take arriving rows for lost ones.
+  if (raft_.has_group(move.target) && !is_fenced(move) &&
+      raft::epoch_of(raft_.core(move.target).current_term()) != raft::Epoch()) {
+    TRY(const ReadReply gaps, client_.read(move.target, {.keys = {Bytes(kGapsRow)}},
+                                           Deadline::in(env_.clock, kStepTime())));
+    if (gaps.values.at(0) && Gaps::of(*gaps.values[0]).intersects(move.range))
+      return Error{ErrorCode::unavailable, "the target's gaps are not accepted"};
+  }
   ShardCopy copy(env_, client_, raft_, state_, move);
   const auto copied = copy.copy_all();
   if (!copied && copied.error().code != ErrorCode::unsupported) return copied;
