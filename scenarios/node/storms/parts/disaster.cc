@@ -12,6 +12,7 @@
 #include "core/kv/command.h"
 #include "core/kv/shard_map.h"
 #include "core/raft/messages.h"
+#include "core/raft/quorum.h"
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/parts/adders.h"
@@ -152,6 +153,8 @@ class Disaster : public DrawnEpisode {
     if (chance_.choose(6) > 0) laggard = nodes_of(machines.empty() ? any_survivor() : machines[0]);
     for (sim::Machine* const node : laggard) node->kill();
     sleep(milliseconds(600 + chance_.choose(600)));
+    // A partial backup needs one group, and the planner may have moved all votes meanwhile.
+    if (has("partial_restore") && !does_any_group_survive()) lost_.erase(lost_.begin());
     context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
     loss_.strike(now());
     for (const std::size_t machine : lost_) {
@@ -160,6 +163,16 @@ class Disaster : public DrawnEpisode {
     }
     for (sim::Machine* const node : laggard) node->restart();
     sleep(milliseconds(100 + chance_.choose(400)));
+  }
+
+  bool does_any_group_survive() const {
+    return std::ranges::any_of(groups_, [this](const auto& group) {
+      std::set<NodeId> left;
+      for (const NodeId id : group.second.nodes()) {
+        if (!lost_.contains(machine_of(id).value)) left.insert(id);
+      }
+      return raft::is_quorum(group.second, left);
+    });
   }
 
   bool has_surviving_voter(GroupId group) const {
