@@ -20,6 +20,13 @@ void VersionHistory::has_put(std::size_t write, Outcome outcome, const std::stri
   done.outcome = outcome;
   if (outcome == Outcome::ok) done.id = id.empty() ? "null" : id;
   if (outcome != Outcome::unknown) done.returned = now();
+  if (done.id != "null" || !was_enabled(done.called)) return;
+  // A write without a key is a suspension whose outcome is unknown. It can take effect late, once.
+  const auto late = std::ranges::find_if(
+      writes_, [](const Write& each) { return each.key.empty() && each.returned == kNever; });
+  if (late == writes_.end()) return;
+  late->returned = now();
+  suspends();
 }
 
 void VersionHistory::removes(const std::string& key, const std::string& id) {
@@ -114,7 +121,11 @@ bool VersionHistory::must_have_null(const std::string& key, Moment since) const 
 // Until when the write may have replaced the version "null": not while each made its own.
 VersionHistory::Moment VersionHistory::last_replacement(const Write& write) const {
   for (const Span& span : enabled_) {
-    if (span.from < write.returned && write.returned < span.to) return span.from;
+    if (write.returned <= span.from || span.to <= write.returned) continue;
+    const auto may_suspend = [&](const Write& each) {
+      return each.key.empty() && each.called < write.returned && each.returned > span.from;
+    };
+    if (std::ranges::none_of(writes_, may_suspend)) return span.from;
   }
   return write.returned;
 }

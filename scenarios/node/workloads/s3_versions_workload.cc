@@ -86,6 +86,8 @@ bool S3VersionsWorkload::look_at_all(Client& client) {
 void S3VersionsWorkload::switch_versions(Protocol& client, bool on) {
   if (!on) history_.suspends();
   const S3Told told = ask(client, set_versioning(kBucket, on ? "Enabled" : "Suspended"));
+  // A paused node may carry out this suspension after versions were switched on again.
+  if (!on && told.outcome == Outcome::unknown) (void)history_.put(/*key=*/{}, /*etag=*/{});
   is_on_ = on && told.outcome == Outcome::ok;
   if (!is_on_) return;
   history_.is_enabled();
@@ -95,8 +97,8 @@ void S3VersionsWorkload::switch_versions(Protocol& client, bool on) {
 void S3VersionsWorkload::has_written(std::size_t write, const S3Told& told,
                                      VersionHistory::Moment since) {
   const std::string id = told.header("x-amz-version-id");
+  history_.has_put(write, told.outcome, id);  // First: it may reveal a late suspension.
   const bool must_have_id = told.outcome == Outcome::ok && history_.was_enabled(since);
-  history_.has_put(write, told.outcome, id);
   if (must_have_id && (id.empty() || id == "null")) judge("a write made no version of its own");
 }
 
