@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/kv/command.h"
 #include "scenarios/node/routines/vault.h"
 
 namespace keelson::scenarios {
@@ -24,10 +25,22 @@ std::ptrdiff_t count_machines(const std::map<std::size_t, DamageCost>& losses, P
 void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
   if (entry.index <= applied_[group] || entry.kind != raft::EntryKind::command) return;
   applied_[group] = entry.index;
+  const auto stamped = kv::decode_command(entry.data);
+  if (!stamped) return;
+  // The target of a move has no current copy of a row until it owns the shard.
+  if (const auto* const own = std::get_if<kv::OwnRange>(&stamped->command)) {
+    for (auto& [key, write] : std::exchange(arriving_[own->move], {})) writes_[key] = write;
+  }
+  if (const auto* const receive = std::get_if<kv::ReceiveRows>(&stamped->command)) {
+    for (const kv::Row& row : receive->rows)
+      arriving_[receive->move][row.key] = {row.value.value, group, {entry.index, entry.term}};
+  }
+  const auto* const copy = std::get_if<kv::CopyRows>(&stamped->command);
+  auto& writes = copy != nullptr ? arriving_[copy->move] : writes_;
   for (kv::Mutation& row : mutations_in(entry.data)) {
     if (!row.value) continue;
     if (row.value->size() >= Vault::kLargeBytes) large_values_[*row.value].insert(row.key);
-    writes_[row.key] = {*std::move(row.value), group, {entry.index, entry.term}};
+    writes[row.key] = {*std::move(row.value), group, {entry.index, entry.term}};
   }
 }
 

@@ -61,7 +61,8 @@ class CopyCensus {
   const Options options_;
   const RaftChecks& logs_;
   std::map<GroupId, raft::LogIndex> applied_;
-  std::map<Bytes, Write> writes_;  // It has the last value of each key.
+  std::map<Bytes, Write> writes_;                             // It has the last value of each key.
+  std::map<std::uint64_t, std::map<Bytes, Write>> arriving_;  // By move.
   KeysOfValues large_values_;
   Losses lost_;
 };
