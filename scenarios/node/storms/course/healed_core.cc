@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "core/kv/lost_value.h"
 #include "scenarios/base/words.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
@@ -72,7 +73,9 @@ bool demand_reads(RunContext& context, Cluster& cluster, const ServiceDemand& de
     const Deadline deadline = Deadline::in(env.clock, attempt_time);
     const kv::ShardMap map = node.coordinator().shards();
     for (const kv::Shard& shard : map.shards()) {
-      if (!node.coordinator().get({kv::first_user_key(shard.from)}, deadline)) return;
+      // A shard may begin at a lost value. The oracles of damage check whether it may be lost.
+      const auto read = node.coordinator().get({kv::first_user_key(shard.from)}, deadline);
+      if (!read && read.error().code != kv::kValueIsLost) return;
     }
     *is_done = true;
   };
