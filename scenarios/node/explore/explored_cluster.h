@@ -45,7 +45,7 @@ struct Bound {
   // A link loses what was sent before the message that it delivers. Otherwise messages overtake.
   bool links_keep_order = true;
   bool sends_entries_one_by_one = false;
-  std::vector<std::vector<NodeId>> members = {};  // What each change leads to.
+  std::vector<std::vector<NodeId>> members = {};  // Each change leads to one of these.
   std::uint32_t budget[kBudgets] = {};
   std::vector<NodeId> learners = {};  // They are members from the start, beside the founders.
   // Without a leader at the start: n1 and n2 stand in term 1, and their requests are under way.
