@@ -45,9 +45,10 @@ def marks_of(page):
 
 
 def results_of(program, scenario, folder):
-    report = json.loads(run(program, "run", scenario, "--seed", "1", "--json", "--out", "found", cwd=folder,
+    seed = "3" if scenario == "aws_promises" else "1"  # Its first seeds have too few faults.
+    report = json.loads(run(program, "run", scenario, "--seed", seed, "--json", "--out", "found", cwd=folder,
                             expect=None).stdout)
-    run(program, "show", scenario, "--seed", "1", "--out", "page.html", cwd=folder)
+    run(program, "show", scenario, "--seed", seed, "--out", "page.html", cwd=folder)
     page = (folder / "page.html").read_text()
     assert ("REWORDED" in page) == (program.name == "reworded-sim")
     return {"verdict": [report["digest"], report["evidence"], [each["facts"] for each in report["failures"]]],
@@ -57,7 +58,7 @@ def results_of(program, scenario, folder):
 def same_results(programs, scenario, folder):
     usual = results_of(programs / "keelson-sim", scenario, folder)
     assert results_of(programs / "../test-bin/reworded-sim", scenario, folder) == usual
-    assert sum(of_nemesis for *_, of_nemesis in usual["events"]) >= 2  # A fault begins and ends.
+    assert sum(of_nemesis for *_, of_nemesis in usual["events"]) >= 5
     return usual
 
 
