@@ -135,7 +135,7 @@ class Sending {
   // A call that is repeated at another node must come to the same token, whatever each has cached.
   void align_attempts(Queue& queue) {
     // A new queue of this name may be in another group, which knows none of the earlier tokens.
-    const Bytes row = is_current(queue).key;
+    const Bytes row = mark_key(queue);
     if (std::exchange(row_of_queue_, row) != row) attempts_ = 0;
     // A node with a stale limit would take the first attempt's success for that of all entries. So
     // that attempt must fail, which makes it read the queue.
