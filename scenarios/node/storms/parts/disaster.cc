@@ -150,7 +150,10 @@ class Disaster : public DrawnEpisode {
       std::erase_if(machines, [this](std::size_t machine) { return lost_.contains(machine); });
     }
     std::vector<sim::Machine*> laggard;
-    if (chance_.choose(6) > 0) laggard = nodes_of(machines.empty() ? any_survivor() : machines[0]);
+    if (chance_.choose(6) > 0) {
+      laggard_ = machines.empty() ? any_survivor() : machines[0];
+      laggard = nodes_of(laggard_);
+    }
     for (sim::Machine* const node : laggard) node->kill();
     sleep(milliseconds(600 + chance_.choose(600)));
     // A partial backup needs one group, and the planner may have moved all votes meanwhile.
@@ -165,14 +168,18 @@ class Disaster : public DrawnEpisode {
     sleep(milliseconds(100 + chance_.choose(400)));
   }
 
+  // A machine that is started again for the loss may not answer in time for a backup.
+  bool survives(const raft::Configuration& members, std::size_t late_machine = 0) const {
+    std::set<NodeId> left;
+    for (const NodeId id : members.nodes()) {
+      const std::size_t machine = machine_of(id).value;
+      if (!lost_.contains(machine) && machine != late_machine) left.insert(id);
+    }
+    return raft::is_quorum(members, left);
+  }
+
   bool does_any_group_survive() const {
-    return std::ranges::any_of(groups_, [this](const auto& group) {
-      std::set<NodeId> left;
-      for (const NodeId id : group.second.nodes()) {
-        if (!lost_.contains(machine_of(id).value)) left.insert(id);
-      }
-      return raft::is_quorum(group.second, left);
-    });
+    return std::ranges::any_of(groups_, [this](const auto& each) { return survives(each.second); });
   }
 
   bool has_surviving_voter(GroupId group) const {
@@ -280,6 +287,8 @@ class Disaster : public DrawnEpisode {
     const HttpRequest request{
         .target = fmt::format("/admin/api/v1/cluster/backup{}", is_partial ? "?partial=true" : "")};
     const sim::TrueTime limit = now() + kOperatorBound;
+    auto applied_before = applied_;
+    const auto lives_before = lives();
     HttpResponse answer;
     while (answer.status != 200) {
       require(now() <= limit, "liveness", "backup", "no backup was taken: " + answer.body);
@@ -288,6 +297,12 @@ class Disaster : public DrawnEpisode {
       answer = ask_admin(any_survivor(), request);
     }
     sleep(milliseconds(chance_.choose(300)));
+    for (const auto& [group, members] : groups_) {
+      // A change of members that is not applied yet can have cost a group its majority.
+      const bool is_at_work = applied_[group] > applied_before[group] && lives() == lives_before;
+      if (!is_partial || (is_at_work && survives(members, laggard_)))
+        needed_in_backup_.insert(group);
+    }
     return answer.body;
   }
 
@@ -314,7 +329,10 @@ class Disaster : public DrawnEpisode {
       if (!*summary) fail("restore", "refused", summary->error().message);
     }
     const std::vector<GroupId> absent = (*summary)->header.absent();
-    for (const GroupId group : absent) give_up(group, /*has_replica=*/false);
+    for (const GroupId group : absent) {
+      require(!needed_in_backup_.contains(group), "restore", "a backup left out a working group");
+      give_up(group, /*has_replica=*/false);
+    }
     needs_repair_ = !absent.empty();
     reached(needs_repair_ ? "all protocols: a partial backup was restored"
                           : "all protocols: a whole backup was restored");
@@ -326,6 +344,8 @@ class Disaster : public DrawnEpisode {
   const std::size_t founders_ = storm_.config().peers.size();  // Only these machines are lost.
   std::string cluster_id_ = storm_.config().cluster_id;
   std::set<std::size_t> lost_;
+  std::size_t laggard_ = 0;
+  std::set<GroupId> needed_in_backup_;
   bool needs_repair_ = false;
 
   // These follow the entries that any node applies, and are current until a recovery or a restore.
