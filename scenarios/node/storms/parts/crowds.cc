@@ -51,6 +51,7 @@ class Crowds : public DrawnEpisode {
   static constexpr std::size_t kBurst = 32;
   // A slow request takes three seconds, and is large after the first.
   static constexpr std::size_t kSlowBytes = 120'000;
+  static constexpr Duration kSlowTime = std::chrono::seconds(3);
   static constexpr Duration kSlowPause = std::chrono::milliseconds(100);
   static constexpr Duration kFastTimeMax = std::chrono::milliseconds(1500);
 
@@ -169,12 +170,22 @@ class Crowds : public DrawnEpisode {
                                   : Deadline::never();
     Exchange result = send_request(env, node, request, deadline, {manners});
     if (result.status == status) return std::move(result.response.body);
+    if (is_calm() && is_collected_early(result)) return call(env, node, request, status);
     if (is_calm()) {
       context_.fail("crowds", "status",
                     fmt::format("{} {} got {}, not {}: {}{}", request.method, request.target,
                                 result.response.status, status, result.why, result.response.body));
     }
     return std::nullopt;
+  }
+
+  // A collector whose clock is ahead by its grace period takes a running upload for abandoned.
+  bool is_collected_early(const Exchange& result) const {
+    if (result.status != 503 || result.response.body.find("collected") == Bytes::npos) return false;
+    const auto time_of = [](sim::Machine* node) { return node->clock().wall_ms(); };
+    const auto [behind, ahead] = std::ranges::minmax(cluster_.machines(), {}, time_of);
+    const std::chrono::milliseconds skew(time_of(ahead) - time_of(behind));
+    return skew + kSlowTime >= storm_.config().s3_collect_grace;
   }
 
   void note_waits() {
