@@ -1,8 +1,8 @@
 // RepairPass: what the services need to make their rows agree again after a recovery.
 //
 // A recovered group may lack its latest writes, or all of them, while other groups have their parts
-// of the same transactions. docs/node/runbooks/lost-majority.md lists the facts that can disagree
-// then. Each service repairs its own, by these rules:
+// of the same transactions. core/recovery/README.md lists the facts that can disagree then.
+// Each service repairs its own, by these rules:
 //   * Clients keep writing, so every change is on condition that what it rests on is unchanged.
 //   * A loss is reported before its traces are removed, so an interrupted pass hides none.
 //   * Where the rows allow two explanations, the one that keeps data wins.

@@ -1,4 +1,4 @@
-// The behaviours of AWS that the layer injects. docs/testing/aws.md has AWS's source for each.
+// The behaviours of AWS that the layer injects. docs/reference/aws-answers.md has their sources.
 #pragma once
 
 #include <cstddef>

@@ -40,7 +40,7 @@ constexpr const char* kStormOfServers = R"(
 # faults = ["crash", "kill", "pause"]
 
 [promises]
-# Every run checks that no process crashes, and that clients are answered again after the storm.
+# Every run checks that no process crashes, and that clients are answered again after the faults.
 # answer_within = "10s"
 # never_printed = ["panic", "corrupt"]
 )";

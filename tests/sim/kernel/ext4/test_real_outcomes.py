@@ -88,7 +88,7 @@ def kind_of_file(text, versions, is_replaced):
     return "sectors from different moments" if has_parts_of(text, versions, SECTOR) else None
 
 
-# docs/testing/disk.md explains each of these.
+# README.md explains each of these.
 KINDS = ["files from different moments", "an append is lost without leaving zeros", "pages from different moments",
          "sectors from different moments", "a replaced file is empty"]
 
