@@ -164,7 +164,7 @@ Bytes cursor_key(std::string_view topic) {
 }
 
 Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
-                      Deadline deadline) {
+                      Deadline deadline, const TokenSource& next_token) {
   const std::string& name = publication.topic.name;
   sqs::Delivery delivery(context);
   delivery.batch() = std::move(batch);
@@ -176,6 +176,8 @@ Outcome<bool> fan_out(const Context& context, const Publication& publication, kv
     delivery.batch().mutations.push_back({publication_key(name), encode_publication(publication)});
     delivery.batch().mutations.push_back({cursor_key(name), next});
   }
+  const auto& conditions = delivery.batch().conditions;
+  if (next_token && !conditions.empty()) delivery.batch().token = next_token(conditions[0].key);
   TRY(const bool is_published, delivery.commit(deadline));
   if (!is_published && must_be_alone) TRY(finish_stored(context, name, deadline));
   // A failure from here on only delays the other copies.

@@ -9,6 +9,8 @@
 // completes it, which keeps the order of message groups.
 #pragma once
 
+#include <functional>
+
 #include "core/sns/envelope.h"
 
 namespace keelson::api::sns {
@@ -16,10 +18,13 @@ namespace keelson::api::sns {
 Bytes publication_key(std::string_view topic);
 Bytes cursor_key(std::string_view topic);
 
+// Returns the token for a batch. The group that has the row `home` will keep it.
+using TokenSource = std::function<Bytes(const Bytes& home)>;
+
 // Commits `batch` with the first copies; from then on all copies are sure to arrive. Returns false,
 // and has published nothing, if a condition failed. Suspends. Errors: those of the store.
 Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
-                      Deadline deadline);
+                      Deadline deadline, const TokenSource& next_token = nullptr);
 
 // Implements TopicService::finish_publications().
 Outcome<bool> finish_abandoned(const Context& context);

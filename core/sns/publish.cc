@@ -7,6 +7,7 @@
 //
 // Tested by tests/core/sns/topics_test.cc.
 #include <boost/json.hpp>
+#include <utility>
 
 #include "core/access/gate.h"
 #include "core/aws/characters.h"
@@ -70,6 +71,15 @@ Outcome<Notifications> deduplicate(const Context& context, const Topic& topic, N
   return fresh;
 }
 
+// A node with a stale cache may begin with another first queue, in another group. It then counts
+// anew, so that it comes to the same token as any other node.
+TokenSource tokens_of_attempts(const Bytes& token) {
+  return [token, last_home = Bytes(), attempts = std::size_t{0}](const Bytes& home) mutable {
+    if (std::exchange(last_home, home) != home) attempts = 0;
+    return sqs::part_of_token(token, "attempt", attempts++);
+  };
+}
+
 // Returns the answer for each message. A request that an SDK repeats has the same token. The store
 // then applies its batch once, and keeps the token with the first queue.
 Outcome<std::vector<json::object>> deliver(const Context& context, const Call& call, Topic topic,
@@ -78,19 +88,20 @@ Outcome<std::vector<json::object>> deliver(const Context& context, const Call& c
   if (publication.endpoint.empty() && call.requester != nullptr && !call.host.empty()) {
     publication.endpoint = call.requester->request->scheme() + call.host;
   }
-  for (std::size_t attempt = 0; context.clock.now() < call.deadline.at; ++attempt) {
+  // A FIFO topic needs no token: a repeated request finds its deduplication ids.
+  const TokenSource tokens = publication.topic.is_fifo() ? nullptr : tokens_of_attempts(token);
+  while (context.clock.now() < call.deadline.at) {
     Notifications all = notifications;
     kv::Batch batch;
     if (publication.topic.is_fifo()) {
       TRY(publication.notifications,
           deduplicate(context, publication.topic, all, batch, call.deadline));
     } else {
-      // A FIFO topic needs no token: a repeated request finds its deduplication ids.
-      batch.token = sqs::part_of_token(token, "attempt", attempt);
       batch.may_be_repeated = !call.token.empty();
       publication.notifications = all;
     }
-    TRY(const bool is_published, fan_out(context, publication, std::move(batch), call.deadline));
+    TRY(const bool is_published,
+        fan_out(context, publication, std::move(batch), call.deadline, tokens));
     if (!is_published) continue;
     std::vector<json::object> answers;
     for (const Notification& each : all) {

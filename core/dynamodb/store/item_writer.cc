@@ -102,7 +102,7 @@ class ItemWriter {
       if (attempt == 0 && !is_plain()) {
         if (!turn_.take(keys(), deadline_)) return too_late();
       }
-      TRY(auto outcome, is_plain() ? write_plainly(attempt) : write_what_was_read());
+      TRY(auto outcome, is_plain() ? write_plainly() : write_what_was_read());
       if (outcome) return *std::move(outcome);
       TRY(pause(attempt));
     }
@@ -208,13 +208,16 @@ class ItemWriter {
   }
 
   // Nothing if the table had changed.
-  Outcome<std::optional<WriteOutcome>> write_plainly(int attempt) {
+  Outcome<std::optional<WriteOutcome>> write_plainly() {
     kv::Batch batch{.token = request_.token, .may_be_repeated = !request_.token.empty()};
-    // The outcome of the token that was refused is remembered, too.
-    if (!batch.token.empty()) batch.token += static_cast<char>(attempt);
     WrittenItem& item = items_[0];
     batch.conditions.push_back(
         version_is(mark_key(item.table, places_[0].partition), item.table.version));
+    // A group remembers a refusal, too, so each attempt has its own token. All nodes must come to
+    // the same one, whatever they have cached, and a new table may be in another group.
+    const Bytes& mark = batch.conditions.front().key;
+    if (std::exchange(last_mark_, mark) != mark) plain_attempts_ = 0;
+    if (!batch.token.empty()) batch.token += static_cast<char>(plain_attempts_++);
     if (request_.actions[0].kind == ItemAction::Kind::put) {
       batch.mutations.push_back({places_[0].key, encode_item(request_.actions[0].item)});
     } else {
@@ -424,6 +427,8 @@ class ItemWriter {
   const WriteRequest& request_;
   const Deadline deadline_;
   ItemTurns::Turn turn_;
+  Bytes last_mark_;
+  int plain_attempts_ = 0;  // It counts those with a condition on `last_mark_`.
 
   // By action; made anew for each attempt.
   std::vector<WrittenItem> items_;

@@ -198,6 +198,30 @@ TEST_F(ItemsTest, APutThatIsSentAgainDoesNotOverwriteWhatCameAfterIt) {
   EXPECT_EQ(get(",'ProjectionExpression':'n'"), "{'Item':{'n':{'N':'2'}}}");
 }
 
+TEST_F(ItemsTest, APutThatIsSentAgainActsOnceWhateverTableWasCached) {
+  struct GroupPerTable : RememberingStore {
+    Result<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) override {
+      batch.token += batch.conditions.at(0).key;
+      return RememberingStore::execute(std::move(batch), deadline);
+    }
+  };
+  GroupPerTable groups;
+  DynamoDbAdapter other(clock_, scheduler_, chance_, groups, nullptr, {});
+  const auto put_at_other = [&](const std::string& number) {
+    const HttpRequest request = request_for(
+        "PutItem", "{'TableName':'abc','Item':{'p':{'S':'a'},'n':{'N':'" + number + "'}}}",
+        {{"amz-sdk-invocation-id", "1"}});
+    groups.values = store_.values;
+    EXPECT_EQ(send_to(other, request).status, 200);
+    store_.values = groups.values;
+  };
+  put_at_other("1");
+  ask("DeleteTable", "{'TableName':'abc'}");
+  create_simple("abc");
+  for (const char* number : {"2", "3", "2"}) put_at_other(number);
+  EXPECT_EQ(get(",'ProjectionExpression':'n'"), "{'Item':{'n':{'N':'3'}}}");
+}
+
 TEST_F(ItemsTest, ATableThatWasMadeAnewElsewhereIsNotMistakenForTheOldOne) {
   put("");
   DynamoDbAdapter other(clock_, scheduler_, chance_, store_, nullptr, {});

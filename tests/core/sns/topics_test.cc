@@ -135,6 +135,38 @@ TEST_F(TopicsTest, AllQueuesGetAMessageOrNoneDoes) {
   EXPECT_EQ(bodies("b"), Texts{"second"});
 }
 
+TEST_F(TopicsTest, ARetryPublishesOnceAlthoughTheCachedQueueWasInAnotherGroup) {
+  struct GroupPerQueue : sqs::TimedStore {
+    using TimedStore::TimedStore;
+    Result<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) override {
+      batch.token += batch.conditions.at(0).key;
+      return TimedStore::execute(std::move(batch), deadline);
+    }
+  };
+  GroupPerQueue groups(clock_);
+  Metrics metrics;
+  sqs::SqsAdapter other{clock_, scheduler_, chance_, groups, nullptr, metrics, sqs_options_};
+  other.serve_topics(service_);
+  const auto publish_at_other = [&](const std::string& text) {
+    const HttpRequest request = make_request(
+        "POST", "/",
+        {{"Content-Type", "application/x-www-form-urlencoded"}, {"amz-sdk-invocation-id", "1"}},
+        "Version=2010-03-31&Action=Publish&TopicArn=" + arn_ + "&Message=" + text);
+    groups.values = store_.values;
+    const auto handle = [&] { return other.handle(request, Deadline::in(clock_, kLimit)); };
+    EXPECT_EQ(on_fiber(handle).status, 200);
+    store_.values = groups.values;
+    advance(1s);
+  };
+  subscribe("a");
+  publish_at_other("old");
+  ask("DeleteQueue", "{'QueueUrl':'a'}");
+  create("a");
+  publish_at_other("new");
+  publish_at_other("new");
+  EXPECT_EQ(bodies("a"), Texts{"new"});
+}
+
 TEST_F(TopicsTest, TheSettingsOfTemplatesAreReportedAgain) {
   const std::pair<std::string, std::string> table[] = {
       {"SignatureVersion", "2"},
