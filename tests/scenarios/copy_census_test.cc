@@ -49,6 +49,22 @@ TEST_F(CopyCensusTest, TheLastCopyCountsOnlyWhileItIsCurrent) {
   EXPECT_EQ(census.rows_without_copy().size(), 1);
 }
 
+TEST_F(CopyCensusTest, ARepeatedMoveBringsNoOldValueBack) {
+  CopyCensus census({}, logs_);
+  const kv::Command rows = kv::ReceiveRows{1, {}, {kv::Row{"vault-o01", {"old", 1}}}};
+  const kv::Command own = kv::OwnRange{1};
+  const kv::Command write = kv::Batch{.mutations = {{"vault-o01", "new"}}};
+  raft::Entry entry = write_;
+  for (const kv::Command& command : {rows, own, write, rows, own}) {
+    entry.data = kv::encode_command(command);
+    census.on_applied(group_, entry);
+    entry.index = entry.index.next();
+  }
+  census.note(0, vault_row_);
+  census.note(1, vault_row_);
+  EXPECT_EQ(census.rows_without_copy().at(0).value.value, "new");
+}
+
 TEST_F(CopyCensusTest, AMajorityOwesServiceOnlyIfItHasEachDamagedEntry) {
   CopyCensus census({}, logs_);
   logs_.on_durable_entry(NodeId(1), group_, write_, {});

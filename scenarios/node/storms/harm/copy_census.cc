@@ -27,8 +27,10 @@ void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
   applied_[group] = entry.index;
   const auto stamped = kv::decode_command(entry.data);
   if (!stamped) return;
-  // The target of a move has no current copy of a row until it owns the shard.
-  if (const auto* const own = std::get_if<kv::OwnRange>(&stamped->command)) {
+  // The target of a move has no current copy of a row until it owns the shard. From then on it
+  // ignores a leader that repeats the move.
+  const auto* const own = std::get_if<kv::OwnRange>(&stamped->command);
+  if (own != nullptr && owned_moves_.insert(own->move).second) {
     for (auto& [key, write] : std::exchange(arriving_[own->move], {})) writes_[key] = write;
   }
   if (const auto* const receive = std::get_if<kv::ReceiveRows>(&stamped->command)) {

@@ -63,6 +63,7 @@ class CopyCensus {
   std::map<GroupId, raft::LogIndex> applied_;
   std::map<Bytes, Write> writes_;                             // It has the last value of each key.
   std::map<std::uint64_t, std::map<Bytes, Write>> arriving_;  // By move.
+  std::set<std::uint64_t> owned_moves_;
   KeysOfValues large_values_;
   Losses lost_;
 };
