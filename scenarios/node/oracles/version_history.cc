@@ -21,11 +21,9 @@ void VersionHistory::has_put(std::size_t write, Outcome outcome, const std::stri
   if (outcome == Outcome::ok) done.id = id.empty() ? "null" : id;
   if (outcome != Outcome::unknown) done.returned = now();
   if (done.id != "null" || !was_enabled(done.called)) return;
-  // A write without a key is a suspension whose outcome is unknown. It can take effect late, once.
-  const auto late = std::ranges::find_if(
-      writes_, [](const Write& each) { return each.key.empty() && each.returned == kNever; });
-  if (late == writes_.end()) return;
-  late->returned = now();
+  const auto late = std::ranges::find(late_suspensions_, kNever, &Span::to);
+  if (late == late_suspensions_.end()) return;
+  late->to = now();
   suspends();
 }
 
@@ -58,6 +56,10 @@ void VersionHistory::suspends() {
 
 bool VersionHistory::was_enabled(Moment since) const {
   return !enabled_.empty() && enabled_.back().to == kNever && enabled_.back().from < since;
+}
+
+void VersionHistory::may_suspend_late() {
+  late_suspensions_.push_back({now(), kNever});
 }
 
 // A version that was there before `since`, and that nobody has asked to remove.
@@ -122,10 +124,10 @@ bool VersionHistory::must_have_null(const std::string& key, Moment since) const 
 VersionHistory::Moment VersionHistory::last_replacement(const Write& write) const {
   for (const Span& span : enabled_) {
     if (write.returned <= span.from || span.to <= write.returned) continue;
-    const auto may_suspend = [&](const Write& each) {
-      return each.key.empty() && each.called < write.returned && each.returned > span.from;
+    const auto may_suspend = [&](const Span& late) {
+      return late.from < write.returned && late.to > span.from;
     };
-    if (std::ranges::none_of(writes_, may_suspend)) return span.from;
+    if (std::ranges::none_of(late_suspensions_, may_suspend)) return span.from;
   }
   return write.returned;
 }

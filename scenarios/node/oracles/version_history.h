@@ -44,6 +44,8 @@ class VersionHistory {
   void suspends();
   // Whether that has been so since then.
   bool was_enabled(Moment since) const;
+  // A suspension got no answer. It may take effect once, even after versions are on again.
+  void may_suspend_late();
 
   // --- reads that began at `since` ---
 
@@ -103,6 +105,8 @@ class VersionHistory {
   std::vector<Write> writes_;
   std::map<std::string, NullRemovals> null_removals_;
   std::vector<Span> enabled_;  // The last may go on.
+  // Each lasts until a write shows that it has taken effect.
+  std::vector<Span> late_suspensions_;
   std::map<std::string, std::vector<SeenNull>> nulls_;
 };
 

@@ -87,7 +87,7 @@ void S3VersionsWorkload::switch_versions(Protocol& client, bool on) {
   if (!on) history_.suspends();
   const S3Told told = ask(client, set_versioning(kBucket, on ? "Enabled" : "Suspended"));
   // A paused node may carry out this suspension after versions were switched on again.
-  if (!on && told.outcome == Outcome::unknown) (void)history_.put(/*key=*/{}, /*etag=*/{});
+  if (!on && told.outcome == Outcome::unknown) history_.may_suspend_late();
   is_on_ = on && told.outcome == Outcome::ok;
   if (!is_on_) return;
   history_.is_enabled();

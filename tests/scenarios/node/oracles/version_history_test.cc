@@ -98,5 +98,23 @@ TEST_F(VersionHistoryTest, TheNullVersionIsReplacedWhileTheyAreSuspended) {
   EXPECT_FALSE(history_.read_version("a", "null", "after", history_.now()));
 }
 
+TEST_F(VersionHistoryTest, AnUnansweredSuspensionTakesEffectLateButOnlyOnce) {
+  put("before", "");
+  history_.may_suspend_late();
+  history_.is_enabled();
+  EXPECT_FALSE(history_.read_version("a", "null", "before", history_.now()));
+  put("own", "v1");
+  EXPECT_TRUE(history_.was_enabled(history_.now()));
+  put("late", "null");
+  EXPECT_FALSE(history_.was_enabled(history_.now()));
+  EXPECT_FALSE(history_.read_version("a", "null", "late", history_.now()));
+
+  history_.is_enabled();
+  EXPECT_FALSE(history_.read_version("a", "null", "late", history_.now()));
+  put("again", "null");
+  EXPECT_TRUE(history_.was_enabled(history_.now()));
+  EXPECT_TRUE(history_.read_version("a", "null", "again", history_.now()));
+}
+
 }  // namespace
 }  // namespace keelson::scenarios
