@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
 
 #include "core/base/check.h"
@@ -19,79 +19,45 @@ namespace json = boost::json;
 
 namespace {
 
-json::array names_of_kinds() {
+constexpr std::size_t kRoleCount = static_cast<std::size_t>(State::Role::leader) + 1;
+
+template <typename Enum>
+json::array names_of(std::size_t count) {
   json::array names;
-  for (std::size_t kind = 0; kind < kMessageKinds; ++kind) {
-    names.push_back(json::string(name_of(static_cast<MessageKind>(kind))));
-  }
+  for (std::size_t i = 0; i < count; ++i) names.emplace_back(name_of(static_cast<Enum>(i)));
   return names;
 }
 
-json::array names_of_events() {
-  json::array names;
-  for (std::size_t kind = 0; kind < kEventKinds; ++kind) {
-    names.push_back(json::string(name_of(static_cast<EventKind>(kind))));
-  }
-  return names;
+json::array as_row(const Message& m) {
+  return {m.sent,  m.received, m.lost, m.from, m.to, static_cast<int>(m.kind),
+          m.group, m.term,     m.text};
 }
 
-json::array names_of_roles() {
-  json::array names;
-  for (int role = 0; role <= static_cast<int>(State::Role::leader); ++role) {
-    names.push_back(json::string(name_of(static_cast<State::Role>(role))));
-  }
-  return names;
+json::array as_row(const State& s) {
+  return {s.at,     s.machine, s.group, static_cast<int>(s.role), s.term, s.leader, s.vote,
+          s.commit, s.applied, s.last,  s.configuration};
 }
 
-json::array rows(const std::vector<Message>& messages) {
+json::array as_row(const Event& e) {
+  return {e.at, e.machine, static_cast<int>(e.kind), e.text, e.program, e.is_of_nemesis() ? 1 : 0};
+}
+
+json::array as_row(const Operation& o) {
+  return {o.called,  o.returned, o.client, o.node,     o.what,
+          o.outcome, o.answer,   o.label,  o.highlight};
+}
+
+json::array as_row(const LinkTrouble& l) {
+  return {l.begin, l.end, l.from, l.to, l.clogged_by};
+}
+
+json::array as_row(const CausePoint& point) {
+  return {point.at, point.probability, point.runs};
+}
+
+json::array rows(const auto& all) {
   json::array rows;
-  for (const Message& m : messages) {
-    rows.push_back(json::array{m.sent, m.received, m.lost, m.from, m.to,
-                               static_cast<int>(m.kind), m.group, m.term, m.text});
-  }
-  return rows;
-}
-
-json::array rows(const std::vector<State>& states) {
-  json::array rows;
-  for (const State& s : states) {
-    rows.push_back(json::array{s.at, s.machine, s.group, static_cast<int>(s.role), s.term,
-                               s.leader, s.vote, s.commit, s.applied, s.last, s.configuration});
-  }
-  return rows;
-}
-
-json::array rows(const std::vector<Event>& events) {
-  json::array rows;
-  for (const Event& e : events) {
-    rows.push_back(json::array{e.at, e.machine, static_cast<int>(e.kind), e.text, e.program,
-                               e.is_of_nemesis() ? 1 : 0});
-  }
-  return rows;
-}
-
-json::array rows(const std::vector<Operation>& operations) {
-  json::array rows;
-  for (const Operation& o : operations) {
-    rows.push_back(json::array{o.called, o.returned, o.client, o.node, o.what, o.outcome, o.answer,
-                               o.label, o.highlight});
-  }
-  return rows;
-}
-
-json::array rows(const std::vector<LinkTrouble>& links) {
-  json::array rows;
-  for (const LinkTrouble& l : links) {
-    rows.push_back(json::array{l.begin, l.end, l.from, l.to, l.clogged_by});
-  }
-  return rows;
-}
-
-json::array rows(const std::vector<CausePoint>& cause) {
-  json::array rows;
-  for (const CausePoint& point : cause) {
-    rows.push_back(json::array{point.at, point.probability, point.runs});
-  }
+  for (const auto& each : all) rows.push_back(as_row(each));
   return rows;
 }
 
@@ -150,25 +116,16 @@ json::object to_object(const FailureSteps& steps) {
 
 // Puts `content` in each place of `marker`.
 void fill(std::string& page, std::string_view marker, std::string_view content) {
-  std::size_t at = page.find(marker);
-  CHECK(at != std::string::npos);
-  for (; at != std::string::npos; at = page.find(marker, at + content.size())) {
-    page.replace(at, marker.size(), content);
-  }
+  CHECK(page.find(marker) != std::string::npos);
+  boost::replace_all(page, marker, content);
 }
 
-std::string escape_html(std::string_view text) {
-  std::string escaped;
-  for (const char c : text) {
-    switch (c) {
-      case '<': escaped += "&lt;"; break;
-      case '>': escaped += "&gt;"; break;
-      case '&': escaped += "&amp;"; break;
-      case '"': escaped += "&quot;"; break;
-      default: escaped += c;
-    }
-  }
-  return escaped;
+std::string escape_html(std::string text) {
+  boost::replace_all(text, "&", "&amp;");
+  boost::replace_all(text, "<", "&lt;");
+  boost::replace_all(text, ">", "&gt;");
+  boost::replace_all(text, "\"", "&quot;");
+  return text;
 }
 
 }  // namespace
@@ -223,9 +180,9 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"needs", json::value_from(lines_beside_faults(timeline.needs))},
                          {"comparison", to_object(timeline.comparison.value_or(Comparison()))},
                          {"steps", to_object(steps_to_failure(timeline, faults))},
-                         {"messageKinds", names_of_kinds()},
-                         {"eventKinds", names_of_events()},
-                         {"roles", names_of_roles()},
+                         {"messageKinds", names_of<MessageKind>(kMessageKinds)},
+                         {"eventKinds", names_of<EventKind>(kEventKinds)},
+                         {"roles", names_of<State::Role>(kRoleCount)},
                          {"machines", std::move(machines)},
                          {"aboutRows", timeline.about_rows},
                          {"texts", std::move(texts)},
@@ -240,14 +197,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
 
 std::string to_page(const Timeline& timeline, const std::vector<CausePoint>& cause) {
   // Nothing in the data may end the element that it stands in.
-  std::string data;
-  for (const char c : to_json(timeline, cause)) {
-    if (c == '<') {
-      data += "\\u003c";
-    } else {
-      data += c;
-    }
-  }
+  const std::string data = boost::replace_all_copy(to_json(timeline, cause), "<", "\\u003c");
   std::string page(kPageHtml);
   fill(page, "{{title}}",
        escape_html(fmt::format("{}, seed {}", timeline.scenario, timeline.seed)));

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <string_view>
 #include <tuple>
 
 namespace keelson::show {

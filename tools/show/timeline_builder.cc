@@ -173,9 +173,9 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
       on_note(event);
       break;
     case sim::Kind::start:
-    case sim::Kind::end:
-    case sim::Kind::pause:
-    case sim::Kind::resume: return on_machine(event);
+    case sim::Kind::end: return on_machine(event);
+    case sim::Kind::pause: return add_event(event, EventKind::pause);
+    case sim::Kind::resume: return add_event(event, EventKind::resume);
     case sim::Kind::clock: return add_event(event, EventKind::clock);
     case sim::Kind::net_fault:
       links_may_differ_ = true;
@@ -262,13 +262,8 @@ void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {
 }
 
 void TimelineBuilder::on_machine(const sim::TraceEvent& event) {
-  switch (event.kind) {
-    case sim::Kind::start: add_event(event, EventKind::start); break;
-    case sim::Kind::end: add_event(event, EventKind::end); break;
-    case sim::Kind::pause: return add_event(event, EventKind::pause);
-    default: return add_event(event, EventKind::resume);
-  }
   const bool starts = event.kind == sim::Kind::start;
+  add_event(event, starts ? EventKind::start : EventKind::end);
   running_[event.machine] = starts;
   for (const auto& [whose, state] : states_) {
     if (whose.first != event.machine) continue;

@@ -13,11 +13,9 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "scenarios/base/contradiction.h"
 #include "scenarios/base/faults/fault_event.h"
