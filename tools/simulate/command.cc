@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
@@ -22,7 +21,7 @@ cli::Option add_list_of_faults(cli::Command& command, const char* declaration,
                                std::vector<std::string>& lists, const char* help) {
   const auto store = [&lists](const std::string& list) -> Result<void> {
     if (scenarios::names_in_list(list).empty() || list.find_first_of(".'+") != list.npos) {
-      return Error{ErrorCode::invalid_argument, "'" + list + "' is not a list of faults"};
+      return bad_input("'" + list + "' is not a list of faults");
     }
     lists.push_back(scenarios::in_lower_case(list));
     return {};
@@ -36,16 +35,13 @@ cli::Option add_flag_of_command(cli::Command& command, const CommandScenario& fl
                                 const char* declaration, Target& target, const char* key,
                                 const char* help) {
   const auto store = [&flags, &target, key](const std::string& value) -> Result<void> {
-    const auto refuse = [](std::string why) {
-      return Error{ErrorCode::invalid_argument, std::move(why)};
-    };
     if (flags.words.empty()) {
-      return refuse(
+      return bad_input(
           fmt::format("it needs a command after \"--\"; in a scenario file, it is {}", key));
     }
-    if (value.empty()) return refuse("it needs a value");
+    if (value.empty()) return bad_input("it needs a value");
     if constexpr (std::is_same_v<Target, std::string>) {
-      if (!target.empty()) return refuse("it is given twice");
+      if (!target.empty()) return bad_input("it is given twice");
       target = value;
     } else {
       target.push_back(value);
@@ -72,7 +68,7 @@ void add_lists_of_faults(cli::Command& command, CommandScenario& flags) {
 cli::Option add_pieces(cli::Command& command, const char* declaration, const char* separators,
                        const std::function<void(const std::string&)>& take, const char* help) {
   const auto store = [=](std::string_view rest) -> Result<void> {
-    Result<void> result = Error{ErrorCode::invalid_argument, "it needs a value"};
+    Result<void> result = bad_input("it needs a value");
     while (!rest.empty()) {
       const std::string_view piece = rest.substr(0, rest.find_first_of(separators));
       rest.remove_prefix(std::min(piece.size() + 1, rest.size()));
@@ -144,12 +140,11 @@ cli::Option add_time(cli::Command& command, const std::string& flag,
                      std::chrono::milliseconds& time, const std::string& help,
                      std::int64_t least_ms) {
   const auto store = [&time, least_ms](std::string text) -> Result<void> {
-    for (char& each : text) each = static_cast<char>(std::tolower(each & 0xff));
+    text = scenarios::in_lower_case(text);
     TRY(const sim::Duration given, scenarios::parse_time_or_seconds(text));
     time = std::chrono::ceil<std::chrono::milliseconds>(given);
     if (time.count() >= least_ms) return {};
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("'{}' must be at least {}ms", text, least_ms)};
+    return bad_input(fmt::format("'{}' must be at least {}ms", text, least_ms));
   };
   return command.add_parsed(flag + " TIME", store, help + "; such as 90s, 5m or 1.5h")
       .by_default(fmt::format("{}s", time.count() / 1000));

@@ -22,8 +22,8 @@
 
 namespace keelson::simulate {
 
-// What the command line asked for; returns the exit code.
-using Command = std::function<int()>;
+// What the command line asked for; returns the exit code, or an error for usage().
+using Command = std::function<Result<int>()>;
 
 // Each adds a subcommand that, if it is given, becomes the chosen one. `chosen` outlives the app.
 // So do `flags` and `policy`, which are complete when the subcommand runs.

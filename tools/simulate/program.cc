@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <iostream>
-#include <sstream>
 #include <utility>
 
 #include "core/base/version.h"
@@ -87,11 +86,10 @@ void demand_evidence(Summary& summary) {
 }
 
 // One seed in this process, with its trace.
-int run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
-               const RunTimes& times) {
-  const auto opened = open_trace(command.trace_file);
-  if (!opened) return usage(opened.error().message);
-  std::ostream& file = **opened;
+Result<int> run_traced(const scenarios::Scenario& scenario, const RunCommand& command,
+                       const RunTimes& times) {
+  TRY(const auto opened, open_trace(command.trace_file));
+  std::ostream& file = *opened;
   scenarios::RunOptions options;
   options.listener = sim::print_to(file);
   options.detail = sim::Trace::Detail::all;
@@ -232,34 +230,30 @@ int run_each(RunCommand command, const std::vector<ScenarioSpec>& all, const Run
   return saved ? exit_status(worst) : usage(saved.error().message);
 }
 
-int run(RunCommand command, const ScenarioFlags& flags) {
+Result<int> run(RunCommand command, const ScenarioFlags& flags) {
   command.policy = flags.policy;
   const TimeLimit limit(command.time.count() > 0 ? command.time.count() : kNoTimeLimit);
   if (command.seeds == 0U) return usage("--seeds must be at least 1");
-  const auto chosen = flags.scenarios_of(command.argument);
-  if (!chosen) return usage(chosen.error().message);
-  command.scenario = chosen->front();
-  const auto scenario = look_up_scenario(command.scenario);
-  if (!scenario) return usage(scenario.error().message);
+  TRY(const auto chosen, flags.scenarios_of(command.argument));
+  command.scenario = chosen.front();
+  TRY(const auto scenario, look_up_scenario(command.scenario));
   if (command.jobs == 0 && !command.twice) return usage("--jobs must be at least 1");
-  const auto can_report =
-      check_flags({{"--junit", files::check_writable(command.junit_file)},
-                   {"--coverage", check_can_cover(command.coverage_file, {&command.scenario, 1})}});
-  if (!can_report) return usage(can_report.error().message);
-  const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
-  if (!usable) return usage(usable.error().message);
+  TRY(check_flags(
+      {{"--junit", files::check_writable(command.junit_file)},
+       {"--coverage", check_can_cover(command.coverage_file, {&command.scenario, 1})}}));
+  TRY(check_flags({{"--out", files::prepare_directory(command.out_directory)}}));
   const RunTimes times = times_within(command.limit);
   if (!command.trace_file.empty()) {
     if (command.time.count() > 0) return usage("--trace needs a whole run: remove --time");
-    if (chosen->size() > 1) return usage("--trace needs a single run: name one test");
+    if (chosen.size() > 1) return usage("--trace needs a single run: name one test");
     if (command.seeds > 1U) return usage("--trace needs a single run: remove --seeds");
     if (command.controls) return usage("--trace needs a single run: remove --controls");
     if (!command.coverage_file.empty())
       return usage("--trace needs a single run: remove --coverage");
-    return run_traced(**scenario, command, times);
+    return run_traced(*scenario, command, times);
   }
   catch_stop_signals();
-  return exit_code_unless_stopped(run_each(command, *chosen, times));
+  return exit_code_unless_stopped(run_each(command, chosen, times));
 }
 
 void add_run_flags(cli::Command& command, ScenarioFlags& flags, RunCommand& options) {
@@ -304,7 +298,7 @@ void add_known_flags(cli::Command& program, Policy& given) {
       .by_default("keelson-known.txt, if the repository has one");
   if (this_program().read_scenario == nullptr) return;
   const auto store = [&given](const std::string& test) -> Result<void> {
-    if (test.empty()) return Error{ErrorCode::invalid_argument, "the name of the test is empty"};
+    if (test.empty()) return bad_input("the name of the test is empty");
     given.accepted.push_back({scenarios::promise::kCommand, "", programs::kReasonOfFlag, test});
     return {};
   };
@@ -344,8 +338,7 @@ int run_program(int argc, char** argv, std::vector<scenarios::Scenario> scenario
 }
 
 int run_program(int argc, char** argv, ProgramParts parts) {
-  const auto is_canary = [](const scenarios::Scenario& each) { return each.name == "canary"; };
-  if (std::none_of(parts.scenarios.begin(), parts.scenarios.end(), is_canary)) {
+  if (std::ranges::count(parts.scenarios, "canary", &scenarios::Scenario::name) == 0) {
     parts.scenarios.push_back(scenarios::canary());
   }
   set_this_program({.called_as = argv[0],
@@ -414,14 +407,14 @@ int run_program(int argc, char** argv, ProgramParts parts) {
   const auto is_read = read_known_failures(policy, accept_app.is_chosen());
   if (!is_read) return usage(is_read.error().message);
   run_command.is_seed_given = !flag_as_given(arguments, "--seed").empty();
-  if (run_app.is_chosen()) return run(run_command, flags);
-  if (replay_app.is_chosen()) {
-    const auto other = parts.replay_other
-                           ? parts.replay_other(replay_command.what, replay_command.trace_file)
-                           : std::nullopt;
-    return other ? *other : replay(replay_command);
+  if (replay_app.is_chosen() && parts.replay_other != nullptr) {
+    const auto other = parts.replay_other(replay_command.what, replay_command.trace_file);
+    if (other) return *other;
   }
-  return chosen();
+  const Result<int> code = run_app.is_chosen()      ? run(run_command, flags)
+                           : replay_app.is_chosen() ? replay(replay_command)
+                                                    : chosen();
+  return code ? *code : usage(code.error().message);
 }
 
 }  // namespace keelson::simulate

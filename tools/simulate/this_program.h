@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -126,5 +125,10 @@ void set_this_program(ThisProgram program);
 
 // "keelson-sim".
 std::string program_name();
+
+// The error for a wrong flag, name or file of the user.
+inline Error bad_input(std::string why) {
+  return {ErrorCode::invalid_argument, std::move(why)};
+}
 
 }  // namespace keelson::simulate

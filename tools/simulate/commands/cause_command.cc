@@ -4,14 +4,12 @@
 
 #include <boost/json.hpp>
 #include <memory>
-#include <optional>
 
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/reports/summary.h"
 #include "tools/simulate/reruns/inevitability.h"
 #include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/subprocess.h"
 
 namespace keelson::simulate {
 
@@ -68,13 +66,11 @@ void print_rise(const Outcome& failing, const std::vector<CurvePoint>& curve) {
   }
 }
 
-int find_cause(const CauseOptions& options, const ScenarioFlags& flags) {
-  auto job = find_run(options.what, options.seed, flags);
-  if (!job) return usage(job.error().message);
-  const auto usable = check_flags({{"--program", files::check_executable(options.program)}});
-  if (!usable) return usage(usable.error().message);
+Result<int> find_cause(const CauseOptions& options, const ScenarioFlags& flags) {
+  TRY(const Job job, find_run(options.what, options.seed, flags));
+  TRY(check_flags({{"--program", files::check_executable(options.program)}}));
   WorkerPool pool(options.workers, flags.policy, options.program);
-  const Outcome failing = run_one(pool, *job);
+  const Outcome failing = run_one(pool, job);
   if (!failing.failure) return usage("this run holds: name a run that fails");
   if (failing.choices.empty()) return usage("this run fails without any random choice");
   const bool shows = isatty(STDERR_FILENO) == 1;

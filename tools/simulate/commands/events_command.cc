@@ -8,7 +8,6 @@
 // A text is there for events that tell one. The true time is in nanoseconds.
 #include <fmt/format.h>
 
-#include <map>
 #include <memory>
 #include <optional>
 
@@ -22,10 +21,10 @@ namespace keelson::simulate {
 
 namespace {
 
-int record(const std::string& what, std::optional<std::uint64_t> seed, const ScenarioFlags& flags) {
-  auto job = find_run(what, seed, flags);
-  if (!job) return usage(job.error().message);
-  fmt::print("{}", to_lines(trace_of(run_with_events(*job))));
+Result<int> record(const std::string& what, std::optional<std::uint64_t> seed,
+                   const ScenarioFlags& flags) {
+  TRY(const Job job, find_run(what, seed, flags));
+  fmt::print("{}", to_lines(trace_of(run_with_events(job))));
   return static_cast<int>(ExitCode::held);
 }
 

@@ -72,15 +72,13 @@ Result<std::uint64_t> copy_disk(const sim::DiskContent& disk, const std::string&
 }
 
 // Exits 0 also when the run fails, as `show` does.
-int copy_files(const FilesCommand& command, const ScenarioFlags& flags) {
-  auto job = find_run(command.what, command.seed, flags);
-  if (!job) return usage(job.error().message);
-  if (command.stops && !job->scenario.is_described()) {
+Result<int> copy_files(const FilesCommand& command, const ScenarioFlags& flags) {
+  TRY(const Job job, find_run(command.what, command.seed, flags));
+  if (command.stops && !job.scenario.is_described()) {
     return usage("--stop needs a scenario file, because only those have programs");
   }
   if (command.out_directory.empty()) return usage("--out: the name of the directory is empty");
-  const auto usable = check_flags({{"--out", files::prepare_directory(command.out_directory)}});
-  if (!usable) return usage(usable.error().message);
+  TRY(check_flags({{"--out", files::prepare_directory(command.out_directory)}}));
   if (std::error_code ignored; !std::filesystem::is_empty(command.out_directory, ignored)) {
     return usage(fmt::format("--out: '{}' is not empty", command.out_directory));
   }
@@ -104,8 +102,8 @@ int copy_files(const FilesCommand& command, const ScenarioFlags& flags) {
   const auto give_up = [](const Outcome& outcome) {
     (void)usage("the disks are lost, because the run " + verdict_of(*outcome.failure));
   };
-  sim::Choices choices = choices_of(*job);
-  const Outcome outcome = run_seed(*find_scenario(job->scenario), *job, choices, options, give_up);
+  sim::Choices choices = choices_of(job);
+  const Outcome outcome = run_seed(*find_scenario(job.scenario), job, choices, options, give_up);
   if (disks.empty() && !command.machine.empty()) {
     return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
                              fmt::join(names, ", ")));

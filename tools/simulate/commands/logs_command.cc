@@ -34,11 +34,10 @@ void print_log_line(const sim::TraceEvent& event) {
 }
 
 // Exits 0 also when the run fails, as `show` does.
-int print_logs(const LogsCommand& command, const ScenarioFlags& flags) {
-  auto job = find_run(command.what, command.seed, flags);
-  if (!job) return usage(job.error().message);
+Result<int> print_logs(const LogsCommand& command, const ScenarioFlags& flags) {
+  TRY(const Job job, find_run(command.what, command.seed, flags));
   // A scenario in C++ has no programs. The event logs of its machines are their output.
-  const bool only_programs = job->scenario.is_described();
+  const bool only_programs = job.scenario.is_described();
   std::set<std::string> machines;
   scenarios::RunOptions options;
   options.listener = [&](const sim::TraceEvent& event) {
@@ -47,7 +46,7 @@ int print_logs(const LogsCommand& command, const ScenarioFlags& flags) {
     if (!command.machine.empty() && event.machine_name != command.machine) return;
     if (!only_programs || show::program_in(event.component)) print_log_line(event);
   };
-  sim::Choices choices = choices_of(*job);
+  sim::Choices choices = choices_of(job);
   const auto finish = [&](const Outcome&) {
     std::fflush(stdout);
     if (command.machine.empty() || machines.contains(command.machine)) return 0;
@@ -55,7 +54,7 @@ int print_logs(const LogsCommand& command, const ScenarioFlags& flags) {
                              fmt::join(machines, ", ")));
   };
   return finish(
-      run_seed(*find_scenario(job->scenario), *job, choices, options, as_end_of_run(finish)));
+      run_seed(*find_scenario(job.scenario), job, choices, options, as_end_of_run(finish)));
 }
 
 }  // namespace

@@ -20,13 +20,11 @@
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
-#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/reruns/divergence.h"
 #include "tools/simulate/reruns/new_runs.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/event_trace.h"
 #include "tools/simulate/workers/moment.h"
@@ -56,8 +54,7 @@ std::vector<std::string> own_arguments() {
 // Starts gdb in the place of this process, and this command under it. Returns if it is not there.
 void become_gdb() {
   std::vector<std::string> arguments = own_arguments();
-  const char* const before[] = {"gdb", "-q", "-ex", "run", "--args"};
-  arguments.insert(arguments.begin(), std::begin(before), std::end(before));
+  arguments.insert(arguments.begin(), {"gdb", "-q", "-ex", "run", "--args"});
   std::vector<char*> pointers;
   for (std::string& argument : arguments) pointers.push_back(argument.data());
   pointers.push_back(nullptr);
@@ -103,7 +100,7 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command, const J
   sim::Duration back = {};
   if (!command.back.empty()) {
     const auto given = scenarios::parse_time(command.back);
-    if (!given) return Error{ErrorCode::invalid_argument, "--back: " + given.error().message};
+    if (!given) return bad_input("--back: " + given.error().message);
     back = *given;
   }
   bool is_crash = false;
@@ -127,7 +124,7 @@ Result<std::unique_ptr<Stop>> prepare_stop(const ReplayCommand& command, const J
     }
   } else if (command.gdb && !is_under_gdb()) {
     become_gdb();
-    return Error{ErrorCode::invalid_argument, "gdb cannot be started: is it installed?"};
+    return bad_input("gdb cannot be started: is it installed?");
   }
   return std::make_unique<Stop>(moment, command.machine, std::move(debugger));
 }
@@ -150,27 +147,24 @@ std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorde
       recorded.fingerprint, repeat_of(command, outcome));
 }
 
-int search_again(const ReplayCommand& command) {
-  const auto result = run_regression(command.what, {.budget_ms = command.search.count(),
-                                                    .workers = default_workers(),
-                                                    .policy = command.flags.policy});
-  if (!result) return usage(result.error().message);
-  if (!is_well(*result) || result->answer.empty()) fmt::print("{}\n", verdict(*result));
-  if (!result->answer.empty()) fmt::print("{}\n", result->answer);
-  if (result->failure) return static_cast<int>(ExitCode::broken);
-  if (!result->is_deterministic) return static_cast<int>(ExitCode::not_deterministic);
-  return static_cast<int>(result->is_stale() ? ExitCode::vacuous : ExitCode::held);
+Result<int> search_again(const ReplayCommand& command) {
+  TRY(const auto result, run_regression(command.what, {.budget_ms = command.search.count(),
+                                                       .workers = default_workers(),
+                                                       .policy = command.flags.policy}));
+  if (!is_well(result) || result.answer.empty()) fmt::print("{}\n", verdict(result));
+  if (!result.answer.empty()) fmt::print("{}\n", result.answer);
+  if (result.failure) return static_cast<int>(ExitCode::broken);
+  if (!result.is_deterministic) return static_cast<int>(ExitCode::not_deterministic);
+  return static_cast<int>(result.is_stale() ? ExitCode::vacuous : ExitCode::held);
 }
 
 // `recorded` is empty unless the run comes from a file.
-int run_again(const ReplayCommand& command, const Job& job, const sim::Repro& recorded,
-              Stop* stop) {
+Result<int> run_again(const ReplayCommand& command, const Job& job, const sim::Repro& recorded,
+                      Stop* stop) {
   std::unique_ptr<std::ostream> trace;
   sim::Trace::Listener write;
   if (!command.trace_file.empty()) {
-    auto opened = open_trace(command.trace_file);
-    if (!opened) return usage(opened.error().message);
-    trace = *std::move(opened);
+    TRY(trace, open_trace(command.trace_file));
     write = sim::print_to(*trace);
   }
   scenarios::RunOptions options;
@@ -232,12 +226,10 @@ void ReplayCommand::add_to(cli::Command& command) {
   command.add_switch("--gdb", gdb, "Start gdb at the stop, even without a terminal").needs(stop);
 }
 
-int replay(const ReplayCommand& command) {
+Result<int> replay(const ReplayCommand& command) {
   sim::Repro recorded;
   if (!command.seed && !command.flags.describes_scenario(command.what)) {
-    const auto repro = read_repro(command.what);
-    if (!repro) return usage(repro.error().message);
-    recorded = *repro;
+    TRY(recorded, read_repro(command.what));
   }
   if (command.search.count() > 0) {
     if (recorded.fingerprint.empty()) return usage("--search needs the .repro file of a failure");
@@ -245,17 +237,15 @@ int replay(const ReplayCommand& command) {
     return is_of_one_run ? usage("--search cannot go with --stop-at or --trace")
                          : search_again(command);
   }
-  auto job = find_run(command.what, command.seed, command.flags);
-  if (!job) return usage(job.error().message);
-  job->wants_choices = false;
-  if (command.stop_at.empty()) return run_again(command, *job, recorded, nullptr);
+  TRY(Job job, find_run(command.what, command.seed, command.flags));
+  job.wants_choices = false;
+  if (command.stop_at.empty()) return run_again(command, job, recorded, nullptr);
   // The debugger must not see the processes of the baseline.
-  run_baseline(*find_scenario(job->scenario), *job, [&](const Outcome& outcome) {
+  run_baseline(*find_scenario(job.scenario), job, [&](const Outcome& outcome) {
     fmt::print(stderr, "{}", failure_as_text(outcome, repeat_of(command, outcome)));
   });
-  const auto stop = prepare_stop(command, *job);
-  if (!stop) return usage(stop.error().message);
-  return run_again(command, *job, recorded, stop->get());
+  TRY(const auto stop, prepare_stop(command, job));
+  return run_again(command, job, recorded, stop.get());
 }
 
 }  // namespace keelson::simulate

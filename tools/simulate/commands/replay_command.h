@@ -26,6 +26,6 @@ struct ReplayCommand {
   void add_to(cli::Command& command);
 };
 
-int replay(const ReplayCommand& command);
+Result<int> replay(const ReplayCommand& command);
 
 }  // namespace keelson::simulate

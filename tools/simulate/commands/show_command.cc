@@ -9,7 +9,6 @@
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
@@ -46,28 +45,24 @@ TellingOrder order_for(const ShowCommand& command, const Job& job) {
 }
 
 // Exits 0 also when the run failed: showing it is what was asked for.
-int show(const ShowCommand& command, const ScenarioFlags& flags) {
-  auto job = find_run(command.what, command.seed, flags);
-  if (!job) return usage(job.error().message);
-  job->wants_choices = false;
-  const scenarios::Scenario& scenario = *find_scenario(job->scenario);
+Result<int> show(const ShowCommand& command, const ScenarioFlags& flags) {
+  TRY(Job job, find_run(command.what, command.seed, flags));
+  job.wants_choices = false;
+  const scenarios::Scenario& scenario = *find_scenario(job.scenario);
   std::vector<show::CausePoint> cause;
   if (!command.cause_file.empty()) {
-    auto text = files::read(command.cause_file);
-    if (!text) return usage(text.error().message);
-    auto parsed = show::parse_cause(*text);
+    TRY(auto text, files::read(command.cause_file));
+    auto parsed = show::parse_cause(text);
     if (!parsed) return usage(command.cause_file + ": " + parsed.error().message);
     cause = *std::move(parsed);
   }
-  const std::string path = file_of(command, job->scenario, job->seed);
-  const auto usable = check_flags({{"--out", files::check_writable(command.out_file)}});
-  if (!usable) return usage(usable.error().message);
-  const auto opened = files::create(path);
-  if (!opened) return usage(opened.error().message);
-  std::ostream& file = **opened;
+  const std::string path = file_of(command, job.scenario, job.seed);
+  TRY(check_flags({{"--out", files::check_writable(command.out_file)}}));
+  TRY(const auto opened, files::create(path));
+  std::ostream& file = *opened;
   scenarios::RunOptions options;
-  RunTelling telling(order_for(command, *job), options);
-  sim::Choices choices = choices_of(*job);
+  RunTelling telling(order_for(command, job), options);
+  sim::Choices choices = choices_of(job);
   const auto finish = [&](const Outcome& outcome) {
     const show::Timeline timeline = telling.take_timeline(outcome, choices);
     file << (command.format == "html"   ? show::to_page(timeline, cause)
@@ -82,7 +77,7 @@ int show(const ShowCommand& command, const ScenarioFlags& flags) {
     if (outcome.failure) fmt::print("{}: {}\n", outcome.failure->oracle, outcome.failure->message);
     return 0;
   };
-  return finish(run_seed(scenario, *job, choices, options, as_end_of_run(finish)));
+  return finish(run_seed(scenario, job, choices, options, as_end_of_run(finish)));
 }
 
 }  // namespace

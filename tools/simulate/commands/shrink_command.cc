@@ -19,7 +19,6 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
-#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/json_forms.h"
 #include "tools/simulate/workers/time_limit.h"
@@ -38,10 +37,8 @@ struct ShrinkOptions : StudyOptions {
 
 std::string default_out_file(const ShrinkOptions& options, const Job& job) {
   if (options.seed) return file_stem(job.scenario, *options.seed) + ".shrunk.repro";
-  const std::string suffix = ".repro";
-  const bool ends_so = options.what.ends_with(suffix);
-  return options.what.substr(0, options.what.size() - (ends_so ? suffix.size() : 0)) +
-         ".shrunk.repro";
+  const std::string& run = options.what;
+  return (run.ends_with(".repro") ? run.substr(0, run.rfind('.')) : run) + ".shrunk.repro";
 }
 
 void print_choices(const std::vector<sim::DrawnChoice>& choices) {
@@ -119,8 +116,7 @@ void print_failing(const Outcome& failing) {
 }
 
 void print_progress(std::size_t faults, std::uint64_t runs) {
-  fmt::print("  {} fault{} after {} run{}\n", faults, faults == 1 ? "" : "s", runs,
-             runs == 1 ? "" : "s");
+  fmt::print("  {} after {}\n", counted(faults, "fault"), counted(runs, "run"));
   std::fflush(stdout);
 }
 

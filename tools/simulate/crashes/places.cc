@@ -56,10 +56,6 @@ std::string symbol_in(std::string_view file, std::uint64_t place) {
   return {};
 }
 
-std::string name_in(std::string_view file, std::uint64_t place) {
-  return demangled(symbol_in(file, place).c_str());
-}
-
 // The file stays mapped, since the process is about to end.
 std::string_view content_of(const std::string& path) {
   const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC);
@@ -140,7 +136,7 @@ std::string function_at(std::uintptr_t address) {
   if (dladdr(reinterpret_cast<void*>(address), &found) == 0) return "an unknown place";
   const std::string_view file = content_of(found.dli_fname);
   const std::uintptr_t place = address - reinterpret_cast<std::uintptr_t>(found.dli_fbase);
-  std::string name = name_in(file, place);
+  std::string name = demangled(symbol_in(file, place).c_str());
   if (name.empty() && found.dli_sname != nullptr) name = demangled(found.dli_sname);
   if (name.empty()) name = fmt::format("+{:#x}", place);
   return fmt::format("{} of {}", name, file_name(found.dli_fname));

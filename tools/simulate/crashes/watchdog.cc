@@ -36,7 +36,7 @@ constexpr std::int64_t kPatienceForTheSystem = 3;
 // ticks that stop while the process is stopped, so a machine that slept causes no false report.
 struct State {
   std::atomic<sim::World*> world = nullptr;
-  std::int64_t looks_at_event = 0, looks_at_run = 0;  // The most that there may be.
+  std::int64_t looks_at_run = 0;                      // The most that there may be.
   std::int64_t of_processor = 0, of_wall = 0;         // At the present event.
   std::int64_t of_run = 0;
   std::int64_t of_programs_before_us = 0;
@@ -186,13 +186,13 @@ void on_look(int signal, siginfo_t*, void* context) {
   if (signal == SIGPROF) ++state.of_run;
   if (is_run_too_long()) end_long_run(context);
   if (signal == SIGPROF) {
-    if (world != nullptr && ++state.of_processor > state.looks_at_event) {
+    if (world != nullptr && ++state.of_processor > kLooksAtAnEvent) {
       report(world, context,
-             fmt::format("has not waited for {} ms", state.looks_at_event * state.tick_ms));
+             fmt::format("has not waited for {} ms", kLooksAtAnEvent * state.tick_ms));
     }
   } else if (has_worked()) {
     state.of_wall = 0;
-  } else if (world != nullptr && ++state.of_wall > kPatienceForTheSystem * state.looks_at_event) {
+  } else if (world != nullptr && ++state.of_wall > kPatienceForTheSystem * kLooksAtAnEvent) {
     report(world, context, "waits for the operating system, and blocks all other fibers");
   }
   errno = error;
@@ -203,7 +203,6 @@ void on_look(int signal, siginfo_t*, void* context) {
 Watchdog::Watchdog(const RunTimes& times) {
   CHECK(state.tick_ms == 0 && times.event_ms >= kLooksAtAnEvent);
   state.tick_ms = times.event_ms / kLooksAtAnEvent;
-  state.looks_at_event = kLooksAtAnEvent;
   state.looks_at_run = std::max<std::int64_t>(1, times.run_ms / state.tick_ms);
   state.of_processor = state.of_wall = state.of_run = state.looks_past_limit = 0;
   state.of_programs_before_us = worked_by_programs_us();

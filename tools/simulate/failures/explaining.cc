@@ -3,7 +3,6 @@
 
 #include "tools/common/shell_word.h"
 #include "tools/simulate/reruns/passing_run.h"
-#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {

@@ -40,8 +40,7 @@ Result<std::vector<std::string>> repro_files_in(const std::string& folder) {
     if (is_repro) files.push_back(entry->path().string());
   }
   if (failure) {
-    return Error{ErrorCode::invalid_argument,
-                 "--regressions: cannot list '" + folder + "': " + failure.message()};
+    return bad_input("--regressions: cannot list '" + folder + "': " + failure.message());
   }
   std::sort(files.begin(), files.end());
   return files;

@@ -8,7 +8,6 @@
 #include <set>
 #include <utility>
 
-#include "core/base/check.h"
 #include "scenarios/base/faults/fault_choices.h"
 #include "scenarios/base/faults/needed_faults.h"
 #include "scenarios/base/faults/script_variants.h"
@@ -147,11 +146,13 @@ constexpr std::uint64_t kLeastTarget =
     3;  // A variant gets at most four seeds for its first failure.
 constexpr int kRandomVariants = 12;
 
+// REQUIRES: the record has a draft.
 class ScriptTuner {
  public:
   ScriptTuner(OrderedRuns& runs, const NewRuns& new_runs, const scenarios::ScriptRecord& record)
       : runs_(runs), new_runs_(new_runs), record_(record), best_{record.drafts.front()} {}
 
+  // Stops when no edit helps, or the budget of `runs` is spent.
   sim::Script tune() {
     for (const std::vector<std::string>& draft : record_.drafts) (void)improve_by({{draft}});
     shorten_to(kLinesOfShortScript);
@@ -218,13 +219,6 @@ class ScriptTuner {
   std::set<sim::Script> tried_;
 };
 
-// Stops when no edit helps, or the budget of `runs` is spent. REQUIRES: the record has a draft.
-sim::Script tune_script(OrderedRuns& runs, const NewRuns& new_runs,
-                        const scenarios::ScriptRecord& record) {
-  CHECK(!record.drafts.empty());
-  return ScriptTuner(runs, new_runs, record).tune();
-}
-
 // A phase ends, at the latest, when this percentage of the budget is spent.
 constexpr std::int64_t kEndOfFirstShrinking = 35;
 constexpr std::int64_t kEndOfLongShrinking = 60;
@@ -261,7 +255,7 @@ class Shrinking {
         TRY(shrink_choices(kEndOfLongShrinking));
       }
       allow(kEndOfEdits);
-      if (!record.drafts.empty()) script = tune_script(runs_, new_runs_, record);
+      if (!record.drafts.empty()) script = ScriptTuner(runs_, new_runs_, record).tune();
     }
     const std::int64_t end_of_edits = measures_rates_ ? kEndOfEdits : kEndOfEditsWithoutRates;
     TRY(shrink_choices(end_of_edits));
@@ -356,12 +350,11 @@ Result<Shrunk> shrink_job(WorkerPool& pool, Job job, const ShrinkSettings& setti
   if (failing.is_cut_off)
     return Error{ErrorCode::timed_out, "it was stopped before its first run had ended"};
   if (!failing.failure) {
-    return Error{ErrorCode::invalid_argument, "this run holds: there is nothing to shrink"};
+    return bad_input("this run holds: there is nothing to shrink");
   }
   if (failing.failure->fingerprint.starts_with("process/")) {
-    return Error{
-        ErrorCode::invalid_argument,
-        "this run ended its process, so its choices are unknown: " + failing.failure->message};
+    return bad_input("this run ended its process, so its choices are unknown: " +
+                     failing.failure->message);
   }
   if (settings.on_failing) settings.on_failing(failing);
   const std::int64_t budget_ms = settings.budget_ms * static_cast<std::int64_t>(pool.size());

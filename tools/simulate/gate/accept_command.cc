@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <map>
 #include <memory>
-#include <set>
 
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
@@ -94,7 +93,7 @@ class NewEntries {
   std::map<std::string, sim::Rate> of_list_;  // These entries belong to no new failure.
 };
 
-Result<void> accept_failures(const std::vector<std::string>& paths, const Policy& policy) {
+Result<int> accept_failures(const std::vector<std::string>& paths, const Policy& policy) {
   NewEntries found(policy);
   for (const std::string& path : paths) {
     for (const Result<GateReport>& report : reports_at(path, true)) {
@@ -113,7 +112,7 @@ Result<void> accept_failures(const std::vector<std::string>& paths, const Policy
   for (const auto& [entry, rate] : entries) added += as_line_of_list(entry, rate) + "\n";
   if (!added.empty() || text == kHeadOfList) TRY(files::write(path, text + added));
   fmt::print("{}Added {} to {}.\n", added, counted(entries.size(), "line"), path);
-  return {};
+  return 0;
 }
 
 }  // namespace
@@ -125,12 +124,8 @@ cli::Command add_accept(cli::Command& app, Command& chosen, const Policy& policy
   command.add("reports PATH", *paths, "A gate's --out folder, or the --json of run, gate or merge")
       .required();
   command.set_footer("The list is keelson-known.txt, or the file of --known.");
-  command.on_chosen([&chosen, &policy, paths] {
-    chosen = [&policy, paths] {
-      const Result<void> done = accept_failures(*paths, policy);
-      return done ? 0 : usage(done.error().message);
-    };
-  });
+  command.on_chosen(
+      [&, paths] { chosen = [&, paths] { return accept_failures(*paths, policy); }; });
   return command;
 }
 

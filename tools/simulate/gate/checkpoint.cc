@@ -113,8 +113,7 @@ Result<void> save_checkpoint(const GateOptions& options, const GateReport& repor
   close(descriptor);
   if (is_saved) return {};
   std::remove(draft.c_str());
-  return written ? Error{ErrorCode::invalid_argument, "cannot replace '" + path + "'"}
-                 : written.error();
+  return written ? bad_input("cannot replace '" + path + "'") : written.error();
 }
 
 }  // namespace keelson::simulate

@@ -33,7 +33,6 @@
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/seed_plan.h"
 #include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/outcome.h"

@@ -43,7 +43,7 @@ Result<void> check_before(GateOptions& options) {
   namespace fs = std::filesystem;
   if (options.before.empty()) return {};
   const auto refuse = [given = options.before](const char* why) {
-    return Error{ErrorCode::invalid_argument, fmt::format("'{}' {}", given, why)};
+    return bad_input(fmt::format("'{}' {}", given, why));
   };
   std::error_code error;
   options.before = fs::canonical(options.before, error);
@@ -70,8 +70,7 @@ Result<std::vector<ScenarioSpec>> named_scenarios(std::vector<std::string> argum
                                                   const ScenarioFlags& flags) {
   if (!flags.command.words.empty()) arguments.emplace(arguments.begin());
   if (arguments.empty() && (flags.has_faults() || flags.storm != StormChoice()))
-    return Error{ErrorCode::invalid_argument,
-                 "a flag such as --faults needs --scenario, as in --scenario storm"};
+    return bad_input("a flag such as --faults needs --scenario, as in --scenario storm");
   std::vector<ScenarioSpec> all;
   for (const std::string& argument : arguments) {
     TRY(const std::vector<ScenarioSpec> chosen, flags.scenarios_of(argument));
@@ -81,7 +80,7 @@ Result<std::vector<ScenarioSpec>> named_scenarios(std::vector<std::string> argum
   return all;
 }
 
-int gate(GateFlags flags, const ScenarioFlags& shared) {
+Result<int> gate(GateFlags flags, const ScenarioFlags& shared) {
   GateOptions& options = flags.options;
   options.policy = shared.policy;
   options.policy.has_earlier_build = !options.before.empty();
@@ -99,17 +98,13 @@ int gate(GateFlags flags, const ScenarioFlags& shared) {
     }
   }
   flags.scenarios.insert(flags.scenarios.begin(), flags.arguments.begin(), flags.arguments.end());
-  const auto scenarios = named_scenarios(flags.scenarios, shared);
-  if (!scenarios) return usage(scenarios.error().message);
-  options.scenarios = *scenarios;
+  TRY(options.scenarios, named_scenarios(flags.scenarios, shared));
   if (options.out_directory.empty()) return usage("--out: the name of the directory is empty");
-  const auto usable =
-      check_flags({{"--before", check_before(options)},
+  TRY(check_flags({{"--before", check_before(options)},
                    {"--out", files::prepare_directory(options.out_directory)},
                    {"--junit", files::check_writable(options.junit_file)},
                    {"--shares", files::check_writable(options.shares_file)},
-                   {"--coverage", check_can_cover(options.coverage_file, options.scenarios)}});
-  if (!usable) return usage(usable.error().message);
+                   {"--coverage", check_can_cover(options.coverage_file, options.scenarios)}}));
   catch_stop_signals();
   return exit_code_unless_stopped(run_gate(options));
 }
@@ -123,20 +118,15 @@ struct MergeFlags {
   bool verbose = false;
 };
 
-int merge(const MergeFlags& flags, const Policy& policy) {
-  const Result<GateReport> merged = merge_reports(flags.files, policy, flags.base);
-  if (!merged) return usage(merged.error().message);
-  const GateReport& whole = *merged;
+Result<int> merge(const MergeFlags& flags, const Policy& policy) {
+  TRY(const GateReport whole, merge_reports(flags.files, policy, flags.base));
   const auto has_lines = [](const Summary& each) { return each.line_coverage.has_value(); };
   if (!flags.coverage_file.empty() && std::ranges::none_of(whole.scenarios, has_lines)) {
     return usage("--coverage: no shard has recorded any; give that flag to each gate too");
   }
-  const auto saved =
-      check_flags({{"--coverage", write_lcov(flags.coverage_file, whole.scenarios)}});
-  if (!saved) return usage(saved.error().message);
+  TRY(check_flags({{"--coverage", write_lcov(flags.coverage_file, whole.scenarios)}}));
   if (!flags.junit_file.empty()) {
-    const auto written = files::write(flags.junit_file, to_junit(whole));
-    if (!written) return usage("--junit: " + written.error().message);
+    TRY(check_flags({{"--junit", files::write(flags.junit_file, to_junit(whole))}}));
   }
   fmt::print("{}", flags.json ? to_json(whole) + "\n" : to_text(whole, flags.verbose));
   return static_cast<int>(exit_code(whole));

@@ -276,14 +276,12 @@ Summary judge(const GateReport& report) {
 
 ExitCode exit_code(const GateReport& report) {
   const auto broken = [](const Regression& each) { return each.failure.has_value(); };
-  const auto parted = [](const Regression& each) { return !each.is_deterministic; };
   const Summary all = judge(report);
-  const auto& regressions = report.regressions;
-  if (std::any_of(regressions.begin(), regressions.end(), broken)) return ExitCode::broken;
+  if (std::ranges::any_of(report.regressions, broken)) return ExitCode::broken;
   if (std::ranges::any_of(report.scenarios, has_ignored_damage, &Summary::controls))
     return ExitCode::broken;
   if (all.has_failed() || all.has_too_frequent()) return all.exit_code();
-  if (std::any_of(regressions.begin(), regressions.end(), parted)) {
+  if (!std::ranges::all_of(report.regressions, &Regression::is_deterministic)) {
     return ExitCode::not_deterministic;
   }
   return all.exit_code();
@@ -342,9 +340,7 @@ Result<void> merge_into(GateReport& report, const GateReport& shard) {
   }
   report.is_merged = true;
   for (const Summary& each : shard.scenarios) {
-    const auto known = std::find_if(
-        report.scenarios.begin(), report.scenarios.end(),
-        [&](const Summary& summary) { return summary.scenario == each.scenario; });
+    const auto known = std::ranges::find(report.scenarios, each.scenario, &Summary::scenario);
     if (known == report.scenarios.end()) {
       report.scenarios.push_back(each);
     } else {

@@ -13,7 +13,6 @@
 #include "tools/simulate/reports/known_text.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reports/test_report.h"
-#include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/failure_text.h"

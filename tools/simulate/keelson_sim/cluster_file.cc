@@ -49,14 +49,13 @@ StormChoice choice_in(const programs::Keys& file) {
 
 Error why_it_is_no_cluster_file(const std::string& path, const toml::parse_result& parsed) {
   if (!parsed && scenarios::in_lower_case(path).ends_with(".toml")) {
-    return {ErrorCode::invalid_argument,
-            fmt::format("{}, line {}: {}", path, parsed.error().source().begin.line,
-                        parsed.error().description())};
+    return bad_input(fmt::format("{}, line {}: {}", path, parsed.error().source().begin.line,
+                                 parsed.error().description()));
   }
-  return {ErrorCode::invalid_argument,
-          fmt::format("{} has no [cluster]; other files need keelson-sim, which `tools/build "
-                      "keelson-sim` builds",
-                      path)};
+  return bad_input(
+      fmt::format("{} has no [cluster]; other files need keelson-sim, which `tools/build "
+                  "keelson-sim` builds",
+                  path));
 }
 
 }  // namespace

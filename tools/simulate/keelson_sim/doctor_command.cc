@@ -1,7 +1,6 @@
 // `keelson-sim doctor`. Tested by tests/tools/test_doctor.py.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <sstream>
 #include <utility>

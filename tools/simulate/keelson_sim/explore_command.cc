@@ -79,7 +79,7 @@ class Exploration {
         search_(make_, options.depth == 0 ? sim::Search::kUnbounded : options.depth) {}
 
   int repeat();
-  int run(std::int64_t time_ms);
+  int run();
 
  private:
   bool load();
@@ -108,14 +108,14 @@ int Exploration::repeat() {
   return static_cast<int>(is_broken ? ExitCode::broken : ExitCode::held);
 }
 
-int Exploration::run(std::int64_t time_ms) {
+int Exploration::run() {
   if (!load()) return static_cast<int>(ExitCode::usage);
   set_check_handler(report_check, this);
   const Clock::time_point begun = Clock::now();
   const auto end = search_.run([&](const sim::SearchTotals& totals) {
     const std::int64_t ms = ms_since(begun);
     show_progress(totals, ms);
-    return time_ms == 0 || ms < time_ms;
+    return options_.time.count() == 0 || ms < options_.time.count();
   });
   set_check_handler(nullptr, nullptr);
   if (shown_at_ms_ > 0) fmt::print(stderr, "\r\x1b[K");
@@ -194,17 +194,16 @@ void Exploration::report_check(void* exploration, std::string_view expression, c
 }
 
 // Exits 0 when no schedule broke a promise, whether or not the bound was exhausted.
-int explore(const ExploreOptions& options) {
+Result<int> explore(const ExploreOptions& options) {
   if (options.bound.empty()) return list_bounds();
   const scenarios::Bound* const bound = scenarios::find_bound(options.bound);
   if (bound == nullptr) {
     return usage("unknown bound '" + options.bound + "'; `keelson-sim explore` lists them");
   }
-  const auto usable = check_flags({{"--state", files::check_writable(options.state_file)}});
-  if (!usable) return usage(usable.error().message);
+  TRY(check_flags({{"--state", files::check_writable(options.state_file)}}));
   Exploration exploration(options, *bound);
   if (!options.schedule.empty()) return exploration.repeat();
-  return exploration.run(Milliseconds(options.time).count());
+  return exploration.run();
 }
 
 }  // namespace

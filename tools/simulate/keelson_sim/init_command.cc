@@ -227,10 +227,6 @@ struct InitFlags {
   std::string out_file = "scenario.toml";
 };
 
-Error init_refusal(std::string why) {
-  return {ErrorCode::invalid_argument, std::move(why)};
-}
-
 // Returns the path as the new file has to name it.
 std::string seen_from_file(const InitFlags& flags, const std::filesystem::path& path) {
   std::error_code ignored;
@@ -248,14 +244,14 @@ Result<std::string> describe_command(const InitFlags& flags, CommandScenario com
     if (command.folder == ".") command.folder.clear();
     return text_for_command(command);
   }
-  if (!command.check.empty()) return init_refusal("--check is for a command, and not with --port");
+  if (!command.check.empty()) return bad_input("--check is for a command, and not with --port");
   const CommandScenario plain{.words = command.words,
                               .environment = command.environment,
                               .folder = command.folder,
                               .has_aws = command.has_aws};
   const auto has_value = [](const std::string& each) { return each.find('=') != each.npos; };
   if (plain != command || !std::ranges::all_of(plain.environment, has_value)) {
-    return init_refusal("with --port, a command takes only --folder and --env NAME=VALUE");
+    return bad_input("with --port, a command takes only --folder and --env NAME=VALUE");
   }
   std::string& program = command.words.front();
   if (program.find('/') != std::string::npos && !program.starts_with('/')) {
@@ -272,15 +268,15 @@ Result<std::string> describe_compose_file(const InitFlags& flags) {
     if (file.empty() && std::filesystem::exists(usual, ignored)) file = usual;
   }
   if (!file.ends_with(".yaml") && !file.ends_with(".yml")) {
-    return init_refusal(fmt::format(
+    return bad_input(fmt::format(
         "name a Compose file, or a command after \"--\": {} init -- ./run-tests", program_name()));
   }
-  if (flags.port != 0) return init_refusal("--port is for a command after \"--\"");
+  if (flags.port != 0) return bad_input("--port is for a command after \"--\"");
   TRY(const compose::Project project, compose::read_project({file}, process_environment()));
   return text_for_compose(project, seen_from_file(flags, file));
 }
 
-int run_init(const InitFlags& flags, const ScenarioFlags& shared) {
+Result<int> run_init(const InitFlags& flags, const ScenarioFlags& shared) {
   const bool is_printed = flags.out_file == "-";
   if (!is_printed && !flags.out_file.ends_with(".toml")) return usage("--out must end with .toml");
   const CommandScenario& command = shared.command;
@@ -288,20 +284,17 @@ int run_init(const InitFlags& flags, const ScenarioFlags& shared) {
     return usage("name a Compose file or a command, and not both");
   if (command.words.empty() && shared.has_faults())
     return usage("--faults, --with and --without are for a command after \"--\"");
-  const Result<std::string> text =
-      command.words.empty() ? describe_compose_file(flags) : describe_command(flags, command);
-  if (!text) return usage(text.error().message);
+  TRY(const std::string text,
+      command.words.empty() ? describe_compose_file(flags) : describe_command(flags, command));
   if (is_printed) {
-    fmt::print("{}", *text);
+    fmt::print("{}", text);
     return 0;
   }
   std::error_code ignored;
   if (std::filesystem::exists(std::filesystem::symlink_status(flags.out_file, ignored))) {
     return usage(flags.out_file + " exists already; remove it, or name another file with --out");
   }
-  if (const auto written = files::write(flags.out_file, *text); !written) {
-    return usage(written.error().message);
-  }
+  TRY(files::write(flags.out_file, text));
   fmt::print("Wrote {}. Read it, and then run:\n  {} run {} --seeds 10\n", flags.out_file,
              shell_word(this_program().called_as), shell_word(flags.out_file));
   return 0;

@@ -11,11 +11,10 @@ namespace keelson::simulate {
 
 namespace {
 
-int list_refused(const std::string& path) {
-  const auto refused = posix::refused_calls(path);
-  if (!refused) return usage(refused.error().message);
-  for (const auto& [name, object] : *refused) fmt::print("{:28} {}\n", name, object);
-  fmt::print("{} functions would end the program if it called them\n", refused->size());
+Result<int> list_refused(const std::string& path) {
+  TRY(const auto refused, posix::refused_calls(path));
+  for (const auto& [name, object] : refused) fmt::print("{:28} {}\n", name, object);
+  fmt::print("{} functions would end the program if it called them\n", refused.size());
   return static_cast<int>(ExitCode::held);
 }
 

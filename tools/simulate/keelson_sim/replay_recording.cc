@@ -88,10 +88,10 @@ Result<PlayedNode> play(const std::string& file, recorder::Replay::Trace trace,
                         const WatchNode& watch) {
   TRY(const auto replay, recorder::Replay::open(file));
   if (replay->build() != build_id()) {
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("{} was recorded by build {}, and this is build {}: take the "
-                             "keelson-sim that was built with that server",
-                             file, replay->build(), build_id())};
+    return bad_input(
+        fmt::format("{} was recorded by build {}, and this is build {}: take the "
+                    "keelson-sim that was built with that server",
+                    file, replay->build(), build_id()));
   }
   TRY(const NodeConfig config, server::config_of_launch(replay->about()));
   const Report report = run(*replay, config, std::move(trace), watch);

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <memory>
 
@@ -55,7 +54,7 @@ Result<RecordedProcess> read_life(const std::string& file) {
   };
   TRY(auto played, play(file, {}, watch));
   if (played.report.parting) {
-    return Error{ErrorCode::invalid_argument, file + ": " + *played.report.parting};
+    return bad_input(file + ": " + *played.report.parting);
   }
   const auto& peers = played.config.peers;
   const auto own = peers.find(played.config.node_id);
@@ -110,23 +109,22 @@ Result<std::vector<RecordedProcess>> read_lives(const std::vector<std::string>& 
     return std::pair(a.node, a.report.start_ms) < std::pair(b.node, b.report.start_ms);
   });
   if (lives.front().nodes == 3 || lives.front().nodes == 5) return lives;
-  return Error{ErrorCode::invalid_argument, "only clusters of 3 or 5 nodes are supported"};
+  return bad_input("only clusters of 3 or 5 nodes are supported");
 }
 
-int resemble(const ResembleOptions& options) {
+Result<int> resemble(const ResembleOptions& options) {
   const Result<ScenarioSpec> scenario = ScenarioFlags().one_scenario(options.scenario);
   if (!scenario || find_scenario(*scenario) == nullptr) {
     return usage("unknown scenario '" + options.scenario + "'; `keelson-sim list` lists them");
   }
-  const auto lives = read_lives(options.recordings);
-  if (!lives) return usage(lives.error().message);
+  TRY(const auto lives, read_lives(options.recordings));
   // Times are scaled, so that an election takes as long in the storm as it did in the cluster.
-  const std::int64_t timeout_ms = (*lives).front().election_timeout_ms;
+  const std::int64_t timeout_ms = lives.front().election_timeout_ms;
   const Duration a_millisecond = kElectionTimeout / timeout_ms;
-  const std::vector<RecordedFault> faults = find_faults(*lives);
+  const std::vector<RecordedFault> faults = find_faults(lives);
   const std::int64_t begin_ms =
-      start_of_last_faults(*lives, faults, static_cast<std::int64_t>(kSlots) * timeout_ms);
-  const std::size_t nodes = (*lives).front().nodes;
+      start_of_last_faults(lives, faults, static_cast<std::int64_t>(kSlots) * timeout_ms);
+  const std::size_t nodes = lives.front().nodes;
 
   sim::Repro repro{.scenario = options.scenario};
   if (nodes == 5) repro.choices["storm/knobs"] = {{.nth = 0, .value = 1}};
@@ -153,8 +151,7 @@ int resemble(const ResembleOptions& options) {
     fmt::print("left out {} of {} faults, because the fault phase has only {} election timeouts\n",
                left_out, faults.size(), kSlots);
   }
-  const auto written = files::write(options.out_file, sim::to_text(repro));
-  if (!written) return usage("--out: " + written.error().message);
+  TRY(check_flags({{"--out", files::write(options.out_file, sim::to_text(repro))}}));
   fmt::print("run it: {} replay {}\n", this_program().called_as, options.out_file);
   return 0;
 }

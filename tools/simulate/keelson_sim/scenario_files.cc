@@ -213,14 +213,12 @@ void set_up_search(const ScenarioSpec& spec, const programs::System& system) {
        .skipped = spec.skipped});
 }
 
-int print_normal_form(const std::vector<std::string>& files) {
+Result<int> print_normal_form(const std::vector<std::string>& files) {
   const compose::Variables environment = process_environment();
-  const Result<std::vector<std::string>> all =
-      files.size() == 1 ? compose::with_override_files(files.front(), environment) : files;
-  if (!all) return usage(all.error().message);
-  const Result<compose::Project> project = compose::read_project(*all, environment);
-  if (!project) return usage(project.error().message);
-  fmt::print("{}\n", compose::to_json(project->document));
+  TRY(const std::vector<std::string> all,
+      files.size() == 1 ? compose::with_override_files(files.front(), environment) : files);
+  TRY(const compose::Project project, compose::read_project(all, environment));
+  fmt::print("{}\n", compose::to_json(project.document));
   return 0;
 }
 

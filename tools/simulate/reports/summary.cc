@@ -16,7 +16,6 @@
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/ledger_json.h"
 #include "tools/simulate/reports/summary_text.h"
-#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/turns.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/specs/catalogue.h"

@@ -2,7 +2,6 @@
 // the clients of a simulated test got.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -5,10 +5,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 #include <numeric>
 #include <span>
 #include <vector>
+
+#include "scenarios/base/printed_text.h"
 
 namespace keelson::simulate {
 
@@ -24,8 +25,7 @@ std::size_t rows_of_line(std::string_view line) {
 }
 
 bool mentions_error(std::string_view line) {
-  std::string lower(line);
-  for (char& each : lower) each = static_cast<char>(std::tolower(each & 0xff));
+  const std::string lower = scenarios::in_lower_case(std::string(line));
   constexpr std::string_view kMarks[] = {"error", "panic", "fatal", "assert", "expected"};
   return std::ranges::any_of(kMarks, [&](auto mark) { return lower.find(mark) != lower.npos; });
 }

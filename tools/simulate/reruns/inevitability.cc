@@ -4,7 +4,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <utility>
 
 #include "core/base/check.h"
 #include "sim/shrinking/shrink.h"

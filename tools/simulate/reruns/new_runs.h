@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <string_view>
-#include <utility>
 
 #include "scenarios/base/fingerprint.h"
 #include "sim/shrinking/repro.h"

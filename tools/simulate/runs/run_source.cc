@@ -1,9 +1,7 @@
 #include "tools/simulate/runs/run_source.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "scenarios/base/controls.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
@@ -16,7 +14,7 @@ namespace keelson::simulate {
 Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named) {
   TRY(const std::string text, files::read(path));
   auto repro = sim::parse_repro(text);
-  if (!repro) return Error{ErrorCode::invalid_argument, path + ": " + repro.error().message};
+  if (!repro) return bad_input(path + ": " + repro.error().message);
   const ScenarioSpec located = locate_scenario(*repro, path, named);
   repro->scenario = located.name();
   // A test reads this choice (tools/gtest/simulation.h).
@@ -28,11 +26,11 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
                                std::vector<sim::Choice>{{.nth = 0, .value = value}});
   }
   if (const auto scenario = look_up_scenario(located); !scenario) {
-    return Error{ErrorCode::invalid_argument, path + ": " + scenario.error().message};
+    return bad_input(path + ": " + scenario.error().message);
   }
   const bool is_up_to_0_8 = repro->rules.empty() || repro->rules == "2";
   if (!is_up_to_0_8 && repro->rules != sim::kPresentRules) {
-    return Error{ErrorCode::invalid_argument, path + ": its 'rules' are those of a later release"};
+    return bad_input(path + ": its 'rules' are those of a later release");
   }
   // As a choice, the former rules reach every worker, and `shrink` drops them if it can.
   if (repro->rules.empty() && located.kind == ScenarioSpec::Kind::file) {
@@ -49,17 +47,16 @@ Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed,
     TRY(const ScenarioSpec chosen, flags.one_scenario(what));
     const auto scenario = look_up_scenario(chosen);
     if (!scenario) return scenario.error();
-    if (!seed)
-      return Error{ErrorCode::invalid_argument, chosen.name() + " is a scenario: add --seed N"};
+    if (!seed) return bad_input(chosen.name() + " is a scenario: add --seed N");
     return Job{.scenario = chosen, .seed = *seed, .wants_choices = true, .policy = flags.policy};
   }
   if (find_scenario(built_in(what)) != nullptr) {
-    return Error{ErrorCode::invalid_argument, what + " is a scenario: add --seed N"};
+    return bad_input(what + " is a scenario: add --seed N");
   }
   TRY(auto repro, read_repro(what));
   TRY(const ScenarioSpec limited, flags.applied_to(scenario_of(repro)));
   if (limited != scenario_of(repro)) {
-    return Error{ErrorCode::invalid_argument, what + " was recorded with other --faults"};
+    return bad_input(what + " was recorded with other --faults");
   }
   warn_of_other_inputs(what, repro);
   Job job = job_of_repro(repro);

@@ -28,9 +28,8 @@ Result<void> check_variables(const CommandScenario& scenario) {
   for (const std::string& each : scenario.environment) {
     const std::size_t equals = each.find('=');
     if (equals == std::string::npos ? std::getenv(each.c_str()) != nullptr : equals > 0) continue;
-    return Error{
-        ErrorCode::invalid_argument,
-        fmt::format("--env needs NAME=VALUE or a variable that is set, and not '{}'", each)};
+    return bad_input(
+        fmt::format("--env needs NAME=VALUE or a variable that is set, and not '{}'", each));
   }
   return {};
 }
@@ -109,7 +108,7 @@ Result<void> ScenarioFlags::take_command(std::vector<std::string>& arguments) {
   if (mark == arguments.end() || subcommand == mark || this_program().read_scenario == nullptr)
     return {};
   std::vector<std::string> words(mark + 1, arguments.end());
-  if (words.empty()) return Error{ErrorCode::invalid_argument, "a command must follow \"--\""};
+  if (words.empty()) return bad_input("a command must follow \"--\"");
   if (words.size() == 1 && names_a_run(*subcommand, words.front())) return {};
   command.words = std::move(words);
   std::rotate(arguments.begin(), subcommand,
@@ -120,8 +119,7 @@ Result<void> ScenarioFlags::take_command(std::vector<std::string>& arguments) {
 
 Result<void> ScenarioFlags::complete(bool keeps_secrets) {
   if (command.has_aws && command.words.empty()) {
-    return Error{ErrorCode::invalid_argument,
-                 "--aws needs a command after \"--\"; in a scenario file, it is [aws]"};
+    return bad_input("--aws needs a command after \"--\"; in a scenario file, it is [aws]");
   }
   TRY(check_variables(command));
   if (!keeps_secrets) move_secrets_to_environment(command);
@@ -155,28 +153,25 @@ Result<std::vector<ScenarioSpec>> ScenarioFlags::scenarios_of(const std::string&
 Result<ScenarioSpec> ScenarioFlags::one_scenario(const std::string& argument) const {
   TRY(const std::vector<ScenarioSpec> all, scenarios_of(argument));
   if (all.size() == 1) return all.front();
-  return Error{ErrorCode::invalid_argument, fmt::format("'{}' has {} tests; name one, such as {}",
-                                                        argument, all.size(), all.front().name())};
+  return bad_input(fmt::format("'{}' has {} tests; name one, such as {}", argument, all.size(),
+                               all.front().name()));
 }
 
 Result<ScenarioSpec> ScenarioFlags::applied_to(ScenarioSpec scenario) const {
-  const auto refuse = [](std::string why) {
-    return Error{ErrorCode::invalid_argument, std::move(why)};
-  };
   const scenarios::FaultSelection lists = faults_of_flags(command);
   if (scenario.source == kStorm && !scenario.is_described()) {
-    if (lists.is_for_antithesis) return refuse("--faults antithesis is only for Linux programs");
+    if (lists.is_for_antithesis) return bad_input("--faults antithesis is only for Linux programs");
     scenario.storm = changed_by(scenario.storm, storm, lists);
     return scenario;
   }
   if (storm != StormChoice())
-    return refuse(
+    return bad_input(
         "--voters, --parts, --script, --length and --set are for the scenario 'storm', or a file "
         "with [cluster]");
   if (!has_faults()) return scenario;
   if (!scenario.is_described())
-    return refuse("--faults, --with and --without cannot change '" + scenario.name() +
-                  "'; they are for 'storm', a file or a command");
+    return bad_input("--faults, --with and --without cannot change '" + scenario.name() +
+                     "'; they are for 'storm', a file or a command");
   scenario.faults = lists;
   return scenario;
 }

@@ -77,10 +77,10 @@ Result<std::optional<int>> hand_to_test_program(const std::vector<std::string>& 
     const ScenarioSpec test = test_meant_by(words[i], runs_in_own_process(words));
     if (test.program.empty()) continue;
     if (const auto code = run_in_test(test.program, test.source, words)) return code;
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("{}: {} did not run the test {}; if one of them has moved or was "
-                             "renamed, edit the file's 'program' or 'scenario'",
-                             words[i], test.program, test.source)};
+    return bad_input(
+        fmt::format("{}: {} did not run the test {}; if one of them has moved or was "
+                    "renamed, edit the file's 'program' or 'scenario'",
+                    words[i], test.program, test.source));
   }
   return std::optional<int>();
 }

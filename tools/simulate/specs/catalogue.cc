@@ -24,7 +24,7 @@ Result<scenarios::Scenario> make_scenario(const ScenarioSpec& spec) {
   if (spec.is_described()) return this_program().read_scenario(spec);
   if (spec.is_chosen_storm()) {
     if (this_program().storm.make != nullptr) return this_program().storm.make(spec.storm);
-    return Error{ErrorCode::invalid_argument, program_name() + " has no storm over a cluster"};
+    return bad_input(program_name() + " has no storm over a cluster");
   }
   if (const auto tests = tests_of_program(spec.program, spec.source); !tests) return tests.error();
   const auto refuse = [](scenarios::RunContext&) { misuse("a test runs only in its own program"); };
@@ -35,9 +35,8 @@ Error unknown_scenario(const std::string& name) {
   std::vector<std::string> names;
   for (const scenarios::Scenario& each : this_program().scenarios) names.emplace_back(each.name);
   const std::string question = scenarios::ask_if_meant(name, names);
-  return {ErrorCode::invalid_argument,
-          fmt::format("unknown scenario '{}'; see `{} list`{}{}", name, program_name(),
-                      question.empty() ? "" : "; ", question)};
+  return bad_input(fmt::format("unknown scenario '{}'; see `{} list`{}{}", name, program_name(),
+                               question.empty() ? "" : "; ", question));
 }
 
 // KEELSON_TEST leaves this text in the program, before the name of each test.
@@ -123,10 +122,10 @@ Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
   TRY(files::check_executable(program));
   const std::set<std::string> names = labels_in(program);
   if (names.empty()) {
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("'{}' has no KEELSON_TEST of 0.9.0 or later; to test any other "
-                             "program, put it after \"--\"",
-                             program)};
+    return bad_input(
+        fmt::format("'{}' has no KEELSON_TEST of 0.9.0 or later; to test any other "
+                    "program, put it after \"--\"",
+                    program));
   }
   std::vector<ScenarioSpec> tests;
   for (const std::string& name : names) {
@@ -135,9 +134,8 @@ Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
       tests.push_back({.source = name, .program = usual_path_of(program)});
   }
   if (!tests.empty()) return tests;
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("'{}' has no simulated test '{}'; it has {}", program, pattern,
-                           fmt::join(names, ", "))};
+  return bad_input(fmt::format("'{}' has no simulated test '{}'; it has {}", program, pattern,
+                               fmt::join(names, ", ")));
 }
 
 std::string usual_path_of(const std::string& program) {

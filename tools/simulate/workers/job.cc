@@ -1,7 +1,6 @@
 #include "tools/simulate/workers/job.h"
 
 #include <boost/json.hpp>
-#include <utility>
 
 #include "core/base/check.h"
 #include "scenarios/base/search.h"

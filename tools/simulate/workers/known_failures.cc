@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <boost/locale/encoding_utf.hpp>
 #include <cstdlib>
 #include <filesystem>
@@ -19,13 +20,6 @@ namespace keelson::simulate {
 namespace {
 
 constexpr const char* kBeforeRate = "; rate: ";
-
-std::string with_all_replaced(std::string text, std::string_view old, std::string_view with) {
-  for (std::size_t at = 0; (at = text.find(old, at)) != std::string::npos; at += with.size()) {
-    text.replace(at, old.size(), with);
-  }
-  return text;
-}
 
 // Outside a repository, only the working directory counts.
 std::string find_list() {
@@ -53,8 +47,8 @@ std::string entry_in(std::string line) {
       if (line.ends_with(blank)) line.resize(line.size() - blank.size());
     }
   }
-  while (line.find("  ") != std::string::npos) line = with_all_replaced(line, "  ", " ");
-  return with_all_replaced(line, "\\#", "#");
+  while (line.find("  ") != std::string::npos) boost::replace_all(line, "  ", " ");
+  return boost::replace_all_copy(line, "\\#", "#");
 }
 
 // Removes the mark and the rest of the entry, and returns that rest.
@@ -132,16 +126,16 @@ Result<std::string> read_list_as_text(const std::string& path) {
     for (const unsigned char each : *text) letters += each;
     *text = utf_to_utf<char>(letters);
   }
-  *text = with_all_replaced(*text, "\r\n", "\n");
+  boost::replace_all(*text, "\r\n", "\n");
   std::ranges::replace(*text, '\r', '\n');
   return text;
 }
 
 std::string as_line_of_list(const std::string& entry, sim::Rate rate) {
-  std::string line = with_all_replaced(entry, "\\#", "\\\\#");
+  std::string line = boost::replace_all_copy(entry, "\\#", "\\\\#");
   std::ranges::replace(line, '\t', ' ');
   if (rate.runs > 0) line += fmt::format("{}{} of {}", kBeforeRate, rate.failed, rate.runs);
-  return with_all_replaced(line, " #", " \\#");
+  return boost::replace_all_copy(line, " #", " \\#");
 }
 
 Result<void> read_known_failures(scenarios::Policy& policy, bool may_be_missing) {

@@ -3,8 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
+#include "core/base/number.h"
 #include "scenarios/base/time_grammar.h"
 
 namespace keelson::simulate {
@@ -45,9 +44,8 @@ Result<Moment> find_moment(const std::string& text, sim::Duration back,
     position = trace.events.size();
     while (position > 0 && !is_of_the_run(trace.events[position - 1])) --position;
   } else {
-    const char* const last = text.data() + text.size();
-    if (std::from_chars(text.data(), last, position).ec != std::errc() || position == 0 ||
-        position > trace.events.size()) {
+    position = parse_number<std::size_t>(text).value_or(0);
+    if (position == 0 || position > trace.events.size()) {
       return Error{
           ErrorCode::invalid_argument,
           fmt::format("--stop-at {}: the run has the events 1 to {}", text, trace.events.size())};
