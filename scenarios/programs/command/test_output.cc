@@ -534,7 +534,8 @@ class TestOutput::Reader {
 };
 
 TestOutput::TestOutput(const std::string& folder, const std::string& package) {
-  for (const TestFormat& format : test_formats()) readers_.emplace_back(format, folder, package);
+  for (const TestFormat& format : table::kTestFormats)
+    readers_.emplace_back(format, folder, package);
 }
 
 TestOutput::~TestOutput() = default;
@@ -605,10 +606,6 @@ TestResults TestOutput::finish() {
     all.is_count_known = false;
   }
   return all;
-}
-
-const std::vector<TestFormat>& test_formats() {
-  return table::kTestFormats;
 }
 
 std::optional<std::string_view> match_line(std::string_view pattern, std::string_view line) {

@@ -117,8 +117,6 @@ struct TestFormat {
   std::string_view separator = " > ";  // It joins the parts of a name.
 };
 
-const std::vector<TestFormat>& test_formats();
-
 // pytest -v, cargo and unittest -v leave such a line open while the test runs.
 inline constexpr std::string_view kLinesOfRunningTests[][2] = {
     {"pytest", "{%.py::%}"}, {"cargo", "test {%} ..."}, {"unittest", "{% (%)} ..."}};

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/base/findings.h"
 #include "scenarios/base/scenario.h"
 #include "scenarios/base/verdict/recorder.h"
 #include "scenarios/programs/command/causes.h"

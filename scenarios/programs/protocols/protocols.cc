@@ -13,6 +13,13 @@
 namespace keelson::programs {
 
 const std::vector<Protocol>& protocols() {
+  const auto sql = [](const char* name) {
+    return Protocol{name,
+                    {"kv", "register", "list-append"},
+                    make_sql,
+                    {{"list-append", make_list_workload}},
+                    make_sql_leader_probe};
+  };
   static const std::vector<Protocol> kAll = {
       {"etcd",
        {"kv", "register", "watch", "lease"},
@@ -20,21 +27,9 @@ const std::vector<Protocol>& protocols() {
        {{"watch", make_watch_workload}, {"lease", make_lease_workload}},
        make_etcd_leader_probe},
       {"http", {"kv", "register"}, make_http},
-      {"mariadb",
-       {"kv", "register", "list-append"},
-       make_sql,
-       {{"list-append", make_list_workload}},
-       make_sql_leader_probe},
-      {"mysql",
-       {"kv", "register", "list-append"},
-       make_sql,
-       {{"list-append", make_list_workload}},
-       make_sql_leader_probe},
-      {"postgres",
-       {"kv", "register", "list-append"},
-       make_sql,
-       {{"list-append", make_list_workload}},
-       make_sql_leader_probe},
+      sql("mariadb"),
+      sql("mysql"),
+      sql("postgres"),
       {"redis",
        {"kv", "register", "queue", "set"},
        make_redis,
@@ -46,8 +41,7 @@ const std::vector<Protocol>& protocols() {
 }
 
 const Protocol* find_protocol(std::string_view name) {
-  const auto found = std::find_if(protocols().begin(), protocols().end(),
-                                  [&](const Protocol& each) { return each.name == name; });
+  const auto found = std::ranges::find(protocols(), name, &Protocol::name);
   return found == protocols().end() ? nullptr : &*found;
 }
 

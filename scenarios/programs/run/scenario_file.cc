@@ -1,7 +1,6 @@
 // Tested by tests/scenarios/programs/programs_test.py.
 #include "scenarios/programs/run/scenario_file.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 

@@ -1,8 +1,6 @@
 // Tested by tests/scenarios/compose/test_containers.py.
 #include "scenarios/programs/description/compose/supervision.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "scenarios/programs/description/compose/values.h"

@@ -12,6 +12,7 @@
 
 #include "core/base/number.h"
 #include "core/base/text.h"
+#include "scenarios/base/printed_text.h"
 
 namespace keelson::compose {
 
@@ -148,9 +149,7 @@ Result<Words> split_command(const Node& command) {
 }
 
 std::string in_lower_case(std::string text) {
-  for (char& letter : text)
-    letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
-  return text;
+  return scenarios::in_lower_case(std::move(text));
 }
 
 Words split_at(std::string_view text, char separator) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <cctype>
 #include <utility>
 
@@ -177,12 +178,8 @@ Result<std::string> read_text_file(const images::Path& path) {
 
 Result<Variables> read_env_file(const images::Path& path, const Variables& outer, bool is_raw,
                                 const Variables& earlier) {
-  TRY(const std::string with_returns, read_text_file(path));
-  std::string whole;
-  for (const char letter : with_returns) {
-    if (letter == '\n' && whole.ends_with('\r')) whole.pop_back();
-    whole += letter;
-  }
+  TRY(std::string whole, read_text_file(path));
+  boost::replace_all(whole, "\r\n", "\n");
   Variables known = outer, set;
   known.insert(earlier.begin(), earlier.end());
   std::string_view text = whole;

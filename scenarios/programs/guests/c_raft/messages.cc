@@ -31,20 +31,12 @@ void append(Bytes& out, const raft_install_snapshot& m) {
 }
 
 // The library's structures have their numbers in this order.
-template <typename... Numbers>
-Result<void> read(Reader& in, Numbers&... into) {
-  Result<void> all;
-  const auto one = [&](auto& number) {
-    if (!all) return;
-    auto value = in.number();
-    if (!value) {
-      all = std::move(value).error();
-      return;
-    }
-    number = static_cast<std::remove_reference_t<decltype(number)>>(*value);
-  };
-  (one(into), ...);
-  return all;
+template <typename Number, typename... Rest>
+Result<void> read(Reader& in, Number& first, Rest&... rest) {
+  TRY(const std::uint64_t value, in.number());
+  first = static_cast<Number>(value);
+  if constexpr (sizeof...(rest) > 0) TRY(read(in, rest...));
+  return {};
 }
 
 Result<void> read(Reader& in, raft_append_entries& m) {

@@ -30,10 +30,9 @@ void Promises::fail(Promise promise, std::string_view what) {
 void Promises::applied(raft_index index, std::uint64_t digest) {
   const auto [known, is_new] = digests_.try_emplace(index, digest);
   if (is_new || known->second == digest) return;
-  fail(Promise::acknowledged_writes,
-       acknowledged_.lower_bound(index) != acknowledged_.end() || acknowledged_.contains(index)
-           ? "an acknowledged write was replaced by another"
-           : "two servers applied different commands at one index");
+  fail(Promise::acknowledged_writes, acknowledged_.lower_bound(index) != acknowledged_.end()
+                                         ? "an acknowledged write was replaced by another"
+                                         : "two servers applied different commands at one index");
 }
 
 void Promises::acknowledged(raft_index index) {

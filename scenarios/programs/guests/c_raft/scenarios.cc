@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <cstring>
-#include <memory>
 
 #include "scenarios/base/faults/nemesis.h"
 #include "scenarios/programs/guests/c_raft/narrator.h"

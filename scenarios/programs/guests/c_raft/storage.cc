@@ -1,6 +1,5 @@
 #include "scenarios/programs/guests/c_raft/storage.h"
 
-#include <algorithm>
 #include <array>
 #include <utility>
 

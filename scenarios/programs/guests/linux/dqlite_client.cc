@@ -1,7 +1,5 @@
 #include "scenarios/programs/guests/linux/dqlite_client.h"
 
-#include <cstring>
-
 namespace keelson::linux_guests {
 
 namespace {
@@ -38,9 +36,7 @@ void append_text(Bytes& out, std::string_view text) {
 }
 
 std::uint64_t word_at(BytesView bytes, std::size_t at) {
-  std::uint64_t word = 0;
-  if (at + kWord <= bytes.size()) std::memcpy(&word, bytes.data() + at, kWord);
-  return word;
+  return at + kWord <= bytes.size() ? read_u64(bytes.substr(at)) : 0;
 }
 
 }  // namespace
@@ -78,9 +74,7 @@ DqliteClient::End DqliteClient::ask(std::uint8_t type, const Bytes& body, std::u
   message += body;
   Bytes head;
   if (!connection_->write(message, deadline) || !read(kWord, head, deadline)) return End::unknown;
-  std::uint32_t words = 0;
-  std::memcpy(&words, head.data(), sizeof words);
-  if (!read(words * kWord, answer_, deadline)) return End::unknown;
+  if (!read(read_u32(head) * kWord, answer_, deadline)) return End::unknown;
   const auto told = static_cast<std::uint8_t>(head[4]);
   if (told == wanted) return End::done;
   if (told != kFailure || answer_.size() < kWord) return End::unknown;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 
+#include "core/base/protobuf_fields.h"
 #include "core/digest/checksums.h"
 #include "scenarios/programs/protocols/base/store.h"
 #include "scenarios/programs/protocols/base/wire.h"
@@ -68,33 +69,18 @@ enum WireType : std::uint8_t { varint = 0, fixed64 = 1, sized = 2, fixed32 = 5 }
 // The bytes of each field, by its number. An integer stays encoded.
 using Fields = std::map<std::uint64_t, BytesView>;
 
-Bytes encode_varint(std::uint64_t value) {
+Bytes field(int number, BytesView bytes) {
   Bytes out;
-  for (; value >= 0x80; value >>= 7) out += static_cast<char>((value & 0x7f) | 0x80);
-  return out + static_cast<char>(value);
-}
-
-Bytes field(std::uint64_t number, BytesView bytes) {
-  return encode_varint(number << 3 | sized) + encode_varint(bytes.size()) + Bytes(bytes);
-}
-
-std::optional<std::uint64_t> take_varint(BytesView& input) {
-  std::uint64_t value = 0;
-  for (int shift = 0; shift < 64 && !input.empty(); shift += 7) {
-    const auto byte = static_cast<std::uint8_t>(input.front());
-    input.remove_prefix(1);
-    value |= std::uint64_t{byte & 0x7fU} << shift;
-    if (byte < 0x80) return value;
-  }
-  return std::nullopt;
+  protobuf::FieldWriter(out).octets(number, bytes, /*is_present=*/true);
+  return out;
 }
 
 // Returns the size of the value at the start of `input`, after taking a prefix that tells it.
 std::optional<std::uint64_t> size_of_value(std::uint64_t type, BytesView& input) {
-  if (type == sized) return take_varint(input);
+  if (type == sized) return protobuf::take_varint(input);
   if (type == fixed64 || type == fixed32) return type == fixed64 ? 8 : 4;
   BytesView rest = input;
-  if (type != varint || !take_varint(rest)) return std::nullopt;
+  if (type != varint || !protobuf::take_varint(rest)) return std::nullopt;
   return input.size() - rest.size();
 }
 
@@ -102,7 +88,7 @@ std::optional<std::uint64_t> size_of_value(std::uint64_t type, BytesView& input)
 std::optional<Fields> parse(BytesView message) {
   Fields fields;
   while (!message.empty()) {
-    const std::optional<std::uint64_t> tag = take_varint(message);
+    const std::optional<std::uint64_t> tag = protobuf::take_varint(message);
     if (!tag) return std::nullopt;
     const std::optional<std::uint64_t> size = size_of_value(*tag & 7, message);
     if (!size || *size > message.size()) return std::nullopt;
@@ -153,10 +139,6 @@ class EtcdGrpcStore : public TypedStore {
 };
 
 // `env` outlives the result.
-std::unique_ptr<Store> make_etcd_grpc_store(Env& env, const std::string& server) {
-  return std::make_unique<EtcdGrpcStore>(env, server);
-}
-
 LeaderProbe make_etcd_grpc_probe(Env& env, const std::string& server) {
   const auto channel = std::make_shared<GrpcChannel>(env, server);
   return [channel](Deadline deadline) -> std::optional<std::string> {
@@ -174,7 +156,7 @@ LeaderProbe make_etcd_grpc_probe(Env& env, const std::string& server) {
 
 std::unique_ptr<Store> make_etcd(Env& env, const StoreRequests& requests,
                                  const std::string& server) {
-  if (requests.uses_grpc) return make_etcd_grpc_store(env, server);
+  if (requests.uses_grpc) return std::make_unique<EtcdGrpcStore>(env, server);
   return std::make_unique<EtcdStore>(env, requests, server);
 }
 

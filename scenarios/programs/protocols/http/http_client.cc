@@ -2,12 +2,9 @@
 // world.
 #include "scenarios/programs/protocols/http/http_client.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 
-#include "core/base/check.h"
 #include "scenarios/programs/protocols/http/tolerant_parser.h"
 
 namespace keelson::scenarios {

@@ -8,6 +8,8 @@
 #include <cstring>
 #include <utility>
 
+#include "core/base/number.h"
+
 namespace keelson::scenarios {
 
 namespace {
@@ -69,17 +71,8 @@ std::string_view trim(std::string_view text) {
 }
 
 // Digits of the base, without sign or space, at most 15 of them.
-std::optional<std::uint64_t> number(std::string_view text, unsigned base) {
-  if (text.empty() || text.size() > 15) return std::nullopt;
-  std::uint64_t value = 0;
-  for (const char c : text) {
-    unsigned digit = base;
-    if (c >= '0' && c <= '9') digit = static_cast<unsigned>(c - '0');
-    if (lower(c) >= 'a' && lower(c) <= 'f') digit = static_cast<unsigned>(lower(c) - 'a' + 10);
-    if (digit >= base) return std::nullopt;
-    value = value * base + digit;
-  }
-  return value;
+std::optional<std::uint64_t> number(std::string_view text, int base) {
+  return text.size() > 15 ? std::nullopt : parse_number(text, base);
 }
 
 }  // namespace

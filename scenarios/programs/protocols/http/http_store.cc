@@ -1,8 +1,6 @@
 // Tested by tests/scenarios/programs/stores_test.py.
 #include "scenarios/programs/protocols/http/http_store.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <optional>
 

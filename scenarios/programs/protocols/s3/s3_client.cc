@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/digest/digest.h"
 #include "core/http/date.h"
@@ -112,11 +111,8 @@ S3Answer S3Client::head(const std::string& key, Deadline deadline) {
 }
 
 S3Answer S3Client::create_bucket(Deadline deadline) {
-  HttpRequest request;
-  request.method = "PUT";
-  request.target = "/" + bucket_;
   HttpResponse response;
-  S3Answer answer = exchange(std::move(request), deadline, {}, response);
+  S3Answer answer = exchange({.method = "PUT", .target = "/" + bucket_}, deadline, {}, response);
   if (answer.status == 409 && answer.error_code == "BucketAlreadyOwnedByYou") {
     answer.outcome = Outcome::ok;
   }

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/task_group.h"
+#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/run/clients/clients.h"
 
 namespace keelson::programs {
@@ -17,12 +18,6 @@ namespace {
 
 bool is_part_of_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
-}
-
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return lower;
 }
 
 bool is_quick(const scenarios::ContradictingOperation& probe) {
@@ -52,8 +47,8 @@ constexpr const char* kPrintedClaim = "a printed line";
 }  // namespace
 
 std::optional<std::uint64_t> number_named(std::string_view name, std::string_view text) {
-  const std::string lower = in_lower_case(text);
-  const std::string word = in_lower_case(name);
+  const std::string lower = scenarios::in_lower_case(std::string(text));
+  const std::string word = scenarios::in_lower_case(std::string(name));
   for (auto at = lower.find(word); at != std::string::npos; at = lower.find(word, at + 1)) {
     const std::size_t end = at + word.size();
     const std::size_t digits = lower.find_first_not_of(" \t\r\n\"':=>", end);

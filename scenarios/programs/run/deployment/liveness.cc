@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <optional>
 
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"

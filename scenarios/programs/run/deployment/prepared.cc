@@ -23,12 +23,9 @@ using namespace std::chrono_literals;
 constexpr Duration kLongestPreparation = 10min;
 
 Result<sim::DiskContent> prepare(const Host& host, bool has_files, std::set<std::string>& opened) {
-  packaged::Program program = host.program;
-  if (!has_files) program.files.clear();
+  packaged::Program program = command_on(host, host.prepare);
+  if (has_files) program.files = host.program.files;
   program.on_open = [&opened](const std::string& path) { opened.insert(path); };
-  program.path = host.prepare.front();
-  program.arguments.assign(host.prepare.begin() + 1, host.prepare.end());
-  program.input.clear();
   LastLines output;
   program.on_output = [&output](int, BytesView bytes) { output.add(bytes); };
   std::optional<posix::Exit> exit;

@@ -188,9 +188,7 @@ void ProgramChannel::write_sdk(int process, BytesView bytes) {
 bool ProgramChannel::stop_faults(std::string_view seconds) {
   const std::optional<Duration> span = read_seconds(seconds);
   if (!span) return false;
-  deployment_.context().world.trace().line(
-      machine_.index(), sim::Kind::log, "test",
-      fmt::format("faults stop for {}", scenarios::say(*span)));
+  log_on(deployment_, machine_, "test", fmt::format("faults stop for {}", scenarios::say(*span)));
   deployment_.hold_faults(*span);
   return true;
 }

@@ -1,8 +1,6 @@
 // Tested by tests/scenarios/programs/test_failovers.py.
 #include "scenarios/programs/run/deployment/storm/forced_failovers.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 

@@ -2,7 +2,6 @@
 #include "scenarios/programs/run/deployment/storm/run_evidence.h"
 
 #include <algorithm>
-#include <string_view>
 #include <utility>
 
 #include "scenarios/base/faults/fault_table.h"

@@ -3,8 +3,6 @@
 // Tested by tests/scenarios/programs/test_tolerance.py.
 #include "scenarios/programs/run/deployment/storm/system_storm.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <utility>
 

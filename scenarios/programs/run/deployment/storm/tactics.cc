@@ -1,10 +1,7 @@
 // Tested by tests/scenarios/programs/test_tactics.py.
 #include "scenarios/programs/run/deployment/storm/tactics.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <string>
 #include <utility>
 #include <vector>
 
