@@ -167,8 +167,7 @@ std::vector<DrawnChoice> Choices::history() const {
   for (const auto& [name, stream] : streams_) {
     for (const auto& [choice, at] : stream->recorded_) all.push_back({name, choice, at});
   }
-  std::stable_sort(all.begin(), all.end(),
-                   [](const DrawnChoice& a, const DrawnChoice& b) { return a.at < b.at; });
+  std::ranges::stable_sort(all, {}, &DrawnChoice::at);
   return all;
 }
 

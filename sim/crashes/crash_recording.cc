@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 
-#include "core/base/check.h"
-
 namespace keelson::sim {
 
 namespace {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "sim/world.h"

@@ -1,8 +1,6 @@
 // Tested by tests/sim/kernel/ext4_test.cc and tests/sim/kernel/ext4/test_real_outcomes.py.
 #include "sim/disk/ext4.h"
 
-#include <algorithm>
-
 #include "core/base/check.h"
 
 namespace keelson::sim {

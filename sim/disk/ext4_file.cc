@@ -204,12 +204,6 @@ class SurvivorDraw {
   std::map<std::uint64_t, Page> pages_;  // By number.
 };
 
-Survivors draw_survivors(const Ext4Pending& pending, const LossShares& shares,
-                         ChoiceStream& choices, Losses& losses) {
-  CHECK(!pending.changes.empty());
-  return SurvivorDraw(pending, shares, choices).draw(losses);
-}
-
 }  // namespace
 
 bool Ext4File::has_block(std::uint64_t page) const {
@@ -322,7 +316,8 @@ void Ext4File::lose_power(std::uint64_t journaled_until, const LossShares& share
                             .first_writes = first_writes_,
                             .journaled_until = journaled_until,
                             .least_size = least_size_};
-  file->lose_power(draw_survivors(pending, shares, choices, losses), losses);
+  CHECK(!pending.changes.empty());
+  file->lose_power(SurvivorDraw(pending, shares, choices).draw(losses), losses);
 }
 
 }  // namespace keelson::sim

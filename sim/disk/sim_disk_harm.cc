@@ -264,8 +264,7 @@ std::optional<DiskHarm> SimDisk::misplace_block(const std::string& path,
                                                 std::size_t block_bytes) {
   CHECK(block_bytes > 0);
   const std::vector<FoundFile> files = files_below(path);
-  const auto found = std::find_if(files.begin(), files.end(),
-                                  [&](const FoundFile& file) { return file.path == path; });
+  const auto found = std::ranges::find(files, path, &FoundFile::path);
   if (found == files.end()) return std::nullopt;
   FileImage& file = *found->image;
   std::vector<std::uint64_t> blocks;

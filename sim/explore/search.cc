@@ -14,10 +14,6 @@ namespace {
 
 constexpr std::uint64_t kTransitionsBetweenQuestions = 4096;
 
-bool is_asleep(const SleepSet& asleep, const Event& event) {
-  return std::binary_search(asleep.begin(), asleep.end(), event);
-}
-
 // A search as a file: its totals, the states that it has met, and the schedule that it is in, with
 // what is left to be tried at each step. Integers are little-endian:
 //
@@ -203,7 +199,8 @@ std::vector<Event> Search::events_not_tried(const System& system, SleepSet& asle
   if (events.empty()) ++totals_.complete;
   // What sleeps has not happened and depends on nothing that has: it can happen still.
   const std::size_t enabled = events.size();
-  std::erase_if(events, [&](const Event& event) { return is_asleep(asleep, event); });
+  std::erase_if(events,
+                [&](const Event& event) { return std::ranges::binary_search(asleep, event); });
   CHECK(events.size() + asleep.size() == enabled);
   return events;
 }

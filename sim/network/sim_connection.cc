@@ -4,12 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstring>
 #include <optional>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/number.h"
+#include "core/runtime/address.h"
 #include "core/runtime/unwinding.h"
 #include "sim/machine.h"
 #include "sim/network/links.h"
@@ -26,21 +27,15 @@ constexpr std::size_t kListenerQueueLimit = 128;
 constexpr std::uint16_t kFirstListenerPort = 20000;
 constexpr std::uint16_t kFirstClientPort = 40000;
 
-struct HostAndPort {
-  std::string host;
-  std::uint16_t port = 0;
-};
-
 std::optional<HostAndPort> parse(const Address& address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string::npos || colon == 0 || colon + 1 == address.size()) return std::nullopt;
   HostAndPort parsed{address.substr(0, colon), 0};
   // No machine can have such a name (World::add_machine).
   if (parsed.host.find_first_of(" \t\r\n:>") != std::string::npos) return std::nullopt;
-  const char* const first = address.data() + colon + 1;
-  const char* const last = address.data() + address.size();
-  const auto [end, error] = std::from_chars(first, last, parsed.port);
-  if (error != std::errc{} || end != last) return std::nullopt;
+  const auto port = parse_number<std::uint16_t>(std::string_view(address).substr(colon + 1));
+  if (!port) return std::nullopt;
+  parsed.port = *port;
   return parsed;
 }
 

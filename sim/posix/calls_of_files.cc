@@ -22,6 +22,15 @@ namespace keelson::posix {
 
 namespace {
 
+constexpr long kBlockBytes = 4096;
+
+void clear(struct stat& about) {
+  std::memset(&about, 0, sizeof about);
+  about.st_dev = 1;
+  about.st_nlink = 1;
+  about.st_blksize = kBlockBytes;
+}
+
 char* call_getcwd(Call& call, char* into, size_t size) {
   const std::string path = "/" + call.process().files.working_directory();
   if (into == nullptr) {
@@ -61,9 +70,7 @@ Outcome at(Process& process, int directory, const char* path, const What& what) 
 
 Outcome call_fstatat(Process& process, int directory, const char* path, struct stat* about,
                      int flags) {
-  std::memset(about, 0, sizeof *about);
-  about->st_dev = about->st_nlink = 1;
-  about->st_blksize = 4096;
+  clear(*about);
   return at(process, directory, path, [&](const std::string& found) -> Outcome {
     if (*path != '\0' || (flags & AT_EMPTY_PATH) == 0) return process.files.stat(found, *about);
     const auto open = process.find(directory);
@@ -131,7 +138,6 @@ Outcome write_all(Process& process, Description& description, BytesView octets, 
 namespace {
 
 constexpr long kExt4 = 0xef53;
-constexpr long kBlockBytes = 4096;
 
 Outcome read_from(Process& process, int descriptor, std::span<char> into) {
   const auto found = process.find(descriptor);
@@ -145,13 +151,9 @@ Outcome write_to(Process& process, int descriptor, BytesView octets) {
   return found ? write_all(process, *found, octets) : -EBADF;
 }
 
-std::span<const iovec> parts_of(const iovec* parts, int count) {
-  return {parts, static_cast<std::size_t>(count)};
-}
-
 Bytes joined(const iovec* parts, int count) {
   Bytes all;
-  for (const auto& [begin, size] : parts_of(parts, count)) {
+  for (const auto& [begin, size] : std::span(parts, count)) {
     all.append(static_cast<const char*>(begin), size);
   }
   return all;
@@ -159,7 +161,7 @@ Bytes joined(const iovec* parts, int count) {
 
 Outcome call_readv(Process& process, int descriptor, const iovec* parts, int count) {
   Outcome total = 0;
-  for (const auto& [begin, wanted] : parts_of(parts, count)) {
+  for (const auto& [begin, wanted] : std::span(parts, count)) {
     if (wanted == 0) continue;
     const Outcome size = read_from(process, descriptor, {static_cast<char*>(begin), wanted});
     if (size < 0 && total == 0) return size;
@@ -196,7 +198,7 @@ Outcome call_pwrite(Process& process, int descriptor, const void* octets, size_t
 
 Outcome call_preadv(Process& process, int descriptor, const iovec* parts, int count, off_t offset) {
   Outcome total = 0;
-  for (const auto& [begin, wanted] : parts_of(parts, count)) {
+  for (const auto& [begin, wanted] : std::span(parts, count)) {
     const Outcome size = call_pread(process, descriptor, begin, wanted, offset + total);
     if (size < 0) return total > 0 ? total : size;
     total += size;
@@ -215,13 +217,6 @@ Outcome call_fsync(Process& process, int descriptor) {
   if (const auto file = process.find_as<RegularFile>(descriptor)) return file->sync();
   const auto directory = process.find_as<Directory>(descriptor);
   return directory ? directory->sync() : -EINVAL;
-}
-
-void clear(struct stat& about) {
-  std::memset(&about, 0, sizeof about);
-  about.st_dev = 1;
-  about.st_nlink = 1;
-  about.st_blksize = kBlockBytes;
 }
 
 Outcome call_stat(Process& process, const char* path, struct stat* about) {

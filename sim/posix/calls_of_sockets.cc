@@ -155,9 +155,7 @@ Outcome call_recvmsg(Process& process, int descriptor, msghdr* message, int flag
   CHECK(taken_in_all <= all.size());
   BytesView rest = BytesView(all).substr(0, taken_in_all);
   for (const iovec& part : parts) {
-    const std::size_t taken = std::min(part.iov_len, rest.size());
-    std::memcpy(part.iov_base, rest.data(), taken);
-    rest.remove_prefix(taken);
+    rest.remove_prefix(rest.copy(static_cast<char*>(part.iov_base), part.iov_len));
   }
   return received;
 }

@@ -72,10 +72,6 @@ int call_once(Process& process, pthread_once_t* once, void (*routine)()) {
   return 0;
 }
 
-Meeting& meeting_at(Process& process, const void* place) {
-  return process.threads.meeting(place);
-}
-
 // Forgets what was there, and begins anew.
 Meeting& new_meeting(Process& process, const void* place) {
   process.threads.forget_meeting(place);
@@ -83,7 +79,7 @@ Meeting& new_meeting(Process& process, const void* place) {
 }
 
 Meeting& mutex_at(Process& process, pthread_mutex_t* place) {
-  Meeting& mutex = meeting_at(process, place);
+  Meeting& mutex = process.threads.meeting(place);
   // C++ makes and destroys its mutexes without a call, so only the memory has the current kind.
   mutex.is_recursive = place->__data.__kind == PTHREAD_MUTEX_RECURSIVE;
   return mutex;
@@ -137,14 +133,14 @@ int wait(Call& call, pthread_cond_t* place, pthread_mutex_t* mutex, Deadline dea
 
 // Of readers and writers there are `count` readers, or one owner.
 int lock_shared(Call& call, void* place, Deadline deadline) {
-  Meeting& lock = meeting_at(call, place);
+  Meeting& lock = call.process().threads.meeting(place);
   const int error = acquire(call, lock, deadline, [&] { return lock.owner == 0; });
   if (error == 0) ++lock.count;
   return error;
 }
 
 int lock_alone(Call& call, void* place, Deadline deadline) {
-  Meeting& lock = meeting_at(call, place);
+  Meeting& lock = call.process().threads.meeting(place);
   const int error =
       acquire(call, lock, deadline, [&] { return lock.owner == 0 && lock.count == 0; });
   if (error == 0) lock.owner = call.thread().id;
@@ -152,7 +148,7 @@ int lock_alone(Call& call, void* place, Deadline deadline) {
 }
 
 Outcome take(Process& process, sem_t* place, Deadline deadline, Outcome otherwise) {
-  Meeting& semaphore = meeting_at(process, place);
+  Meeting& semaphore = process.threads.meeting(place);
   if (acquire(process, semaphore, deadline, [&] { return semaphore.count > 0; }) != 0) {
     return otherwise;
   }
@@ -227,16 +223,16 @@ void add_conditions(Calls& calls) {
                });
   calls.answer({"pthread_cond_timedwait"}, [](Call& call, pthread_cond_t* place,
                                               pthread_mutex_t* mutex, const timespec* until) {
-    Meeting& condition = meeting_at(call, place);
+    Meeting& condition = call.process().threads.meeting(place);
     const clockid_t clock = condition.is_monotonic ? CLOCK_MONOTONIC : CLOCK_REALTIME;
     return wait(call, place, mutex, deadline_by(call.process(), clock, *until));
   });
   calls.answer({"pthread_cond_signal"}, [](Process& process, pthread_cond_t* place) {
-    meeting_at(process, place).waiters.notify_one();
+    process.threads.meeting(place).waiters.notify_one();
     return 0;
   });
   calls.answer({"pthread_cond_broadcast"}, [](Process& process, pthread_cond_t* place) {
-    meeting_at(process, place).waiters.notify_all();
+    process.threads.meeting(place).waiters.notify_all();
     return 0;
   });
 }
@@ -247,7 +243,7 @@ void add_locks_of_readers(Calls& calls) {
   add_forms<lock_alone>(calls, "pthread_rwlock_wrlock", "pthread_rwlock_trywrlock",
                         "pthread_rwlock_timedwrlock", "pthread_rwlock_clockwrlock");
   calls.answer({"pthread_rwlock_unlock"}, [](Process& process, pthread_rwlock_t* place) {
-    Meeting& lock = meeting_at(process, place);
+    Meeting& lock = process.threads.meeting(place);
     if (lock.owner != 0) {
       lock.owner = 0;
     } else if (lock.count > 0) {
@@ -273,7 +269,7 @@ void add_semaphores(Calls& calls) {
     return take(process, place, deadline_by(process, CLOCK_REALTIME, *until), -ETIMEDOUT);
   });
   calls.answer({"sem_post"}, [](Process& process, sem_t* place) {
-    Meeting& semaphore = meeting_at(process, place);
+    Meeting& semaphore = process.threads.meeting(place);
     ++semaphore.count;
     semaphore.waiters.notify_one();
     return 0;

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -49,11 +50,7 @@ std::string FileSystem::resolve(std::string_view path) const {
   };
   if (!path.starts_with('/')) add(working_directory_);
   add(path);
-  std::string resolved;
-  for (const std::string_view name : names) {
-    if (!resolved.empty()) resolved += '/';
-    resolved += name;
-  }
+  std::string resolved = fmt::to_string(fmt::join(names, "/"));
   CHECK(!resolved.starts_with('/') && !resolved.ends_with('/'));
   return resolved;
 }

@@ -296,9 +296,7 @@ Result<std::unique_ptr<Image>> Image::load(const std::string& path, bool is_for_
     TRY(image->add_needed(*image->objects_.front(), std::string(kCLibrary)));
   }
   image->place_thread_variables();
-  for (const auto& object : image->objects_) {
-    if (object.get() == image->c_library_) image->prepare_c_library();
-  }
+  image->prepare_c_library();
   for (const auto& object : image->objects_) image->bind(*object);
   for (const auto& object : image->objects_) image->save(*object);
   return image;
@@ -328,11 +326,9 @@ Result<void> Image::add(const std::string& path) {
 
 Result<void> Image::add_needed(Object& object) {
   const char* const texts = object.address_of(DT_STRTAB);
-  std::vector<std::string> wanted;
   for (const ElfW(Dyn)* said = object.map->l_ld; said->d_tag != DT_NULL; ++said) {
-    if (said->d_tag == DT_NEEDED) wanted.emplace_back(texts + said->d_un.d_val);
+    if (said->d_tag == DT_NEEDED) TRY(add_needed(object, texts + said->d_un.d_val));
   }
-  for (const std::string& name : wanted) TRY(add_needed(object, name));
   return {};
 }
 

@@ -30,9 +30,7 @@ class PipeEnd : public Description {
 
   Outcome peek(std::span<char> into) override {
     if (arrived_.empty()) return other_.expired() ? 0 : -EAGAIN;
-    const std::size_t size = std::min(into.size(), arrived_.size());
-    std::memcpy(into.data(), arrived_.data(), size);
-    return static_cast<Outcome>(size);
+    return static_cast<Outcome>(arrived_.copy(into.data(), into.size()));
   }
   Outcome read(std::span<char> into) override {
     const Outcome size = peek(into);

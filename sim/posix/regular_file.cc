@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -23,9 +22,7 @@ class FileInMemory : public File {
 
   Result<std::size_t> pread(std::span<char> into, std::uint64_t offset, Deadline) override {
     if (offset >= content_.size()) return std::size_t{0};
-    const std::size_t size = std::min<std::size_t>(into.size(), content_.size() - offset);
-    std::memcpy(into.data(), content_.data() + offset, size);
-    return size;
+    return content_.copy(into.data(), into.size(), offset);
   }
   Result<void> pwrite(BytesView bytes, std::uint64_t offset, Deadline) override {
     if (content_.size() < offset + bytes.size()) content_.resize(offset + bytes.size(), '\0');

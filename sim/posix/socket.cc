@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 
 #include "core/base/check.h"
 #include "core/runtime/address.h"
@@ -193,9 +192,7 @@ Outcome Socket::peek(std::span<char> into) {
     if (error_ != 0) return -take_error();
     return has_ended_ ? 0 : -EAGAIN;
   }
-  const std::size_t size = std::min(into.size(), incoming_.size());
-  std::memcpy(into.data(), incoming_.data(), size);
-  return static_cast<Outcome>(size);
+  return static_cast<Outcome>(incoming_.copy(into.data(), into.size()));
 }
 
 Outcome Socket::read(std::span<char> into) {

@@ -6,11 +6,9 @@
 #include <sys/mman.h>
 #include <sys/syscall.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <cstring>
 #include <map>
-#include <string>
 #include <string_view>
 
 #include "core/base/check.h"
@@ -263,7 +261,7 @@ class Annex {
 
   char* next() const { return all_.data() + used_; }
   void add(std::initializer_list<unsigned char> octets) {
-    for (const unsigned char octet : octets) add_byte(octet);
+    for (const unsigned char octet : octets) add_value(octet);
   }
   template <typename T>
   void add_value(T value) {
@@ -277,8 +275,6 @@ class Annex {
   }
 
  private:
-  void add_byte(unsigned char octet) { add_value(octet); }
-
   std::span<char> all_;
   std::size_t used_ = 0;
 };

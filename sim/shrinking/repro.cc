@@ -5,12 +5,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace keelson::sim {
@@ -19,13 +19,6 @@ namespace {
 
 constexpr std::string_view kFirstLine = "keelson-repro 1";
 constexpr std::string_view kPassesWith = "passes with";
-
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 // Splits off the last word; nothing when there is no other.
 std::optional<std::pair<std::string_view, std::string_view>> split_last(std::string_view text) {

@@ -90,11 +90,7 @@ class Shrinker {
 
   // --- orders: which choices are neighbours ---
 
-  void by_time() {
-    std::stable_sort(now_.begin(), now_.end(), [](const DrawnChoice& a, const DrawnChoice& b) {
-      return a.at < b.at;
-    });
-  }
+  void by_time() { std::ranges::stable_sort(now_, {}, &DrawnChoice::at); }
   void by_name() {
     std::sort(now_.begin(), now_.end(), [](const DrawnChoice& a, const DrawnChoice& b) {
       return std::tie(a.stream, a.choice.nth) < std::tie(b.stream, b.choice.nth);

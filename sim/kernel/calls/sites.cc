@@ -63,9 +63,7 @@ std::optional<Site> site_at_peer(Thread& thread, const Arguments& call) {
 // Programs use different bytes of one file as different locks, so each byte is a site.
 std::optional<Site> site_at_lock(Thread& thread, const Arguments& call) {
   constexpr std::array kCommands = {F_SETLK, F_SETLKW, F_OFD_SETLK, F_OFD_SETLKW};
-  if (std::find(kCommands.begin(), kCommands.end(), call.as_int(1)) == kCommands.end()) {
-    return std::nullopt;
-  }
+  if (std::ranges::count(kCommands, call.as_int(1)) == 0) return std::nullopt;
   const auto lock = read_value<struct flock>(thread.tracee(), call[2]);
   const std::optional<Site> file = site_at_file(thread, call);
   if (!lock || !file) return std::nullopt;

@@ -17,7 +17,6 @@
 #include "core/base/bytes.h"
 #include "core/base/check.h"
 #include "sim/kernel/container.h"
-#include "sim/kernel/core/calls.h"
 #include "sim/kernel/core/job.h"
 #include "sim/kernel/core/kernel.h"
 

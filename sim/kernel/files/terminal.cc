@@ -6,8 +6,6 @@
 #include <sys/sysmacros.h>
 #include <termios.h>
 
-#include <algorithm>
-#include <array>
 #include <cstddef>
 #include <deque>
 

@@ -124,34 +124,27 @@ Outcome receive_message(Thread& thread, Socket& socket, std::uint64_t address, i
   return write_value(tracee, address, header) < 0 ? -EFAULT : size;
 }
 
-Outcome call_sendto(Thread& thread, const Arguments& call) {
-  Outcome error = 0;
-  const auto socket = find_socket_of(thread, call.as_int(0), error);
-  if (!socket) return error;
+Outcome call_sendto(Thread& thread, Socket& socket, const Arguments& call) {
   IoBuffer data(thread.tracee(), call[1], call[2]);
-  SocketMessage message(data, message_flags(*socket, call.as_int(3)));
-  if (call[4] != 0) error = read_socket_name(thread, call[4], call.as_int(5), message.name);
-  return error != 0 ? error : socket->send(thread, message);
+  SocketMessage message(data, message_flags(socket, call.as_int(3)));
+  const Outcome error =
+      call[4] == 0 ? 0 : read_socket_name(thread, call[4], call.as_int(5), message.name);
+  return error != 0 ? error : socket.send(thread, message);
 }
 
-Outcome call_recvfrom(Thread& thread, const Arguments& call) {
-  Outcome error = 0;
-  const auto socket = find_socket_of(thread, call.as_int(0), error);
-  if (!socket) return error;
+Outcome call_recvfrom(Thread& thread, Socket& socket, const Arguments& call) {
   IoBuffer data(thread.tracee(), call[1], call[2]);
-  SocketMessage message(data, message_flags(*socket, call.as_int(3)));
-  const Outcome size = socket->receive(thread, message);
-  if (size >= 0 && call[4] != 0) error = write_socket_name(thread, message.name, call[4], call[5]);
+  SocketMessage message(data, message_flags(socket, call.as_int(3)));
+  const Outcome size = socket.receive(thread, message);
+  if (size < 0 || call[4] == 0) return size;
+  const Outcome error = write_socket_name(thread, message.name, call[4], call[5]);
   return error != 0 ? error : size;
 }
 
-Outcome call_sendmsg_or_recvmsg(Thread& thread, const Arguments& call) {
-  Outcome error = 0;
-  const auto socket = find_socket_of(thread, call.as_int(0), error);
-  if (!socket) return error;
-  if (call.number == SYS_recvmsg) return receive_message(thread, *socket, call[1], call.as_int(2));
+Outcome call_sendmsg_or_recvmsg(Thread& thread, Socket& socket, const Arguments& call) {
+  if (call.number == SYS_recvmsg) return receive_message(thread, socket, call[1], call.as_int(2));
   bool is_whole = false;
-  return send_message(thread, *socket, call[1], call.as_int(2), is_whole);
+  return send_message(thread, socket, call[1], call.as_int(2), is_whole);
 }
 
 // As on Linux, the timeout of recvmmsg() is looked at only after each message.
@@ -212,10 +205,10 @@ Outcome write_socket_name(Thread& thread, BytesView name, std::uint64_t address,
 
 Calls message_calls() {
   static constexpr NumberedCall kCalls[] = {
-      {SYS_sendto, call_sendto},
-      {SYS_recvfrom, call_recvfrom},
-      {SYS_sendmsg, call_sendmsg_or_recvmsg},
-      {SYS_recvmsg, call_sendmsg_or_recvmsg},
+      {SYS_sendto, with_socket<call_sendto>},
+      {SYS_recvfrom, with_socket<call_recvfrom>},
+      {SYS_sendmsg, with_socket<call_sendmsg_or_recvmsg>},
+      {SYS_recvmsg, with_socket<call_sendmsg_or_recvmsg>},
       {SYS_sendmmsg, call_sendmmsg_or_recvmmsg},
       {SYS_recvmmsg, call_sendmmsg_or_recvmmsg},
   };

@@ -86,14 +86,6 @@ Outcome call_socketpair(Thread& thread, const Arguments& call) {
                                               (call.as_int(1) & SOCK_CLOEXEC) != 0);
 }
 
-// Makes a handler of a function that is given the socket of the call's first argument.
-template <Outcome (*kBody)(Thread&, Socket&, const Arguments&)>
-Outcome with_socket(Thread& thread, const Arguments& call) {
-  Outcome error = 0;
-  const auto socket = find_socket_of(thread, call.as_int(0), error);
-  return socket ? kBody(thread, *socket, call) : error;
-}
-
 Outcome bind_or_connect(Thread& thread, Socket& socket, const Arguments& call) {
   Bytes name;
   if (const Outcome bad = read_socket_name(thread, call[1], call.as_int(2), name)) return bad;

@@ -82,55 +82,22 @@ Outcome change_and_wake(Thread& thread, const Arguments& call, Futexes::Key key,
   std::uint32_t operand = code >> 12 & 0xfff;
   const std::uint32_t compared = code & 0xfff;
   if ((code >> 28 & FUTEX_OP_OPARG_SHIFT) != 0) operand = 1U << (operand & 31);
-  std::uint32_t after = 0;
-  switch (code >> 28 & 7) {
-    case FUTEX_OP_SET:
-      after = operand;
-      break;
-    case FUTEX_OP_ADD:
-      after = *before + operand;
-      break;
-    case FUTEX_OP_OR:
-      after = *before | operand;
-      break;
-    case FUTEX_OP_ANDN:
-      after = *before & ~operand;
-      break;
-    case FUTEX_OP_XOR:
-      after = *before ^ operand;
-      break;
-    default:
-      return -ENOSYS;
-  }
-  if (write_value(thread.tracee(), call[4], after) < 0) return -EFAULT;
+  // The order is that of FUTEX_OP_SET to FUTEX_OP_XOR.
+  const std::uint32_t results[] = {operand, *before + operand, *before | operand,
+                                   *before & ~operand, *before ^ operand};
+  const std::uint32_t operation = code >> 28 & 7;
+  if (operation > FUTEX_OP_XOR) return -ENOSYS;
+  if (write_value(thread.tracee(), call[4], results[operation]) < 0) return -EFAULT;
   const auto left = static_cast<std::int32_t>(*before);
   const auto right = static_cast<std::int32_t>(compared);
-  bool wakes_other = false;
-  switch (code >> 24 & 0xf) {
-    case FUTEX_OP_CMP_EQ:
-      wakes_other = left == right;
-      break;
-    case FUTEX_OP_CMP_NE:
-      wakes_other = left != right;
-      break;
-    case FUTEX_OP_CMP_LT:
-      wakes_other = left < right;
-      break;
-    case FUTEX_OP_CMP_LE:
-      wakes_other = left <= right;
-      break;
-    case FUTEX_OP_CMP_GT:
-      wakes_other = left > right;
-      break;
-    case FUTEX_OP_CMP_GE:
-      wakes_other = left >= right;
-      break;
-    default:
-      return -ENOSYS;
-  }
+  // The order is that of FUTEX_OP_CMP_EQ to FUTEX_OP_CMP_GE.
+  const bool holds[] = {left == right, left != right,  (left < right),
+                        left <= right, (left > right), left >= right};
+  const std::uint32_t comparison = code >> 24 & 0xf;
+  if (comparison > FUTEX_OP_CMP_GE) return -ENOSYS;
   Futexes& futexes = thread.kernel.futexes();
   const Outcome woken = futexes.wake(key, call[2]);
-  return wakes_other ? woken + futexes.wake(other, call[3]) : woken;
+  return holds[comparison] ? woken + futexes.wake(other, call[3]) : woken;
 }
 
 // A thread that is woken runs at once, as it would on another processor. Otherwise a thread that

@@ -2,9 +2,9 @@
 #include "sim/kernel/processes/users.h"
 
 #include <algorithm>
-#include <charconv>
 #include <vector>
 
+#include "core/base/number.h"
 #include "sim/kernel/files/file_system.h"
 
 namespace keelson::packaged {
@@ -30,13 +30,6 @@ std::vector<std::vector<std::string>> lines_of(FileSystem& files, const std::str
   return lines;
 }
 
-std::optional<unsigned> id_in(const std::string& text) {
-  unsigned id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return id;
-}
-
 User make_user(unsigned id, unsigned group, const std::string& home) {
   User user{.home = home};
   user.credentials.user = {id, id, id, id};
@@ -49,21 +42,21 @@ std::optional<User> log_in(FileSystem& files, const std::string& name) {
   // name:password:user:group:comment:home:shell
   for (const auto& fields : lines_of(files, "/etc/passwd")) {
     if (fields.size() < 6 || (fields[0] != name && fields[2] != name)) continue;
-    const auto id = id_in(fields[2]);
-    const auto group = id_in(fields[3]);
+    const auto id = parse_number<unsigned>(fields[2]);
+    const auto group = parse_number<unsigned>(fields[3]);
     if (!id || !group) continue;
     User user = make_user(*id, *group, fields[5]);
     // name:password:group:members
     for (const auto& entry : lines_of(files, "/etc/group")) {
       if (entry.size() < 4) continue;
-      const auto other = id_in(entry[2]);
+      const auto other = parse_number<unsigned>(entry[2]);
       if (other && std::ranges::count(parts_of(entry[3], ','), fields[0]) != 0) {
         user.credentials.groups.push_back(*other);
       }
     }
     return user;
   }
-  if (const auto id = id_in(name)) return make_user(*id, 0, "/");
+  if (const auto id = parse_number<unsigned>(name)) return make_user(*id, 0, "/");
   if (name == "root") return make_user(0, 0, "/root");
   return std::nullopt;
 }
@@ -83,9 +76,9 @@ std::optional<User> find_user(FileSystem& files, const std::string& name) {
 
 std::optional<unsigned> find_group(FileSystem& files, const std::string& name) {
   for (const auto& entry : lines_of(files, "/etc/group")) {
-    if (entry.size() >= 3 && entry[0] == name) return id_in(entry[2]);
+    if (entry.size() >= 3 && entry[0] == name) return parse_number<unsigned>(entry[2]);
   }
-  return name == "root" ? 0 : id_in(name);
+  return name == "root" ? 0 : parse_number<unsigned>(name);
 }
 
 }  // namespace keelson::packaged

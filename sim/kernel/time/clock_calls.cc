@@ -34,9 +34,8 @@ Outcome call_clock_getres(Thread& thread, const Arguments& call) {
 
 Outcome call_gettimeofday(Thread& thread, const Arguments& call) {
   if (call[0] == 0) return 0;
-  const timespec now = as_timespec(thread.kernel.clocks.now_by(CLOCK_REALTIME));
   return write_value(thread.tracee(), call[0],
-                     timeval{.tv_sec = now.tv_sec, .tv_usec = now.tv_nsec / 1000});
+                     as_timeval(thread.kernel.clocks.now_by(CLOCK_REALTIME)));
 }
 
 Outcome call_time(Thread& thread, const Arguments& call) {

@@ -274,8 +274,7 @@ Outcome find_attributed(Thread& thread, const Arguments& call, LinkPtr& link) {
   const long form = (call.number - SYS_setxattr) % 3;
   if (form < 2)
     return find_link(thread, AT_FDCWD, call[0], form == 0 ? 0 : AT_SYMLINK_NOFOLLOW, link);
-  if (!thread.process.descriptors.find(call.as_int(0))) return -EBADF;
-  return find_link(thread, call.as_int(0), "", AT_EMPTY_PATH, link);
+  return link_of_open(thread, call.as_int(0), link);
 }
 
 Outcome check_attribute_access(const Credentials& who, const Inode& inode, const std::string& name,
@@ -318,13 +317,6 @@ Outcome give_attribute_bytes(Thread& thread, BytesView bytes, std::uint64_t addr
   return static_cast<Outcome>(bytes.size());
 }
 
-std::map<std::string, std::string>& extended_to_change(Link& link) {
-  link.inode->volume.take_over(link);
-  link.inode->note_change();
-  notify(link, IN_ATTRIB);
-  return link.inode->attributes().extended;
-}
-
 Outcome call_setxattr(Thread& thread, const Arguments& call) {
   constexpr std::size_t kMaxValueBytes = 65'536;
   // On ext4 all attributes of a file share one block, and the spare bytes of the inode.
@@ -345,7 +337,7 @@ Outcome call_setxattr(Thread& thread, const Arguments& call) {
     if (other != name) used += kBytesPerEntry + other.size() + bytes.size();
   }
   if (used > kRoom) return -ENOSPC;
-  extended_to_change(*link)[name] = std::move(value);
+  attributes_to_change(*link).extended[name] = std::move(value);
   return 0;
 }
 
@@ -376,7 +368,7 @@ Outcome call_removexattr(Thread& thread, const Arguments& call) {
   std::string name;
   if (const Outcome found = find_attribute(thread, call, true, link, name); found < 0) return found;
   if (!link->inode->attributes().extended.contains(name)) return -ENODATA;
-  extended_to_change(*link).erase(name);
+  attributes_to_change(*link).extended.erase(name);
   return 0;
 }
 
