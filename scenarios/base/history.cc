@@ -74,9 +74,7 @@ void History::fail(Id id, sim::TrueTime now) { finish(id, Outcome::fail, now); }
 void History::unknown(Id id, sim::TrueTime now) { finish(id, Outcome::unknown, now); }
 
 std::uint64_t History::count(Outcome outcome) const {
-  return static_cast<std::uint64_t>(
-      std::count_if(operations_.begin(), operations_.end(),
-                    [&](const Operation& operation) { return operation.outcome == outcome; }));
+  return static_cast<std::uint64_t>(std::ranges::count(operations_, outcome, &Operation::outcome));
 }
 
 void History::finish(Id id, Outcome outcome, sim::TrueTime now) {

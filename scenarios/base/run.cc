@@ -1,7 +1,5 @@
 #include "scenarios/base/run.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "core/base/bytes.h"

@@ -39,8 +39,7 @@ constexpr std::array kNamedModels{
 };
 
 const NamedModel* find_model(std::string_view name) {
-  const auto* const found = std::find_if(kNamedModels.begin(), kNamedModels.end(),
-                                         [&](const NamedModel& each) { return each.name == name; });
+  const auto* const found = std::ranges::find(kNamedModels, name, &NamedModel::name);
   return found == kNamedModels.end() ? nullptr : found;
 }
 

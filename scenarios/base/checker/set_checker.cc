@@ -43,7 +43,7 @@ struct SetRead {
   std::size_t final_phase = 0;          // As in Event.
   std::string replica;                  // As in Event.
 
-  bool has(std::uint32_t element) const;
+  bool has(std::uint32_t element) const { return std::ranges::binary_search(elements, element); }
 };
 
 // SetHistory: the adds and reads of a set that only grows, with its elements numbered.
@@ -71,10 +71,6 @@ class SetHistory {
 
 void keep_first(Moment& first, std::size_t position, std::size_t line) {
   if (position < first.position) first = {.position = position, .line = line};
-}
-
-bool SetRead::has(std::uint32_t element) const {
-  return std::binary_search(elements.begin(), elements.end(), element);
 }
 
 Result<void> SetHistory::invoke(const Event& event) {

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <cstdint>
 #include <deque>
 #include <set>
 #include <utility>
@@ -173,9 +172,8 @@ std::string_view misfit_of_details(const ScriptStep& step) {
 Result<void> check_role(const std::string& word, std::span<const ScriptStep> earlier) {
   if (const auto meant = step_meant_by(word, earlier.size())) {
     if (!earlier[*meant].machines.empty() && earlier[*meant].fault != kAction) return {};
-    return Error{
-        ErrorCode::invalid_argument,
-        fmt::format("'{}' means line {}, which strikes no single machine", word, *meant + 1)};
+    return bad_step(
+        fmt::format("'{}' means line {}, which strikes no single machine", word, *meant + 1));
   }
   if (is_role(word)) return {};
   return Error{ErrorCode::invalid_argument,
@@ -260,15 +258,14 @@ Result<void> check_targets(const ScriptStep& step, std::span<const ScriptStep> e
   for (const std::string& word : step.machines) {
     if (std::ranges::count(targets, word) == 0) TRY(check_role(word, earlier));
     if (!seen.insert(word).second && word != kFollower)
-      return Error{ErrorCode::invalid_argument, fmt::format("'{}' is repeated", word)};
+      return bad_step(fmt::format("'{}' is repeated", word));
   }
   const auto kind = nemesis_kind(step.fault);
   const std::size_t other_side = kind == scenarios::FaultKind::partition ? 1 : 0;
   const std::size_t needed =
       std::max(kind ? nodes_needed(*kind) : 1, step.machines.size() + other_side);
   if (targets.size() >= needed) return {};
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("it needs {} machines that faults may strike", needed)};
+  return bad_step(fmt::format("it needs {} machines that faults may strike", needed));
 }
 
 Result<ScriptSpan> span_of_script(std::span<const ScriptStep> script, sim::Duration longest_fault) {
@@ -277,8 +274,7 @@ Result<ScriptSpan> span_of_script(std::span<const ScriptStep> script, sim::Durat
     span.last_line =
         step.is_relative ? span.last_line + step.time : std::max(span.last_line, step.time);
     span.end = std::max(span.end, span.last_line + step.length.value_or(longest_fault));
-    if (span.end > std::chrono::days(1))
-      return Error{ErrorCode::invalid_argument, "must end within a day"};
+    if (span.end > std::chrono::days(1)) return bad_step("must end within a day");
   }
   span.end += span.end / 10;
   return span;

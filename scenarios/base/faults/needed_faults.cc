@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "scenarios/base/faults/fault_choices.h"
+#include "scenarios/base/faults/fault_script.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "sim/stream_table.h"
 
@@ -22,11 +23,6 @@ constexpr std::size_t kMaxRunsForNeeds = 40;
 std::string_view family_of_choice(const sim::DrawnChoice& choice) {
   const sim::StreamRow& row = sim::row_of_stream(choice.stream);
   return row.kind == StreamKind::disk && choice.stream.ends_with("/power_loss") ? "" : row.family;
-}
-
-bool names_condition(std::string_view name) {
-  const FaultRow* const row = find_fault(name);
-  return row != nullptr && row->agent == FaultRow::Agent::condition;
 }
 
 // The shrinker can only remove choices. So it gets one for each line of a script, and a run is told
@@ -89,7 +85,7 @@ sim::FindFamily families_of(const NeededFaults& struck) {
   std::set<std::string_view> families;
   for (const sim::StreamRow& row : sim::stream_table()) {
     const bool has_struck =
-        names_condition(row.family)
+        programs::is_condition(row.family)
             ? std::ranges::count(struck.faults, row.family, &NeededFault::name) > 0
             : !struck.faults.empty();
     if (has_struck) families.insert(row.family);
@@ -105,7 +101,7 @@ std::vector<NeededFault> faults_left_in(const FailingRun& run) {
   for (const sim::DrawnChoice& each : run.choices) drawn.insert(family_of_choice(each));
   std::vector<NeededFault> faults = run.struck.faults;
   std::erase_if(faults, [&](const NeededFault& each) {
-    return names_condition(each.name) && !drawn.contains(each.name);
+    return programs::is_condition(each.name) && !drawn.contains(each.name);
   });
   return faults;
 }

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <limits>
 #include <map>
 #include <memory>
 #include <optional>

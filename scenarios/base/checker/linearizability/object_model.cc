@@ -1,10 +1,6 @@
 // Tested by tests/scenarios/checker/linearizability_test.cc.
 #include "scenarios/base/checker/linearizability/object_model.h"
 
-#include <algorithm>
-
-#include "core/base/check.h"
-
 namespace keelson::checker {
 
 ObjectModel::ObjectModel(const History& history, const Options& options, Describe describe)

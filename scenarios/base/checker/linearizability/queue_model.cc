@@ -241,9 +241,7 @@ std::size_t QueueModel::child(std::size_t node, std::size_t value) {
   added.jump = doubles ? far.jump : node;
   added.depth = parent.depth + 1;
   added.value = value;
-  Bytes number;
-  append_u64(number, value);
-  added.hash = parent.hash * kFactor + hash64(number);
+  added.hash = parent.hash * kFactor + hash64(FixedInts<std::uint64_t>(value).view());
   nodes_.push_back(added);
   return nodes_.size() - 1;
 }

@@ -107,12 +107,8 @@ class Rules {
       if (passage.enqueue_returned != kNeverSeen) by_coming.push_back(&passage);
       if (passage.dequeue != kNone) by_call.push_back(&passage);
     }
-    std::sort(by_coming.begin(), by_coming.end(), [](const Passage* a, const Passage* b) {
-      return a->enqueue_returned < b->enqueue_returned;
-    });
-    std::sort(by_call.begin(), by_call.end(), [](const Passage* a, const Passage* b) {
-      return a->enqueue_called < b->enqueue_called;
-    });
+    std::ranges::sort(by_coming, {}, &Passage::enqueue_returned);
+    std::ranges::sort(by_call, {}, &Passage::enqueue_called);
     const Passage* last_taken = nullptr;
     const Passage* stays = nullptr;
     std::size_t staying = 0;

@@ -2,7 +2,6 @@
 #include "scenarios/base/checker/linearizability/smallest.h"
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <numeric>
 #include <optional>

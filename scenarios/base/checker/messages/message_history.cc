@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/base/checker/reading/event_reader.h"
 #include "scenarios/base/checker/reading/json_values.h"
 
 namespace keelson::checker {
@@ -68,17 +69,13 @@ const std::array<ActName, 5>& act_names() {
   return names;
 }
 
-Error malformed(std::string what) {
-  return {ErrorCode::invalid_argument, std::move(what)};
-}
-
 Result<std::string> text_in(const object& line, std::string_view field) {
   const value* const found = line.if_contains(field);
   if (found == nullptr) return std::string();
   if (std::string number = whole_number_in(*found); !number.empty()) return number;
   const bool is_number = !text_of(*found).starts_with('"');
   if (!is_number && !found->get_string().empty()) return std::string(found->get_string());
-  return malformed(
+  return bad_record(
       fmt::format("\"{}\" should be a string or a whole number, not {}", field, text_of(*found)));
 }
 
@@ -86,7 +83,7 @@ Result<std::optional<std::int64_t>> number_in(const object& line, std::string_vi
   const value* const found = line.if_contains(field);
   if (found == nullptr) return std::optional<std::int64_t>();
   if (found->is_int64()) return std::optional(found->get_int64());
-  return malformed(fmt::format("\"{}\" should be a whole number, not {}", field, text_of(*found)));
+  return bad_record(fmt::format("\"{}\" should be a whole number, not {}", field, text_of(*found)));
 }
 
 Result<void> only_fields(const object& line, std::vector<std::string_view> known,
@@ -95,7 +92,7 @@ Result<void> only_fields(const object& line, std::vector<std::string_view> known
   for (const auto& member : line) {
     const std::string_view name = member.key();
     if (std::find(known.begin(), known.end(), name) != known.end()) continue;
-    return malformed(
+    return bad_record(
         fmt::format("\"{}\" does not belong here: there may be {}", name, fmt::join(known, ", ")));
   }
   return {};
@@ -106,7 +103,7 @@ class MessageReader {
   explicit MessageReader(std::int64_t clock_error_ms) : clock_error_ms_(clock_error_ms) {}
 
   Result<void> take(const value& parsed, std::size_t number) {
-    if (!parsed.is_object()) return malformed("a line should be a JSON object");
+    if (!parsed.is_object()) return bad_record("a line should be a JSON object");
     const object& line = parsed.get_object();
     TRY(const std::string event, text_in(line, "event"));
     if (event == "queue") return take_queue(line);
@@ -114,14 +111,14 @@ class MessageReader {
     if (event == "ok") return take_return(line, number, Outcome::ok);
     if (event == "fail") return take_return(line, number, Outcome::fail);
     if (event == "unknown") return take_return(line, number, Outcome::unknown);
-    return malformed(
+    return bad_record(
         fmt::format("\"event\" should be queue, invoke, ok, fail or unknown, not \"{}\"", event));
   }
 
   Result<MessageHistory> finish() {
     for (const auto& [receipt, number] : used_receipts_) {
       if (!receipts_.contains(receipt)) {
-        return malformed(
+        return bad_record(
             fmt::format("line {}: no receive returned the receipt \"{}\"", number, receipt));
       }
     }
@@ -136,7 +133,7 @@ class MessageReader {
     TRY(traits.dead_letters, text_in(line, "dead_letters"));
     TRY(const auto most, number_in(line, "receives_max"));
     if (traits.dead_letters.empty() != !most || most.value_or(1) < 1) {
-      return malformed("\"dead_letters\" and \"receives_max\", of at least 1, belong together");
+      return bad_record("\"dead_letters\" and \"receives_max\", of at least 1, belong together");
     }
     traits.receives_max = static_cast<std::uint64_t>(most.value_or(0));
     return {};
@@ -145,23 +142,21 @@ class MessageReader {
   Result<void> take_call(const object& line, std::size_t number) {
     MessageOperation operation;
     TRY(operation.process, text_in(line, "process"));
-    if (operation.process.empty()) return malformed("\"process\" is missing");
+    if (operation.process.empty()) return bad_record("\"process\" is missing");
     TRY(const std::string name, text_in(line, "op"));
-    const auto& names = act_names();
-    const auto* const known = std::find_if(names.begin(), names.end(),
-                                           [&](const ActName& act) { return act.name == name; });
-    if (known == names.end()) {
-      return malformed(
+    const auto* const known = std::ranges::find(act_names(), name, &ActName::name);
+    if (known == act_names().end()) {
+      return bad_record(
           fmt::format("\"op\" should be send, receive, delete, hide or find_empty, "
                       "not \"{}\"",
                       name));
     }
     TRY(only_fields(line, {"event", "process", "op", "time"}, known->asked));
     for (const std::string_view field : known->needed) {
-      if (!line.contains(field)) return malformed(fmt::format("\"{}\" is missing", field));
+      if (!line.contains(field)) return bad_record(fmt::format("\"{}\" is missing", field));
     }
     if (const auto running = pending_.find(operation.process); running != pending_.end()) {
-      return malformed(fmt::format(
+      return bad_record(fmt::format(
           "process {} invokes while its operation of line {} has not ended: one at a time",
           operation.process, history_.operations[running->second].called_line));
     }
@@ -181,7 +176,7 @@ class MessageReader {
     TRY(operation.receipt, text_in(line, "receipt"));
     TRY(const auto hidden, number_in(line, "hidden_ms"));
     operation.hidden_ms = hidden.value_or(0);
-    if (operation.hidden_ms < 0) return malformed("\"hidden_ms\" should not be negative");
+    if (operation.hidden_ms < 0) return bad_record("\"hidden_ms\" should not be negative");
     TRY(const auto time, number_in(line, "time"));
     if (time) operation.called_ms = *time;
     if (!operation.receipt.empty()) {
@@ -190,7 +185,7 @@ class MessageReader {
     if (operation.act != MessageAct::send) return {};
     const auto [sent, is_new] = sent_.emplace(operation.value, operation.called_line);
     if (is_new || !operation.group.empty()) return {};
-    return malformed(
+    return bad_record(
         fmt::format("\"{}\" was sent in line {} already: without a group, the checker cannot tell "
                     "the two messages apart",
                     operation.value, sent->second));
@@ -200,12 +195,10 @@ class MessageReader {
     TRY(const std::string process, text_in(line, "process"));
     const auto running = pending_.find(process);
     if (running == pending_.end()) {
-      return malformed(fmt::format("process {} has nothing under way that could end", process));
+      return bad_record(fmt::format("process {} has nothing under way that could end", process));
     }
     MessageOperation& operation = history_.operations[running->second];
-    const auto& names = act_names();
-    const auto* const name = std::find_if(
-        names.begin(), names.end(), [&](const ActName& act) { return act.act == operation.act; });
+    const auto* const name = std::ranges::find(act_names(), operation.act, &ActName::act);
     TRY(only_fields(line, {"event", "process", "time"},
                     outcome == Outcome::ok ? name->answered : std::vector<std::string_view>()));
     operation.outcome = outcome;
@@ -227,10 +220,10 @@ class MessageReader {
   Result<void> take_messages(const object& line, MessageOperation& receive) {
     const value* const messages = line.if_contains("messages");
     if (messages == nullptr || !messages->is_array()) {
-      return malformed("the answer of receive needs \"messages\": [] if there were none");
+      return bad_record("the answer of receive needs \"messages\": [] if there were none");
     }
     for (const value& each : messages->get_array()) {
-      if (!each.is_object()) return malformed("each of \"messages\" should be a JSON object");
+      if (!each.is_object()) return bad_record("each of \"messages\" should be a JSON object");
       const object& given = each.get_object();
       TRY(only_fields(given, {"value", "receipt", "id", "count"}, {}));
       ReceivedMessage message;
@@ -239,7 +232,8 @@ class MessageReader {
       TRY(message.id, text_in(given, "id"));
       TRY(const auto count, number_in(given, "count"));
       if (message.value.empty() || message.receipt.empty() || count.value_or(1) < 1) {
-        return malformed("a message needs a \"value\" and a \"receipt\"; a \"count\" is 1 or more");
+        return bad_record(
+            "a message needs a \"value\" and a \"receipt\"; a \"count\" is 1 or more");
       }
       message.count = static_cast<std::uint64_t>(count.value_or(0));
       receipts_.insert(message.receipt);
@@ -275,7 +269,7 @@ bool speaks_of_messages(std::string_view text) {
     for (const ActName& act : act_names()) {
       is_of_messages = is_of_messages || (op && *op == act.name);
     }
-    return malformed("decided");
+    return bad_record("decided");
   });
   return is_of_messages;
 }
@@ -287,8 +281,8 @@ Result<MessageHistory> read_messages(std::string_view saved, std::int64_t clock_
     return reader.take(parsed, number);
   }));
   auto history = reader.finish();
-  if (!history) return malformed(fmt::format("{}: {}", file, history.error().message));
-  if (history->operations.empty()) return malformed(file + ": there is no operation in it");
+  if (!history) return bad_record(fmt::format("{}: {}", file, history.error().message));
+  if (history->operations.empty()) return bad_record(file + ": there is no operation in it");
   return history;
 }
 

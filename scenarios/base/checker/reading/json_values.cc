@@ -12,6 +12,7 @@
 #include <set>
 #include <vector>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 
 namespace keelson::checker {
@@ -101,14 +102,6 @@ std::string written(const Number& number) {
   return fmt::format("{}{}{}e{}", sign, digits.front(), rest, number.point - 1);
 }
 
-template <typename Integer>
-bool is_whole_in(std::string_view number) {
-  Integer parsed = 0;
-  const char* const end = number.data() + number.size();
-  const auto [stop, error] = std::from_chars(number.data(), end, parsed);
-  return error == std::errc() && stop == end;
-}
-
 // --- lines ---
 
 // Calls on_string(text) and on_number(text) for each of them, quotes included, and on_other(text)
@@ -151,7 +144,7 @@ std::string with_exact_numbers(std::string_view line) {
         const auto number = number_in(text);
         const std::string exact = number ? written(*number) : std::string(text);
         const bool is_plain =
-            is_name || is_whole_in<std::int64_t>(exact) || is_whole_in<std::uint64_t>(exact);
+            is_name || parse_number<std::int64_t>(exact) || parse_number<std::uint64_t>(exact);
         // Text that is no valid number stays as it is, and the JSON library refuses it.
         out += !number    ? std::string(text)
                : is_plain ? exact
