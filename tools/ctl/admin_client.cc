@@ -80,7 +80,7 @@ AdminClient::AdminClient(Reactor& reactor, Scheduler& scheduler, AdminAddress ad
 }
 
 Result<AdminAnswer> AdminClient::get(const std::string& endpoint) {
-  auto answer = ask("GET", endpoint, "", nullptr);
+  auto answer = send("GET", endpoint, "");
   if (answer || answer.error().code != ErrorCode::timed_out) return answer;
   return Error{ErrorCode::unavailable,
                fmt::format("{} has not answered in time", address_.url())};
@@ -88,16 +88,6 @@ Result<AdminAnswer> AdminClient::get(const std::string& endpoint) {
 
 Result<AdminAnswer> AdminClient::post(const std::string& endpoint, const std::string& body) {
   return send("POST", endpoint, body);
-}
-
-Result<AdminAnswer> AdminClient::send(const std::string& method, const std::string& endpoint,
-                                      const std::string& body) {
-  return ask(method, endpoint, body, nullptr);
-}
-
-Result<AdminAnswer> AdminClient::get_large(const std::string& endpoint,
-                                           const std::function<Result<void>(BytesView)>& take) {
-  return ask("GET", endpoint, "", &take);
 }
 
 bool AdminClient::is_listening() {
@@ -130,9 +120,9 @@ Result<std::unique_ptr<Connection>> AdminClient::connect() {
           is_refused ? "; give --ca-file with the authority that signed its certificate" : "")};
 }
 
-Result<AdminAnswer> AdminClient::ask(const std::string& method, const std::string& endpoint,
-                                     const std::string& body,
-                                     const std::function<Result<void>(BytesView)>* take) {
+Result<AdminAnswer> AdminClient::send(const std::string& method, const std::string& endpoint,
+                                      const std::string& body,
+                                      const std::function<Result<void>(BytesView)>& take) {
   TRY(const auto connection, connect());
   api::HttpRequest request;
   request.method = method;
@@ -163,8 +153,8 @@ Result<AdminAnswer> AdminClient::ask(const std::string& method, const std::strin
           fmt::format("{} closed the connection early: is it an admin listener, and does it {}?",
                       address_.url(), tls_ == nullptr ? "speak plain HTTP" : "speak HTTPS")};
     }
-    if (take != nullptr && parser.response().status == 200) {
-      TRY((*take)(std::exchange(parser.response().body, {})));
+    if (take && parser.response().status == 200) {
+      TRY(take(std::exchange(parser.response().body, {})));
     }
   }
   TRY(expect_admin_answer(parser.response(), address_.url()));

@@ -70,23 +70,17 @@ class AdminClient {
   // Errors: unavailable (the node surely has not been asked), timed_out and connection_lost (it may
   // have been).
   Result<AdminAnswer> post(const std::string& endpoint, const std::string& body);
-  // The same, by any method.
+  // The same, by any method. If `take` is given, it gets a 200's body piece by piece; that of
+  // another status is in the answer. Further errors: what `take` returns, and connection_lost when
+  // the body did not come to its end.
   Result<AdminAnswer> send(const std::string& method, const std::string& endpoint,
-                           const std::string& body);
-
-  // Gives a 200's body to `take` piece by piece; that of another status is in the answer. Errors:
-  // as of post(), and what `take` returns; connection_lost when the body did not come to its end.
-  Result<AdminAnswer> get_large(const std::string& endpoint,
-                                const std::function<Result<void>(BytesView)>& take);
+                           const std::string& body,
+                           const std::function<Result<void>(BytesView)>& take = {});
 
   // Whether somebody accepts connections there.
   bool is_listening();
 
  private:
-  Result<AdminAnswer> ask(const std::string& method, const std::string& endpoint,
-                          const std::string& body,
-                          const std::function<Result<void>(BytesView)>* take);
-
   Result<std::unique_ptr<Connection>> connect();
   Deadline patience() const;
 

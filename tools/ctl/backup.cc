@@ -342,7 +342,7 @@ Result<AdminAnswer> ask_for_backup(Scheduler& scheduler, AdminClient& client, bo
                                    const std::function<Result<void>(BytesView)>& take) {
   const std::string endpoint = is_partial ? "cluster/backup?partial=true" : "cluster/backup";
   for (int tries = 1;; ++tries) {
-    auto answer = client.get_large(endpoint, take);
+    auto answer = client.send("GET", endpoint, "", take);
     const bool is_not_ready =
         answer ? answer->status == 503 && text_field(answer->body, "error") != "groups_down"
                : answer.error().code == ErrorCode::unavailable;

@@ -98,8 +98,7 @@ int Operator::growth(const GrowthOptions& options) {
   const GrowthRequest request = request_of(options);
   const auto answer = client_.send(request.method, request.endpoint,
                                    request.body.empty() ? "" : json::serialize(request.body));
-  if (!answer) return explain(what, answer.error());
-  if (answer->status >= 300) return explain(what, *answer);
+  if (!answer || answer->status >= 300) return explain(what, answer);
   if (answer->body.empty()) return kDone;
   const auto status = admin::parse_object(answer->body);
   if (options_.json || !status || !status->contains("waits")) {

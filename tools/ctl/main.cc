@@ -58,8 +58,8 @@ Result<std::string> read_token(const std::string& path) {
   return tokens.empty() ? std::string() : tokens.front();
 }
 
-int bad_usage(const Error& error) {
-  fmt::print(stderr, "keelsonctl: {}\n", error.message);
+int bad_usage(const std::string& message) {
+  fmt::print(stderr, "keelsonctl: {}\n", message);
   return kBadUsage;
 }
 
@@ -67,13 +67,13 @@ int bad_usage(const Error& error) {
 int with_client(const Options& options,
                 const std::function<int(Scheduler&, AdminClient&)>& work) {
   auto token = read_token(options.token_file);
-  if (!token) return bad_usage(token.error());
+  if (!token) return bad_usage(token.error().message);
   auto address = parse_admin_url(options.admin);
-  if (!address) return bad_usage(address.error());
+  if (!address) return bad_usage(address.error().message);
   std::unique_ptr<ServerTls> tls;
   if (address->is_https) {
     auto made = ServerTls::make(options.ca_file);
-    if (!made) return bad_usage(made.error());
+    if (!made) return bad_usage(made.error().message);
     tls = *std::move(made);
   }
   Reactor reactor;
@@ -101,7 +101,7 @@ int with_operator(const Options& options, const std::function<int(Operator&)>& w
 
 int change_shards(Options& options, int (Operator::*change)(const ShardOptions&)) {
   auto key = parse_key(options.shard.key);
-  if (!key) return bad_usage({ErrorCode::invalid_argument, "KEY: " + key.error().message});
+  if (!key) return bad_usage("KEY: " + key.error().message);
   options.shard.key = *std::move(key);
   return with_operator(options, [&](Operator& op) { return (op.*change)(options.shard); });
 }
@@ -159,9 +159,7 @@ Result<void> read_layout(Options& options) {
 }
 
 int recover_groups(const Options& options) {
-  if (!options.restore.cluster_id.empty()) {
-    return bad_usage({ErrorCode::invalid_argument, "--cluster-id needs --node"});
-  }
+  if (!options.restore.cluster_id.empty()) return bad_usage("--cluster-id needs --node");
   if (options.lost_groups.empty()) return with_operator(options, &Operator::show_losses);
   return with_operator(options, [&](Operator& op) {
     return op.recover(items_of(options.lost_groups), items_of(options.machines));
@@ -174,32 +172,28 @@ int recover(Options& options) {
   const bool repairs = options.repairs || !options.discarded.empty();
   if (options.accepts_lost_values) {
     if (is_alone && !repairs) return with_operator(options, &Operator::accept_lost_values);
-    return bad_usage({ErrorCode::invalid_argument,
-                      "--accept-lost-values recovers no group: use it alone"});
+    return bad_usage("--accept-lost-values recovers no group: use it alone");
   }
   if (repairs) {
     const auto repair = [&](Operator& op) { return op.repair(options.discarded); };
     if (is_alone) return with_operator(options, repair);
     return bad_usage(
-        {ErrorCode::invalid_argument,
-         options.repairs
-             ? "--repair recovers no group, and every recovery includes it: use it alone"
-             : "--discard recovers no group: use it alone"});
+        options.repairs ? "--repair recovers no group, and every recovery includes it: use it alone"
+                        : "--discard recovers no group: use it alone");
   }
   if (options.survivor.empty()) return recover_groups(options);
   if (!options.lost_groups.empty()) {
-    return bad_usage({ErrorCode::invalid_argument,
-                      "--accept-data-loss is for a running cluster: leave out --node"});
+    return bad_usage("--accept-data-loss is for a running cluster: leave out --node");
   }
   options.nodes = {options.survivor};
-  if (const auto read = read_directories(options); !read) return bad_usage(read.error());
+  if (const auto read = read_directories(options); !read) return bad_usage(read.error().message);
   const auto& [node, directory] = *options.restore.directories.begin();
   return go_on_alone(node, directory, options.restore.cluster_id);
 }
 
 int restore(Options& options) {
-  if (const auto read = read_directories(options); !read) return bad_usage(read.error());
-  if (const auto read = read_layout(options); !read) return bad_usage(read.error());
+  if (const auto read = read_directories(options); !read) return bad_usage(read.error().message);
+  if (const auto read = read_layout(options); !read) return bad_usage(read.error().message);
   options.restore.json = options.common.json;
   return restore_backup(options.restore);
 }

@@ -71,8 +71,7 @@ std::string body_of(const ChangeOptions& change, std::uint64_t index) {
 
 int Operator::status() {
   const auto answer = client_.get("cluster");
-  if (!answer) return explain("status", answer.error());
-  if (answer->status != 200) return explain("status", *answer);
+  if (!answer || answer->status != 200) return explain("status", answer);
   if (options_.json) {
     fmt::print("{}\n", answer->body);
     return kDone;
@@ -175,8 +174,7 @@ int Operator::members() {
   json::array all;
   const int code = for_each_group([&](const std::string& id) -> int {
     const auto answer = client_.get("cluster/groups/" + id);
-    if (!answer) return explain(id, answer.error());
-    if (answer->status != 200) return explain(id, *answer);
+    if (!answer || answer->status != 200) return explain(id, answer);
     const auto group = parse_group(answer->body);
     if (!group) return explain(id, group.error());
     if (options_.json) {
@@ -217,12 +215,13 @@ int Operator::change(const ChangeOptions& change) {
 }
 
 int Operator::tell_changed(const std::string& group, std::uint64_t configuration_index) {
-  if (options_.json) {
-    fmt::print("{}\n", json::serialize(json::object{{"group_id", group},
-                                                    {"configuration_index", configuration_index}}));
-  } else {
-    fmt::print("{}: done, configuration {}\n", group, configuration_index);
-  }
+  const json::object told{{"group_id", group}, {"configuration_index", configuration_index}};
+  return report(json::serialize(told),
+                fmt::format("{}: done, configuration {}", group, configuration_index));
+}
+
+int Operator::report(const std::string& as_json, const std::string& as_text) const {
+  fmt::print("{}\n", options_.json ? as_json : as_text);
   return kDone;
 }
 
@@ -254,8 +253,8 @@ int Operator::change_group(const std::string& group, const ChangeOptions& change
         return tell_changed(group, number_field(answer->body, "configuration_index"));
       }
       const bool lost_race = answer && text_field(answer->body, "error") == "configuration_changed";
-      if (lost_race && change.expected_index) return explain(what, *answer);
-      if (answer && answer->status != 503 && !lost_race) return explain(what, *answer);
+      if (lost_race && change.expected_index) return explain(what, answer);
+      if (answer && answer->status != 503 && !lost_race) return explain(what, answer);
       may_have_happened =
           may_have_happened ||
           (answer ? is_unknown(*answer) : answer.error().code != ErrorCode::unavailable);
@@ -314,21 +313,15 @@ int Operator::transfer_group(const std::string& group, const std::string& target
   if (!target.empty()) body["target"] = target;
   const auto answer =
       client_.post(fmt::format("cluster/groups/{}/transfer", group), json::serialize(body));
-  if (!answer) return explain(group + " transfer", answer.error());
-  if (answer->status != 200) return explain(group + " transfer", *answer);
-  if (options_.json) {
-    fmt::print("{}\n", answer->body);
-  } else {
-    fmt::print("{}: {} leads\n", group, text_field(answer->body, "leader_id"));
-  }
-  return kDone;
+  if (!answer || answer->status != 200) return explain(group + " transfer", answer);
+  return report(answer->body,
+                fmt::format("{}: {} leads", group, text_field(answer->body, "leader_id")));
 }
 
 int Operator::snapshot() {
   return for_each_group([&](const std::string& group) -> int {
     const auto answer = client_.post(fmt::format("cluster/groups/{}/snapshot", group), "{}");
-    if (!answer) return explain(group + " snapshot", answer.error());
-    if (answer->status != 200) return explain(group + " snapshot", *answer);
+    if (!answer || answer->status != 200) return explain(group + " snapshot", answer);
     if (options_.json) {
       fmt::print("{}\n", answer->body);
     } else {
@@ -342,8 +335,7 @@ int Operator::snapshot() {
 
 int Operator::drain(bool waits, bool forced) {
   const auto answer = client_.post("cluster/drain", forced ? R"({"forced":true})" : "{}");
-  if (!answer) return explain("drain", answer.error());
-  if (answer->status != 202) return explain("drain", *answer);
+  if (!answer || answer->status != 202) return explain("drain", answer);
   const std::string node = text_field(answer->body, "node_id");
   begin_to_wait();
   while (waits && client_.is_listening()) {
@@ -355,12 +347,7 @@ int Operator::drain(bool waits, bool forced) {
     progress(node + " drains");
     pause();
   }
-  if (options_.json) {
-    fmt::print("{}\n", answer->body);
-  } else {
-    fmt::print("{}: {}\n", node, waits ? "has ended" : "drains");
-  }
-  return kDone;
+  return report(answer->body, fmt::format("{}: {}", node, waits ? "has ended" : "drains"));
 }
 
 Result<std::vector<std::string>> Operator::groups_meant() {
@@ -404,18 +391,19 @@ bool Operator::is_unknown(const AdminAnswer& answer) {
   return text_field(answer.body, "outcome") == "unknown";
 }
 
-int Operator::explain(const std::string& what, const AdminAnswer& answer) {
-  const std::string message = text_field(answer.body, "message");
-  const std::string code = text_field(answer.body, "error");
+int Operator::explain(const std::string& what, const Result<AdminAnswer>& answer) {
+  if (!answer) return explain(what, answer.error());
+  const std::string message = text_field(answer->body, "message");
+  const std::string code = text_field(answer->body, "error");
   std::string hint;
-  if (answer.status == 401) hint = "; give --token-file";
+  if (answer->status == 401) hint = "; give --token-file";
   if (code == "unknown_group") hint = "; `keelsonctl status` lists the groups";
   if (code == "majority_needed") hint = "; --force stops it anyway";
   if (code == "shard_map_changed") hint = "; look at `keelsonctl shards` and decide again";
   if (code == "configuration_changed") hint = "; look at `keelsonctl members` and decide again";
   fmt::print(stderr, "keelsonctl: {}: {}{}\n", what, message.empty() ? code : message, hint);
-  if (answer.status != 503) return kFailed;
-  return is_unknown(answer) ? kUnknown : kUnreachable;
+  if (answer->status != 503) return kFailed;
+  return is_unknown(*answer) ? kUnknown : kUnreachable;
 }
 
 int Operator::explain(const std::string& what, const Error& error) {

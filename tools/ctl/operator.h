@@ -116,6 +116,8 @@ class Operator {
   int change_group(const std::string& group, const ChangeOptions& change, bool& was_member);
   int tell_overview(const std::string& body, const std::string& why_not) const;
   int tell_changed(const std::string& group, std::uint64_t configuration_index);
+  // Prints a result in the form that the user has chosen, and returns kDone.
+  int report(const std::string& as_json, const std::string& as_text) const;
   int transfer_group(const std::string& group, const std::string& target);
   Result<ShardsView> shards_of_leader();
   int change_shards(const ShardStep& step);
@@ -129,7 +131,7 @@ class Operator {
   bool keeps_up(const std::string& group, const GroupView& view, const MemberView& member);
   int wait_until_caught_up(const std::string& group, const std::string& node);
   static bool is_unknown(const AdminAnswer& answer);
-  int explain(const std::string& what, const AdminAnswer& answer);
+  int explain(const std::string& what, const Result<AdminAnswer>& answer);
   int explain(const std::string& what, const Error& error);
   template <typename Act>
   int for_each_group(const Act& act);

@@ -191,8 +191,7 @@ int Operator::show_losses() {
     pause();
     answer = client_.get("recovery");
   }
-  if (!answer) return explain("recover", answer.error());
-  if (answer->status != 200) return explain("recover", *answer);
+  if (!answer || answer->status != 200) return explain("recover", answer);
   const auto losses = admin::parse_object(answer->body);
   if (options_.json || !losses || !losses->contains("lost")) {
     fmt::print("{}\n", answer->body);
@@ -207,7 +206,7 @@ int Operator::recover(const std::vector<std::string>& groups,
   const json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
                              {"lost", json::array(machines.begin(), machines.end())}};
   const auto answer = client_.post("recovery", json::serialize(request));
-  if (answer && answer->status != 200 && answer->status != 503) return explain("recover", *answer);
+  if (answer && answer->status != 200 && answer->status != 503) return explain("recover", answer);
   if (!answer && answer.error().code != ErrorCode::timed_out &&
       answer.error().code != ErrorCode::connection_lost) {
     return explain("recover", answer.error());
@@ -261,26 +260,21 @@ int Operator::wait_until_recovered(const std::vector<std::string>& groups,
 
 int Operator::accept_lost_values() {
   const auto answer = client_.post("recovery", R"({"accept_lost_values":true})");
-  if (!answer) return explain("recover", answer.error());
-  if (answer->status != 200) return explain("recover", *answer);
+  if (!answer || answer->status != 200) return explain("recover", answer);
   const auto names =
       names_in(admin::parse_object(answer->body).value_or(json::object()), "accepted");
-  if (options_.json) {
-    fmt::print("{}\n", answer->body);
-  } else if (names.empty()) {
-    fmt::print("No node knows of a loss that is not accepted yet.\n");
-  } else {
-    fmt::print("Readers now pass over:\n  {}\n", fmt::join(names, "\n  "));
+  if (names.empty()) {
+    return report(answer->body, "No node knows of a loss that is not accepted yet.");
   }
-  return kDone;
+  return report(answer->body,
+                fmt::format("Readers now pass over:\n  {}", fmt::join(names, "\n  ")));
 }
 
 int Operator::repair(const std::string& discarded) {
   const json::object request =
       discarded.empty() ? json::object{{"repair", true}} : json::object{{"discard", discarded}};
   const auto answer = client_.post("recovery", json::serialize(request));
-  if (!answer) return explain("recover", answer.error());
-  if (answer->status != 204) return explain("recover", *answer);
+  if (!answer || answer->status != 204) return explain("recover", answer);
   const int outcome = wait_until_repaired();
   return outcome == kDone && options_.json ? show_losses() : outcome;
 }

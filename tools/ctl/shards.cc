@@ -34,8 +34,7 @@ struct Operator::ShardStep {
 
 int Operator::shards() {
   const auto answer = client_.get("cluster/shards");
-  if (!answer) return explain("shards", answer.error());
-  if (answer->status != 200) return explain("shards", *answer);
+  if (!answer || answer->status != 200) return explain("shards", answer);
   if (options_.json) {
     fmt::print("{}\n", answer->body);
     return kDone;
@@ -95,12 +94,9 @@ int Operator::change_shards(const ShardStep& step) {
   while (true) {
     const auto view = shards_of_leader();
     if (view && step.is_so(*view)) {
-      if (options_.json && !step.result.empty()) {
-        fmt::print("{}\n", json::serialize(json::object{{"version", view->version}}));
-      } else if (!step.result.empty()) {
-        fmt::print("{}: {}; version {}\n", step.verb, step.result, view->version);
-      }
-      return kDone;
+      if (step.result.empty()) return kDone;
+      return report(json::serialize(json::object{{"version", view->version}}),
+                    fmt::format("{}: {}; version {}", step.verb, step.result, view->version));
     }
     if (!view) note_cause(view.error().message, why);
     if (!view && view.error().code == ErrorCode::invalid_argument) {
@@ -114,7 +110,7 @@ int Operator::change_shards(const ShardStep& step) {
       const std::string code = answer ? text_field(answer->body, "error") : "";
       const bool lost_race = code == "shard_map_changed" && !step.expected_version;
       if (answer && answer->status != 503 && !lost_race && code != "shard_moving") {
-        return explain(step.verb, *answer);
+        return explain(step.verb, answer);
       }
       may_have_happened =
           may_have_happened ||
@@ -140,12 +136,9 @@ int Operator::wait_until_moved(const std::string& key, const std::string& group)
                    "shards`\n", beginning(key), group);
         return kFailed;
       }
-      if (options_.json) {
-        fmt::print("{}\n", json::serialize(json::object{{"version", view->version}}));
-      } else {
-        fmt::print("move: {} is in {}; version {}\n", beginning(key), group, view->version);
-      }
-      return kDone;
+      return report(
+          json::serialize(json::object{{"version", view->version}}),
+          fmt::format("move: {} is in {}; version {}", beginning(key), group, view->version));
     }
     if (!has_time()) {
       fmt::print(stderr, "keelsonctl: move: {} has begun to move, and is not in {} within {} s; it "

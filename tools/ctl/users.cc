@@ -2,16 +2,16 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
-#include <cstdio>
 
+#include "admin/requests/json_body.h"
 #include "core/http/http.h"
-#include "core/http/json.h"
 #include "tools/common/files.h"
 #include "tools/ctl/operator.h"
 
 namespace keelson::ctl {
 
 namespace json = boost::json;
+using admin::text_in;
 
 namespace {
 
@@ -33,11 +33,6 @@ constexpr UserRequest kRequests[] = {
     {"put-policy", "PUT", "/policies/"},
     {"remove-policy", "DELETE", "/policies/"},
 };
-
-std::string text_in(const json::object& object, std::string_view member) {
-  const json::value* const value = object.if_contains(member);
-  return value != nullptr && value->is_string() ? std::string(value->get_string()) : std::string();
-}
 
 void print_list(const json::object& answer) {
   std::vector<std::vector<std::string>> rows{{"USER", "CREATED", "STATE"}};
@@ -86,20 +81,18 @@ int Operator::user(const UserOptions& options) {
   }
   if (options.verb == "list") endpoint += "?limit=1000";
   const auto answer = client_.send(std::string(request->method), endpoint, *body);
-  if (!answer) return explain(what, answer.error());
-  if (answer->status >= 300) return explain(what, *answer);
+  if (!answer || answer->status >= 300) return explain(what, answer);
   if (answer->body.empty()) return kDone;
-  const auto parsed = api::parse_json(answer->body);
-  if (options_.json || !parsed || !parsed->is_object()) {
+  const auto parsed = admin::parse_object(answer->body);
+  if (options_.json || !parsed) {
     fmt::print("{}\n", answer->body);
   } else if (options.verb == "list") {
-    print_list(parsed->get_object());
+    print_list(*parsed);
   } else if (options.verb == "show") {
-    print_user(parsed->get_object());
+    print_user(*parsed);
   } else if (options.verb == "add-key") {
     fmt::print("access key {}\nsecret key {}\nThe secret is not shown again.\n",
-               text_in(parsed->get_object(), "access_key"),
-               text_in(parsed->get_object(), "secret_key"));
+               text_in(*parsed, "access_key"), text_in(*parsed, "secret_key"));
   }
   return kDone;
 }

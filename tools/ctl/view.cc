@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "admin/requests/json_body.h"
 #include "admin/requests/key_text.h"
-#include "core/http/json.h"
 #include "core/s3/store/records.h"
 
 namespace keelson::ctl {
@@ -14,11 +14,7 @@ namespace json = boost::json;
 
 namespace {
 
-std::string text_at(const json::object& object, const char* name) {
-  const json::value* const value = object.if_contains(name);
-  if (value == nullptr || !value->is_string()) return {};
-  return std::string(value->get_string().data(), value->get_string().size());
-}
+using admin::text_in;
 
 std::uint64_t number_at(const json::object& object, const char* name) {
   const json::value* const value = object.if_contains(name);
@@ -34,33 +30,33 @@ const json::array& array_at(const json::object& object, const char* name) {
 }
 
 GroupView to_group(const json::object& object) {
-  GroupView group{.id = text_at(object, "group_id"),
-                  .leader = text_at(object, "leader_id"),
+  GroupView group{.id = text_in(object, "group_id"),
+                  .leader = text_in(object, "leader_id"),
                   .term = number_at(object, "term"),
                   .commit_index = number_at(object, "commit_index"),
                   .applied_index = number_at(object, "applied_index"),
                   .last_log_index = number_at(object, "last_log_index"),
                   .configuration_index = number_at(object, "configuration_index"),
-                  .is_joint = object.contains("is_joint") && object.at("is_joint") == true,
+                  .is_joint = admin::flag_in(object, "is_joint"),
                   .members = {}};
   for (const json::value& each : array_at(object, "members")) {
     if (!each.is_object()) continue;
     const json::object& member = each.get_object();
-    group.members.push_back({.id = text_at(member, "id"),
-                             .role = text_at(member, "role"),
+    group.members.push_back({.id = text_in(member, "id"),
+                             .role = text_in(member, "role"),
                              .match_index = number_at(member, "match_index"),
-                             .address = text_at(member, "address"),
-                             .incarnation = text_at(member, "incarnation")});
+                             .address = text_in(member, "address"),
+                             .incarnation = text_in(member, "incarnation")});
   }
   return group;
 }
 
 Result<json::object> parse(const std::string& body, const char* demanded) {
-  auto value = api::parse_json(body);
-  if (!value || !value->is_object() || !value->get_object().contains(demanded)) {
+  auto object = admin::parse_object(body);
+  if (!object || !object->contains(demanded)) {
     return Error{ErrorCode::corrupt, "this is not the admin API of a Keelson node"};
   }
-  return std::move(value->get_object());
+  return *std::move(object);
 }
 
 }  // namespace
@@ -73,9 +69,9 @@ const MemberView* GroupView::find(const std::string& node) const {
 
 Result<ClusterView> parse_cluster(const std::string& body) {
   TRY(const json::object object, parse(body, "groups"));
-  ClusterView cluster{.node_id = text_at(object, "node_id"),
-                      .cluster_id = text_at(object, "cluster_id"),
-                      .version = text_at(object, "version"),
+  ClusterView cluster{.node_id = text_in(object, "node_id"),
+                      .cluster_id = text_in(object, "cluster_id"),
+                      .version = text_in(object, "version"),
                       .groups = {}};
   for (const json::value& group : array_at(object, "groups")) {
     if (group.is_object()) cluster.groups.push_back(to_group(group.get_object()));
@@ -87,21 +83,21 @@ Result<OverviewView> parse_overview(const std::string& body) {
   TRY(const json::object object, parse(body, "well"));
   OverviewView view{.is_well = object.at("well") == true, .reasons = {}, .nodes = {}};
   for (const json::value& each : array_at(object, "reasons")) {
-    if (each.is_object()) view.reasons.push_back(text_at(each.get_object(), "text"));
+    if (each.is_object()) view.reasons.push_back(text_in(each.get_object(), "text"));
   }
   for (const json::value& each : array_at(object, "nodes")) {
     if (!each.is_object()) continue;
     const json::object& node = each.get_object();
     const json::value* const free = node.if_contains("disk_free");
-    view.nodes.push_back({.id = text_at(node, "id"),
-                          .version = text_at(node, "version"),
+    view.nodes.push_back({.id = text_in(node, "id"),
+                          .version = text_in(node, "version"),
                           .disk_free = free == nullptr || free->is_null()
                                            ? std::nullopt
                                            : std::optional(number_at(node, "disk_free")),
-                          .is_draining = node.contains("draining") && node.at("draining") == true,
-                          .rolled_back_at = text_at(node, "rolled_back_at")});
+                          .is_draining = admin::flag_in(node, "draining"),
+                          .rolled_back_at = text_in(node, "rolled_back_at")});
   }
-  view.recovered_to = text_at(object, "recovered_to");
+  view.recovered_to = text_in(object, "recovered_to");
   for (const json::value& each : array_at(object, "diverged")) {
     if (each.is_string()) view.diverged.emplace_back(each.get_string().c_str());
   }
@@ -125,20 +121,19 @@ Result<ShardsView> parse_shards(const std::string& body) {
   for (const json::value& each : array_at(object, "shards")) {
     if (!each.is_object()) continue;
     const json::object& shard = each.get_object();
-    view.shards.push_back({.from = text_at(shard, "from"),
-                           .to = text_at(shard, "to"),
-                           .group = text_at(shard, "group"),
-                           .leader = text_at(shard, "leader_id")});
+    view.shards.push_back({.from = text_in(shard, "from"),
+                           .to = text_in(shard, "to"),
+                           .group = text_in(shard, "group"),
+                           .leader = text_in(shard, "leader_id")});
   }
   const json::value* const moving = object.if_contains("move");
   if (moving == nullptr || !moving->is_object()) return view;
   const json::object& move = moving->get_object();
-  view.move = MoveView{.number = number_at(move, "number"),
-                       .from = text_at(move, "from"),
-                       .to = text_at(move, "to"),
-                       .source = text_at(move, "source"),
-                       .target = text_at(move, "target"),
-                       .phase = text_at(move, "phase")};
+  view.move = MoveView{.from = text_in(move, "from"),
+                       .to = text_in(move, "to"),
+                       .source = text_in(move, "source"),
+                       .target = text_in(move, "target"),
+                       .phase = text_in(move, "phase")};
   return view;
 }
 
@@ -161,13 +156,11 @@ std::string beginning(const std::string& key) { return key.empty() ? "''" : key;
 std::string ending(const std::string& key) { return key.empty() ? "(end)" : key; }
 
 std::string text_field(const std::string& body, const char* name) {
-  const auto value = api::parse_json(body);
-  return value && value->is_object() ? text_at(value->get_object(), name) : std::string();
+  return text_in(admin::parse_object(body).value_or(json::object()), name);
 }
 
 std::uint64_t number_field(const std::string& body, const char* name) {
-  const auto value = api::parse_json(body);
-  return value && value->is_object() ? number_at(value->get_object(), name) : 0;
+  return number_at(admin::parse_object(body).value_or(json::object()), name);
 }
 
 std::string table(const std::vector<std::vector<std::string>>& rows) {

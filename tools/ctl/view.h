@@ -46,7 +46,6 @@ struct ShardView {
   std::string leader;  // Empty: none is known.
 };
 struct MoveView {
-  std::uint64_t number = 0;
   std::string from;
   std::string to;
   std::string source;

@@ -5,8 +5,10 @@
 #include <charconv>
 #include <cstring>
 #include <map>
+#include <utility>
 
 #include "core/base/check.h"
+#include "core/base/packed.h"
 #include "tools/load/etcd.pb.h"
 #include "tools/load/session.h"
 
@@ -163,9 +165,7 @@ void EtcdSession::begin(std::size_t client, const Operation& operation) {
   const auto [message, path] = compose(operation);
   // gRPC's frame: not compressed, and how long it is, most significant octet first.
   Bytes request(1, '\0');
-  for (int shift = 24; shift >= 0; shift -= 8) {
-    request.push_back(static_cast<char>(message.size() >> shift & 0xff));
-  }
+  append_number(request, static_cast<std::uint32_t>(message.size()));
   request += message;
 
   const nghttp2_nv fields[] = {
@@ -245,9 +245,7 @@ int EtcdSession::status_of(const Call& call) const {
 }
 
 void EtcdSession::give_up() {
-  std::map<std::int32_t, Call> calls;
-  calls.swap(calls_);
-  for (const auto& [stream, call] : calls) answer(call.client, kConnectionLost);
+  for (const auto& [stream, call] : std::exchange(calls_, {})) answer(call.client, kConnectionLost);
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // The protocol of bench/floor: a request is length:u32 and so many octets, its answer four octets.
 // Answers come in the order of the requests.
 #include <deque>
+#include <utility>
 
 #include "core/base/check.h"
 #include "tools/load/session.h"
@@ -35,9 +36,7 @@ class FloorSession final : public Session {
   }
 
   void give_up() override {
-    std::deque<std::size_t> clients;
-    clients.swap(clients_);
-    for (const std::size_t client : clients) answer(client, kConnectionLost);
+    for (const std::size_t client : std::exchange(clients_, {})) answer(client, kConnectionLost);
   }
 
   std::deque<std::size_t> clients_;

@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
 #include <iterator>
@@ -50,16 +51,8 @@ boost::json::object percentiles(const Histogram& latency) {
           {"max", microseconds(latency.max())}};
 }
 
-const char* name_of(SessionKind::Protocol protocol) {
-  switch (protocol) {
-    case SessionKind::Protocol::s3: return "s3";
-    case SessionKind::Protocol::dynamodb: return "dynamodb";
-    case SessionKind::Protocol::sqs: return "sqs";
-    case SessionKind::Protocol::etcd: return "etcd";
-    case SessionKind::Protocol::floor: return "floor";
-  }
-  return "";
-}
+// The names are in the order of SessionKind::Protocol.
+const std::vector<std::string> kProtocols = {"s3", "dynamodb", "sqs", "etcd", "floor"};
 
 // A few lines for people.
 std::string text_of(const Plan& plan, const Figures& figures) {
@@ -103,24 +96,23 @@ std::string text_of(const Plan& plan, const Figures& figures) {
 std::string json_of(const Plan& plan, const Figures& figures) {
   boost::json::object statuses;
   for (const auto& [status, count] : figures.statuses) statuses[name_of_status(status)] = count;
-  boost::json::object report{
-      {"protocol", name_of(plan.kind.protocol)},
-      {"endpoints", boost::json::value_from(figures.endpoints)},
-      {"clients", plan.clients},
-      {"connections", plan.connections},
-      {"rate", plan.rate},
-      {"value_bytes", plan.mix.value_bytes},
-      {"keys", plan.mix.keys},
-      {"read_percent", plan.mix.read_percent},
-      {"probes", plan.mix.probes},
-      {"seconds", static_cast<double>(figures.span_ns) / 1e9},
-      {"operations", figures.expected},
-      {"operations_per_second", per_second(figures)},
-      {"mib_per_second", mib_per_second(figures)},
-      {"latency_us", percentiles(figures.latency)},
-      {"statuses", std::move(statuses)},
-      {"unexpected", figures.unexpected},
-      {"connections_lost", figures.connections_lost}};
+  boost::json::object report{{"protocol", kProtocols[static_cast<std::size_t>(plan.kind.protocol)]},
+                             {"endpoints", boost::json::value_from(figures.endpoints)},
+                             {"clients", plan.clients},
+                             {"connections", plan.connections},
+                             {"rate", plan.rate},
+                             {"value_bytes", plan.mix.value_bytes},
+                             {"keys", plan.mix.keys},
+                             {"read_percent", plan.mix.read_percent},
+                             {"probes", plan.mix.probes},
+                             {"seconds", static_cast<double>(figures.span_ns) / 1e9},
+                             {"operations", figures.expected},
+                             {"operations_per_second", per_second(figures)},
+                             {"mib_per_second", mib_per_second(figures)},
+                             {"latency_us", percentiles(figures.latency)},
+                             {"statuses", std::move(statuses)},
+                             {"unexpected", figures.unexpected},
+                             {"connections_lost", figures.connections_lost}};
   if (figures.put_latency.count() > 0) {
     report["put_latency_us"] = percentiles(figures.put_latency);
   }
@@ -132,7 +124,6 @@ std::string json_of(const Plan& plan, const Figures& figures) {
 }
 
 constexpr int kUnexpected = 1;
-constexpr int kBadUsage = 2;
 constexpr std::uint64_t kObjectBytesMax = std::uint64_t{5} << 30;  // S3's, of one PUT.
 constexpr std::uint64_t kHeldBytesMax = 1 << 20;  // Other protocols have whole values in memory.
 
@@ -145,30 +136,25 @@ const std::map<std::string, Act> kOperations = {
 };
 
 struct Flags {
+  Plan plan;  // Holds the flags that need no conversion.
   std::string endpoints;
   std::string protocol = "s3";
   std::string operation = "put";
   std::string target = "leader";
-  std::size_t clients = 16;
   std::size_t connections = 0;
-  std::uint64_t rate = 0;
   double seconds = 5;
   double warm_up = 1;
   double timeout = 10;
-  Mix mix;
-  std::string bucket = "bench";
-  std::string probe_path = SessionKind().probe_path;
   std::string access_key;
   std::string secret_key;
   std::string region = "us-east-1";
-  bool fill = false;
   bool json = false;
 };
 
 void add_request_flags(cli::Command& app, Flags& flags) {
   app.add("--endpoints HOST:PORT,...", flags.endpoints, "Addresses to send requests to").required();
   app.add("--protocol NAME", flags.protocol, "The protocol; etcd is gRPC, floor is keelson-floor's")
-      .one_of({"s3", "dynamodb", "sqs", "etcd", "floor"});
+      .one_of(kProtocols);
   std::vector<std::string> operations;
   for (const auto& [name, act] : kOperations) operations.push_back(name);
   app.add("--operation NAME", flags.operation,
@@ -179,18 +165,19 @@ void add_request_flags(cli::Command& app, Flags& flags) {
   app.add("--target WHICH", flags.target,
           "leader finds the leader once by its probe; all spreads requests over all endpoints")
       .one_of({"leader", "all"});
-  app.add("--value-bytes BYTES", flags.mix.value_bytes,
+  app.add("--value-bytes BYTES", flags.plan.mix.value_bytes,
           "Size of each value, such as 4096 or 64MiB; at most 5GiB for s3, otherwise 1MiB")
       .size_units(1000)
       .range(1, kObjectBytesMax);
-  app.add("--keys N", flags.mix.keys, "Number of different keys").range(1, 100'000'000);
-  app.add("--reads PERCENT", flags.mix.read_percent, "Share of requests that are gets")
+  app.add("--keys N", flags.plan.mix.keys, "Number of different keys").range(1, 100'000'000);
+  app.add("--reads PERCENT", flags.plan.mix.read_percent, "Share of requests that are gets")
       .range(0, 100);
-  app.add_switch("--fill", flags.fill, "Put every key once, measure that, and exit");
-  app.add_switch("--probes", flags.mix.probes, "Send only leader probes");
-  app.add("--probe-path PATH", flags.probe_path, "HTTP path of the probes");
-  app.add("--seed N", flags.mix.seed, "Seed for keys and values");
-  app.add("--bucket NAME", flags.bucket, "The bucket, table or queue; it is created if missing");
+  app.add_switch("--fill", flags.plan.only_fills, "Put every key once, measure that, and exit");
+  app.add_switch("--probes", flags.plan.mix.probes, "Send only leader probes");
+  app.add("--probe-path PATH", flags.plan.kind.probe_path, "HTTP path of the probes");
+  app.add("--seed N", flags.plan.mix.seed, "Seed for keys and values");
+  app.add("--bucket NAME", flags.plan.kind.bucket,
+          "The bucket, table or queue; it is created if missing");
   app.add("--access-key KEY", flags.access_key, "Access key for signing requests (SigV4)")
       .by_default("no signatures");
   app.add("--secret-key KEY", flags.secret_key, "Secret key for --access-key").by_default("none");
@@ -198,10 +185,10 @@ void add_request_flags(cli::Command& app, Flags& flags) {
 }
 
 void add_run_flags(cli::Command& app, Flags& flags) {
-  app.add("--clients N", flags.clients, "Number of concurrent requests").range(1, 10'000);
+  app.add("--clients N", flags.plan.clients, "Number of concurrent requests").range(1, 10'000);
   app.add("--conns N", flags.connections, "Number of connections, for etcd and floor")
       .by_default("one per client");
-  app.add("--rate PER_SECOND", flags.rate,
+  app.add("--rate PER_SECOND", flags.plan.rate,
           "Send requests at a fixed rate, and count latency from each request's scheduled start")
       .range(1, 1'000'000)
       .by_default("each client waits for its response");
@@ -216,42 +203,40 @@ void add_run_flags(cli::Command& app, Flags& flags) {
 Error wrong(const char* what) { return {ErrorCode::invalid_argument, what}; }
 
 Result<Plan> plan_of(const Flags& flags) {
-  Plan plan;
-  if (flags.protocol == "etcd") plan.kind.protocol = SessionKind::Protocol::etcd;
-  if (flags.protocol == "floor") plan.kind.protocol = SessionKind::Protocol::floor;
-  if (flags.protocol == "dynamodb") plan.kind.protocol = SessionKind::Protocol::dynamodb;
-  if (flags.protocol == "sqs") plan.kind.protocol = SessionKind::Protocol::sqs;
+  Plan plan = flags.plan;
+  const auto protocol = std::ranges::find(kProtocols, flags.protocol);
+  plan.kind.protocol = static_cast<SessionKind::Protocol>(protocol - kProtocols.begin());
   const bool is_s3 = flags.protocol == "s3";
   const bool is_dynamodb = flags.protocol == "dynamodb";
   const bool is_sqs = flags.protocol == "sqs";
   const bool is_floor = flags.protocol == "floor";
-  if (is_floor && (flags.mix.read_percent > 0 || flags.mix.probes)) {
+  if (is_floor && (plan.mix.read_percent > 0 || plan.mix.probes)) {
     return wrong("--protocol floor: only puts are supported");
   }
-  if ((is_dynamodb || is_sqs) && flags.mix.read_percent > 0) {
+  if ((is_dynamodb || is_sqs) && plan.mix.read_percent > 0) {
     return wrong("--reads: not supported for dynamodb and sqs; use --operation");
   }
   const bool is_of_queues = flags.operation == "put" || flags.operation == "pass";
   if (is_sqs ? !is_of_queues : flags.operation == "pass") {
     return wrong("--operation: sqs supports only put and pass, and pass needs sqs");
   }
-  if (flags.operation != "put" && (is_s3 || is_floor || flags.mix.read_percent > 0)) {
+  if (flags.operation != "put" && (is_s3 || is_floor || plan.mix.read_percent > 0)) {
     return wrong("--operation: not supported with --protocol s3 or floor, or with --reads");
   }
-  if (flags.operation == "query" && flags.mix.keys % kQueryItems != 0) {
+  if (flags.operation == "query" && plan.mix.keys % kQueryItems != 0) {
     return wrong("--keys: must be a multiple of 100 for --operation query");
   }
-  if (flags.fill && (flags.rate > 0 || flags.mix.probes || flags.operation != "put")) {
+  if (plan.only_fills && (plan.rate > 0 || plan.mix.probes || flags.operation != "put")) {
     return wrong("--fill: cannot be combined with --rate, --probes or --operation");
   }
   const bool is_http = is_s3 || is_dynamodb || is_sqs;
-  if (is_http && flags.connections != 0 && flags.connections != flags.clients) {
+  if (is_http && flags.connections != 0 && flags.connections != plan.clients) {
     return wrong("--conns: HTTP/1.1 carries one request at a time; each client has a connection");
   }
-  if (!is_s3 && flags.mix.value_bytes > kHeldBytesMax) {
+  if (!is_s3 && plan.mix.value_bytes > kHeldBytesMax) {
     return wrong("--value-bytes: more than 1MiB only for --protocol s3");
   }
-  if (flags.connections > flags.clients) return wrong("--conns: must be at most --clients");
+  if (flags.connections > plan.clients) return wrong("--conns: must be at most --clients");
   if (flags.access_key.empty() != flags.secret_key.empty()) {
     return wrong("--access-key and --secret-key must be given together");
   }
@@ -264,23 +249,17 @@ Result<Plan> plan_of(const Flags& flags) {
     plan.endpoints.push_back(item);
   }
   if (plan.endpoints.empty()) return wrong("--endpoints: give at least one HOST:PORT");
-  plan.kind.bucket = flags.bucket;
-  plan.kind.probe_path = flags.probe_path;
   if (!flags.access_key.empty()) {
-    plan.kind.signing = Signing{flags.access_key, flags.secret_key, flags.region};
+    plan.kind.signing = api::SigV4Signer{flags.access_key, flags.secret_key, flags.region};
   }
   plan.to_leader = flags.target == "leader";
-  plan.clients = flags.clients;
-  plan.connections = flags.connections == 0 ? flags.clients : flags.connections;
-  plan.rate = flags.rate;
+  plan.connections = flags.connections == 0 ? plan.clients : flags.connections;
   plan.span_ns = static_cast<std::int64_t>(flags.seconds * 1e9);
   plan.warm_up_ns = static_cast<std::int64_t>(flags.warm_up * 1e9);
   plan.timeout_ns = static_cast<std::int64_t>(flags.timeout * 1e9);
-  plan.mix = flags.mix;
   const Act act = kOperations.at(flags.operation);
   (is_read(act) ? plan.mix.read : plan.mix.write) = act;
   if (is_read(act)) plan.mix.read_percent = 100;
-  plan.only_fills = flags.fill;
   plan.shows_progress = isatty(STDERR_FILENO) == 1;
   return plan;
 }
@@ -295,7 +274,7 @@ void allow_many_descriptors() {
 
 int complain(const Error& error) {
   fmt::print(stderr, "keelson-bench: {}\n", error.message);
-  return error.code == ErrorCode::invalid_argument ? kBadUsage : kUnexpected;
+  return error.code == ErrorCode::invalid_argument ? cli::kBadUsage : kUnexpected;
 }
 
 int run(const Flags& flags) {

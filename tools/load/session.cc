@@ -41,7 +41,7 @@ std::unique_ptr<Session> make_session(const SessionOptions& options) {
 }
 
 void Session::sign(api::HttpRequest& request, std::string_view service) {
-  const Signing& keys = *kind().signing;
+  const api::SigV4Signer& keys = *kind().signing;
   if (!signer_) signer_ = {keys.access_key, keys.secret_key, keys.region, std::string(service)};
   timespec wall;
   CHECK(clock_gettime(CLOCK_REALTIME, &wall) == 0);

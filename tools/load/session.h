@@ -65,16 +65,10 @@ class SessionOwner {
   ~SessionOwner() = default;
 };
 
-struct Signing {
-  std::string access_key;
-  std::string secret_key;
-  std::string region;
-};
-
 struct SessionKind {
   enum class Protocol { s3, dynamodb, sqs, etcd, floor } protocol = Protocol::s3;
   std::string bucket = "bench";  // Or queue, or first table; those of others begin with it.
-  std::optional<Signing> signing;
+  std::optional<api::SigV4Signer> signing;     // Each session fills in its own service.
   std::string probe_path = "/healthz/leader";  // Over HTTP.
 };
 

@@ -7,8 +7,6 @@
 // messages wait as before. What is received must be a value that somebody may have sent.
 #include <fmt/format.h>
 
-#include <utility>
-
 #include "core/base/check.h"
 #include "tools/load/aws_json_session.h"
 

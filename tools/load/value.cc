@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "core/base/check.h"
+#include "core/base/number.h"
 
 namespace keelson::load {
 
@@ -20,11 +20,7 @@ constexpr std::size_t kHeadBytes = 2 * kDigits;
 }  // namespace
 
 std::optional<std::uint64_t> parse_hex(BytesView digits) {
-  std::uint64_t number = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto [stop, error] = std::from_chars(digits.data(), end, number, 16);
-  if (digits.size() != kDigits || error != std::errc() || stop != end) return std::nullopt;
-  return number;
+  return digits.size() == kDigits ? parse_number(digits, 16) : std::nullopt;
 }
 
 ValueText::ValueText(std::uint64_t seed) {

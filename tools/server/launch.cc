@@ -12,6 +12,7 @@
 #include "core/node/secret_watch.h"
 #include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
+#include "net/descriptor.h"
 
 namespace keelson::server {
 
@@ -21,17 +22,14 @@ namespace {
 class MemoryFile {
  public:
   explicit MemoryFile(const std::string& text) : file_(memfd_create("keelson", MFD_CLOEXEC)) {
-    CHECK(file_ >= 0);
-    CHECK(::write(file_, text.data(), text.size()) == static_cast<ssize_t>(text.size()));
+    CHECK(file_.number() >= 0);
+    CHECK(::write(file_.number(), text.data(), text.size()) == static_cast<ssize_t>(text.size()));
   }
-  ~MemoryFile() { close(file_); }
-  MemoryFile(const MemoryFile&) = delete;
-  MemoryFile& operator=(const MemoryFile&) = delete;
 
-  std::string path() const { return "/proc/self/fd/" + std::to_string(file_); }
+  std::string path() const { return "/proc/self/fd/" + std::to_string(file_.number()); }
 
  private:
-  const int file_;
+  const Descriptor file_;
 };
 
 void append_text(Bytes& out, const std::string& text) {

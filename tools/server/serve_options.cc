@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <sstream>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/runtime/address.h"
 
@@ -261,13 +261,8 @@ ServeOptions::ServeOptions() {
 }
 
 Result<NodeId> parse_node_id(const std::string& text, const std::string& flag) {
-  std::uint32_t number = 0;
-  const char* const end = text.data() + text.size();
-  const bool is_named = text.size() >= 2 && text[0] == 'n';
-  if (is_named) {
-    const auto [rest, error] = std::from_chars(text.data() + 1, end, number);
-    if (error == std::errc() && rest == end && number > 0) return NodeId(number);
-  }
+  const auto number = text.starts_with('n') ? parse_number<std::uint32_t>(text.substr(1)) : 0;
+  if (number && *number > 0) return NodeId(*number);
   return wrong(flag, fmt::format("'{}' is not a node id: n1, n2, ...", text));
 }
 
