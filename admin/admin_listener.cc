@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <utility>
 
 #include "admin/requests/answers.h"
 #include "core/base/text.h"

@@ -7,6 +7,7 @@
 #include <array>
 #include <utility>
 
+#include "core/aws/characters.h"
 #include "core/base/check.h"
 #include "core/s3/wire/conditions.h"
 
@@ -38,11 +39,6 @@ std::string_view content_type_of(std::string_view path) {
   return found != kTypes.end() ? found->second : "application/octet-stream";
 }
 
-bool is_hash_character(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-         c == '-';
-}
-
 // "app-Bx3kQ9zT.js", as bundlers name files: eight characters of base64url or more behind a dash or
 // a dot, not all of them small letters, as a word would have it.
 bool has_hashed_name(std::string_view path) {
@@ -56,7 +52,7 @@ bool has_hashed_name(std::string_view path) {
     return (c >= 'a' && c <= 'z') || c == '-' || c == '_';
   });
   return (before == '-' || before == '.') && !is_word &&
-         std::all_of(hash.begin(), hash.end(), is_hash_character);
+         api::has_only_letters_digits_and("_-", hash);
 }
 
 // What 200, 206 and 304 have in common.

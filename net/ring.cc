@@ -1,7 +1,6 @@
 // Tested by tests/net/older_kernels_test.cc and tests/net/posix_disk_test.cc.
 #include "net/ring.h"
 
-#include <cerrno>
 #include <cstring>
 #include <string>
 

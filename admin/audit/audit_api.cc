@@ -66,12 +66,6 @@ void join_records(std::vector<json::value>& records) {
   records = std::move(joined);
 }
 
-api::HttpRequest with_query(std::string_view query) {
-  api::HttpRequest request;
-  request.query = std::string(query);
-  return request;
-}
-
 }  // namespace
 
 AuditApi::AuditApi(const AuditTrail& trail, const ClusterView& view, PeerQuestions& peers)
@@ -81,7 +75,8 @@ AuditApi::AuditApi(const AuditTrail& trail, const ClusterView& view, PeerQuestio
 }
 
 std::string AuditApi::select(std::string_view query) const {
-  const api::HttpRequest asked = with_query(query);
+  api::HttpRequest asked;
+  asked.query = query;
   const std::string who = query_value(asked, "who");
   const std::string operation = query_value(asked, "operation");
   const std::string name = api::to_lower(query_value(asked, "name"));

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <memory>
 #include <set>
-#include <utility>
 
 #include "core/kv/command_summary.h"
 #include "core/placement/group_file.h"

@@ -6,10 +6,10 @@
 #include <algorithm>
 #include <array>
 #include <boost/json.hpp>
-#include <charconv>
 
 #include "admin/requests/json_body.h"
 #include "admin/requests/key_text.h"
+#include "core/base/number.h"
 
 namespace keelson::admin {
 
@@ -22,15 +22,6 @@ constexpr std::array<std::string_view, 6> kGroupVerbs = {"transfer", "learners",
 constexpr const char* kSplit = "split";
 constexpr const char* kMove = "move";
 constexpr const char* kIndex = "configuration_index";
-
-template <typename Number>
-std::optional<Number> parse_number(std::string_view text, int base = 10) {
-  Number number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, number, base);
-  if (error != std::errc() || rest != end || text.empty()) return std::nullopt;
-  return number;
-}
 
 // A text, or nothing where the field is missing.
 OrRefusal<std::optional<std::string>> optional_text(const JsonBody& body, const char* name) {
@@ -55,10 +46,8 @@ OrRefusal<NodeId> node_in(const JsonBody& body, const char* name) {
 }
 
 OrRefusal<bool> optional_flag(const JsonBody& body, const char* name) {
-  const json::value* const value = body.find(name);
-  if (value == nullptr) return false;
-  if (!value->is_bool()) return bad_field(name, "must be true or false");
-  return value->get_bool();
+  if (body.find(name) == nullptr) return false;
+  return body.flag(name);
 }
 
 OrRefusal<Incarnation> optional_incarnation(const JsonBody& body, const char* name) {

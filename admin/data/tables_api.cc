@@ -74,14 +74,8 @@ OrRefusal<KeyDefinition> parse_keys(const JsonBody& body) {
 }
 
 json::object described_key(const api::dynamodb::Table& table, const std::string& name) {
-  using api::dynamodb::AttributeType;
   const auto type = table.attributes.find(name);
-  const bool is_known = type != table.attributes.end();
-  const char* const letter = !is_known                               ? "S"
-                             : type->second == AttributeType::number ? "N"
-                             : type->second == AttributeType::binary ? "B"
-                                                                     : "S";
-  return {{"name", name}, {"type", letter}};
+  return {{"name", name}, {"type", type == table.attributes.end() ? "S" : name_of(type->second)}};
 }
 
 // An attribute map out of base64url, or nothing.

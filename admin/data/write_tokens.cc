@@ -27,12 +27,8 @@ Bytes first_write() {
 api::HttpResponse replay(BytesView answer) {
   const auto status = static_cast<int>(read_u32(answer));
   const Bytes body(answer.substr(sizeof(std::uint32_t)));
-  api::HttpResponse response{.status = status};
-  if (body.empty()) {
-    response.headers.add("Cache-Control", "no-store");
-  } else {
-    response = json_answer(status, body);
-  }
+  api::HttpResponse response = body.empty() ? no_content() : json_answer(status, body);
+  response.status = status;
   response.headers.add("Idempotent-Replayed", "true");
   return response;
 }

@@ -11,20 +11,17 @@ namespace json = boost::json;
 
 namespace {
 
-const json::object* object_of(const json::object& object, const char* name) {
+const json::object& object_of(const json::object& object, const char* name) {
+  static const json::object kNone;
   const json::value* const value = object.if_contains(name);
-  return value == nullptr ? nullptr : value->if_object();
-}
-
-std::string_view view_of(const json::string_view text) {
-  return {text.data(), text.size()};
+  return value != nullptr && value->is_object() ? value->get_object() : kNone;
 }
 
 std::vector<std::string> texts_of(const json::value* list) {
   std::vector<std::string> texts;
   if (list == nullptr || !list->is_array()) return texts;
   for (const json::value& text : list->get_array()) {
-    if (text.is_string()) texts.emplace_back(view_of(text.get_string()));
+    if (text.is_string()) texts.emplace_back(text.get_string());
   }
   return texts;
 }
@@ -39,7 +36,7 @@ std::vector<NodeId> nodes_of(const json::value* list) {
 
 void decode_groups(const json::object& groups, NodeReport& report) {
   for (const auto& field : groups) {
-    const auto group = parse_group_id(view_of(field.key()));
+    const auto group = parse_group_id(field.key());
     const json::object* const said = field.value().if_object();
     if (!group || said == nullptr) continue;
     report.groups[*group] = {.is_leader = flag_in(*said, "is_leader"),
@@ -63,7 +60,7 @@ GroupIndexes decode_indexes(std::string_view text) {
   GroupIndexes indexes;
   const json::object all = parse_object(text).value_or(json::object());
   for (const auto& field : all) {
-    const std::string_view name = view_of(field.key());
+    const std::string_view name = field.key();
     const auto group = parse_group_id(name);
     const std::uint64_t index = number_in(all, name);
     if (group && index > 0) indexes[*group] = raft::LogIndex(index);
@@ -87,12 +84,8 @@ std::string NodeReport::encode() const {
                                          {"is_joint", said.is_joint},
                                          {"awaits_admission", said.awaits_admission}};
   }
-  json::object ends;
-  for (const auto& [shown_to, end_ms] : certificate_ends) ends[shown_to] = end_ms;
   json::object foreign;
   for (const auto& [node, cluster] : foreign_peers) foreign[to_string(node)] = cluster;
-  json::object urls;
-  for (const auto& [name, url] : listeners) urls[name] = url;
   json::array parted;
   for (const NodeId node : parted_peers) parted.emplace_back(to_string(node));
   return json::serialize(json::object{
@@ -108,10 +101,10 @@ std::string NodeReport::encode() const {
       {"obstacle_to_resuming", obstacle_to_resuming},
       {"parted_peers", std::move(parted)},
       {"disk_size", disk_size ? json::value(*disk_size) : json::value()},
-      {"certificate_ends", std::move(ends)},
+      {"certificate_ends", json::value_from(certificate_ends)},
       {"foreign_peers", std::move(foreign)},
       {"key_problem", key_problem},
-      {"listeners", std::move(urls)},
+      {"listeners", json::value_from(listeners)},
       {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
       {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
       {"damaged_values", json::array(damaged_values.begin(), damaged_values.end())},
@@ -138,25 +131,18 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   report.obstacle_to_resuming = text_in(said, "obstacle_to_resuming");
   report.parted_peers = nodes_of(said.if_contains("parted_peers"));
   if (is_told("disk_size")) report.disk_size = number_in(said, "disk_size");
-  if (const json::object* const ends = object_of(said, "certificate_ends")) {
-    for (const auto& field : *ends) {
-      if (!field.value().is_int64()) continue;
-      report.certificate_ends[std::string(view_of(field.key()))] = field.value().get_int64();
-    }
+  for (const auto& field : object_of(said, "certificate_ends")) {
+    if (!field.value().is_int64()) continue;
+    report.certificate_ends[std::string(field.key())] = field.value().get_int64();
   }
-  if (const json::object* const foreign = object_of(said, "foreign_peers")) {
-    for (const auto& field : *foreign) {
-      const auto node = parse_node_id(view_of(field.key()));
-      if (!node || !field.value().is_string()) continue;
-      report.foreign_peers[*node] = std::string(view_of(field.value().get_string()));
-    }
+  for (const auto& field : object_of(said, "foreign_peers")) {
+    const auto node = parse_node_id(field.key());
+    if (!node || !field.value().is_string()) continue;
+    report.foreign_peers[*node] = std::string(field.value().get_string());
   }
-  if (const json::object* const urls = object_of(said, "listeners")) {
-    for (const auto& field : *urls) {
-      if (!field.value().is_string()) continue;
-      report.listeners[std::string(view_of(field.key()))] =
-          std::string(view_of(field.value().get_string()));
-    }
+  for (const auto& field : object_of(said, "listeners")) {
+    if (!field.value().is_string()) continue;
+    report.listeners[std::string(field.key())] = std::string(field.value().get_string());
   }
   report.planner_stalls = texts_of(said.if_contains("planner_stalls"));
   report.job_stalls = texts_of(said.if_contains("job_stalls"));
@@ -168,15 +154,13 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   report.is_disk_full = flag_in(said, "is_disk_full");
   report.is_draining = flag_in(said, "is_draining");
   report.wall_ms = static_cast<std::int64_t>(number_in(said, "wall_ms"));
-  if (const json::object* const reach = object_of(said, "sees")) {
-    for (const auto& field : *reach) {
-      const auto node = parse_node_id(view_of(field.key()));
-      if (!node) continue;
-      auto& ms = report.sees[*node];
-      if (field.value().is_int64()) ms = field.value().get_int64();
-    }
+  for (const auto& field : object_of(said, "sees")) {
+    const auto node = parse_node_id(field.key());
+    if (!node) continue;
+    auto& ms = report.sees[*node];
+    if (field.value().is_int64()) ms = field.value().get_int64();
   }
-  if (const json::object* const groups = object_of(said, "groups")) decode_groups(*groups, report);
+  decode_groups(object_of(said, "groups"), report);
   return report;
 }
 

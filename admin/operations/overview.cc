@@ -259,9 +259,7 @@ std::string Overview::describe(const Caller& caller, Deadline deadline) {
     }
     if (report && !report->listeners.empty()) listeners_[node] = report->listeners;
     if (const auto told = listeners_.find(node); told != listeners_.end()) {
-      json::object urls;
-      for (const auto& [name, url] : told->second) urls[name] = url;
-      entry["listeners"] = std::move(urls);
+      entry["listeners"] = json::value_from(told->second);
     }
     nodes.push_back(std::move(entry));
   }

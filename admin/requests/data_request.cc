@@ -3,8 +3,7 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
+#include "core/base/number.h"
 #include "core/digest/digest.h"
 
 namespace keelson::admin {
@@ -35,9 +34,8 @@ OrRefusal<PageRequest> PageRequest::of(const api::HttpRequest& request,
                    .next_token = query_value(request, "next_token")};
   const std::string limit = query_value(request, "limit");
   if (limit.empty()) return page;
-  const char* const end = limit.data() + limit.size();
-  const auto [rest, error] = std::from_chars(limit.data(), end, page.limit);
-  if (error != std::errc() || rest != end || page.limit == 0 || page.limit > limit_max) {
+  page.limit = parse_number<std::size_t>(limit).value_or(0);
+  if (page.limit == 0 || page.limit > limit_max) {
     return invalid_request(fmt::format("limit: must be a number from 1 to {}", limit_max));
   }
   return page;

@@ -3,19 +3,15 @@
 
 #include <fmt/format.h>
 
+#include "core/aws/characters.h"
 #include "core/http/http.h"
 
 namespace keelson::admin {
 
 namespace {
 
-constexpr std::string_view kUnreserved =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
-constexpr std::string_view kHexDigits = "0123456789ABCDEFabcdef";
-
 bool is_escape(std::string_view text) {
-  return text.size() == 3 && text[0] == '%' && kHexDigits.find(text[1]) != text.npos &&
-         kHexDigits.find(text[2]) != text.npos;
+  return text.size() == 3 && text[0] == '%' && api::percent_decode(text).has_value();
 }
 
 }  // namespace
@@ -24,7 +20,7 @@ std::string key_text(BytesView key) { return api::percent_encode(key); }
 
 Result<Bytes> parse_key_text(std::string_view text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (kUnreserved.find(text[i]) != kUnreserved.npos) continue;
+    if (api::has_only_letters_digits_and("-._~", text.substr(i, 1))) continue;
     if (!is_escape(text.substr(i, 3))) {
       return Error{ErrorCode::invalid_argument,
                    fmt::format("no percent-encoded key: character {} is neither a letter, a digit "
