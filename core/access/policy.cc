@@ -110,17 +110,13 @@ constexpr std::string_view kWithVariables = "2012-10-17";
 constexpr std::string_view kWithoutVariables = "2008-10-17";
 constexpr std::string_view kAbsentKey = "other-service:key";  // No request has it.
 
-std::string_view text_of(const json::string& text) {
-  return {text.data(), text.size()};
-}
-
 Error malformed(std::string message) {
   return {ErrorCode::invalid_argument, std::move(message)};
 }
 
 // A value of a condition may also be a number or a flag.
 std::optional<std::string> text_of_value(const json::value& value) {
-  if (const json::string* const text = value.if_string()) return std::string(text_of(*text));
+  if (const json::string* const text = value.if_string()) return std::string(*text);
   if (value.is_bool() || value.is_int64() || value.is_uint64()) return json::serialize(value);
   if (!value.is_double()) return std::nullopt;
   // "1.2E0", as the library writes it.
@@ -222,15 +218,15 @@ class Policy::Reader {
 
   static Result<Effect> read_effect(const json::value& value) {
     const json::string* const text = value.if_string();
-    if (text != nullptr && text_of(*text) == "Allow") return Effect::allow;
-    if (text != nullptr && text_of(*text) == "Deny") return Effect::deny;
+    if (text != nullptr && *text == "Allow") return Effect::allow;
+    if (text != nullptr && *text == "Deny") return Effect::deny;
     return malformed("Effect must be Allow or Deny");
   }
 
   static Result<Principals> read_principals(const json::value& value) {
     Principals principals;
     if (const json::string* const text = value.if_string()) {
-      if (text_of(*text) != "*") return malformed("Principal must be \"*\" or an object");
+      if (*text != "*") return malformed("Principal must be \"*\" or an object");
       principals.is_everyone = true;
       return principals;
     }
@@ -333,7 +329,7 @@ Result<Policy> Policy::parse(std::string_view text, Kind kind) {
   const json::value* statements = nullptr;
   for (const auto& [key, member] : *object) {
     const std::string_view name(key.data(), key.size());
-    const std::string_view value = member.is_string() ? text_of(member.get_string()) : "";
+    const std::string_view value = member.is_string() ? std::string_view(member.get_string()) : "";
     if (name == "Version") {
       if (value != kWithVariables && value != kWithoutVariables) {
         return malformed("Version must be 2012-10-17 or 2008-10-17");

@@ -37,10 +37,13 @@ std::string_view value_of(const std::vector<api::QueryParameter>& form, std::str
   return {};
 }
 
-void add_metadata(api::XmlWriter& xml, const std::string& id) {
+// Ends the open result element, and then the document.
+std::string finish_result(api::XmlWriter& xml, const std::string& id) {
+  xml.end();
   xml.begin("ResponseMetadata");
   xml.add("RequestId", id);
   xml.end();
+  return xml.finish();
 }
 
 void add_credentials(api::XmlWriter& xml, const AccessKey& key, const SessionRecord& session) {
@@ -91,9 +94,7 @@ std::string describe_role(const std::vector<api::QueryParameter>& form, const Ac
   xml.add("Arn", "arn:aws:sts::" + std::string(kAccount) + ":assumed-role/" +
                      role_of(value_of(form, "RoleArn")) + "/" + name);
   xml.end();
-  xml.end();
-  add_metadata(xml, id);
-  return xml.finish();
+  return finish_result(xml, id);
 }
 
 std::string describe_token(const AccessKey& key, const SessionRecord& session,
@@ -101,9 +102,7 @@ std::string describe_token(const AccessKey& key, const SessionRecord& session,
   api::XmlWriter xml("GetSessionTokenResponse", kNamespace);
   xml.begin("GetSessionTokenResult");
   add_credentials(xml, key, session);
-  xml.end();
-  add_metadata(xml, id);
-  return xml.finish();
+  return finish_result(xml, id);
 }
 
 std::string describe_caller(const Caller& caller, const std::string& id) {
@@ -112,9 +111,7 @@ std::string describe_caller(const Caller& caller, const std::string& id) {
   xml.add("Arn", caller.arn());
   xml.add("UserId", caller.name.empty() ? kAccount : std::string_view(caller.name));
   xml.add("Account", kAccount);
-  xml.end();
-  add_metadata(xml, id);
-  return xml.finish();
+  return finish_result(xml, id);
 }
 
 }  // namespace

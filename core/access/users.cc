@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/access/policy_check.h"
+#include "core/aws/characters.h"
 #include "core/aws/keys.h"
 #include "core/aws/service_store.h"
 #include "core/base/check.h"
@@ -255,12 +256,8 @@ Bytes session_row(std::string_view id) {
 
 bool is_valid_user_name(std::string_view name) {
   constexpr std::size_t kSizeMax = 64;
-  constexpr std::string_view kAllowedMarks = "+=,.@_-";
   return !name.empty() && name.size() <= kSizeMax &&
-         std::all_of(name.begin(), name.end(), [&](char c) {
-           return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                  kAllowedMarks.find(c) != kAllowedMarks.npos;
-         });
+         api::has_only_letters_digits_and("+=,.@_-", name);
 }
 
 }  // namespace keelson::access

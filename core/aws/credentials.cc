@@ -4,8 +4,6 @@
 #define TOML_EXCEPTIONS 0
 #include <toml++/toml.h>
 
-#include <algorithm>
-
 namespace keelson::api {
 
 namespace {

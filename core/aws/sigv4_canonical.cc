@@ -77,9 +77,7 @@ std::string normalised(std::string_view path) {
   const bool ends_in_slash = path.ends_with('/');
   std::vector<std::string_view> segments;
   while (!path.empty()) {
-    const std::size_t end = std::min(path.find('/'), path.size());
-    const std::string_view segment = path.substr(0, end);
-    path.remove_prefix(std::min(end + 1, path.size()));
+    const std::string_view segment = take_list_item(path, '/');
     if (segment.empty() || segment == ".") continue;
     if (segment != "..") {
       segments.push_back(segment);

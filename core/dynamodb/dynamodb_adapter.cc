@@ -1,7 +1,6 @@
 // Tested by tests/core/dynamodb/dynamodb_adapter_test.cc.
 #include "core/dynamodb/dynamodb_adapter.h"
 
-#include <algorithm>
 #include <boost/json.hpp>
 #include <charconv>
 #include <span>

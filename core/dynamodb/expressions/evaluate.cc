@@ -199,11 +199,7 @@ Outcome<AttributeValue> evaluate(const std::vector<ValueStep>& steps, const Item
 Outcome<AttributeValue> added(const AttributeValue* before, const AttributeValue& value) {
   if (before == nullptr) return value;
   if (before->type != value.type) return wrong_type();
-  if (value.type == AttributeType::number) {
-    auto sum = add(before->number(), value.number());
-    if (!sum) return validation(sum.error().message);
-    return AttributeValue::number(*std::move(sum));
-  }
+  if (value.type == AttributeType::number) return sum_of(*before, value, /*is_plus=*/true);
   AttributeValue all = *before;
   if (value.type == AttributeType::number_set) {
     all.number_set().insert(value.number_set().begin(), value.number_set().end());

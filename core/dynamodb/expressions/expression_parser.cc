@@ -15,6 +15,11 @@ namespace {
 
 using Fault = ExpressionReader::Fault;
 
+Refusal misplaced(const ExpressionReader& reader, const std::string& function) {
+  return reader.invalid(
+      "The function is not allowed to be used this way in an expression; function: " + function);
+}
+
 class ConditionParser {
  public:
   explicit ConditionParser(ExpressionReader& reader) : reader_(reader) {}
@@ -84,7 +89,7 @@ class ConditionParser {
     const std::string name(reader_.peek().text);
     if (reader_.is_call() && name != "size") {
       TRY(test, parse_function(name));
-      if (is_comparator()) return misplaced(name);
+      if (is_comparator()) return misplaced(reader_, name);
     } else {
       TRY(test, parse_comparison());
     }
@@ -98,11 +103,6 @@ class ConditionParser {
   bool is_comparator() const {
     return find_comparator(reader_.peek().text) != nullptr || reader_.is_keyword("BETWEEN") ||
            reader_.is_keyword("IN");
-  }
-
-  Refusal misplaced(const std::string& function) const {
-    return reader_.invalid(
-        "The function is not allowed to be used this way in an expression; function: " + function);
   }
 
   Outcome<Test> parse_function(const std::string& name) {
@@ -137,7 +137,7 @@ class ConditionParser {
     test.operands.push_back(std::move(first));
     // A "(" that seemed to open a condition was part of the operand.
     while (reader_.is_sign(")") && builder_.drop_parenthesis()) close();
-    if (is_size && !is_comparator()) return misplaced("size");
+    if (is_size && !is_comparator()) return misplaced(reader_, "size");
     if (reader_.take_keyword("IN")) {
       test.kind = Test::Kind::in;
       TRY(parse_list(test.operands));
@@ -183,7 +183,7 @@ class ConditionParser {
     const std::string name(reader_.take());
     if (name != "size") {
       const bool is_known = find_function(name) != nullptr;
-      return is_known ? misplaced(name)
+      return is_known ? misplaced(reader_, name)
                       : reader_.invalid("Invalid function name; function: " + name);
     }
     if (!is_allowed) return reader_.invalid(wrong_operand("size", "N").message);
@@ -237,13 +237,12 @@ class UpdateParser {
 
  private:
   Outcome<void> parse_clause() {
-    const std::string clause = to_upper(reader_.peek().text);
     if (reader_.take_keyword("SET")) {
-      TRY(check_new(clause, update_.set.empty()));
+      TRY(check_new("SET", update_.set.empty()));
       return parse_each([this] { return parse_assignment(); });
     }
     if (reader_.take_keyword("REMOVE")) {
-      TRY(check_new(clause, update_.remove.empty()));
+      TRY(check_new("REMOVE", update_.remove.empty()));
       return parse_each([this]() -> Outcome<void> {
         TRY(DocumentPath path, reader_.take_path());
         update_.remove.push_back(std::move(path));
@@ -251,22 +250,14 @@ class UpdateParser {
       });
     }
     if (reader_.take_keyword("ADD")) {
-      TRY(check_new(clause, update_.add.empty()));
+      TRY(check_new("ADD", update_.add.empty()));
       return parse_each([this] { return parse_change("ADD", update_.add); });
     }
     if (reader_.take_keyword("DELETE")) {
-      TRY(check_new(clause, update_.delete_.empty()));
+      TRY(check_new("DELETE", update_.delete_.empty()));
       return parse_each([this] { return parse_change("DELETE", update_.delete_); });
     }
     return reader_.unexpected();
-  }
-
-  static std::string to_upper(std::string_view word) {
-    std::string upper(word);
-    for (char& c : upper) {
-      if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-    }
-    return upper;
   }
 
   Outcome<void> check_new(const std::string& clause, bool is_new) const {
@@ -315,7 +306,7 @@ class UpdateParser {
     pairs -= take_closings(pairs);
     const std::string sign(reader_.peek().text);
     if (sign == "+" || sign == "-") {
-      if (is_append) return misplaced("list_append");
+      if (is_append) return misplaced(reader_, "list_append");
       reader_.take();
       reader_.count_operator();
       TRY(parse_enclosed_term());
@@ -390,7 +381,7 @@ class UpdateParser {
     const std::string name(reader_.peek().text);
     reader_.count_operator();
     if (name == "if_not_exists") return {};
-    if (name == "list_append") return misplaced(name);
+    if (name == "list_append") return misplaced(reader_, name);
     const bool is_of_conditions = name == "size" || find_function(name) != nullptr;
     return reader_.invalid((is_of_conditions
                                 ? "The function is not allowed in an update expression; function: "
@@ -433,10 +424,6 @@ class UpdateParser {
     reader_.note(Fault::other, wrong_operand(operation, name_of(*type)).message);
   }
 
-  Refusal misplaced(const std::string& function) const {
-    return reader_.invalid(
-        "The function is not allowed to be used this way in an expression; function: " + function);
-  }
   Refusal wrong_count(const std::string& function, std::size_t count) const {
     return reader_.invalid(
         "Incorrect number of operands for operator or function; operator or function: " + function +

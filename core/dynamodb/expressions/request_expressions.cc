@@ -126,10 +126,16 @@ Outcome<void> check_name(std::string_view key, std::string_view name) {
                     " for key " + std::string(key));
 }
 
-std::string keys_unused(const std::vector<std::string>& keys) {
-  std::string list;
-  for (const std::string& key : keys) list += (list.empty() ? "" : ", ") + key;
-  return "unused in expressions: keys: {" + list + "}";
+// Refuses the placeholders of `member` that no expression has used.
+template <typename Defined, typename Used>
+Outcome<void> check_used(std::string_view member, const Defined& defined, const Used& used) {
+  std::string unused;
+  for (const auto& [key, meaning] : defined) {
+    if (!used.contains(key)) unused += (unused.empty() ? "" : ", ") + key;
+  }
+  if (unused.empty()) return {};
+  return validation("Value provided in " + std::string(member) + " unused in expressions: keys: {" +
+                    unused + "}");
 }
 
 }  // namespace
@@ -183,8 +189,7 @@ Outcome<Placeholders> Placeholders::of(const Members& request,
     for (const auto& [key, name] : names->json()) {
       if (!name.is_string()) return serialization(std::string(kNames) + " must have strings");
       TRY(check_key(kNames, {key.data(), key.size()}, '#'));
-      const boost::json::string& text = name.get_string();
-      TRY(check_name({key.data(), key.size()}, {text.data(), text.size()}));
+      TRY(check_name(key, name.get_string()));
       placeholders.names_.emplace(std::string(key), std::string(name.get_string()));
     }
   }
@@ -219,20 +224,8 @@ const AttributeValue* Placeholders::value(std::string_view placeholder) {
 }
 
 Outcome<void> Placeholders::check_all_used() const {
-  std::vector<std::string> names, values;
-  for (const auto& [key, name] : names_) {
-    if (!used_.contains(key)) names.push_back(key);
-  }
-  for (const auto& [key, value] : values_) {
-    if (!used_.contains(key)) values.push_back(key);
-  }
-  if (!names.empty()) {
-    return validation("Value provided in " + std::string(kNames) + " " + keys_unused(names));
-  }
-  if (!values.empty()) {
-    return validation("Value provided in " + std::string(kValues) + " " + keys_unused(values));
-  }
-  return {};
+  TRY(check_used(kNames, names_, used_));
+  return check_used(kValues, values_, used_);
 }
 
 }  // namespace keelson::api::dynamodb

@@ -199,6 +199,19 @@ Outcome<Bytes> find_start(const RowSpace& space, const Item& start) {
   return space.row_key(start);
 }
 
+// Leaves out what was read before: up to the start key, in the order of reading.
+Outcome<void> begin_behind(const Bytes& start, bool is_forward, std::vector<kv::KeyRange>& ranges) {
+  const auto found = std::find_if(ranges.begin(), ranges.end(),
+                                  [&](const kv::KeyRange& range) { return range.contains(start); });
+  if (found == ranges.end()) {
+    return validation(
+        "The provided starting key is outside query boundaries based on provided conditions");
+  }
+  (is_forward ? found->from : found->to) = is_forward ? start + '\0' : start;
+  ranges.erase(ranges.begin(), found);
+  return {};
+}
+
 std::string answer_to(const RowSpace& space, const ReadRequest& read, const RowPage& page,
                       const Item& last) {
   std::string answer = "{";
@@ -248,6 +261,10 @@ Answer read_page(const Context& context, const ReadRequest& read, const FindPlac
       const RowSpace space{table, index};
       TRY(const bool is_incomplete, needs_items(table, index, read));
       TRY(RowPlaces places, find_places(space));
+      if (read.start) {
+        TRY(const Bytes start, find_start(space, *read.start));
+        TRY(begin_behind(start, places.is_forward, places.ranges));
+      }
       partition = places.partition;
       RowRequest rows{
           .ranges = std::move(places.ranges), .is_forward = places.is_forward, .space = &space};
@@ -265,19 +282,6 @@ Answer read_page(const Context& context, const ReadRequest& read, const FindPlac
     if (TableStore::is_current(table, mark[0])) return answer;
     TRY(replace_stale(context.store, table, deadline));
   }
-}
-
-// Leaves out what was read before: up to the start key, in the order of reading.
-Outcome<void> begin_behind(const Bytes& start, bool is_forward, std::vector<kv::KeyRange>& ranges) {
-  const auto found = std::find_if(ranges.begin(), ranges.end(),
-                                  [&](const kv::KeyRange& range) { return range.contains(start); });
-  if (found == ranges.end()) {
-    return validation(
-        "The provided starting key is outside query boundaries based on provided conditions");
-  }
-  (is_forward ? found->from : found->to) = is_forward ? start + '\0' : start;
-  ranges.erase(ranges.begin(), found);
-  return {};
 }
 
 Outcome<void> check_filter(const RowSpace& space, const ReadRequest& read) {
@@ -336,14 +340,9 @@ Answer query(const Context& context, const Call& call) {
   const auto find_places = [&](const RowSpace& space) -> Outcome<RowPlaces> {
     TRY(KeyedRows rows, find_rows(space, *read.expressions.key_condition));
     TRY(check_filter(space, read));
-    RowPlaces places{{std::move(rows.range)},
+    return RowPlaces{{std::move(rows.range)},
                      space.partition_of(space.place_of(rows.partition_key)),
                      is_forward};
-    if (read.start) {
-      TRY(const Bytes start, find_start(space, *read.start));
-      TRY(begin_behind(start, is_forward, places.ranges));
-    }
-    return places;
   };
   return read_page(context, read, find_places, call.deadline);
 }
@@ -357,10 +356,6 @@ Answer scan(const Context& context, const Call& call) {
     for (std::uint32_t i = places.partition; i <= last; ++i) {
       places.ranges.push_back(space.rows(i, segment.first_place, segment.last_place));
     }
-    if (read.start) {
-      TRY(const Bytes start, find_start(space, *read.start));
-      TRY(begin_behind(start, true, places.ranges));
-    }
     return places;
   };
   return read_page(context, read, find_places, call.deadline);
@@ -371,15 +366,7 @@ Answer read_selected(const Context& context, const Call& call, RequestExpression
   TRY(ReadRequest read, parse_read(call.request, false));
   read.expressions = std::move(expressions);
   TRY(read.select, parse_select(call.request, read));
-  const auto find_places = [&](const RowSpace& space) -> Outcome<RowPlaces> {
-    TRY(RowPlaces places, find_selected(space));
-    if (read.start) {
-      TRY(const Bytes start, find_start(space, *read.start));
-      TRY(begin_behind(start, places.is_forward, places.ranges));
-    }
-    return places;
-  };
-  return read_page(context, read, find_places, call.deadline);
+  return read_page(context, read, find_selected, call.deadline);
 }
 
 }  // namespace keelson::api::dynamodb

@@ -32,8 +32,7 @@ Refusal being_changed(const Table& table) {
 std::string describe(const Context& context, const Table& table, const TableSize& size,
                      std::string_view status, std::string_view member) {
   json::object answer;
-  answer.emplace(json::string_view(member.data(), member.size()),
-                 describe_table(table, context.options.region, status, size));
+  answer.emplace(member, describe_table(table, context.options.region, status, size));
   return json::serialize(answer);
 }
 
@@ -221,10 +220,6 @@ bool fits_one_partition(const Table& table) {
 constexpr std::int64_t kWarmReadUnits = 12'000;
 constexpr std::int64_t kWarmWriteUnits = 4'000;
 
-json::string to_json_text(std::string_view text) {
-  return json::string(text.data(), text.size());
-}
-
 json::object throughput_to_json(const Throughput& throughput) {
   return {{"NumberOfDecreasesToday", 0},
           {"ReadCapacityUnits", throughput.read_units},
@@ -238,26 +233,26 @@ json::object warm_throughput(const NamedUnits& warm, const Throughput& throughpu
   const std::int64_t write = is_on_demand ? kWarmWriteUnits : throughput.write_units;
   return {{"ReadUnitsPerSecond", warm.read.value_or(read)},
           {"WriteUnitsPerSecond", warm.write.value_or(write)},
-          {"Status", to_json_text(status)}};
+          {"Status", status}};
 }
 
 json::object units_to_json(const NamedUnits& units, std::string_view read, std::string_view write) {
   json::object object;
-  if (units.read) object.emplace(to_json_text(read), *units.read);
-  if (units.write) object.emplace(to_json_text(write), *units.write);
+  if (units.read) object.emplace(read, *units.read);
+  if (units.write) object.emplace(write, *units.write);
   return object;
 }
 
 json::object describe_index(const Table& table, const Index& index, const std::string& table_arn) {
-  json::object description{{"IndexName", to_json_text(index.name)},
+  json::object description{{"IndexName", index.name},
                            {"KeySchema", to_json(index.key)},
                            {"Projection", projection_to_json(index)},
                            {"IndexSizeBytes", 0},
                            {"ItemCount", 0},
-                           {"IndexArn", to_json_text(table_arn + "/index/" + index.name)}};
+                           {"IndexArn", table_arn + "/index/" + index.name}};
   if (!index.is_global) return description;
   const std::string_view status = index.is_backfilling ? "CREATING" : "ACTIVE";
-  description["IndexStatus"] = to_json_text(status);
+  description["IndexStatus"] = status;
   if (index.is_backfilling) description["Backfilling"] = true;
   description["ProvisionedThroughput"] = throughput_to_json(index.throughput);
   add_capacity_settings(index.capacity, description);
@@ -272,8 +267,8 @@ void add_stream(const Table& table, std::string_view region, json::object& descr
   description["LatestStreamArn"] = arn_of(name, region);
   description["LatestStreamLabel"] = name.label;
   if (!table.has_stream()) return;
-  description["StreamSpecification"] = {
-      {"StreamEnabled", true}, {"StreamViewType", to_json_text(name_of(table.stream->view))}};
+  description["StreamSpecification"] = {{"StreamEnabled", true},
+                                        {"StreamViewType", name_of(table.stream->view)}};
 }
 
 constexpr std::size_t kTagsMax = 50;
@@ -361,8 +356,7 @@ Answer create_table(const Context& context, const Call& call) {
   context.store.forget(table.name);
   TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
   if (!outcome.applied) return in_use("Table already exists: " + table.name);
-  return json::serialize(json::object{
-      {"TableDescription", describe_table(table, context.options.region, "CREATING", {})}});
+  return describe(context, table, {}, "CREATING", "TableDescription");
 }
 
 Answer describe_table(const Context& context, const Call& call) {
@@ -428,17 +422,16 @@ Answer delete_table(const Context& context, const Call& call) {
     context.store.forget(name);
     TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
     if (!outcome.applied) continue;
-    return json::serialize(json::object{
-        {"TableDescription", describe_table(table, context.options.region, "DELETING", {})}});
+    return describe(context, table, {}, "DELETING", "TableDescription");
   }
 }
 
 // How answers describe tables (table_definition.h).
 
 json::value to_json(const KeySchema& key) {
-  json::array elements{{{"AttributeName", to_json_text(key.partition)}, {"KeyType", "HASH"}}};
+  json::array elements{{{"AttributeName", key.partition}, {"KeyType", "HASH"}}};
   if (!key.sort.empty()) {
-    elements.push_back({{"AttributeName", to_json_text(key.sort)}, {"KeyType", "RANGE"}});
+    elements.push_back({{"AttributeName", key.sort}, {"KeyType", "RANGE"}});
   }
   return elements;
 }
@@ -453,15 +446,14 @@ json::value projection_to_json(const Index& index) {
       break;
   }
   json::array names;
-  for (const std::string& name : index.included) names.push_back(to_json_text(name));
+  for (const std::string& name : index.included) names.emplace_back(name);
   return {{"ProjectionType", "INCLUDE"}, {"NonKeyAttributes", std::move(names)}};
 }
 
 json::value attributes_to_json(const Table& table) {
   json::array definitions;
   for (const auto& [name, type] : table.attributes) {
-    definitions.push_back(
-        {{"AttributeName", to_json_text(name)}, {"AttributeType", to_json_text(name_of(type))}});
+    definitions.push_back({{"AttributeName", name}, {"AttributeType", name_of(type)}});
   }
   return definitions;
 }
@@ -496,24 +488,23 @@ json::value describe_table(const Table& table, std::string_view region, std::str
                            const TableSize& size) {
   const std::string arn = arn_of(table, region);
   json::object description{{"AttributeDefinitions", attributes_to_json(table)},
-                           {"TableName", to_json_text(table.name)},
+                           {"TableName", table.name},
                            {"KeySchema", to_json(table.key)},
-                           {"TableStatus", to_json_text(status)},
+                           {"TableStatus", status},
                            {"CreationDateTime", table.created_ms / 1000},
                            {"ProvisionedThroughput", throughput_to_json(table.throughput)},
                            {"TableSizeBytes", size.bytes},
                            {"ItemCount", size.items},
-                           {"TableArn", to_json_text(arn)},
-                           {"TableId", to_json_text(uuid_of(table.id))},
+                           {"TableArn", arn},
+                           {"TableId", uuid_of(table.id)},
                            {"DeletionProtectionEnabled", table.is_protected}};
   add_capacity_settings(table.capacity, description);
   description["WarmThroughput"] =
       warm_throughput(table.capacity.warm, table.throughput, table.is_on_demand, status);
   if (!table.encryption.type.empty()) {
-    json::object encryption{{"Status", "ENABLED"},
-                            {"SSEType", to_json_text(table.encryption.type)}};
+    json::object encryption{{"Status", "ENABLED"}, {"SSEType", table.encryption.type}};
     if (!table.encryption.key.empty()) {
-      encryption["KMSMasterKeyArn"] = to_json_text(table.encryption.key);
+      encryption["KMSMasterKeyArn"] = table.encryption.key;
     }
     description["SSEDescription"] = std::move(encryption);
   }
@@ -523,7 +514,7 @@ json::value describe_table(const Table& table, std::string_view region, std::str
         {"LastUpdateToPayPerRequestDateTime", table.created_ms / 1000}};
   }
   if (!table.table_class.empty()) {
-    description["TableClassSummary"] = {{"TableClass", to_json_text(table.table_class)}};
+    description["TableClassSummary"] = {{"TableClass", table.table_class}};
   }
   add_stream(table, region, description);
   json::array local, global;
@@ -644,8 +635,7 @@ Answer update_continuous_backups(const Context& context, const Call& call) {
 
 // The service is where the client has found it.
 Answer describe_endpoints(const Context&, const Call& call) {
-  json::object endpoint{{"Address", json::string(call.host.data(), call.host.size())},
-                        {"CachePeriodInMinutes", 1440}};
+  json::object endpoint{{"Address", call.host}, {"CachePeriodInMinutes", 1440}};
   json::array endpoints;
   endpoints.push_back(std::move(endpoint));
   return json::serialize(json::object{{"Endpoints", std::move(endpoints)}});

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/dynamodb/expressions/operand_rules.h"
 
 namespace keelson::api::dynamodb {
 

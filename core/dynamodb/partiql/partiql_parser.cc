@@ -10,6 +10,7 @@
 #include "core/dynamodb/expressions/expression_parser.h"
 #include "core/dynamodb/expressions/operand_rules.h"
 #include "core/dynamodb/partiql/partiql_reader.h"
+#include "core/http/http.h"
 
 namespace keelson::api::dynamodb {
 
@@ -258,11 +259,7 @@ class PartiqlCondition {
 
   const Test::Kind* function_here() const {
     if (!reader_.is_call()) return nullptr;
-    std::string name = reader_.text();
-    for (char& c : name) {
-      if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    }
-    return find_function(name);
+    return find_function(to_lower(reader_.text()));
   }
 
   // Parses the part of a test after its first operand.

@@ -2,11 +2,11 @@
 #include "core/dynamodb/partiql/partiql_reader.h"
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <utility>
 
 #include "core/aws/characters.h"
+#include "core/base/number.h"
 #include "core/http/http.h"
 
 namespace keelson::api::dynamodb {
@@ -192,12 +192,10 @@ Outcome<DocumentPath> PartiqlReader::take_path() {
 Outcome<PathStep> PartiqlReader::take_index() {
   TRY(demand_sign("["));
   const Part& part = peek();
-  std::size_t index = 0;
-  const char* const end = part.text.data() + part.text.size();
-  const auto read = std::from_chars(part.text.data(), end, index);
-  const bool is_index = part.kind == Kind::number && read.ec == std::errc() && read.ptr == end;
+  const auto index = parse_number<std::size_t>(part.text);
+  const bool is_index = part.kind == Kind::number && index.has_value();
   if (!is_index && (part.kind != Kind::text || part.text.empty())) return unexpected();
-  PathStep step = is_index ? PathStep(index) : PathStep(part.text);
+  PathStep step = is_index ? PathStep(*index) : PathStep(part.text);
   ++next_;
   TRY(demand_sign("]"));
   return step;

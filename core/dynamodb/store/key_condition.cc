@@ -1,7 +1,11 @@
 // Tested by tests/core/dynamodb/query_test.cc.
 #include "core/dynamodb/store/key_condition.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "core/aws/keys.h"
+#include "core/dynamodb/expressions/operand_rules.h"
 
 namespace keelson::api::dynamodb {
 
@@ -13,25 +17,13 @@ Refusal unsupported() {
   return validation("Query key condition not supported");
 }
 
-// What no key condition may have, as DynamoDB's message names it; "" if this may be in one.
-std::string_view barred_operator(Kind kind) {
-  switch (kind) {
-    case Kind::in:
-      return "IN";
-    case Kind::not_equal:
-      return "<>";
-    case Kind::attribute_exists:
-      return "attribute_exists";
-    case Kind::attribute_not_exists:
-      return "attribute_not_exists";
-    case Kind::attribute_type:
-      return "attribute_type";
-    case Kind::contains:
-      return "contains";
-    default:
-      return "";
-  }
-}
+// A key condition may not use these operators.
+constexpr Kind kBarred[] = {Kind::in,
+                            Kind::not_equal,
+                            Kind::attribute_exists,
+                            Kind::attribute_not_exists,
+                            Kind::attribute_type,
+                            Kind::contains};
 
 Refusal invalid_operator(std::string_view name) {
   return validation(
@@ -41,9 +33,7 @@ Refusal invalid_operator(std::string_view name) {
 
 // The attribute that a test is about, if it compares one with values alone.
 Outcome<std::string> attribute_of(const Test& test) {
-  if (const std::string_view barred = barred_operator(test.kind); !barred.empty()) {
-    return invalid_operator(barred);
-  }
+  if (std::ranges::count(kBarred, test.kind) > 0) return invalid_operator(name_of(test.kind));
   if (test.operands[0].kind != Operand::Kind::path) return unsupported();
   for (std::size_t i = 1; i < test.operands.size(); ++i) {
     if (test.operands[i].kind != Operand::Kind::value) return unsupported();
@@ -113,8 +103,7 @@ Outcome<kv::KeyRange> narrow(kv::KeyRange all, const Bytes& prefix, const Test& 
     case Kind::begins_with: {
       Bytes beginning = prefix;
       append_key_beginning(beginning, test.operands[1].value.octets());
-      Bytes end = kv::end_of(beginning);
-      return kv::KeyRange{std::move(beginning), std::move(end)};
+      return beginning_with(std::move(beginning));
     }
     default:
       return unsupported();

@@ -34,17 +34,13 @@ constexpr std::int64_t kTableRecordVersion = 1;
 // the table, and cannot write items without their records.
 constexpr std::int64_t kStreamedRecordVersion = 2;
 
-json::string text_of(std::string_view text) {
-  return json::string(text.data(), text.size());
-}
-
 json::value units_of(const Throughput& throughput) {
   return {{"ReadCapacityUnits", throughput.read_units},
           {"WriteCapacityUnits", throughput.write_units}};
 }
 
 json::value index_to_record(const Table& table, const Index& index) {
-  json::object record{{"IndexName", text_of(index.name)},
+  json::object record{{"IndexName", index.name},
                       {"Id", index.id},
                       {"KeySchema", to_json(index.key)},
                       {"Projection", projection_to_json(index)},
@@ -215,8 +211,8 @@ Outcome<void> check_key(const Table& table, const Item& key) {
 
 Bytes Table::encode() const {
   json::object record{{"RecordVersion", kTableRecordVersion},
-                      {"TableName", text_of(name)},
-                      {"TableId", text_of(base64_encode(id))},
+                      {"TableName", name},
+                      {"TableId", base64_encode(id)},
                       {"Created", created_ms},
                       {"Partitions", partitions},
                       {"NextIndexId", next_index_id},
@@ -229,19 +225,19 @@ Bytes Table::encode() const {
   // Not as SSESpecification: a node of the previous release refuses the record of a table that has
   // one.
   if (!encryption.type.empty()) {
-    record["Encryption"] = {{"Type", text_of(encryption.type)}, {"Key", text_of(encryption.key)}};
+    record["Encryption"] = {{"Type", encryption.type}, {"Key", encryption.key}};
   }
-  if (!table_class.empty()) record["TableClass"] = text_of(table_class);
-  if (!ttl_attribute.empty()) record["TimeToLive"] = text_of(ttl_attribute);
+  if (!table_class.empty()) record["TableClass"] = table_class;
+  if (!ttl_attribute.empty()) record["TimeToLive"] = ttl_attribute;
   if (has_stream()) record["RecordVersion"] = kStreamedRecordVersion;
   if (stream) {
-    record["Stream"] = {{"StreamViewType", text_of(name_of(stream->view))},
+    record["Stream"] = {{"StreamViewType", name_of(stream->view)},
                         {"Created", stream->created_ms},
                         {"Begin", stream->begin},
                         {"Enabled", stream->is_enabled}};
   }
   json::object named_tags;
-  for (const auto& [tag, value] : tags) named_tags.emplace(tag, text_of(value));
+  for (const auto& [tag, value] : tags) named_tags.emplace(tag, value);
   if (!named_tags.empty()) record["Tags"] = std::move(named_tags);
   json::array local, global;
   for (const Index& index : indexes) {

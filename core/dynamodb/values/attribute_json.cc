@@ -44,8 +44,7 @@ Outcome<Bytes> parse_octets(AttributeType type, const json::value& value) {
 Outcome<Decimal> parse_decimal(AttributeType type, const json::value& value) {
   if (!value.is_string())
     return malformed(type, "a string");  // A JSON number may have lost digits.
-  const json::string& text = value.get_string();
-  auto number = Decimal::parse({text.data(), text.size()});
+  auto number = Decimal::parse(value.get_string());
   if (!number) return validation(number.error().message);
   return *std::move(number);
 }
@@ -156,10 +155,6 @@ Outcome<AttributeValue> parse_value(const json::value& value, std::size_t level)
   return parse_typed(*type, *content, level);
 }
 
-json::string to_json_string(std::string_view text) {
-  return json::string(text.data(), text.size());
-}
-
 // The elements in brackets, each by append(element).
 template <typename Elements, typename Append>
 void append_elements(std::string& out, const Elements& elements, const Append& append) {
@@ -231,17 +226,17 @@ json::value to_json(const AttributeValue& value) {
   const auto list = [&](const auto& elements, const auto& convert) {
     json::array& array = content.emplace_array();
     array.reserve(elements.size());
-    for (const auto& element : elements) array.push_back(convert(element));
+    for (const auto& element : elements) array.emplace_back(convert(element));
   };
   switch (value.type) {
     case AttributeType::string:
-      content = to_json_string(value.octets());
+      content = value.octets();
       break;
     case AttributeType::binary:
-      content = to_json_string(base64_encode(value.octets()));
+      content = base64_encode(value.octets());
       break;
     case AttributeType::number:
-      content = to_json_string(value.number().to_string());
+      content = value.number().to_string();
       break;
     case AttributeType::boolean:
       content = std::get<bool>(value.content);
@@ -250,15 +245,13 @@ json::value to_json(const AttributeValue& value) {
       content = true;
       break;
     case AttributeType::string_set:
-      list(value.octet_set(), [](const Bytes& element) { return to_json_string(element); });
+      list(value.octet_set(), [](BytesView element) { return element; });
       break;
     case AttributeType::binary_set:
-      list(value.octet_set(),
-           [](const Bytes& element) { return to_json_string(base64_encode(element)); });
+      list(value.octet_set(), [](const Bytes& element) { return base64_encode(element); });
       break;
     case AttributeType::number_set:
-      list(value.number_set(),
-           [](const Decimal& element) { return to_json_string(element.to_string()); });
+      list(value.number_set(), [](const Decimal& element) { return element.to_string(); });
       break;
     case AttributeType::list:
       list(value.elements(), [](const AttributeValue& element) { return to_json(element); });
@@ -268,8 +261,7 @@ json::value to_json(const AttributeValue& value) {
       break;
   }
   json::object typed;
-  const std::string_view name = name_of(value.type);
-  typed.emplace(json::string_view(name.data(), name.size()), std::move(content));
+  typed.emplace(name_of(value.type), std::move(content));
   return typed;
 }
 

@@ -106,10 +106,6 @@ constexpr std::string_view kStructures[] = {
     "Update",
 };
 
-std::string_view view(const json::string& text) {
-  return {text.data(), text.size()};
-}
-
 // Formats a value as DynamoDB quotes it in messages: a list is [a, b].
 std::string quote(const json::value& value) {
   std::string text;
@@ -170,7 +166,7 @@ class LimitCheck {
         return check_characters(limit, value, member);
       case Measure::name:
         TRY(check_characters(limit, value, member));
-        if (!value.is_string() || has_only_letters_digits_and("_-.", view(value.get_string()))) {
+        if (!value.is_string() || has_only_letters_digits_and("_-.", value.get_string())) {
           return {};
         }
         return broken_constraint(quote(value), member,
@@ -193,7 +189,7 @@ class LimitCheck {
   static Outcome<void> check_characters(const Limit& limit, const json::value& value,
                                         const std::string& member) {
     if (value.is_string()) {
-      const auto length = static_cast<std::int64_t>(count_characters(view(value.get_string())));
+      const auto length = static_cast<std::int64_t>(count_characters(value.get_string()));
       return check_range(limit, length, "length", value, member);
     }
     if (!value.is_array()) return {};

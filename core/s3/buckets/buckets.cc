@@ -12,7 +12,6 @@
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/settings.h"
 #include "core/s3/buckets/tags.h"
-#include "core/s3/buckets/versioning.h"
 #include "core/s3/wire/api_table.h"
 #include "core/s3/wire/page.h"
 #include "core/s3/wire/xml.h"

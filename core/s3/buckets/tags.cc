@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "core/aws/characters.h"
 #include "core/s3/buckets/buckets.h"
@@ -67,9 +66,8 @@ Outcome<Fields> parse_tags(BytesView document, std::size_t most) {
   return read_tags(*set, most);
 }
 
-HttpResponse tags_answer(const Fields& tags) {
-  XmlWriter xml("Tagging", kS3Namespace);
-  xml.begin("TagSet");
+HttpResponse list_tags(XmlWriter xml, std::string_view list, const Fields& tags) {
+  xml.begin(list);
   for (const auto& [name, value] : tags) {
     xml.begin("Tag");
     xml.add("Key", name);
@@ -78,6 +76,10 @@ HttpResponse tags_answer(const Fields& tags) {
   }
   xml.end();
   return xml_answer(xml);
+}
+
+HttpResponse tags_answer(const Fields& tags) {
+  return list_tags(XmlWriter("Tagging", kS3Namespace), "TagSet", tags);
 }
 
 constexpr std::string_view kPath = "/v20180820/tags/";
@@ -214,16 +216,8 @@ Outcome<std::string> bucket_of_arn(std::string_view arn) {
 
 Answer list_tags_for_resource(const Context& context, const Call& call) {
   TRY(const FoundBucket found, context.store.find_bucket(call.request.bucket, call.deadline()));
-  XmlWriter xml("ListTagsForResourceResult", kControlNamespace);
-  xml.begin("Tags");
-  for (const auto& [name, value] : found.record.tags) {
-    xml.begin("Tag");
-    xml.add("Key", name);
-    xml.add("Value", value);
-    xml.end();
-  }
-  xml.end();
-  return xml_answer(xml);
+  return list_tags(XmlWriter("ListTagsForResourceResult", kControlNamespace), "Tags",
+                   found.record.tags);
 }
 
 Answer tag_resource(const Context& context, const Call& call) {

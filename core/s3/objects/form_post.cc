@@ -16,7 +16,6 @@
 #include "core/s3/objects/objects.h"
 #include "core/s3/wire/body.h"
 #include "core/s3/wire/form.h"
-#include "core/s3/wire/query.h"
 #include "core/s3/wire/xml.h"
 
 namespace keelson::api::s3 {

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t kKeysOnPage = 1000;
 
-// What both listings of objects are asked alike.
+// The listings of objects and of versions share these parameters.
 struct Query {
   NameFilter filter;
   NameEncoding encoding;
@@ -96,55 +96,50 @@ Outcome<Page> find_page(const Context& context, const Call& call, const Query& a
 
 // --- documents ---
 
-void add_name(XmlWriter& xml, const Query& asked, std::string_view element, std::string_view name) {
-  xml.add(element, asked.encoding(name));
+void add_common_prefix(XmlWriter& xml, std::string_view encoded) {
+  xml.begin("CommonPrefixes");
+  xml.add("Prefix", encoded);
+  xml.end();
+}
+
+void add_content_facts(XmlWriter& xml, const ObjectHead& head) {
+  xml.add("ETag", head.quoted_etag());
+  if (!head.checksum_algorithm.empty()) xml.add("ChecksumAlgorithm", head.checksum_algorithm);
+  if (!head.checksum_type.empty()) xml.add("ChecksumType", head.checksum_type);
+  xml.add("Size", std::to_string(head.size));
 }
 
 // What they all begin with, but for their own markers.
-void add_asked(XmlWriter& xml, const Call& call, const Query& asked, const Page& page) {
+void add_asked(XmlWriter& xml, const Call& call, const Query& asked, bool is_truncated) {
   xml.add("Name", call.request.bucket);
-  add_name(xml, asked, "Prefix", asked.filter.prefix);
+  xml.add("Prefix", asked.encoding(asked.filter.prefix));
   xml.add("MaxKeys", std::to_string(asked.limit));
-  if (!asked.filter.delimiter.empty()) add_name(xml, asked, "Delimiter", asked.filter.delimiter);
+  if (!asked.filter.delimiter.empty()) xml.add("Delimiter", asked.encoding(asked.filter.delimiter));
   if (asked.encoding.is_url()) xml.add("EncodingType", "url");
-  xml.add("IsTruncated", page.is_truncated ? "true" : "false");
+  xml.add("IsTruncated", is_truncated ? "true" : "false");
 }
 
 void add_rows(XmlWriter& xml, const Query& asked, const Page& page, bool has_owner) {
   for (const auto& [key, head] : page.objects) {
     xml.begin("Contents");
-    add_name(xml, asked, "Key", key);
+    xml.add("Key", asked.encoding(key));
     xml.add("LastModified", iso_date(head.modified_ms));
-    xml.add("ETag", head.quoted_etag());
-    if (!head.checksum_algorithm.empty()) xml.add("ChecksumAlgorithm", head.checksum_algorithm);
-    if (!head.checksum_type.empty()) xml.add("ChecksumType", head.checksum_type);
-    xml.add("Size", std::to_string(head.size));
+    add_content_facts(xml, head);
     if (has_owner) add_owner(xml);
     xml.add("StorageClass", head.storage_class);
     xml.end();
   }
-  for (const std::string& prefix : page.prefixes) {
-    xml.begin("CommonPrefixes");
-    add_name(xml, asked, "Prefix", prefix);
-    xml.end();
-  }
+  for (const std::string& prefix : page.prefixes) add_common_prefix(xml, asked.encoding(prefix));
 }
 
 // Versions are listed by their places (versions.h), and objects from before versioning was switched
 // on, which have none, by their object rows. These are read first: one that gets a place in between
 // is found there.
 
-constexpr std::size_t kVersionsOnPage = 1000;
-
-struct Asked {
-  NameFilter filter;
-  NameEncoding encoding;
-  std::size_t limit;
+// Here `from` is a position: the key of a place, without the prefix of the bucket's places.
+struct Asked : Query {
   std::string key_marker;
   std::string version_marker;
-  // Where the page begins. Positions are the keys of places without what all of a bucket begin
-  // with.
-  std::string from = {};
   std::string begun_key = {};  // Of which the page before has shown a newer version.
 };
 
@@ -178,10 +173,8 @@ std::string position_of(const std::string& bucket, const std::string& key, std::
 
 Outcome<Asked> parse(const Context& context, const Call& call) {
   const Request& request = call.request;
-  TRY(const std::size_t limit, page_limit(request, "max-keys", kVersionsOnPage));
-  TRY(const NameEncoding encoding, NameEncoding::of(request));
-  TRY(NameFilter filter, NameFilter::of(request));
-  Asked asked{std::move(filter), encoding, limit, std::string(request.get("key-marker")),
+  TRY(Query query, Query::of(request));
+  Asked asked{std::move(query), std::string(request.get("key-marker")),
               std::string(request.get("version-id-marker"))};
   TRY(check_key(asked.key_marker));
   asked.from = asked.filter.behind_marker(asked.key_marker);
@@ -303,10 +296,7 @@ void add_entry(XmlWriter& xml, const Asked& asked, const Entry& entry) {
   xml.add("IsLatest", entry.is_latest ? "true" : "false");
   xml.add("LastModified", iso_date(head.modified_ms));
   if (!head.is_marker) {
-    xml.add("ETag", head.quoted_etag());
-    if (!head.checksum_algorithm.empty()) xml.add("ChecksumAlgorithm", head.checksum_algorithm);
-    if (!head.checksum_type.empty()) xml.add("ChecksumType", head.checksum_type);
-    xml.add("Size", std::to_string(head.size));
+    add_content_facts(xml, head);
     xml.add("StorageClass", head.storage_class);
   }
   add_owner(xml);
@@ -437,11 +427,7 @@ void add_uploads(XmlWriter& xml, const NameEncoding& encoding, const UploadsPage
     add_checksum(xml, record);
     xml.end();
   }
-  for (const std::string& prefix : page.prefixes) {
-    xml.begin("CommonPrefixes");
-    xml.add("Prefix", encoding(prefix));
-    xml.end();
-  }
+  for (const std::string& prefix : page.prefixes) add_common_prefix(xml, encoding(prefix));
 }
 
 // --- parts ---
@@ -500,9 +486,9 @@ Answer Listing::objects_v2(const Call& call) {
   }
   TRY(const Page page, find_page(context_, call, asked));
   XmlWriter xml("ListBucketResult", kS3Namespace);
-  add_asked(xml, call, asked, page);
+  add_asked(xml, call, asked, page.is_truncated);
   xml.add("KeyCount", std::to_string(page.count()));
-  if (!start_after.empty()) add_name(xml, asked, "StartAfter", start_after);
+  if (!start_after.empty()) xml.add("StartAfter", asked.encoding(start_after));
   if (token != nullptr) xml.add("ContinuationToken", *token);
   if (page.is_truncated) xml.add("NextContinuationToken", page_token(page.next));
   add_rows(xml, asked, page, /*has_owner=*/request.get("fetch-owner") == "true");
@@ -516,11 +502,11 @@ Answer Listing::objects_v1(const Call& call) {
   asked.from = asked.filter.behind_marker(marker);
   TRY(const Page page, find_page(context_, call, asked));
   XmlWriter xml("ListBucketResult", kS3Namespace);
-  add_asked(xml, call, asked, page);
-  add_name(xml, asked, "Marker", marker);
+  add_asked(xml, call, asked, page.is_truncated);
+  xml.add("Marker", asked.encoding(marker));
   // Without a delimiter the last key is the marker, and clients take it.
   if (page.is_truncated && !asked.filter.delimiter.empty()) {
-    add_name(xml, asked, "NextMarker", page.last);
+    xml.add("NextMarker", asked.encoding(page.last));
   }
   add_rows(xml, asked, page, /*has_owner=*/true);
   return xml_answer(xml);
@@ -539,14 +525,7 @@ Answer list_object_versions(const Context& context, const Call& call) {
   const bool is_truncated = entries.size() > asked.limit;
   if (is_truncated) entries.resize(asked.limit);
   XmlWriter xml("ListVersionsResult", kS3Namespace);
-  xml.add("Name", call.request.bucket);
-  xml.add("Prefix", asked.encoding(asked.filter.prefix));
-  xml.add("MaxKeys", std::to_string(asked.limit));
-  if (!asked.filter.delimiter.empty()) {
-    xml.add("Delimiter", asked.encoding(asked.filter.delimiter));
-  }
-  if (asked.encoding.is_url()) xml.add("EncodingType", "url");
-  xml.add("IsTruncated", is_truncated ? "true" : "false");
+  add_asked(xml, call, asked, is_truncated);
   xml.add("KeyMarker", asked.encoding(asked.key_marker));
   xml.add("VersionIdMarker", asked.version_marker);
   if (is_truncated) {
@@ -558,10 +537,7 @@ Answer list_object_versions(const Context& context, const Call& call) {
     if (!entry.is_prefix) add_entry(xml, asked, entry);
   }
   for (const Entry& entry : entries) {
-    if (!entry.is_prefix) continue;
-    xml.begin("CommonPrefixes");
-    xml.add("Prefix", asked.encoding(entry.name));
-    xml.end();
+    if (entry.is_prefix) add_common_prefix(xml, asked.encoding(entry.name));
   }
   return xml_answer(xml);
 }

@@ -1,7 +1,6 @@
 // Tested by tests/core/s3/locks_test.cc.
 #include "core/s3/objects/locks.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -52,9 +51,7 @@ bool has_digest(const HttpHeaders& headers) {
   const PayloadKind payload = payload_kind(headers.get("x-amz-content-sha256"));
   return headers.find("Content-MD5") != nullptr || payload == PayloadKind::whole ||
          payload == PayloadKind::chunks_signed || payload == PayloadKind::chunks_signed_trailer ||
-         checksum_of_header(headers.get("x-amz-trailer")).has_value() ||
-         std::any_of(headers.begin(), headers.end(),
-                     [](const auto& field) { return checksum_of_header(field.name).has_value(); });
+         brings_checksum(headers);
 }
 
 // The same day some years later; the day after it where that year has none.

@@ -1,7 +1,6 @@
 // Tested by tests/core/s3/multipart_test.cc.
 #include "core/s3/objects/multipart.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"

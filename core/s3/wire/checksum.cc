@@ -30,11 +30,8 @@ constexpr std::array<Named, 9> kChecksums = {
      {DigestKind::xxhash128, "x-amz-checksum-xxhash128", "XXHASH128"}}};
 
 const Named& named(DigestKind kind) {
-  const Named* found = nullptr;
-  for (const Named& one : kChecksums) {
-    if (one.kind == kind) found = &one;
-  }
-  CHECK(found != nullptr);
+  const auto found = std::ranges::find(kChecksums, kind, &Named::kind);
+  CHECK(found != kChecksums.end());
   return *found;
 }
 

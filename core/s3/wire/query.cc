@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <span>
 #include <utility>
 
 #include "core/digest/checksums.h"
@@ -32,20 +31,16 @@ bool is_checksum_of_nothing(const QueryParameter& parameter) {
   return kind && trim(parameter.value) == base64_encode(digest(*kind, ""));
 }
 
-bool is_among_names(std::string_view name, std::span<const std::string_view> names) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 }  // namespace
 
 bool is_of_signature(std::string_view parameter) {
-  return is_among_names(parameter, kSigningParameters);
+  return std::ranges::find(kSigningParameters, parameter) != std::end(kSigningParameters);
 }
 
 std::string_view overridden_header(std::string_view parameter) {
   constexpr std::string_view kPrefix = "response-";
-  return is_among_names(parameter, kOverrides) ? parameter.substr(kPrefix.size())
-                                               : std::string_view();
+  if (std::ranges::find(kOverrides, parameter) == std::end(kOverrides)) return {};
+  return parameter.substr(kPrefix.size());
 }
 
 Outcome<std::vector<QueryParameter>> parameters_of(const HttpRequest& request) {

@@ -2,8 +2,8 @@
 #include "core/s3/wire/request.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "core/base/number.h"
 #include "core/s3/buckets/tags.h"
 #include "core/s3/store/versions.h"
 #include "core/s3/wire/api_table.h"
@@ -314,11 +314,7 @@ bool has_object_body(Operation operation) {
 }
 
 std::optional<std::uint64_t> parse_count(std::string_view text) {
-  std::uint64_t value = 0;
-  if (text.empty()) return std::nullopt;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return parse_number(text);
 }
 
 }  // namespace keelson::api::s3
