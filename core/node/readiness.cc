@@ -163,10 +163,9 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
     const auto leader = reachable_leader(id);
     if (leader && is_member) group.led_at = env_.clock.now();
     if (leader && (may_be_member(raft_, id) || !group.is_confirmed)) asked[*leader].push_back(id);
-    // Nobody tells a node that was removed while it was away, and a learner does not even notice
-    // that its leader is gone. So the other nodes are asked in turn.
-    if (may_be_member(raft_, id) &&
-        (!leader || !raft_.core(id).configuration().is_voter(config_.node_id))) {
+    // Nobody tells a node that was removed while it was away. One that cannot stand for election
+    // does not even notice that its leader is gone. So the other nodes are asked in turn.
+    if (may_be_member(raft_, id) && (!leader || !raft_.core(id).may_stand())) {
       const NodeId other = others[round_ % others.size()];
       if (other != leader) asked[other].push_back(id);
     }
