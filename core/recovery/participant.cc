@@ -169,6 +169,8 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   if (!raft_.has_group(request.group)) {
     return Error{ErrorCode::invalid_argument, "it does not know " + to_string(request.group)};
   }
+  // The donors' rows are void in the new epoch, so damage must be found before it begins.
+  if (!request.donors.empty()) TRY(salvage_.check_pages(request.group, deadline));
   // After a restart since the seal, the node has yet to apply its whole log again.
   if (raft_.core(request.group).is_replaced()) TRY(raft_.seal(request.group, deadline));
   TRY(const auto doubts, stored_doubts(request.group, raft_.core(request.group), state_));

@@ -124,6 +124,20 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
   return doubts.ranges();
 }
 
+Result<void> Salvage::check_pages(GroupId group, Deadline deadline) {
+  // A snapshot has its own cache, and notes the damage that it meets. Large values are left out,
+  // because their checksums find a copy in any epoch.
+  examinations_.spawn("page check", [this, group] {
+    if (const auto snapshot = state_.open_snapshot(group)) (void)(*snapshot)->check_rest(0);
+  });
+  (void)examinations_.join(Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 2));
+  if (!state_.damage().is_corrupt(group)) return {};
+  // The next attempt restarts only the nodes that have not set the group aside yet.
+  if (is_needed(group)) restart_soon();
+  return Error{ErrorCode::unavailable,
+               "it has found damage in " + to_string(group) + ": repeat the recovery"};
+}
+
 void Salvage::restart_soon() {
   fibers_.spawn("restart", [this] {
     env_.scheduler.sleep_for(std::chrono::milliseconds(200));

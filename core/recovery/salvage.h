@@ -44,6 +44,10 @@ class Salvage {
   // until a read in the background has ended.
   std::optional<std::vector<kv::KeyRange>> examine(GroupId group);
 
+  // Reads the pages of the group's rows from the disk. It waits for half of the time at most, so
+  // that a large group can still be recovered. Errors: unavailable (the state in use is damaged).
+  Result<void> check_pages(GroupId group, Deadline deadline);
+
   // Only simulations set it. It sees each merge after each of its steps, and may suspend.
   using Observer = std::function<void(const Merge&)>;
   void set_observer(Observer observer) { observer_ = std::move(observer); }
