@@ -26,6 +26,7 @@ Result<std::vector<kv::KeyRange>> Salvage::run(GroupId group, Deadline deadline)
 }
 
 Result<std::vector<kv::KeyRange>> Salvage::run(GroupId group, Work work, Deadline deadline) {
+  if (state_.damage().is_corrupt(group) && is_needed(group)) return refuse_for_damage(group);
   Error busy{ErrorCode::timed_out, "it is still saving the rows of " + to_string(group)};
   (void)fibers_.join(deadline);
   if (fibers_.size() > 0) return busy;
@@ -125,6 +126,7 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
 }
 
 Result<void> Salvage::check_pages(GroupId group, Deadline deadline) {
+  checked_in_[group] = raft::epoch_of(raft_.core(group).current_term());
   // A snapshot has its own cache, and notes the damage that it meets. Large values are left out,
   // because their checksums find a copy in any epoch.
   examinations_.spawn("page check", [this, group] {
@@ -132,6 +134,16 @@ Result<void> Salvage::check_pages(GroupId group, Deadline deadline) {
   });
   (void)examinations_.join(Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 2));
   if (!state_.damage().is_corrupt(group)) return {};
+  checked_in_.erase(group);
+  return refuse_for_damage(group);
+}
+
+bool Salvage::has_begun_check(GroupId group) const {
+  return checked_in_.contains(group) &&
+         checked_in_.at(group) == raft::epoch_of(raft_.core(group).current_term());
+}
+
+Error Salvage::refuse_for_damage(GroupId group) {
   // The next attempt restarts only the nodes that have not set the group aside yet.
   if (is_needed(group)) restart_soon();
   return Error{ErrorCode::unavailable,

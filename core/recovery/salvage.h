@@ -9,6 +9,7 @@
 #include <optional>
 #include <vector>
 
+#include "core/raft/epoch.h"
 #include "core/raft/raft_node.h"
 #include "core/recovery/merge.h"
 #include "core/runtime/task_group.h"
@@ -32,7 +33,7 @@ class Salvage {
   bool is_needed(GroupId group);
   // Returns the ranges in which rows are missing. The work goes on after the deadline, and a later
   // call gets its result. Errors: conflict (the group is not sealed), timed_out, no_space,
-  // io_error, corrupt.
+  // io_error, corrupt, unavailable (the new state is damaged, too, so the node restarts).
   Result<std::vector<kv::KeyRange>> run(GroupId group, Deadline deadline);
   // Does the same, and then `work`. It may outlast the call, so it owns what it uses.
   using Work = std::function<Result<void>(Merge&)>;
@@ -47,6 +48,8 @@ class Salvage {
   // Reads the pages of the group's rows from the disk. It waits for half of the time at most, so
   // that a large group can still be recovered. Errors: unavailable (the state in use is damaged).
   Result<void> check_pages(GroupId group, Deadline deadline);
+  // True if that check has begun for the present epoch, and has not failed. Only simulations ask.
+  bool has_begun_check(GroupId group) const;
 
   // Only simulations set it. It sees each merge after each of its steps, and may suspend.
   using Observer = std::function<void(const Merge&)>;
@@ -61,6 +64,7 @@ class Salvage {
     Instant repeat_at;
   };
 
+  Error refuse_for_damage(GroupId group);
   Result<void> begin_merge(GroupId group);
   Result<std::optional<kv::UnsureRows>> unsure_rows(GroupId group);
   Result<std::vector<kv::KeyRange>> find_missing(GroupId group);
@@ -72,6 +76,7 @@ class Salvage {
   Observer observer_;
   std::map<GroupId, Merge> merges_;
   std::map<GroupId, Examination> examined_;
+  std::map<GroupId, raft::Epoch> checked_in_;
   std::uint64_t runs_ = 0;
   Result<std::vector<kv::KeyRange>> result_{std::in_place};  // The last run has left it.
   TaskGroup fibers_;

@@ -49,6 +49,22 @@ TEST_F(CopyCensusTest, TheLastCopyCountsOnlyWhileItIsCurrent) {
   EXPECT_EQ(census.rows_without_copy().size(), 1);
 }
 
+TEST_F(CopyCensusTest, ACopyOfAnEarlierEpochReplacesNothing) {
+  CopyCensus census({}, logs_);
+  census.on_applied(group_, write_);
+  EXPECT_EQ(census.with_void_copies(0, row_, {}).size(), 1);
+  EXPECT_FALSE(census.can_afford(census.with_void_copies(0, row_, {group_})));
+  raft::Entry first = write_;
+  first.term = raft::first_term_of(raft::Epoch(1));
+  first.index = raft::first_index_of(raft::Epoch(1));
+  census.on_applied(group_, first);
+  logs_.on_durable_start(NodeId(1), group_, {first.index, first.term}, true, {});
+  EXPECT_EQ(census.with_void_copies(0, vault_row_, {}).at(2).rows, vault_row_.rows);
+  EXPECT_EQ(census.with_void_copies(1, vault_row_, {}).size(), 1);
+  logs_.on_durable_start(NodeId(3), group_, {first.index, first.term}, true, {});
+  EXPECT_FALSE(census.with_void_copies(0, vault_row_, {}).contains(2));
+}
+
 TEST_F(CopyCensusTest, ARepeatedMoveBringsNoOldValueBack) {
   CopyCensus census({}, logs_);
   const kv::Command rows = kv::ReceiveRows{1, {}, {kv::Row{"vault-o01", {"old", 1}}}};

@@ -23,6 +23,8 @@ std::ptrdiff_t count_machines(const std::map<std::size_t, DamageCost>& losses, P
 }  // namespace
 
 void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
+  if (raft::epoch_of(entry.term) > raft::epoch_of(epoch_starts_[group].term))
+    epoch_starts_[group] = {entry.index, entry.term};
   if (entry.index <= applied_[group] || entry.kind != raft::EntryKind::command) return;
   applied_[group] = entry.index;
   const auto stamped = kv::decode_command(entry.data);
@@ -68,9 +70,42 @@ std::set<Bytes> CopyCensus::rows_at_risk(const Losses& losses) const {
   return keys;
 }
 
-bool CopyCensus::can_afford(std::size_t machine, const DamageCost& cost) const {
+// A row that no command has written may be of any group.
+DamageCost CopyCensus::cost_in(GroupId group, std::size_t machine, const DamageCost& cost) const {
+  DamageCost part;
+  for (const Bytes& key : cost.rows) {
+    if (!writes_.contains(key) || writes_.at(key).group == group) part.rows.insert(key);
+  }
+  for (const EntryName& entry : cost.entries) {
+    if (std::get<0>(entry) == group) part.entries.insert(entry);
+  }
+  DamageCost all = cost;
+  if (lost_.contains(machine)) all.add(lost_.at(machine));
+  if (is_total(all)) part.parts = DamageCost::kState;
+  return part;
+}
+
+bool CopyCensus::is_in_epoch(std::size_t machine, GroupId group) const {
+  const raft::LogStart& start = epoch_starts_.at(group);
+  return start.index == raft::LogIndex() || logs_.has_stored(NodeId(machine + 1), group, start);
+}
+
+CopyCensus::Losses CopyCensus::with_void_copies(std::size_t machine, const DamageCost& cost,
+                                                const std::set<GroupId>& founded) const {
+  Losses losses{{machine, cost}};
+  for (const auto& [group, start] : epoch_starts_) {
+    for (std::size_t peer = 0; peer < options_.voters; ++peer) {
+      const bool is_void =
+          founded.contains(group) || (is_in_epoch(machine, group) && !is_in_epoch(peer, group));
+      if (peer != machine && is_void) losses[peer].add(cost_in(group, machine, cost));
+    }
+  }
+  return losses;
+}
+
+bool CopyCensus::can_afford(const Losses& more) const {
   Losses losses = lost_;
-  losses[machine].add(cost);
+  for (const auto& [machine, cost] : more) losses[machine].add(cost);
   const auto has_no_vote = [](const DamageCost& each) { return each.has(DamageCost::kPromises); };
   const auto forgetful = static_cast<std::size_t>(count_machines(losses, has_no_vote));
   if (2 * forgetful >= options_.voters || is_majority(count_machines(losses, is_total)))

@@ -18,6 +18,7 @@ namespace keelson::scenarios {
 // Machines count from 0.
 class CopyCensus {
  public:
+  using Losses = std::map<std::size_t, DamageCost>;  // By machine.
   struct Options {
     std::size_t voters = 3;         // No group ever has fewer.
     bool do_replicas_move = false;  // Otherwise the first `voters` machines have all rows.
@@ -30,8 +31,15 @@ class CopyCensus {
   void on_applied(GroupId group, const raft::Entry& entry);
   const KeysOfValues& large_values() const { return large_values_; }
 
+  // Returns what damage to one machine costs each. A copy of an earlier epoch replaces nothing, so
+  // its machine loses the same. The damaged one is about to begin an epoch of the groups `founded`.
+  Losses with_void_copies(std::size_t machine, const DamageCost& cost,
+                          const std::set<GroupId>& founded) const;
   // True if nothing but rows of the vault could lose their last copy.
-  bool can_afford(std::size_t machine, const DamageCost& cost) const;
+  bool can_afford(const Losses& more) const;
+  bool can_afford(std::size_t machine, const DamageCost& cost) const {
+    return can_afford(Losses{{machine, cost}});
+  }
   void note(std::size_t machine, const DamageCost& cost) { lost_[machine].add(cost); }
 
   // True if another machine has lost one of these rows.
@@ -43,7 +51,6 @@ class CopyCensus {
   bool has_all_without(std::size_t absent) const;
 
  private:
-  using Losses = std::map<std::size_t, DamageCost>;
   struct Write {
     Bytes value;
     GroupId group;
@@ -51,6 +58,8 @@ class CopyCensus {
   };
 
   kv::Row row_of(const Bytes& key) const;
+  DamageCost cost_in(GroupId group, std::size_t machine, const DamageCost& cost) const;
+  bool is_in_epoch(std::size_t machine, GroupId group) const;
   bool lacks_row(const DamageCost& cost, const Bytes& key) const;
   std::set<Bytes> rows_at_risk(const Losses& losses) const;
   bool has_current_copy(std::size_t machine, const Bytes& key) const;
@@ -61,6 +70,7 @@ class CopyCensus {
   const Options options_;
   const RaftChecks& logs_;
   std::map<GroupId, raft::LogIndex> applied_;
+  std::map<GroupId, raft::LogStart> epoch_starts_;
   std::map<Bytes, Write> writes_;                             // It has the last value of each key.
   std::map<std::uint64_t, std::map<Bytes, Write>> arriving_;  // By move.
   std::set<std::uint64_t> owned_moves_;

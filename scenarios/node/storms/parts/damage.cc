@@ -161,8 +161,9 @@ class Damage : public DrawnEpisode {
     const Injury injury = draw_injury(chance_, spots, aim);
     // It would leave nothing for the other machines to lose.
     if (injury.cost.has(DamageCost::kPromises) && !chance_.chance(200'000)) return false;
-    if (!census_.can_afford(machine_of_node(node), injury.cost) || !injury.inflict(disk_of(node)))
-      return false;
+    const CopyCensus::Losses losses = losses_by(node, structure, injury.cost);
+    if (!census_.can_afford(losses) || !injury.inflict(disk_of(node))) return false;
+    for (const auto& [machine, cost] : losses) census_.note(machine, cost);
     note(node, injury.cost);
     if (!cluster_.machine(node + 1).is_running()) reached("damage: it struck a node that was down");
     if (structure == Structure::value) return true;  // No node may end because of a value.
@@ -211,6 +212,21 @@ class Damage : public DrawnEpisode {
   }
 
   // --- the oracle ---
+
+  CopyCensus::Losses losses_by(std::size_t node, Structure structure, const DamageCost& cost) {
+    // The checksum of a large value finds a copy in any epoch.
+    if (structure == Structure::value) return CopyCensus::Losses{{machine_of_node(node), cost}};
+    std::set<GroupId> founded;
+    if (Node* const struck = cluster_.node(node + 1)) {
+      for (const GroupId group : struck->raft().groups()) {
+        if (!struck->recovery().salvage().has_begun_check(group)) continue;
+        const raft::Epoch epoch = raft::epoch_of(struck->raft().core(group).current_term());
+        if (storm_.oracles().raft().highest_applied(group) < raft::first_index_of(epoch))
+          founded.insert(group);
+      }
+    }
+    return census_.with_void_copies(machine_of_node(node), cost, founded);
+  }
 
   void note(std::size_t node, const DamageCost& cost) {
     vault_.is_damaged = true;
