@@ -76,6 +76,9 @@ Result<void> ShardMover::carry_on(const ShardMove& move) {
   if (!move.is_switched) {
     TRY(copy_and_fence(move));
     TRY(const CommandResult owned, command(move.target, OwnRange{move.number}, time_of(move)));
+    // A recovery of the target may have lost all rows that had arrived.
+    if (owned.status == CommandResult::Status::pending)
+      return Error{ErrorCode::unavailable, "the target has lost the shard's rows"};
     CHECK(owned.status == CommandResult::Status::done);
     return shards_.change(SwitchShard{move.number}, shards_.map().version(),
                           Deadline::in(env_.clock, kStepTime()));
