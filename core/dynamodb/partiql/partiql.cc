@@ -48,6 +48,15 @@ json::object error_in_batch(const Refusal& refusal) {
   return error;
 }
 
+// A table's keys decide whether two statements write the same item, and another node may have
+// created the table anew. The writer would notice that too late, since it gets them one by one.
+void forget_written_tables(const Context& context, const std::vector<Members>& statements) {
+  for (const Members& members : statements) {
+    const auto statement = read_statement(members);
+    if (statement && !statement->is_read()) context.store.forget(statement->table);
+  }
+}
+
 // Checks the statements of a batch that were parsed. Errors: some read and others write; two write
 // the same item.
 Outcome<void> check_batch(const std::vector<Outcome<TableStatement>>& batch) {
@@ -174,6 +183,7 @@ Answer execute_statement(const Context& context, const Call& call) {
 Answer batch_execute_statement(const Context& context, const Call& call) {
   TRY(const auto statements, parse_statements(call.request, "Statements"));
   TRY(const CapacityDetail detail, parse_capacity_detail(call.request));
+  if (statements.size() > 1) forget_written_tables(context, statements);
   std::vector<Outcome<TableStatement>> batch;
   for (const Members& statement : statements) {
     batch.push_back(parse_statement(context, statement, call.deadline));

@@ -369,6 +369,24 @@ TEST_F(PartiqlTest, BatchesTakeStatementsThatAllReadOrAllWrite) {
       "ValidationException: Provided list of item keys contains duplicates");
 }
 
+TEST_F(PartiqlTest, ABatchFindsDuplicatesByTheKeysOfATableThatWasMadeAnewElsewhere) {
+  DynamoDbAdapter other(clock_, scheduler_, chance_, store_, nullptr, {});
+  const HttpRequest batch =
+      request_for("BatchExecuteStatement",
+                  "{'Statements':[" + statement("INSERT INTO abc VALUE {'p':'a','s':1}") + "," +
+                      statement("INSERT INTO abc VALUE {'p':'a','s':2}") + "]}");
+  EXPECT_EQ(send_to(other, batch).status, 200);
+
+  ASSERT_EQ(send("DeleteTable", "{'TableName':'abc'}").status, 200);
+  create_simple("abc");
+  EXPECT_EQ(send_to(other, batch).status, 400);
+  EXPECT_EQ(run("SELECT * FROM abc"), "{'Items':[]}");
+
+  ASSERT_EQ(send("DeleteTable", "{'TableName':'abc'}").status, 200);
+  create_sorted("abc", "N");
+  EXPECT_EQ(send_to(other, batch).status, 200);
+}
+
 TEST_F(PartiqlTest, TransactionsTakeStatementsThatAllReadOrAllWrite) {
   insert(1);
   const auto transact = [&](const std::vector<std::string>& statements) {
