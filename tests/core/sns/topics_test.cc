@@ -145,7 +145,7 @@ TEST_F(TopicsTest, ARetryPublishesOnceAlthoughTheCachedQueueWasInAnotherGroup) {
   };
   GroupPerQueue groups(clock_);
   Metrics metrics;
-  sqs::SqsAdapter other{clock_, scheduler_, chance_, groups, nullptr, metrics, sqs_options_};
+  SqsAdapter other{clock_, scheduler_, chance_, groups, nullptr, metrics, sqs_options_};
   other.serve_topics(service_);
   const auto publish_at_other = [&](const std::string& text) {
     const HttpRequest request = make_request(
