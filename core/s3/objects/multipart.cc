@@ -301,6 +301,7 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
   const auto& [bucket, key, operation, parameters] = call.request;
   TRY(FoundUpload upload, find_upload(context_, call));
   const std::uint64_t upload_version = upload.version;
+  const std::int64_t bucket_created_ms = upload.record.bucket_created_ms;
   if (const auto choice = checksum_of(upload.record)) TRY(check_vouched(*choice, asked));
   const Bytes mark_key = parts_mark_key(bucket, id);
   // Before the parts: if it is the same in the end, so are they.
@@ -319,7 +320,8 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
   done = {.completed_ms = record.head.modified_ms,
           .key = key,
           .etag = record.head.etag,
-          .checksums = record.checksums};
+          .checksums = record.checksums,
+          .bucket_created_ms = bucket_created_ms};
   const Bytes upload_key = upload_record_key(bucket, key, id);
   kv::Batch batch;
   batch.conditions.push_back(version_is(upload_key, upload_version));
@@ -351,9 +353,12 @@ Answer Multipart::complete(const Call& call) {
     if (!before[0] || !before[1]) return Refusal{error::no_such_upload};
     TRY(done, decode_record<CompletedRecord>(before[0]->value));
     TRY(const BucketRecord home, decode_record<BucketRecord>(before[1]->value));
-    // Clocks differ and settings renew the bucket's record, so neither alone shows a new bucket.
+    // A record of an earlier release does not name its bucket, which leaves only a guess: clocks
+    // differ, and settings renew the bucket's record.
     const bool is_of_deleted_bucket =
-        before[0]->version < before[1]->version && done.completed_ms < home.created_ms;
+        done.bucket_created_ms != 0
+            ? done.bucket_created_ms != home.created_ms
+            : before[0]->version < before[1]->version && done.completed_ms < home.created_ms;
     if (is_of_deleted_bucket || done.key != key || !is_made_of(done, asked)) {
       return Refusal{error::no_such_upload};
     }

@@ -248,6 +248,8 @@ struct CompletedRecord {
   std::string etag = {};
   Fields checksums = {};
   std::string version = {};  // As clients have it; empty: versions were never on.
+  // This tells its bucket from a later one of the same name. Releases up to 0.9.0 leave it 0.
+  std::int64_t bucket_created_ms = 0;
 
   Bytes encode() const;
   static Result<CompletedRecord> decode(BytesView bytes);

@@ -155,6 +155,23 @@ TEST_F(S3MultipartTest, AnUploadOfABucketThatWasDeletedIsNone) {
   EXPECT_EQ(error_of(complete(upload, {{1, etag_of(first_)}})), "404 NoSuchUpload");
 }
 
+TEST_F(S3MultipartTest, ARepeatedCompletionKnowsItsBucketAlthoughClocksDiffer) {
+  const auto write_bucket = [&](std::int64_t created_ms) {
+    auto& row = store_.values[bucket_record_key("bucket")];
+    row.value = BucketRecord{.created_ms = created_ms}.encode();
+    row.version = ++store_.version;
+  };
+  constexpr std::int64_t kFarAheadMs = 4'000'000'000'000;
+  write_bucket(kFarAheadMs);
+  const std::string upload = begin();
+  part(upload, 1, first_);
+  ASSERT_EQ(complete(upload, {{1, etag_of(first_)}}).status, 200);
+  write_bucket(kFarAheadMs);  // A setting changes.
+  EXPECT_EQ(complete(upload, {{1, etag_of(first_)}}).status, 200);
+  write_bucket(1);  // A node with a slow clock creates the bucket anew.
+  EXPECT_EQ(error_of(complete(upload, {{1, etag_of(first_)}})), "404 NoSuchUpload");
+}
+
 TEST_F(S3MultipartTest, APartThatComesWhileTheUploadIsCompletedIsNotOverlooked) {
   const std::string upload = begin();
   part(upload, 1, first_);
