@@ -69,7 +69,7 @@ Outcome<FoundUpload> find_upload(const Context& context, const Call& call) {
   TRY(const BucketRecord in, decode_record<BucketRecord>(found[0]->value));
   TRY(UploadRecord record, decode_record<UploadRecord>(found[1]->value));
   if (record.bucket_created_ms != in.created_ms) return Refusal{error::no_such_upload};
-  return FoundUpload{std::move(record), found[1]->version, *id};
+  return FoundUpload{std::move(record), found[1]->version, *id, found[0]->version};
 }
 
 Outcome<std::uint32_t> part_number_of(const Request& request) {
@@ -301,6 +301,7 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
   const auto& [bucket, key, operation, parameters] = call.request;
   TRY(FoundUpload upload, find_upload(context_, call));
   const std::uint64_t upload_version = upload.version;
+  const std::uint64_t bucket_version = upload.bucket_version;
   const std::int64_t bucket_created_ms = upload.record.bucket_created_ms;
   if (const auto choice = checksum_of(upload.record)) TRY(check_vouched(*choice, asked));
   const Bytes mark_key = parts_mark_key(bucket, id);
@@ -326,6 +327,8 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
   kv::Batch batch;
   batch.conditions.push_back(version_is(upload_key, upload_version));
   batch.conditions.push_back(version_is(mark_key, mark[0]->version));
+  // The upload's rows outlive its bucket, and must make no object in a new one of that name.
+  batch.conditions.push_back(version_is(bucket_record_key(bucket), bucket_version));
   batch.mutations.push_back({upload_key, std::nullopt});
   const auto note = [&](const ObjectHead& head) -> kv::Mutation {
     done.version = head.write.empty() ? std::string() : VersionId::of(head).text();

@@ -17,6 +17,7 @@ struct FoundUpload {
   UploadRecord record;
   std::uint64_t version = 0;
   Bytes id;
+  std::uint64_t bucket_version = 0;
 };
 
 class Multipart {
