@@ -70,7 +70,8 @@ constexpr auto wire_form(Of<RowsRequest>) {
 constexpr auto wire_form(Of<RefoundRequest>) {
   return std::tuple(field(1, &RefoundRequest::epoch), field(2, &RefoundRequest::group),
                     encoded<kv::decode_shard_map>(3, &RefoundRequest::shards),
-                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors));
+                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors),
+                    kv::span<std::chrono::milliseconds>(6, &RefoundRequest::check_time));
 }
 constexpr auto wire_form(Of<RestartRequest>) {
   return std::tuple(field(1, &RestartRequest::unused));

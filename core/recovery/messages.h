@@ -34,6 +34,7 @@ struct RefoundRequest {
   kv::ShardMap shards = {};
   kv::Timestamp at = {};
   std::vector<NodeId> donors = {};  // A salvaged replica takes missing rows from these.
+  Duration check_time = {};         // It limits the check of pages. 0.9.0 sends none.
 };
 
 // Asks the node to set its damaged state aside, and to end.

@@ -208,8 +208,11 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
   // The default group comes first, so that a second attempt finds the same map.
   for (const GroupId group : lost) {
     Recovered founder = choose_founder(sealed, group);
-    const RefoundRequest request{epoch, group, map, sealed.latest_time(),
-                                 donors_for(sealed, group, founder.node)};
+    RefoundRequest request{epoch, group, map, sealed.latest_time(),
+                           donors_for(sealed, group, founder.node)};
+    // The groups share half of the time, so that large ones can still be recovered.
+    const auto groups_left = std::ssize(lost) - std::ssize(recovered);
+    request.check_time = (deadline.at - env_.clock.now()) / (2 * groups_left);
     TRY(Reply founded, call(founder.node, {request}, deadline));
     founder.lost = std::move(founded.missing);
     recovered.push_back(founder);

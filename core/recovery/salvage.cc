@@ -125,14 +125,21 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
   return doubts.ranges();
 }
 
-Result<void> Salvage::check_pages(GroupId group, Deadline deadline) {
+Result<void> Salvage::check_pages(GroupId group, Duration patience) {
+  const Deadline deadline = Deadline::in(env_.clock, patience);
   checked_in_[group] = raft::epoch_of(raft_.core(group).current_term());
   // A snapshot has its own cache, and notes the damage that it meets. Large values are left out,
   // because their checksums find a copy in any epoch.
-  examinations_.spawn("page check", [this, group] {
-    if (const auto snapshot = state_.open_snapshot(group)) (void)(*snapshot)->check_rest(0);
+  examinations_.spawn("page check", [this, group, deadline] {
+    const auto snapshot = state_.open_snapshot(group);
+    if (!snapshot) return;
+    // Few snapshots can be open, and the peers need them next. Only the reading is cut short,
+    // because opening one writes.
+    TaskGroup reading(env_.scheduler);
+    reading.spawn("page reader", [&] { (void)(*snapshot)->check_rest(0); });
+    (void)reading.join(deadline);
   });
-  (void)examinations_.join(Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 2));
+  (void)examinations_.join(deadline);
   if (!state_.damage().is_corrupt(group)) return {};
   checked_in_.erase(group);
   return refuse_for_damage(group);

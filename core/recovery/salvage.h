@@ -45,9 +45,9 @@ class Salvage {
   // until a read in the background has ended.
   std::optional<std::vector<kv::KeyRange>> examine(GroupId group);
 
-  // Reads the pages of the group's rows from the disk. It waits for half of the time at most, so
-  // that a large group can still be recovered. Errors: unavailable (the state in use is damaged).
-  Result<void> check_pages(GroupId group, Deadline deadline);
+  // Reads the pages of the group's rows from the disk, as far as it gets within `patience`.
+  // Errors: unavailable (the state in use is damaged).
+  Result<void> check_pages(GroupId group, Duration patience);
   // True if that check has begun for the present epoch, and has not failed. Only simulations ask.
   bool has_begun_check(GroupId group) const;
 
