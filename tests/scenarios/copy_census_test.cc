@@ -65,6 +65,22 @@ TEST_F(CopyCensusTest, ACopyOfAnEarlierEpochReplacesNothing) {
   EXPECT_FALSE(census.with_void_copies(0, vault_row_, {}).contains(2));
 }
 
+TEST_F(CopyCensusTest, OnlyMembersHaveVoidCopies) {
+  CopyCensus census({.do_replicas_move = true}, logs_);
+  const raft::Epoch epoch(1);
+  const raft::LogStart start{raft::first_index_of(epoch), raft::first_term_of(epoch)};
+  raft::Configuration placed;
+  for (const NodeId node : {NodeId(3), NodeId(4), NodeId(5)}) placed.members[node].is_voter = true;
+  placed.index = start.index;
+  census.on_applied(
+      group_, {start.term, start.index, raft::EntryKind::configuration, raft::encode(placed)});
+  logs_.on_durable_start(NodeId(3), group_, start, true, {});
+  logs_.on_durable_start(NodeId(4), group_, start, true, {});
+  EXPECT_TRUE(census.with_void_copies(2, row_, {}).contains(4));
+  logs_.on_durable_start(NodeId(5), group_, start, true, {});
+  EXPECT_EQ(census.with_void_copies(2, row_, {}).size(), 1);
+}
+
 TEST_F(CopyCensusTest, ARepeatedMoveBringsNoOldValueBack) {
   CopyCensus census({}, logs_);
   const kv::Command rows = kv::ReceiveRows{1, {}, {kv::Row{"vault-o01", {"old", 1}}}};

@@ -25,8 +25,12 @@ std::ptrdiff_t count_machines(const std::map<std::size_t, DamageCost>& losses, P
 void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
   if (raft::epoch_of(entry.term) > raft::epoch_of(epoch_starts_[group].term))
     epoch_starts_[group] = {entry.index, entry.term};
-  if (entry.index <= applied_[group] || entry.kind != raft::EntryKind::command) return;
+  if (entry.index <= applied_[group]) return;
   applied_[group] = entry.index;
+  if (entry.kind == raft::EntryKind::configuration) {
+    if (const auto next = raft::decode_configuration(entry.data)) members_[group] = next->nodes();
+  }
+  if (entry.kind != raft::EntryKind::command) return;
   const auto stamped = kv::decode_command(entry.data);
   if (!stamped) return;
   // The target of a move has no current copy of a row until it owns the shard. From then on it
@@ -90,11 +94,27 @@ bool CopyCensus::is_in_epoch(std::size_t machine, GroupId group) const {
   return start.index == raft::LogIndex() || logs_.has_stored(NodeId(machine + 1), group, start);
 }
 
+// Returns `voters` machines. Members with a valid copy come first, because a further one that waits
+// for its snapshot takes nothing away. The first machines stand in for members that are missing.
+std::set<std::size_t> CopyCensus::holders_of(GroupId group) const {
+  std::vector<std::size_t> members;
+  if (options_.do_replicas_move && members_.contains(group)) {
+    for (const NodeId node : members_.at(group)) {
+      const std::size_t machine = keelson::machine_of(node).value - 1;
+      members.insert(is_in_epoch(machine, group) ? members.begin() : members.end(), machine);
+    }
+  }
+  if (members.size() > options_.voters) members.resize(options_.voters);
+  std::set<std::size_t> holders(members.begin(), members.end());
+  for (std::size_t next = 0; holders.size() < options_.voters; ++next) holders.insert(next);
+  return holders;
+}
+
 CopyCensus::Losses CopyCensus::with_void_copies(std::size_t machine, const DamageCost& cost,
                                                 const std::set<GroupId>& founded) const {
   Losses losses{{machine, cost}};
   for (const auto& [group, start] : epoch_starts_) {
-    for (std::size_t peer = 0; peer < options_.voters; ++peer) {
+    for (const std::size_t peer : holders_of(group)) {
       const bool is_void =
           founded.contains(group) || (is_in_epoch(machine, group) && !is_in_epoch(peer, group));
       if (peer != machine && is_void) losses[peer].add(cost_in(group, machine, cost));

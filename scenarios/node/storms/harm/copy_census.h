@@ -60,6 +60,7 @@ class CopyCensus {
   kv::Row row_of(const Bytes& key) const;
   DamageCost cost_in(GroupId group, std::size_t machine, const DamageCost& cost) const;
   bool is_in_epoch(std::size_t machine, GroupId group) const;
+  std::set<std::size_t> holders_of(GroupId group) const;
   bool lacks_row(const DamageCost& cost, const Bytes& key) const;
   std::set<Bytes> rows_at_risk(const Losses& losses) const;
   bool has_current_copy(std::size_t machine, const Bytes& key) const;
@@ -70,6 +71,7 @@ class CopyCensus {
   const Options options_;
   const RaftChecks& logs_;
   std::map<GroupId, raft::LogIndex> applied_;
+  std::map<GroupId, std::vector<NodeId>> members_;
   std::map<GroupId, raft::LogStart> epoch_starts_;
   std::map<Bytes, Write> writes_;                             // It has the last value of each key.
   std::map<std::uint64_t, std::map<Bytes, Write>> arriving_;  // By move.
