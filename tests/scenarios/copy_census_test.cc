@@ -49,6 +49,20 @@ TEST_F(CopyCensusTest, TheLastCopyCountsOnlyWhileItIsCurrent) {
   EXPECT_EQ(census.rows_without_copy().size(), 1);
 }
 
+TEST_F(CopyCensusTest, ADeletedStateHasNoCopyOfEarlierWrites) {
+  CopyCensus census({}, logs_);
+  census.on_removed(2, group_);
+  census.on_applied(group_, write_);
+  logs_.on_durable_entry(NodeId(3), group_, write_, {});
+  census.note(0, vault_row_);
+  census.note(1, vault_row_);
+  census.on_removed(1, group_);
+  census.on_removed(2, GroupId(1));
+  EXPECT_EQ(census.rows_without_copy().size(), 0);
+  census.on_removed(2, group_);
+  EXPECT_EQ(census.rows_without_copy().size(), 1);
+}
+
 TEST_F(CopyCensusTest, ACopyOfAnEarlierEpochReplacesNothing) {
   CopyCensus census({}, logs_);
   census.on_applied(group_, write_);

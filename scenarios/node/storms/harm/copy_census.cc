@@ -52,6 +52,12 @@ void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
   }
 }
 
+void CopyCensus::on_removed(std::size_t machine, GroupId group) {
+  for (auto& [key, write] : writes_) {
+    if (write.group == group) write.removed_from.insert(machine);
+  }
+}
+
 kv::Row CopyCensus::row_of(const Bytes& key) const {
   const auto write = writes_.find(key);
   return {key, {write == writes_.end() ? Bytes() : write->second.value}};
@@ -158,6 +164,7 @@ bool CopyCensus::has_current_copy(std::size_t machine, const Bytes& key) const {
   const auto write = writes_.find(key);
   if (options_.do_replicas_move || write == writes_.end()) return false;
   if (lost_.contains(machine) && lacks_row(lost_.at(machine), key)) return false;
+  if (write->second.removed_from.contains(machine)) return false;
   const NodeId node(machine + 1);
   return logs_.has_stored(node, write->second.group, write->second.entry) &&
          !(options_.harms_states && logs_.has_fallen_behind(node, write->second.group));

@@ -29,6 +29,8 @@ class CopyCensus {
   CopyCensus(Options options, const RaftChecks& logs) : options_(options), logs_(logs) {}
 
   void on_applied(GroupId group, const raft::Entry& entry);
+  // The machine has deleted its state of the group, as a small disk does for a snapshot.
+  void on_removed(std::size_t machine, GroupId group);
   const KeysOfValues& large_values() const { return large_values_; }
 
   // Returns what damage to one machine costs each. A copy of an earlier epoch replaces nothing, so
@@ -55,6 +57,7 @@ class CopyCensus {
     Bytes value;
     GroupId group;
     raft::LogStart entry;
+    std::set<std::size_t> removed_from = {};  // These machines have deleted their state since.
   };
 
   kv::Row row_of(const Bytes& key) const;

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "admin/backup/backup_format.h"
 #include "core/recovery/recovery.h"
@@ -37,6 +38,21 @@ CopyCensus::Options census_options(const Storm& storm, const StormDraft& draft) 
   return {voters, options.places_groups || options.changes_members(), harms_states(draft)};
 }
 
+// RemovalWatch: tells when a node has deleted its state of a group.
+class RemovalWatch : public ApplyObserver {
+ public:
+  using Tell = std::function<void(const sim::Machine&, GroupId)>;
+  explicit RemovalWatch(Tell tell) : tell_(std::move(tell)) {}
+
+ private:
+  void on_removed(const sim::Machine& machine, GroupId group) override { tell_(machine, group); }
+  void on_applied(const sim::Machine&, GroupId, const raft::Entry&) override {}
+  void on_installed(const sim::Machine&, GroupId, const raft::StateLabel&) override {}
+  void on_state(const sim::Machine&, GroupId, raft::LogIndex, std::uint64_t) override {}
+
+  const Tell tell_;
+};
+
 class Damage : public DrawnEpisode {
  public:
   explicit Damage(StormDraft& draft) : DrawnEpisode(draft, "damage"), draft_(draft) {
@@ -45,6 +61,7 @@ class Damage : public DrawnEpisode {
     if (draft.has("damaged_logs")) structures_.push_back(Structure::log);
     if (draft.has("damaged_files")) structures_.push_back(Structure::other);
     storm_.keep_all_nodes();
+    storm_.add_observer(removals_);
     vault_.accept_losses = [this] { operator_.accept_losses(); };
     storm_.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false},
                              vault_),
@@ -235,6 +252,13 @@ class Damage : public DrawnEpisode {
     give_up_rows();
   }
 
+  // The leader has read the snapshot first, but damage may have struck its copy since.
+  void note_removal(const sim::Machine& remover, GroupId group) {
+    if (is_repaired_) return;
+    census_.on_removed(machine_of_node(cluster_.number_of(remover) - 1), group);
+    give_up_rows();
+  }
+
   void give_up_rows() {
     for (const kv::Row& row : census_.rows_without_copy()) vault_.give_up(row);
   }
@@ -354,6 +378,7 @@ class Damage : public DrawnEpisode {
   std::vector<Structure> structures_;
   Vault vault_;
   CopyCensus census_{census_options(storm_, draft_), storm_.oracles().raft()};
+  RemovalWatch removals_{std::bind_front(&Damage::note_removal, this)};
   RepairOperator operator_{storm_, chance_};
   std::optional<std::size_t> absent_;                      // This machine is down throughout.
   std::map<std::size_t, std::uint64_t> struck_processes_;  // It has the latest one of each node.
