@@ -66,7 +66,8 @@ constexpr auto wire_form(Of<ReadRequest>) {
                     field(11, &Request::is_backward), field(12, &Request::token));
 }
 constexpr auto wire_form(Of<CommandRequest>) {
-  return std::tuple(field(1, &CommandRequest::entry), field(2, &CommandRequest::at_least));
+  return std::tuple(field(1, &CommandRequest::entry), field(2, &CommandRequest::at_least),
+                    field(3, &CommandRequest::before_term));
 }
 constexpr auto wire_form(Of<CeilingRequest>) {
   return std::tuple(field(1, &CeilingRequest::at_least), field(2, &CeilingRequest::begins_to_lead));

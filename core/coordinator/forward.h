@@ -17,6 +17,8 @@ namespace keelson::kv {
 struct CommandRequest {
   Bytes entry;         // Encoded, with a stamp of zeros.
   Timestamp at_least;  // The stamp is after this.
+  // Unless this is 0, a leader of this term or a later one refuses. 0.9.0 ignores it.
+  raft::Term before_term = {};
 };
 
 // Of the default group: raise the ceiling (core/kv/hlc.h).

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/coordinator/group_leader.h"
+#include "core/raft/epoch.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::kv {
@@ -172,6 +173,11 @@ Result<CommandResult> GroupClient::command(GroupId group, const Command& command
   CommandRequest request{.entry = encode_command(command), .at_least = at_least};
   if (request.entry.size() > options_.batch_bytes_max + kCommandOverheadMax) {
     return Error{ErrorCode::unavailable, "larger than is allowed"};
+  }
+  // A recovery that this node has not heard of may have lost a part of the rows that it has sent.
+  if (std::holds_alternative<OwnRange>(command) && has_group(group)) {
+    const raft::Epoch known = raft::epoch_of(raft_.core(group).current_term());
+    request.before_term = raft::first_term_of(known.next());
   }
   TRY(Answer answer, ask(group, std::move(request), deadline));
   return std::get<CommandResult>(std::move(answer));

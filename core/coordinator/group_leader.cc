@@ -87,9 +87,14 @@ bool GroupLeader::may_propose(GroupId group, const Command& command) const {
 
 // The stamp is drawn in the step that appends: nothing suspends between the two, so the log's order
 // and the order of timestamps are one.
-Result<Bytes> GroupLeader::propose_stamped(GroupId group, Bytes entry, Timestamp at_least,
+Result<Bytes> GroupLeader::propose_stamped(GroupId group, const CommandRequest& request,
                                            Deadline deadline, Room room) {
-  TRY(const Stamp stamp, draw_stamp(group, at_least, deadline));
+  TRY(const Stamp stamp, draw_stamp(group, request.at_least, deadline));
+  const raft::Term term = raft_.core(group).current_term();
+  if (request.before_term != raft::Term() && term >= request.before_term) {
+    return Error{ErrorCode::unavailable, fmt::format("{} was recovered", to_string(group))};
+  }
+  Bytes entry = request.entry;
   set_stamp(entry, stamp);
   return raft_.propose(group, std::move(entry), deadline, room);
 }
@@ -147,7 +152,7 @@ Result<Answer> GroupLeader::work_on(GroupId group, const CommandRequest& request
   }
   const Room room = room_of(asked->command);
   for (int locks_met = 1;; ++locks_met) {
-    TRY(const Bytes bytes, propose_stamped(group, request.entry, request.at_least, deadline, room));
+    TRY(const Bytes bytes, propose_stamped(group, request, deadline, room));
     auto result = decode_command_result(bytes);
     CHECK(result.has_value());  // This node has applied it.
     if (result->status == CommandResult::Status::rejected) {

@@ -43,7 +43,7 @@ class GroupLeader {
   Result<Answer> work_on(GroupId group, const ReadRequest& request, Deadline deadline);
   Result<Answer> work_on(GroupId group, const CommandRequest& request, Deadline deadline);
   Result<Answer> work_on(GroupId group, const CeilingRequest& request, Deadline deadline);
-  Result<Bytes> propose_stamped(GroupId group, Bytes entry, Timestamp at_least, Deadline deadline,
+  Result<Bytes> propose_stamped(GroupId group, const CommandRequest& request, Deadline deadline,
                                 raft::RaftNode::Room room = raft::RaftNode::Room::free);
   Result<std::optional<BatchOutcome>> find_token_row(GroupId group, const Batch& batch,
                                                      Deadline deadline);

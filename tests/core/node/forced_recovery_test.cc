@@ -172,6 +172,25 @@ TEST_F(ForcedRecoveryTest, AGroupThatIsRecoveredAloneTakesPartInTheNextMove) {
             first().coordinator().shards().version());
 }
 
+TEST_F(ForcedRecoveryTest, ARecoveredGroupRefusesACommandForItsEarlierEpoch) {
+  const auto is_taken = [&](raft::Epoch known) {
+    const kv::CommandRequest command{.entry = kv::encode_command(kv::Forget{"t"}),
+                                     .at_least = {},
+                                     .before_term = raft::first_term_of(known.next())};
+    const Bytes request =
+        to_bytes(kv::ForwardRequest{.group = kSecond, .remaining = 1s, .work = command});
+    const Bytes reply =
+        nodes_.on(1, [&](Node& at) { return at.coordinator().client().serve_forwarded(request); });
+    return kv::forward_reply_from_bytes(reply)->result.has_value();
+  };
+  EXPECT_TRUE(is_taken(raft::Epoch()));
+  lose_the_others();
+  ASSERT_EQ(recover({kFirst, kSecond}), "");
+  nodes_.run_for(1s);
+  EXPECT_FALSE(is_taken(raft::Epoch()));
+  EXPECT_TRUE(is_taken(raft::epoch_of(first().raft().core(kSecond).current_term())));
+}
+
 TEST_F(ForcedRecoveryTest, AReplicaThatHasDeletedItsStateHasNoData) {
   remove(kSecond, 3);
   nodes_.run_for(2s);
