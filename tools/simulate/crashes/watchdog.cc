@@ -36,8 +36,8 @@ constexpr std::int64_t kPatienceForTheSystem = 3;
 // ticks that stop while the process is stopped, so a machine that slept causes no false report.
 struct State {
   std::atomic<sim::World*> world = nullptr;
-  std::int64_t looks_at_run = 0;                      // The most that there may be.
-  std::int64_t of_processor = 0, of_wall = 0;         // At the present event.
+  std::int64_t looks_at_run = 0;               // The most that there may be.
+  std::int64_t of_processor = 0, of_wall = 0;  // At the present event.
   std::int64_t of_run = 0;
   std::int64_t of_programs_before_us = 0;
   std::int64_t worked_us = 0;  // By the processor, up to the last look by the wall clock.
