@@ -22,7 +22,7 @@
 
 namespace keelson::simulate {
 
-// What the command line asked for; returns the exit code, or an error for usage().
+// A command does what the user asked for. It returns the exit code, or an error for usage().
 using Command = std::function<Result<int>()>;
 
 // Each adds a subcommand that, if it is given, becomes the chosen one. `chosen` outlives the app.
