@@ -129,6 +129,12 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     }));
     TRY(SqliteStatement tokens, database_.prepare(sql::kWalkTokens));
     TRY(for_each_row(tokens.bind(1, store_).bind(2, std::uint64_t{0}), [] {}));
+    // The receiver may delete its copy now. Values that it already has staged count too, because
+    // this snapshot may never be finished.
+    if (depends_on_peers_) {
+      return Error{ErrorCode::unavailable,
+                   "a value is not repaired yet, and a peer may have its last good copy"};
+    }
     return bytes;
   }
 
@@ -137,7 +143,12 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     if (value) parts_.pacer.add_bytes(value->size());
     if (value || !may_be_lost(row.bytes(0))) return value;
     TRY(const BodyReference body, decode_body_reference(row.bytes(2)));
-    return parts_.damage.repair(group_, {store_, Bytes(row.bytes(0)), row.integer(1), body});
+    const DamagedValue damaged{store_, Bytes(row.bytes(0)), row.integer(1), body};
+    auto copy = parts_.damage.repair(group_, damaged);
+    const bool is_repaired = copy && !parts_.damage.file_error(damaged);
+    const bool is_lost = !copy && copy.error().code == kValueIsLost;
+    if (!is_repaired && !is_lost) depends_on_peers_ = true;
+    return copy;
   }
 
   // A follower can still get the value from a peer that is down now, but a backup cannot. If only
@@ -195,6 +206,7 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
   GroupId group_;
   std::uint64_t store_ = 0;  // No group has the store 0.
   Bytes last_key_;
+  bool depends_on_peers_ = false;  // It has met a value that only a peer may have.
   raft::StateLabel label_;
   Part part_ = Part::keys;
   Bytes ready_;  // Of the stream, not yet in a chunk.

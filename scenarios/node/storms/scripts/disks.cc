@@ -12,6 +12,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
+constexpr std::size_t kOldObjects = 8;
+
 void lose_some_disks(ClusterScript& s, std::size_t count) {
   sim::ChoiceStream& chance = s.stream("lost_disks/story");
   std::vector<std::size_t> order(s.size());
@@ -67,6 +69,27 @@ void damage_page(sim::SimDisk& disk, sim::ChoiceStream& chance, const std::strin
     const bool has_bucket = kind == kLeafOfTable && page.find("s3/bucket") != Bytes::npos;
     if (page[0] != kind || has_bucket) continue;
     if (disk.harm_at(sim::HarmKind::flipped_bits, "state/state.db", at, 1)) return;
+  }
+}
+
+// Flips a bit in the last byte, because a write that fails may still store the earlier ones.
+void damage_large_value(sim::SimDisk& disk, const Bytes& body, bool fails_repairs) {
+  for (const auto& [path, file] : disk.visible_content().files) {
+    const auto at = file.find(body);
+    if (!path.starts_with("wal/kept-") || at == Bytes::npos) continue;
+    (void)disk.harm_at(sim::HarmKind::flipped_bits, path, at + body.size() - 1, 1);
+    if (fails_repairs) disk.fail_next(sim::DiskOperation::write, 1'000'000, path);
+  }
+}
+
+// In some runs only n3 keeps a good copy of an old object, and its peers may fail to store theirs.
+void draw_damage_to_old_object(ClusterScript& s, const std::map<std::string, Bytes>& bodies) {
+  sim::ChoiceStream& chance = s.stream("last_copy/values");
+  if (!chance.chance(300'000)) return;
+  const Bytes& body = bodies.at(fmt::format("old-{:02}", chance.choose(kOldObjects)));
+  const bool fails_repairs = chance.chance(500'000);
+  for (const std::size_t peer : {1, 2}) {
+    damage_large_value(s.machine(peer).disk(), body, fails_repairs);
   }
 }
 
@@ -162,7 +185,7 @@ void last_copy(ClusterScript& s) {
       bodies[name] = put_new_object(s, name, bytes);
     }
   };
-  put_all("old", 8, kBytes);  // Only these are on n3.
+  put_all("old", kOldObjects, kBytes);  // Only these are on n3.
   cut_logs(s);
   s.machine(3).kill();
   put_all("new", chance.choose(10), kBytes);
@@ -174,6 +197,7 @@ void last_copy(ClusterScript& s) {
   if (chance.chance(300'000)) {
     for (const std::size_t peer : {1, 2}) damage_page(s.machine(peer).disk(), chance, "object-12");
   }
+  draw_damage_to_old_object(s, bodies);
   sim::SimDisk& disk = s.machine(3).disk();
   disk.leave_free((60 + chance.choose(240)) << 10);
   s.machine(3).restart();
