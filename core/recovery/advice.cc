@@ -10,7 +10,7 @@ Loss loss_of_recovery(const Survey& survey, GroupId group) {
   const bool has_keys =
       std::ranges::count(survey.newest_map().shards(), group, &kv::Shard::group) > 0;
   if (best == nullptr) return has_keys || group == GroupId(0) ? Loss::whole_group : Loss::nothing;
-  if (!survey.has_whole_log(group)) return Loss::latest_writes;
+  if (!survey.has_whole_log(group) || survey.may_lack_founder(group)) return Loss::latest_writes;
   // Only the merge shows whether a readable row is also current.
   return best->lacks_entries || best->is_damaged ? Loss::damaged_rows : Loss::nothing;
 }

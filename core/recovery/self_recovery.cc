@@ -22,7 +22,7 @@ std::set<GroupId> lost_groups_of(const Survey& survey, NodeId self) {
   std::set<NodeId> damaged;
   for (const GroupId group : survey.groups()) {
     if (!survey.is_lost(group)) continue;
-    if (!survey.has_whole_log(group)) return {};
+    if (!survey.has_whole_log(group) || survey.may_lack_founder(group)) return {};
     lost.insert(group);
     for (const Replica* const replica : survey.replicas_of(group)) {
       if (!replica->is_damaged) continue;

@@ -2,7 +2,7 @@
 //
 // A recovery needs an operator for two reasons: it may lose writes, and a member that does not
 // answer may still run. So this class begins one only if every member answers, a majority has its
-// logs, and each row can be read somewhere.
+// logs, no later epoch may be lost, and each row can be read somewhere.
 #pragma once
 
 #include <set>

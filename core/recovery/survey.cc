@@ -137,9 +137,22 @@ const Replica* Survey::best_replica(GroupId group) const {
 bool Survey::has_whole_log(GroupId group) const {
   const Replica* const best = best_replica(group);
   if (best == nullptr) return false;
+  // The founder of an epoch commits alone, so a majority of the earlier voters proves nothing.
+  for (const Replica* const replica : replicas_of(group)) {
+    if (raft::epoch_of(replica->last_term) > raft::epoch_of(best->last_term)) return false;
+  }
   Replica candidate = *best;
   candidate.may_stand = true;
   return could_win(candidate, replicas_of(group));
+}
+
+bool Survey::may_lack_founder(GroupId group) const {
+  const Replica* const best = best_replica(group);
+  if (best == nullptr || raft::epoch_of(best->last_term) == epoch_of(group)) return false;
+  return std::ranges::any_of(best->configuration.members, [this](const auto& member) {
+    const auto report = reports_.find(member.first);
+    return report == reports_.end() || report->second.incarnation != member.second.incarnation;
+  });
 }
 
 const Replica* Survey::leader(GroupId group) const {

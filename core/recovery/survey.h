@@ -83,8 +83,12 @@ class Survey {
   std::vector<kv::KeyRange> unreadable(GroupId group) const;
   // Returns the replica with data whose log is most up to date, or null.
   const Replica* best_replica(GroupId group) const;
-  // True if the best replica's log is sure to have every entry that was committed.
+  // True if the best replica's log is sure to have every entry that was committed, unless
+  // may_lack_founder() holds.
   bool has_whole_log(GroupId group) const;
+  // True if a recovery has sealed the best replica, and a member is silent or has lost its log.
+  // That member may have begun the new epoch. Ask before sealing the group again.
+  bool may_lack_founder(GroupId group) const;
   // Returns the replica that leads in the highest term, or null.
   const Replica* leader(GroupId group) const;
   // Returns the latest epoch of the group that a node has heard of.

@@ -4,6 +4,7 @@
 #include "core/recovery/gap_guard.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
+#include "core/state/state_damage.h"
 #include "tests/core/node/damage_fixture.h"
 
 namespace keelson::scenarios {
@@ -187,6 +188,68 @@ TEST(DamageMergeTest, AGroupIsRecoveredIfOnlyADamagedStateHasAnEntry) {
   erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
   for (const std::size_t node : {2, 3}) erase_in_log(bench, node, "cat");
   ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
+// Only n1 has the new epoch, and the object "young". All nodes are down afterwards.
+void recover_on_one_node(DamageBench& bench) {
+  fill_state(bench);
+  for (const std::size_t node : {2, 3}) bench.cluster.nodes().machine(node).crash();
+  bench.world.run_for(1s);
+  EXPECT_TRUE(bench.cluster.recover(1, {NodeId(2), NodeId(3)}, bench.listed));
+  bench.cluster.put("young", 400);
+  bench.stop();
+}
+
+TEST(DamageMergeTest, ARowThatOnlyAnEarlierEpochHasFailsAndIsListed) {
+  DamageBench bench(3);
+  recover_on_one_node(bench);
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
+  bench.erase(1, "state/state.db-wal", 0, 32);
+  EXPECT_FALSE(bench.heals());
+  ASSERT_TRUE(bench.heals_by_recovery());
+  EXPECT_TRUE(bench.is_listed("small-30"));
+  EXPECT_THAT(bench.cluster.read_all({"young"}, DamageBench::kLost), testing::Contains("small-30"));
+}
+
+TEST(DamageMergeTest, OnlyAnOperatorGoesBackToAnEarlierEpoch) {
+  DamageBench bench(3);
+  recover_on_one_node(bench);
+  sim::DiskContent left = bench.cluster.disk(1).visible_content();
+  left.files.erase(kStateFile);
+  bench.cluster.disk(1).fill(left);
+  for (const std::size_t node : {1, 2, 3}) bench.erase(node, "state/state.db-wal", 0, 32);
+  EXPECT_FALSE(bench.heals());
+  EXPECT_THAT(bench.cluster.ask({.target = "/admin/api/v1/recovery"}, kAdminPort).body,
+              HasSubstr(R"({"action":"recover","loses":"latest_writes"})"));
+  ASSERT_TRUE(bench.heals_by_recovery());
+  EXPECT_THAT(bench.cluster.read_all({}, "NoSuchKey"), testing::ElementsAre("young"));
+}
+
+TEST(DamageMergeTest, ADonorWhoseSavedRowsAreDamagedAgainRestarts) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.stop();
+  for (const std::size_t node : {1, 2, 3}) {
+    erase_page_with(bench, node, fmt::format("small-{}", 15 * node));
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  sim::Machine& donor = bench.cluster.nodes().machine(2);
+  donor.restart();
+  bench.world.run_for(2s);
+  const auto process = donor.incarnation();
+  bench.cluster.on(2, [](Env&, Node& node) {
+    const auto refusal_of = [&](const recovery::Request& request) {
+      return recovery::decode_reply(node.recovery().serve(encode(request)))->refusal;
+    };
+    const GroupId group(0);
+    EXPECT_EQ(refusal_of({recovery::ReportRequest{{group}, raft::Epoch(1025)}}), "");
+    node.state().damage().note(group, {ErrorCode::corrupt, "a page of the new state"});
+    EXPECT_THAT(refusal_of({recovery::MergeRequest{group, {}, {}}}), HasSubstr("found damage"));
+  });
+  bench.world.run_for(1s);
+  EXPECT_NE(donor.incarnation(), process);
+  ASSERT_TRUE(bench.heals_by_recovery());
   bench.cluster.read_all(bench.all_objects(), "");
 }
 

@@ -111,6 +111,30 @@ TEST(SurveyTest, AMachineThatThisNodeDoesNotKnowMayHaveAGroupThatNoOtherNodeHas)
   EXPECT_EQ(advise(survey_of(reports)).silent, std::set{NodeId(4)});
 }
 
+TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
+  const raft::Epoch epoch(1025);
+  const auto sealed = [&](std::uint64_t id) {
+    NodeReport report = voter(id, 1, 5);
+    report.replicas[0].term = raft::first_term_of(epoch);
+    return report;
+  };
+  const auto loss = [](const std::vector<NodeReport>& reports) {
+    return loss_of_recovery(survey_of(reports), kG0);
+  };
+  NodeReport founder =
+      voter(1, raft::first_term_of(epoch).value, raft::first_index_of(epoch).value);
+  founder.replicas[0].has_data = false;
+  NodeReport wiped = voter(1, 0, 0);
+  wiped.incarnation = Incarnation(99);
+  wiped.replicas[0] = {.group = kG0};
+
+  EXPECT_EQ(loss({founder, sealed(2), sealed(3)}), Loss::latest_writes);
+  EXPECT_EQ(loss({wiped, sealed(2), sealed(3)}), Loss::latest_writes);
+  EXPECT_EQ(loss({sealed(2), sealed(3)}), Loss::latest_writes);
+  EXPECT_EQ(loss({sealed(1), sealed(2), sealed(3)}), Loss::nothing);
+  EXPECT_EQ(loss({wiped, voter(2, 1, 5), voter(3, 1, 5)}), Loss::nothing);
+}
+
 TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
   const Survey survey = survey_of({voter(1, 1, 9), voter(2, 2, 5), voter(3, 2, 4)});
   EXPECT_EQ(survey.best_replica(kG0)->node, NodeId(2));
