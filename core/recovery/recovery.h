@@ -68,7 +68,6 @@ class Recovery {
   PeerSnapshots& snapshots() { return snapshots_; }
   Losses& losses() { return losses_; }
   void observe_merges(Salvage::Observer observer) { salvage_.set_observer(std::move(observer)); }
-  const Salvage& salvage() const { return salvage_; }
   void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
 
   bool is_of_image() const { return options_.is_of_image(options_.incarnation); }

@@ -127,7 +127,6 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
 
 Result<void> Salvage::check_pages(GroupId group, Duration patience) {
   const Deadline deadline = Deadline::in(env_.clock, patience);
-  checked_in_[group] = raft::epoch_of(raft_.core(group).current_term());
   // A snapshot has its own cache, and notes the damage that it meets. Large values are left out,
   // because their checksums find a copy in any epoch.
   examinations_.spawn("page check", [this, group, deadline] {
@@ -141,13 +140,7 @@ Result<void> Salvage::check_pages(GroupId group, Duration patience) {
   });
   (void)examinations_.join(deadline);
   if (!state_.damage().is_corrupt(group)) return {};
-  checked_in_.erase(group);
   return refuse_for_damage(group);
-}
-
-bool Salvage::has_begun_check(GroupId group) const {
-  return checked_in_.contains(group) &&
-         checked_in_.at(group) == raft::epoch_of(raft_.core(group).current_term());
 }
 
 Error Salvage::refuse_for_damage(GroupId group) {

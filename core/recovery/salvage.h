@@ -9,7 +9,6 @@
 #include <optional>
 #include <vector>
 
-#include "core/raft/epoch.h"
 #include "core/raft/raft_node.h"
 #include "core/recovery/merge.h"
 #include "core/runtime/task_group.h"
@@ -48,8 +47,6 @@ class Salvage {
   // Reads the pages of the group's rows from the disk, as far as it gets within `patience`.
   // Errors: unavailable (the state in use is damaged).
   Result<void> check_pages(GroupId group, Duration patience);
-  // True if that check has begun for the present epoch, and has not failed. Only simulations ask.
-  bool has_begun_check(GroupId group) const;
 
   // Only simulations set it. It sees each merge after each of its steps, and may suspend.
   using Observer = std::function<void(const Merge&)>;
@@ -76,7 +73,6 @@ class Salvage {
   Observer observer_;
   std::map<GroupId, Merge> merges_;
   std::map<GroupId, Examination> examined_;
-  std::map<GroupId, raft::Epoch> checked_in_;
   std::uint64_t runs_ = 0;
   Result<std::vector<kv::KeyRange>> result_{std::in_place};  // The last run has left it.
   TaskGroup fibers_;

@@ -79,6 +79,33 @@ TEST_F(CopyCensusTest, ACopyOfAnEarlierEpochReplacesNothing) {
   EXPECT_FALSE(census.with_void_copies(0, vault_row_, {}).contains(2));
 }
 
+TEST_F(CopyCensusTest, DamageToASealedNodeCostsItsPeersOnlyIfItBeginsThatEpoch) {
+  const NodeId struck(1);
+  const raft::Epoch sealed(1);
+  const struct {
+    NodeId founder;
+    raft::Epoch epoch;
+    std::size_t rows_lost;
+  } cases[] = {{struck, sealed, 1}, {NodeId(2), sealed, 0}, {struck, sealed.next(), 0}};
+  for (const auto& each : cases) {
+    RaftChecks logs(report_);
+    CopyCensus census({}, logs);
+    census.on_applied(group_, write_);
+    EXPECT_TRUE(census.may_found(struck).empty());
+    raft::HardState state;
+    state.current_term = raft::first_term_of(sealed);
+    logs.on_durable_state(struck, group_, state, {});
+    EXPECT_EQ(census.may_found(struck), std::set{group_});
+    census.note_while_sealed(struck, group_, vault_row_);
+    census.follow_recoveries();
+    EXPECT_EQ(census.rows_without_copy().size(), 0);
+    const raft::LogStart start{raft::first_index_of(each.epoch), raft::first_term_of(each.epoch)};
+    logs.on_durable_start(each.founder, group_, start, true, {});
+    census.follow_recoveries();
+    EXPECT_EQ(census.rows_without_copy().size(), each.rows_lost) << &each - std::data(cases);
+  }
+}
+
 TEST_F(CopyCensusTest, OnlyMembersHaveVoidCopies) {
   CopyCensus census({.do_replicas_move = true}, logs_);
   const raft::Epoch epoch(1);

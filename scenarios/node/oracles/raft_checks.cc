@@ -213,7 +213,8 @@ void RaftChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart&
   Group& group = groups_[id];
   if (is_restoring_) group.restored_until = std::max(group.restored_until, start.index);
   // The first log of an epoch is that of its only voter.
-  if (is_of_recovery(start.term) && group.founded.insert(raft::epoch_of(start.term)).second) {
+  if (is_of_recovery(start.term) &&
+      group.founded.try_emplace(raft::epoch_of(start.term), node).second) {
     quorums_.on_appointed(id, {start.index, {{node, raft::Member()}}, {}});
     report_.reached("oracles: a log was followed into a new epoch");
   }
@@ -418,10 +419,20 @@ raft::LogIndex RaftChecks::highest_applied(GroupId id) const {
   return group == groups_.end() ? raft::LogIndex() : group->second.highest_applied;
 }
 
-bool RaftChecks::has_left_epoch(NodeId node, GroupId id, raft::LogIndex index) const {
+raft::Epoch RaftChecks::durable_epoch(NodeId node, GroupId id) const {
   const auto member = members_.find({node, id});
-  return member != members_.end() &&
-         raft::epoch_of(member->second.durable.current_term) > epoch_of_index(index);
+  if (member == members_.end()) return raft::Epoch();
+  return raft::epoch_of(member->second.durable.current_term);
+}
+
+std::optional<NodeId> RaftChecks::founder_of(GroupId id, raft::Epoch epoch) const {
+  const auto group = groups_.find(id);
+  if (group == groups_.end() || !group->second.founded.contains(epoch)) return std::nullopt;
+  return group->second.founded.at(epoch);
+}
+
+bool RaftChecks::has_left_epoch(NodeId node, GroupId id, raft::LogIndex index) const {
+  return durable_epoch(node, id) > epoch_of_index(index);
 }
 
 bool RaftChecks::has_stored(NodeId node, GroupId id, const raft::LogStart& entry) const {

@@ -130,6 +130,10 @@ class RaftChecks {
   // The highest index that some node has applied.
   raft::LogIndex highest_applied(GroupId group) const;
 
+  // Returns the latest epoch that the node's disk knows of.
+  raft::Epoch durable_epoch(NodeId node, GroupId group) const;
+  // Returns the node whose disk had the first log of the epoch.
+  std::optional<NodeId> founder_of(GroupId group, raft::Epoch epoch) const;
   // True if the node's disk knows of a later epoch than that of the index.
   bool has_left_epoch(NodeId node, GroupId group, raft::LogIndex index) const;
   // True if the node's durable log has the entry, or begins after it.
@@ -173,7 +177,7 @@ class RaftChecks {
     ByIndex<std::optional<Applied>> applied;
     raft::LogIndex highest_applied;
     raft::LogIndex restored_until;
-    std::set<raft::Epoch> founded;
+    std::map<raft::Epoch, NodeId> founded;
     struct State {
       std::uint64_t digest = 0;
       NodeId by;

@@ -15,6 +15,10 @@ bool is_total(const DamageCost& cost) {
   return cost.has(DamageCost::kState) || cost.has(DamageCost::kPromises);
 }
 
+void add_losses(CopyCensus::Losses& losses, const CopyCensus::Losses& more) {
+  for (const auto& [machine, cost] : more) losses[machine].add(cost);
+}
+
 template <typename Predicate>
 std::ptrdiff_t count_machines(const std::map<std::size_t, DamageCost>& losses, Predicate holds) {
   return std::ranges::count_if(losses, [&](const auto& each) { return holds(each.second); });
@@ -129,9 +133,37 @@ CopyCensus::Losses CopyCensus::with_void_copies(std::size_t machine, const Damag
   return losses;
 }
 
+std::set<GroupId> CopyCensus::may_found(NodeId node) const {
+  std::set<GroupId> groups;
+  for (const auto& [group, start] : epoch_starts_) {
+    const raft::Epoch epoch = logs_.durable_epoch(node, group);
+    if (epoch > raft::epoch_of(start.term) && logs_.founder_of(group, epoch).value_or(node) == node)
+      groups.insert(group);
+  }
+  return groups;
+}
+
+void CopyCensus::note_while_sealed(NodeId node, GroupId group, const DamageCost& cost) {
+  const std::size_t machine = keelson::machine_of(node).value - 1;
+  undecided_.push_back(
+      {node, group, logs_.durable_epoch(node, group), with_void_copies(machine, cost, {group})});
+}
+
+void CopyCensus::follow_recoveries() {
+  for (SealedDamage& damage : std::exchange(undecided_, {})) {
+    const std::optional<NodeId> founder = logs_.founder_of(damage.group, damage.epoch);
+    if (founder == damage.node) {
+      add_losses(lost_, damage.if_founder);
+    } else if (!founder && logs_.durable_epoch(damage.node, damage.group) == damage.epoch) {
+      undecided_.push_back(std::move(damage));
+    }
+  }
+}
+
 bool CopyCensus::can_afford(const Losses& more) const {
   Losses losses = lost_;
-  for (const auto& [machine, cost] : more) losses[machine].add(cost);
+  add_losses(losses, more);
+  for (const SealedDamage& damage : undecided_) add_losses(losses, damage.if_founder);
   const auto has_no_vote = [](const DamageCost& each) { return each.has(DamageCost::kPromises); };
   const auto forgetful = static_cast<std::size_t>(count_machines(losses, has_no_vote));
   if (2 * forgetful >= options_.voters || is_majority(count_machines(losses, is_total)))

@@ -34,9 +34,15 @@ class CopyCensus {
   const KeysOfValues& large_values() const { return large_values_; }
 
   // Returns what damage to one machine costs each. A copy of an earlier epoch replaces nothing, so
-  // its machine loses the same. The damaged one is about to begin an epoch of the groups `founded`.
+  // its machine loses the same. The damaged one may begin an epoch of the groups `founded`.
   Losses with_void_copies(std::size_t machine, const DamageCost& cost,
                           const std::set<GroupId>& founded) const;
+  // Returns the groups of which the node may be beginning an epoch, since its disk is sealed.
+  std::set<GroupId> may_found(NodeId node) const;
+  // Damage to such a node may come after its last read of the page. That costs its peers the same,
+  // but only once follow_recoveries() finds that it has begun this very epoch.
+  void note_while_sealed(NodeId node, GroupId group, const DamageCost& cost);
+  void follow_recoveries();
   // True if nothing but rows of the vault could lose their last copy.
   bool can_afford(const Losses& more) const;
   bool can_afford(std::size_t machine, const DamageCost& cost) const {
@@ -60,6 +66,13 @@ class CopyCensus {
     std::set<std::size_t> removed_from = {};  // These machines have deleted their state since.
   };
 
+  struct SealedDamage {
+    NodeId node;
+    GroupId group;
+    raft::Epoch epoch;
+    Losses if_founder;
+  };
+
   kv::Row row_of(const Bytes& key) const;
   DamageCost cost_in(GroupId group, std::size_t machine, const DamageCost& cost) const;
   bool is_in_epoch(std::size_t machine, GroupId group) const;
@@ -81,6 +94,7 @@ class CopyCensus {
   std::set<std::uint64_t> owned_moves_;
   KeysOfValues large_values_;
   Losses lost_;
+  std::vector<SealedDamage> undecided_;
 };
 
 }  // namespace keelson::scenarios

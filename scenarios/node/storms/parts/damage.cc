@@ -178,9 +178,7 @@ class Damage : public DrawnEpisode {
     const Injury injury = draw_injury(chance_, spots, aim);
     // It would leave nothing for the other machines to lose.
     if (injury.cost.has(DamageCost::kPromises) && !chance_.chance(200'000)) return false;
-    const CopyCensus::Losses losses = losses_by(node, structure, injury.cost);
-    if (!census_.can_afford(losses) || !injury.inflict(disk_of(node))) return false;
-    for (const auto& [machine, cost] : losses) census_.note(machine, cost);
+    if (!inflict_if_affordable(node, structure, injury)) return false;
     note(node, injury.cost);
     if (!cluster_.machine(node + 1).is_running()) reached("damage: it struck a node that was down");
     if (structure == Structure::value) return true;  // No node may end because of a value.
@@ -230,19 +228,22 @@ class Damage : public DrawnEpisode {
 
   // --- the oracle ---
 
-  CopyCensus::Losses losses_by(std::size_t node, Structure structure, const DamageCost& cost) {
+  // It also notes what the injury costs the node's peers.
+  bool inflict_if_affordable(std::size_t node, Structure structure, const Injury& injury) {
+    const std::size_t machine = machine_of_node(node);
     // The checksum of a large value finds a copy in any epoch.
-    if (structure == Structure::value) return CopyCensus::Losses{{machine_of_node(node), cost}};
-    std::set<GroupId> founded;
-    if (Node* const struck = cluster_.node(node + 1)) {
-      for (const GroupId group : struck->raft().groups()) {
-        if (!struck->recovery().salvage().has_begun_check(group)) continue;
-        const raft::Epoch epoch = raft::epoch_of(struck->raft().core(group).current_term());
-        if (storm_.oracles().raft().highest_applied(group) < raft::first_index_of(epoch))
-          founded.insert(group);
-      }
-    }
-    return census_.with_void_copies(machine_of_node(node), cost, founded);
+    if (structure == Structure::value)
+      return census_.can_afford(machine, injury.cost) && injury.inflict(disk_of(node));
+    const NodeId id = cluster_.id_of(node + 1);
+    // A node that is down has yet to check its pages.
+    std::set<GroupId> sealed;
+    if (cluster_.machine(node + 1).is_running()) sealed = census_.may_found(id);
+    if (!census_.can_afford(census_.with_void_copies(machine, injury.cost, sealed))) return false;
+    if (!injury.inflict(disk_of(node))) return false;
+    for (const GroupId group : sealed) census_.note_while_sealed(id, group, injury.cost);
+    for (const auto& [loser, cost] : census_.with_void_copies(machine, injury.cost, {}))
+      census_.note(loser, cost);
+    return true;
   }
 
   void note(std::size_t node, const DamageCost& cost) {
@@ -260,6 +261,7 @@ class Damage : public DrawnEpisode {
   }
 
   void give_up_rows() {
+    census_.follow_recoveries();
     for (const kv::Row& row : census_.rows_without_copy()) vault_.give_up(row);
   }
 
