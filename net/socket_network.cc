@@ -29,10 +29,6 @@ constexpr int kBacklog = 4096;
 // For the host to listen on. A resolver asks each of its servers for five seconds, twice.
 constexpr Duration kResolverPatience = std::chrono::seconds(30);
 
-std::string describe(int error) {
-  return std::strerror(error);
-}
-
 // Returns the host name from gethostname().
 std::string name_of_this_machine() {
   std::array<char, HOST_NAME_MAX + 1> name{};
@@ -91,7 +87,7 @@ Result<std::unique_ptr<Connection>> SocketListener::accept(Deadline deadline) {
 Error cannot_listen(const Address& address, int error) {
   const bool may_pass = error != EACCES && error != EPERM && error != EAFNOSUPPORT;
   return {may_pass ? ErrorCode::unavailable : ErrorCode::invalid_argument,
-          "cannot listen on " + address + ": " + describe(error)};
+          "cannot listen on " + address + ": " + std::strerror(error)};
 }
 
 // The address is for the message.

@@ -2,6 +2,7 @@
 #include "core/aws_faults/s3_faults.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/aws_faults/replies.h"
@@ -158,36 +159,11 @@ api::HttpResponse list_entries(Exchange& exchange, const Upstream& node, const L
 
 // --- GetObject ---
 
-class CutBody : public api::BodySource {
+class InterruptedBody : public api::BodySource {
  public:
-  // If there is a connection `to_close`, the client sees the end of the stream before any reset.
-  CutBody(Scheduler& scheduler, Connection* to_close, const Bytes& body, std::size_t sent)
-      : scheduler_(scheduler),
-        to_close_(to_close),
-        size_(body.size()),
-        part_(body.substr(0, sent)) {}
-
-  std::optional<std::uint64_t> size() const override { return size_; }
-  Result<Bytes> next(Deadline) override {
-    if (!part_.empty()) return std::exchange(part_, {});
-    if (to_close_ != nullptr) to_close_->shutdown_write();
-    // A reset discards what the client has not read yet.
-    scheduler_.sleep_for(std::chrono::milliseconds(50));
-    return Error{ErrorCode::connection_lost, "the body is cut"};
-  }
-
- private:
-  Scheduler& scheduler_;
-  Connection* const to_close_;
-  const std::uint64_t size_;
-  Bytes part_;
-};
-
-class StalledBody : public api::BodySource {
- public:
-  StalledBody(const Delays& delays, Duration pause, const Bytes& body, std::size_t sent)
-      : delays_(delays),
-        pause_(pause),
+  // `interrupt` runs after `sent` bytes. If it fails, the rest is never sent.
+  InterruptedBody(const Bytes& body, std::size_t sent, std::function<Result<void>()> interrupt)
+      : interrupt_(std::move(interrupt)),
         size_(body.size()),
         part_(body.substr(0, sent)),
         rest_(body.substr(sent)) {}
@@ -195,13 +171,12 @@ class StalledBody : public api::BodySource {
   std::optional<std::uint64_t> size() const override { return size_; }
   Result<Bytes> next(Deadline) override {
     if (!part_.empty()) return std::exchange(part_, {});
-    if (!rest_.empty()) delays_.wait(pause_);
+    if (!rest_.empty()) TRY(interrupt_());
     return std::exchange(rest_, {});
   }
 
  private:
-  const Delays& delays_;
-  const Duration pause_;
+  const std::function<Result<void>()> interrupt_;
   const std::uint64_t size_;
   Bytes part_;
   Bytes rest_;
@@ -221,7 +196,11 @@ void stall_body(Exchange& exchange, const Delays& delays, api::HttpResponse& rep
       std::chrono::seconds(kSeconds[dice->roll(std::size(kSeconds))]), delays.longest);
   exchange.strike(Fault::stalled_body, "the download stalls for " + say_delay(pause) + " after " +
                                            say_share(sent, reply.body.size()) + " bytes");
-  reply.source = std::make_unique<StalledBody>(delays, pause, std::exchange(reply.body, {}), sent);
+  const auto stall = [&delays, pause]() -> Result<void> {
+    delays.wait(pause);
+    return {};
+  };
+  reply.source = std::make_unique<InterruptedBody>(std::exchange(reply.body, {}), sent, stall);
 }
 
 api::HttpResponse get_object(Exchange& exchange, const Upstream& node, Scheduler& scheduler,
@@ -240,8 +219,13 @@ api::HttpResponse get_object(Exchange& exchange, const Upstream& node, Scheduler
   exchange.strike(Fault::cut_body, std::string("the connection was ") +
                                        (is_reset ? "reset" : "closed") + " after " +
                                        say_share(sent, size) + " bytes");
-  reply.source = std::make_unique<CutBody>(scheduler, is_reset ? nullptr : &exchange.connection,
-                                           std::exchange(reply.body, {}), sent);
+  const auto cut = [&scheduler, &connection = exchange.connection, is_reset]() -> Result<void> {
+    if (!is_reset) connection.shutdown_write();  // The client sees this end before any reset.
+    // A reset discards what the client has not read yet.
+    scheduler.sleep_for(std::chrono::milliseconds(50));
+    return Error{ErrorCode::connection_lost, "the body is cut"};
+  };
+  reply.source = std::make_unique<InterruptedBody>(std::exchange(reply.body, {}), sent, cut);
   return reply;
 }
 

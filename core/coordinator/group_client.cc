@@ -333,10 +333,7 @@ void LeaderSearch::on_failure(GroupId group, const std::vector<NodeId>& nodes, N
 }
 
 bool LeaderSearch::take_news(GroupId group) {
-  Search& search = searches_[group];
-  const bool has_news = search.has_news;
-  search.has_news = false;
-  return has_news;
+  return std::exchange(searches_[group].has_news, false);
 }
 
 }  // namespace keelson::kv

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "core/base/packed.h"
 #include "core/coordinator/coordinator.h"
 #include "core/kv/rows.h"
 #include "core/raft/protocol_version.h"
@@ -22,12 +23,7 @@ constexpr Knob<std::size_t> kAddsAtOnceMax{"coordinator.mirrors.adds_at_once_max
 // come from different moments.
 Bytes mirror_key(GroupId group, ClusterIdentity cluster, char what, std::uint64_t version,
                  BytesView key) {
-  Bytes mirror(kMirrorRows);
-  append_u64(mirror, group.value);
-  append_u64(mirror, cluster.value);
-  mirror += what;
-  append_u64(mirror, version);
-  return mirror.append(key);
+  return packed(sized(kMirrorRows), group, cluster, what, version, sized(key));
 }
 
 Condition state_of(Bytes key, const std::optional<VersionedValue>& row) {
@@ -36,10 +32,7 @@ Condition state_of(Bytes key, const std::optional<VersionedValue>& row) {
 }
 
 Bytes encode_value(const std::optional<VersionedValue>& row) {
-  Bytes bytes;
-  if (!row) return bytes;
-  append_u64(bytes, row->version);
-  return bytes + row->value;
+  return row ? packed(row->version, sized(row->value)) : Bytes();
 }
 
 std::optional<VersionedValue> decode_value(BytesView bytes) {
@@ -50,10 +43,7 @@ std::optional<VersionedValue> decode_value(BytesView bytes) {
 
 Bytes encode_list(const std::set<Bytes>& mirrors) {
   Bytes bytes;
-  for (const Bytes& mirror : mirrors) {
-    append_u32(bytes, static_cast<std::uint32_t>(mirror.size()));
-    bytes += mirror;
-  }
+  for (const Bytes& mirror : mirrors) append_packed(bytes, mirror);
   return bytes;
 }
 
@@ -71,14 +61,13 @@ BytesView row_of_mirror(BytesView mirror) {
 
 Result<Mirrors::List> Mirrors::decode_list(const Bytes& key,
                                            const std::optional<VersionedValue>& row) {
-  constexpr std::size_t kHead = sizeof(std::uint32_t);
   List list{.unchanged = state_of(key, row)};
   for (BytesView rest = row ? BytesView(row->value) : BytesView(); !rest.empty();) {
-    if (rest.size() < kHead || rest.size() - kHead < read_u32(rest)) {
+    Bytes mirror;
+    if (!take_packed(rest, mirror)) {
       return Error{ErrorCode::corrupt, "a list of mirrors is cut short"};
     }
-    list.mirrors.emplace(rest.substr(kHead, read_u32(rest)));
-    rest.remove_prefix(kHead + read_u32(rest));
+    list.mirrors.insert(std::move(mirror));
   }
   return list;
 }

@@ -5,6 +5,7 @@
 #include <boost/beast/http/status.hpp>
 #include <cstring>
 
+#include "core/base/number.h"
 #include "core/http/json.h"
 
 namespace keelson::api {
@@ -40,13 +41,6 @@ bool have_equal_words(const char* a, const char* b, std::size_t size) {
     if (!is_equal_word<Word>(a + size - sizeof(Word), b + size - sizeof(Word))) return false;
   }
   return is_equal_word<Word>(a, b);
-}
-
-int hex_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 bool is_unreserved(char c) {
@@ -187,10 +181,9 @@ std::optional<std::string> percent_decode(std::string_view text) {
       continue;
     }
     if (i + 2 >= text.size()) return std::nullopt;
-    const int high = hex_value(text[i + 1]);
-    const int low = hex_value(text[i + 2]);
-    if (high < 0 || low < 0) return std::nullopt;
-    decoded += static_cast<char>(high * 16 + low);
+    const auto octet = parse_number<std::uint8_t>(text.substr(i + 1, 2), 16);
+    if (!octet) return std::nullopt;
+    decoded += static_cast<char>(*octet);
     i += 2;
   }
   return decoded;

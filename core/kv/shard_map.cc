@@ -170,11 +170,7 @@ Result<ShardMap> decode_shard_map(BytesView bytes) {
       std::adjacent_find(row.shards.begin(), row.shards.end(), is_out_of_order) ==
           row.shards.end();
   if (!is_in_order) return Error{ErrorCode::corrupt, "shard map: out of order"};
-  ShardMap map;
-  map.version_ = row.version;
-  map.shards_ = std::move(row.shards);
-  map.move_ = std::move(row.move);
-  return map;
+  return ShardMap::of(row.version, std::move(row.shards), std::move(row.move));
 }
 
 }  // namespace keelson::kv

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/packed.h"
 #include "core/storage/data_directory.h"
 
 namespace keelson {
@@ -18,19 +19,6 @@ constexpr Duration kAskSoonAfter = std::chrono::milliseconds(5);  // While all m
 // A cluster whose nodes are started together need not tell that they wait for each other.
 constexpr Duration kTellAfter = std::chrono::seconds(2);
 constexpr Duration kTellAgainAfter = std::chrono::seconds(5);
-
-std::optional<std::pair<Incarnation, Founders>> decode(BytesView bytes) {
-  if (bytes.size() < 12) return std::nullopt;
-  const Incarnation incarnation(read_u64(bytes));
-  const std::uint32_t count = read_u32(bytes.substr(8));
-  bytes.remove_prefix(12);
-  if (bytes.size() != std::uint64_t{count} * 16) return std::nullopt;
-  Founders founders;
-  for (; !bytes.empty(); bytes.remove_prefix(16)) {
-    founders.emplace(NodeId(read_u64(bytes)), Incarnation(read_u64(bytes.substr(8))));
-  }
-  return std::pair(incarnation, std::move(founders));
-}
 
 bool is_lowest(NodeId self, const std::vector<NodeId>& others) {
   return std::all_of(others.begin(), others.end(),
@@ -73,13 +61,8 @@ Founding::Founding(Env& env, kv::PeerCaller& peers, NodeId self, Incarnation inc
 }
 
 Bytes Founding::answer() const {
-  Bytes bytes;
-  append_u64(bytes, incarnation_.value);
-  append_u32(bytes, static_cast<std::uint32_t>(founders_.size()));
-  for (const auto& [id, incarnation] : founders_) {
-    append_u64(bytes, id.value);
-    append_u64(bytes, incarnation.value);
-  }
+  Bytes bytes = packed(incarnation_, static_cast<std::uint32_t>(founders_.size()));
+  for (const auto& [id, incarnation] : founders_) append_packed(bytes, id, incarnation);
   return bytes;
 }
 
@@ -200,9 +183,14 @@ std::string Founding::waiting_for(const std::vector<NodeId>& others, const Round
 std::optional<Founding::Answer> Founding::ask(NodeId peer) {
   const auto reply = peers_.call(peer, {}, Deadline::in(env_.clock, kAnswerTime));
   if (!reply) return std::nullopt;
-  auto answer = decode(*reply);
-  if (!answer) return std::nullopt;
-  return Answer{answer->first, std::move(answer->second)};
+  BytesView rest = *reply;
+  Answer answer;
+  std::uint32_t count = 0;
+  if (!take_packed(rest, answer.incarnation, count)) return std::nullopt;
+  if (rest.size() != std::uint64_t{count} * 16) return std::nullopt;
+  std::pair<NodeId, Incarnation> founder;
+  while (take_packed(rest, founder)) answer.founders.insert(founder);
+  return answer;
 }
 
 Founding::Round Founding::ask_all(const std::vector<NodeId>& others) {

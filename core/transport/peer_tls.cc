@@ -18,16 +18,13 @@ namespace keelson::raft {
 
 namespace {
 
-template <typename T, void (*free_it)(T*)>
+template <typename T, auto free_it>
 struct Freed {
   void operator()(T* pointer) const { free_it(pointer); }
 };
 using CertificatePtr = std::unique_ptr<X509, Freed<X509, X509_free>>;
 using KeyPtr = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY, EVP_PKEY_free>>;
-struct FreeBio {
-  void operator()(BIO* bio) const { BIO_free(bio); }
-};
-using BioPtr = std::unique_ptr<BIO, FreeBio>;
+using BioPtr = std::unique_ptr<BIO, Freed<BIO, BIO_free>>;
 
 Error wrong(const std::string& flag, const std::string& what) {
   return {ErrorCode::invalid_argument, fmt::format("{}: {}", flag, what)};

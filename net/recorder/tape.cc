@@ -175,34 +175,26 @@ void Tape::put_outcome(bool is_late, const Error* error) {
 }
 
 std::optional<Error> Tape::take_outcome(const Call& call, std::uint64_t number) {
-  const Error no_more{ErrorCode::unavailable, "the recording is over"};
-  if (is_over_) {
+  const auto no_more = [&] {
+    if (!is_over_) end();
     hang(call);
-    return no_more;
-  }
+    return Error{ErrorCode::unavailable, "the recording is over"};
+  };
+  if (is_over_) return no_more();
   bool is_late = false;
   if (next() != Entry::answer && next() != Entry::failure) {
-    if (!call.deadline || !may_suspend()) {
-      end();
-      hang(call);
-      return no_more;
-    }
+    if (!call.deadline || !may_suspend()) return no_more();
     Held(*this, number).wait();
     on_late_answer(number);
     is_late = true;
   }
   const Entry outcome = next();
-  if (outcome == Entry::nothing || is_over_) {
-    end();
-    hang(call);
-    return no_more;
-  }
+  if (outcome == Entry::nothing || is_over_) return no_more();
   take_entry();
   if (outcome == (is_late ? Entry::late_answer : Entry::answer)) return std::nullopt;
   if (outcome != (is_late ? Entry::late_failure : Entry::failure)) {
     part(fmt::format("{} has another answer than was recorded", describe(call)));
-    hang(call);
-    return no_more;
+    return no_more();
   }
   std::uint64_t code = 0;
   Bytes message;

@@ -152,12 +152,11 @@ void fail(MoveTask& task, std::string_view reason) {
 }
 
 Outcome<void> move_some(const Context& context, MoveTask& task, Deadline deadline) {
-  const auto queue = context.store.read(task.source, deadline);
-  if (!queue && queue.error().type == ErrorType::queue_does_not_exist) {
+  TRY(const auto queue, if_exists(context.store.read(task.source, deadline)));
+  if (!queue) {
     fail(task, kMissingQueue);
     return {};
   }
-  if (!queue) return queue.error();
   const std::size_t most = std::min<std::size_t>(
       kMovedAtOnceMax, task.rate == 0 ? kMovedAtOnceMax : static_cast<std::size_t>(task.rate));
   TRY(std::vector<MovedMessage> messages, next_messages(context, *queue, task, most, deadline));

@@ -71,11 +71,8 @@ Outcome<void> check_dead_letter_queue(const Context& context, const Queue& queue
         "Value " + queue.attribute("RedrivePolicy") +
         " for parameter RedrivePolicy is invalid. Reason: " + std::string(reason));
   };
-  const auto target = context.store.read(policy->dead_letter_queue, deadline);
-  if (!target && target.error().type == ErrorType::queue_does_not_exist) {
-    return refused("Dead letter target does not exist.");
-  }
-  if (!target) return target.error();
+  TRY(const auto target, if_exists(context.store.read(policy->dead_letter_queue, deadline)));
+  if (!target) return refused("Dead letter target does not exist.");
   if (target->is_fifo() != queue.is_fifo()) {
     return refused("Dead-letter queue must be same type of queue as the source.");
   }
@@ -270,12 +267,11 @@ Answer create_queue(const Context& context, const Call& call) {
   TRY(const auto attributes, call.request.text_map("Attributes"));
   TRY(Queue asked, queue_as_asked(context, call, name, attributes));
   while (context.clock.now() < call.deadline.at) {
-    const auto existing = read_queue(context, call, name);
+    TRY(const auto existing, if_exists(read_queue(context, call, name)));
     if (existing) {
       TRY(check_is_as_asked(*existing, attributes));
       return json::object{{"QueueUrl", url_of(context, call, name)}};
     }
-    if (existing.error().type != ErrorType::queue_does_not_exist) return existing.error();
     if (!asked.tags.empty()) TRY(check_right(context, call, "sqs:TagQueue", arn_of(context, name)));
     TRY(enforce_policy(context, asked));
     TRY(check_dead_letter_queue(context, asked, call.deadline));

@@ -183,8 +183,7 @@ Outcome<bool> FifoReceiver::file(const std::vector<Group>& groups) {
   if (batch.mutations.empty()) return false;
   TRY(const auto outcome, context_.store.execute(std::move(batch), step_deadline()));
   if (!outcome.applied) become_outdated();
-  TRY(const bool has_missed, tidy(groups));
-  (void)has_missed;
+  TRY(tidy(groups));
   return true;
 }
 

@@ -12,14 +12,16 @@ namespace keelson::api::sqs {
 namespace {
 
 constexpr char kHandleForm = 1;
-constexpr std::size_t kBeforePlace = 1 + 8 + 8 + 8 + 8;
 constexpr std::size_t kCheckOctets = 4;
 
 // What is cut off or mistyped is not taken for another message's.
 Bytes check_of(BytesView octets) {
-  Bytes check;
-  append_u32(check, static_cast<std::uint32_t>(hash64(octets)));
-  return check;
+  return packed(static_cast<std::uint32_t>(hash64(octets)));
+}
+
+auto handle_fields(Any<Receipt> auto& receipt) {
+  return members(sized(receipt.queue, 8), sized(receipt.content, 8), receipt.version, receipt.due,
+                 sized(receipt.place));
 }
 
 }  // namespace
@@ -120,30 +122,21 @@ std::string md5_of_body(BytesView body) {
 }
 
 std::string Receipt::to_handle() const {
-  CHECK(queue.size() == 8 && content.size() == 8);
-  Bytes octets(1, kHandleForm);
-  octets += queue + content;
-  append_u64(octets, version);
-  append_u64(octets, due.value);
-  octets += place;
+  const Bytes octets = packed(kHandleForm, handle_fields(*this));
   return base64_encode(octets + check_of(octets));
 }
 
 std::optional<Receipt> Receipt::parse(std::string_view handle) {
   const std::optional<Bytes> octets = base64_decode(handle);
-  if (!octets || octets->size() < kBeforePlace + kCheckOctets || octets->front() != kHandleForm) {
-    return std::nullopt;
-  }
+  if (!octets || octets->size() < kCheckOctets) return std::nullopt;
   const BytesView all(*octets);
   const BytesView said = all.substr(0, all.size() - kCheckOctets);
-  const std::size_t place_octets = said.size() - kBeforePlace;
   if (check_of(said) != all.substr(said.size())) return std::nullopt;
-  if (place_octets != 16 && place_octets != 25) return std::nullopt;
-  return Receipt{.queue = Bytes(said.substr(1, 8)),
-                 .content = Bytes(said.substr(9, 8)),
-                 .version = read_u64(said.substr(17)),
-                 .due = kv::Timestamp(read_u64(said.substr(25))),
-                 .place = Bytes(said.substr(kBeforePlace))};
+  char form = 0;
+  Receipt receipt;
+  if (!unpack(said, form, handle_fields(receipt)) || form != kHandleForm) return std::nullopt;
+  if (receipt.place.size() != 16 && receipt.place.size() != 25) return std::nullopt;
+  return receipt;
 }
 
 }  // namespace keelson::api::sqs

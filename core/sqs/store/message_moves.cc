@@ -48,7 +48,9 @@ class Arrival {
     if (!queue_.is_fifo()) {
       message.sent_ms = state.sent_ms;
       const Bytes place = timed_place(store_.next_number(), message.id, message.group);
-      write(message, place, state);
+      Bytes record = message.encode();
+      state.octets = static_cast<std::uint32_t>(record.size());
+      batch_.mutations.push_back({message_key(queue_, place), std::move(record)});
       batch_.mutations.push_back({due_key(queue_, now_, place), state.encode()});
       return;
     }
@@ -59,12 +61,6 @@ class Arrival {
   }
 
  private:
-  void write(const Message& message, const Bytes& place, MessageState& state) {
-    Bytes record = message.encode();
-    state.octets = static_cast<std::uint32_t>(record.size());
-    batch_.mutations.push_back({message_key(queue_, place), std::move(record)});
-  }
-
   const Queue& queue_;
   QueueStore& store_;
   kv::Batch& batch_;
@@ -144,8 +140,7 @@ Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
   }
   if (dead_letters.empty()) return SettingAside::done;
   const std::string name = queue.redrive_policy()->dead_letter_queue;
-  const auto target = context.store.read(name, deadline);
-  if (!target && target.error().type != ErrorType::queue_does_not_exist) return target.error();
+  TRY(const auto target, if_exists(context.store.read(name, deadline)));
   if (!target || target->is_fifo() != queue.is_fifo() || target->name == queue.name) {
     return SettingAside::there_is_nowhere_to_go;
   }

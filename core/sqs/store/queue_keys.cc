@@ -128,9 +128,7 @@ Bytes latest_receive_key(const Queue& queue, BytesView place) {
   return row_key(queue, 'l', place);
 }
 Bytes encode_due(kv::Timestamp due) {
-  Bytes value;
-  append_u64(value, due.value);
-  return value;
+  return packed(due);
 }
 
 Bytes ordered_key(const Queue& queue, BytesView place) {

@@ -23,6 +23,10 @@ json::array list_of(const json::value* value) {
   return value->is_array() ? value->get_array() : json::array{*value};
 }
 
+bool has_text(const json::value& statement, std::string_view member, std::string_view text) {
+  return statement.is_object() && text_member(statement.get_object(), member) == text;
+}
+
 json::object policy_of(const Queue& queue) {
   const auto parsed = parse_json(queue.attribute("Policy"));
   if (parsed && parsed->is_object()) return parsed->get_object();
@@ -128,9 +132,7 @@ Outcome<void> add_permission(const Context& context, Queue& queue, const std::st
   }
   for (const std::string& action : actions) named.emplace_back("SQS:" + action);
   for (const json::value& statement : statements) {
-    if (statement.is_object() && text_member(statement.get_object(), "Sid") == label) {
-      return invalid_label(label, "Already exists.");
-    }
+    if (has_text(statement, "Sid", label)) return invalid_label(label, "Already exists.");
   }
   statements.push_back(json::object{{"Sid", label},
                                     {"Effect", "Allow"},
@@ -150,9 +152,7 @@ std::string denials_of(const Queue& queue) {
   json::object policy = policy_of(queue);
   json::array denials;
   for (const json::value& statement : list_of(policy.if_contains("Statement"))) {
-    const json::value* const effect =
-        statement.is_object() ? statement.get_object().if_contains("Effect") : nullptr;
-    if (effect != nullptr && *effect == "Deny") denials.push_back(statement);
+    if (has_text(statement, "Effect", "Deny")) denials.push_back(statement);
   }
   if (denials.empty()) return {};
   policy["Statement"] = std::move(denials);
@@ -164,9 +164,7 @@ Outcome<void> remove_permission(Queue& queue, const std::string& label) {
   json::array left;
   const json::array statements = list_of(member_of(policy, "Statement"));
   for (const json::value& statement : statements) {
-    if (!statement.is_object() || text_member(statement.get_object(), "Sid") != label) {
-      left.push_back(statement);
-    }
+    if (!has_text(statement, "Sid", label)) left.push_back(statement);
   }
   if (left.size() == statements.size()) return invalid_label(label, "can't find label.");
   const bool is_last = left.empty();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <boost/locale/utf.hpp>
 
 #include "core/aws/characters.h"
 #include "core/aws/keys.h"
@@ -163,36 +164,16 @@ void add_trace(MessageAttributes& system_attributes, std::string_view trace) {
 }
 
 Outcome<void> check_characters(std::string_view text) {
-  const auto refused = [] {
-    return Refusal{ErrorType::invalid_message_contents,
-                   "Invalid characters found. Valid unicode characters are #x9 | #xA | #xD | "
-                   "[#x20 to #xD7FF] | [#xE000 to #xFFFD] | [#x10000 to #x10FFFF]."};
-  };
-  const auto octet = [&](std::size_t at) -> unsigned {
-    return static_cast<unsigned char>(text[at]);
-  };
-  for (std::size_t at = 0; at < text.size();) {
-    const unsigned first = octet(at);
-    const std::size_t length = first < 0x80   ? 1
-                               : first < 0xc0 ? 0
-                               : first < 0xe0 ? 2
-                               : first < 0xf0 ? 3
-                               : first < 0xf8 ? 4
-                                              : 0;
-    if (length == 0 || at + length > text.size()) return refused();
-    unsigned character = length == 1 ? first : first & (0x7f >> length);
-    for (std::size_t i = 1; i < length; ++i) {
-      if ((octet(at + i) & 0xc0) != 0x80) return refused();
-      character = character << 6 | (octet(at + i) & 0x3f);
+  namespace utf = boost::locale::utf;
+  for (auto next = text.begin(); next != text.end();) {
+    const utf::code_point point = utf::utf_traits<char>::decode(next, text.end());
+    const bool is_malformed = point == utf::illegal || point == utf::incomplete;
+    const bool is_control = point < 0x20 && point != '\t' && point != '\n' && point != '\r';
+    if (is_malformed || is_control || point == 0xfffe || point == 0xffff) {
+      return Refusal{ErrorType::invalid_message_contents,
+                     "Invalid characters found. Valid unicode characters are #x9 | #xA | #xD | "
+                     "[#x20 to #xD7FF] | [#xE000 to #xFFFD] | [#x10000 to #x10FFFF]."};
     }
-    constexpr unsigned kLeast[] = {0, 0, 0x80, 0x800, 0x10000};  // Or it could have been shorter.
-    const bool is_control =
-        character < 0x20 && character != 9 && character != 10 && character != 13;
-    if (is_control || character < kLeast[length] || (character >= 0xd800 && character < 0xe000) ||
-        character == 0xfffe || character == 0xffff || character > 0x10ffff) {
-      return refused();
-    }
-    at += length;
   }
   return {};
 }
