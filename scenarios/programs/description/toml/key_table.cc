@@ -301,7 +301,7 @@ const KeyTable& action_table() {
 
 const KeyTable& storm_table() {
   static const KeyTable kTable{"storm", "[storm]",
-      "[The storm](scenario-file.md#the-storm) lists the faults.", {}, {
+      "[The scenario file](scenario-file.md#faults) lists the faults.", {}, {
     span("length", "`\"10s\"`, or longer for [a slow system](calibration.md)",
          "The time during which faults begin. If you set `shortest_fault` or `longest_fault`, "
          "the default is at least three times `longest_fault`. Drivers of a harness "
