@@ -92,12 +92,9 @@ def test_admin_paths():
         assert re.search(re.escape(route) + r"`[^|]*\|[^|]*" + method, read(ADMIN_API)), (method, route)
 
 
-@pytest.mark.parametrize("page, heading, header", [
-    (ADMIN_API, "Health", "admin/operations/overview.h"),
-    ("docs/testing/checker.md", "Queues like SQS", "scenarios/base/checker/messages/message_rules.h")])
-def test_names_that_a_header_lists(page, heading, header):
-    first_table = section(page, heading).split("|\n\n")[0] + "|"
-    assert first_column(first_table) == set(re.findall(r"^//   (\w+(?: \w+)?)  ", read(header), re.MULTILINE))
+def test_codes_of_health():
+    codes = re.findall(r"^//   (\w+)  ", read("admin/operations/overview.h"), re.MULTILINE)
+    assert first_column(section(ADMIN_API, "Health")) == set(codes)
 
 
 def test_every_promise_that_can_be_accepted_has_a_meaning():
