@@ -22,7 +22,8 @@ namespace {
 constexpr std::uint32_t kPartsMax = 10'000;
 constexpr Knob<std::size_t> kRowsAtOnce{"s3.multipart.rows_at_once", 1000, 2};
 // Another client's part, which came while this one completed the upload, makes it look again.
-constexpr int kAttemptsMax = 8;
+// Each new part, and each change of the bucket's settings, can cost a completion one attempt.
+constexpr int kAttemptsMax = 32;
 
 std::string unquoted(std::string_view etag) {
   if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"') {
@@ -368,7 +369,7 @@ Answer Multipart::complete(const Call& call) {
     TRY(check_claims(call.http.headers, checksum_of(done.checksums), done.checksums));
     return completed(call, done);
   }
-  return Refusal{error::conditional_conflict};
+  return Refusal{error::slow_down};
 }
 
 HttpResponse Multipart::completed(const Call& call, const CompletedRecord& done) const {
