@@ -3,7 +3,8 @@
 // Node code never sees a Fiber: it spawns through TaskGroup and suspends in calls that sleep,
 // yield or wait. Killing a suspended fiber unwinds its stack by an exception, FiberKilled. A
 // stack unwinds completely if it waits in no destructor, no noexcept function and no try block with
-// catch (...). The node's code keeps to that. docs/testing/library.md says what other code gets.
+// catch (...). The node's code keeps to that. docs/testing/library-reference.md says what other
+// code gets.
 #pragma once
 
 #include <boost/context/fiber.hpp>
