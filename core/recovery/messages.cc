@@ -55,11 +55,11 @@ constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));
 }
 constexpr auto wire_form(Of<ReportRequest>) {
-  return std::tuple(field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch),
-                    field(3, &ReportRequest::examines),
-                    field(4, &ReportRequest::point, &ResumePoint::epoch),
-                    field(5, &ReportRequest::point, &ResumePoint::last_write),
-                    field(6, &ReportRequest::point, &ResumePoint::last_stamp));
+  return std::tuple(
+      field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch),
+      field(3, &ReportRequest::examines), field(4, &ReportRequest::point, &ResumePoint::epoch),
+      field(5, &ReportRequest::point, &ResumePoint::last_write),
+      field(6, &ReportRequest::point, &ResumePoint::last_stamp), field(7, &ReportRequest::check));
 }
 constexpr auto wire_form(Of<RowsRequest>) {
   return std::tuple(field(1, &RowsRequest::group),
@@ -70,8 +70,7 @@ constexpr auto wire_form(Of<RowsRequest>) {
 constexpr auto wire_form(Of<RefoundRequest>) {
   return std::tuple(field(1, &RefoundRequest::epoch), field(2, &RefoundRequest::group),
                     encoded<kv::decode_shard_map>(3, &RefoundRequest::shards),
-                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors),
-                    kv::span<std::chrono::milliseconds>(6, &RefoundRequest::check_time));
+                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors));
 }
 constexpr auto wire_form(Of<RestartRequest>) {
   return std::tuple(field(1, &RestartRequest::unused));

@@ -17,6 +17,8 @@ struct ReportRequest {
   raft::Epoch epoch = {};
   bool examines = false;   // A damaged node finds out which rows it cannot read.
   ResumePoint point = {};  // The node stores this, unless it is empty.
+  // The node first checks the pages of these groups. 0.9.0 ignores that.
+  std::vector<GroupId> check = {};
 };
 
 // Asks for the first rows of a range in the node's own replica, however old that is.
@@ -34,7 +36,6 @@ struct RefoundRequest {
   kv::ShardMap shards = {};
   kv::Timestamp at = {};
   std::vector<NodeId> donors = {};  // A salvaged replica takes missing rows from these.
-  Duration check_time = {};         // It limits the check of pages. 0.9.0 sends none.
 };
 
 // Asks the node to set its damaged state aside, and to end.

@@ -13,11 +13,6 @@ namespace {
 
 constexpr Duration kServeTime = std::chrono::seconds(30);
 
-Duration check_time_of(const RefoundRequest& request) {
-  if (request.check_time <= Duration::zero()) return std::chrono::milliseconds(500);
-  return std::min<Duration>(request.check_time, kServeTime / 2);
-}
-
 raft::LogStart position_of(const raft::StateLabel& label) {
   return {label.index, label.term};
 }
@@ -70,6 +65,7 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     if (raft_.has_group(group)) TRY(raft_.seal(group, deadline));
   }
   if (request.point.epoch != raft::Epoch()) TRY(options_.store_point(request.point));
+  if (!request.check.empty()) TRY(salvage_.check_pages(request.check, deadline));
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
   report.can_merge = true;
   report.can_resume = options_.store_point != nullptr;
@@ -174,8 +170,6 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   if (!raft_.has_group(request.group)) {
     return Error{ErrorCode::invalid_argument, "it does not know " + to_string(request.group)};
   }
-  // The donors' rows are void in the new epoch, so damage must be found before it begins.
-  if (!request.donors.empty()) TRY(salvage_.check_pages(request.group, check_time_of(request)));
   // After a restart since the seal, the node has yet to apply its whole log again.
   if (raft_.core(request.group).is_replaced()) TRY(raft_.seal(request.group, deadline));
   TRY(const auto doubts, stored_doubts(request.group, raft_.core(request.group), state_));

@@ -195,6 +195,7 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
   const raft::Epoch epoch = next_epoch(before, lost, options_.self);
   TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
   if (cause == Cause::damage) TRY(check_nothing_is_lost(sealed, lost));
+  TRY(check_founders(sealed, lost, deadline));
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
   if (cause == Cause::images) {
     TRY(check_shards_agree(sealed, map, ask));
@@ -208,16 +209,34 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
   // The default group comes first, so that a second attempt finds the same map.
   for (const GroupId group : lost) {
     Recovered founder = choose_founder(sealed, group);
-    RefoundRequest request{epoch, group, map, sealed.latest_time(),
-                           donors_for(sealed, group, founder.node)};
-    // The groups share half of the time, so that large ones can still be recovered.
-    const auto groups_left = std::ssize(lost) - std::ssize(recovered);
-    request.check_time = (deadline.at - env_.clock.now()) / (2 * groups_left);
+    const RefoundRequest request{epoch, group, map, sealed.latest_time(),
+                                 donors_for(sealed, group, founder.node)};
     TRY(Reply founded, call(founder.node, {request}, deadline));
     founder.lost = std::move(founded.missing);
     recovered.push_back(founder);
   }
   return recovered;
+}
+
+// The donors' rows are void in the new epoch, so damage must be found before it begins.
+Result<void> Recovery::check_founders(const Survey& sealed, const std::set<GroupId>& lost,
+                                      Deadline deadline) {
+  std::map<NodeId, ReportRequest> requests;
+  for (const GroupId group : lost) {
+    const NodeId node = choose_founder(sealed, group).node;
+    if (!donors_for(sealed, group, node).empty()) requests[node].check.push_back(group);
+  }
+  Result<void> result;
+  TaskGroup calls(env_.scheduler);
+  for (const auto& each : requests) {
+    calls.spawn("check of a founder", [&] {
+      if (const auto reply = call(each.first, {each.second}, deadline); !reply) {
+        result = reply.error();
+      }
+    });
+  }
+  (void)calls.join(Deadline::never());
+  return result;
 }
 
 // From now on each node refuses a latecomer that has more. One that has got in before must take

@@ -124,6 +124,8 @@ class Recovery {
                                      Deadline deadline);
   Result<void> store_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
                            Deadline deadline);
+  Result<void> check_founders(const Survey& sealed, const std::set<GroupId>& lost,
+                              Deadline deadline);
   Result<Survey> seal_and_merge(const Survey& before, const ReportRequest& request,
                                 Deadline deadline);
   Result<void> restart_damaged(const Survey& survey, const std::set<GroupId>& lost,

@@ -125,22 +125,39 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
   return doubts.ranges();
 }
 
-Result<void> Salvage::check_pages(GroupId group, Duration patience) {
-  const Deadline deadline = Deadline::in(env_.clock, patience);
-  // A snapshot has its own cache, and notes the damage that it meets. Large values are left out,
-  // because their checksums find a copy in any epoch.
-  examinations_.spawn("page check", [this, group, deadline] {
-    const auto snapshot = state_.open_snapshot(group);
-    if (!snapshot) return;
-    // Few snapshots can be open, and the peers need them next. Only the reading is cut short,
-    // because opening one writes.
-    TaskGroup reading(env_.scheduler);
-    reading.spawn("page reader", [&] { (void)(*snapshot)->check_rest(0); });
-    (void)reading.join(deadline);
-  });
-  (void)examinations_.join(deadline);
-  if (!state_.damage().is_corrupt(group)) return {};
-  return refuse_for_damage(group);
+// Large groups take longer than one attempt of a recovery, so a long check also serves the next
+// attempts. A short one is made again, because it may find new damage.
+Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline deadline) {
+  constexpr Duration kLongCheck = std::chrono::seconds(2);
+  constexpr Duration kLifeOfCheck = std::chrono::minutes(10);
+  Error busy{ErrorCode::timed_out, "it is still checking its pages"};
+  if (!checks_.join(deadline)) return busy;
+  std::map<GroupId, raft::Term> logs;
+  for (const GroupId group : groups) {
+    if (raft_.has_group(group)) logs[group] = raft_.core(group).last_log_term();
+  }
+  if (env_.clock.now() >= check_expires_ || !std::ranges::includes(checked_, logs)) {
+    checked_.clear();
+    checks_.spawn("page check", [=, this, begun = env_.clock.now()] {
+      // A snapshot has its own cache, and notes the damage that it meets. Large values are left
+      // out, because their checksums find a copy in any epoch.
+      for (const auto& [group, term] : logs) {
+        const auto snapshot = state_.open_snapshot(group);
+        const auto read = snapshot ? (*snapshot)->check_rest(0) : snapshot.error();
+        if (read) continue;
+        env_.log.event("recovery",
+                       "cannot check " + to_string(group) + ": " + read.error().message);
+      }
+      if (env_.clock.now() - begun >= kLongCheck) checked_ = logs;
+      check_expires_ = env_.clock.now() + kLifeOfCheck;
+    });
+    if (!checks_.join(deadline)) return busy;
+  }
+  check_expires_ = env_.clock.now() + kLifeOfCheck;
+  for (const GroupId group : groups) {
+    if (state_.damage().is_corrupt(group)) return refuse_for_damage(group);
+  }
+  return {};
 }
 
 Error Salvage::refuse_for_damage(GroupId group) {

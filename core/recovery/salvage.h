@@ -25,7 +25,8 @@ class Salvage {
         state_(state),
         call_(std::move(call)),
         fibers_(env.scheduler),
-        examinations_(env.scheduler) {}
+        examinations_(env.scheduler),
+        checks_(env.scheduler) {}
 
   // True if this node has the group only in the state that was set aside, or has it from there.
   // Suspends.
@@ -44,9 +45,9 @@ class Salvage {
   // until a read in the background has ended.
   std::optional<std::vector<kv::KeyRange>> examine(GroupId group);
 
-  // Reads the pages of the group's rows from the disk, as far as it gets within `patience`.
-  // Errors: unavailable (the state in use is damaged).
-  Result<void> check_pages(GroupId group, Duration patience);
+  // Reads the pages of the groups' rows from the disk. The work goes on after the deadline, and a
+  // later call gets its result. Errors: timed_out, unavailable (the state in use is damaged).
+  Result<void> check_pages(const std::vector<GroupId>& groups, Deadline deadline);
 
   // Only simulations set it. It sees each merge after each of its steps, and may suspend.
   using Observer = std::function<void(const Merge&)>;
@@ -73,10 +74,13 @@ class Salvage {
   Observer observer_;
   std::map<GroupId, Merge> merges_;
   std::map<GroupId, Examination> examined_;
+  std::map<GroupId, raft::Term> checked_;  // It has the last terms of the logs at a long check.
+  Instant check_expires_;
   std::uint64_t runs_ = 0;
   Result<std::vector<kv::KeyRange>> result_{std::in_place};  // The last run has left it.
   TaskGroup fibers_;
   TaskGroup examinations_;
+  TaskGroup checks_;
 };
 
 // Returns the keys that are in both lists.
