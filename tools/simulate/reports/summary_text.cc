@@ -101,9 +101,12 @@ std::string say_trials_of_claim(const Summary& summary) {
   const std::optional<Claim>& claim = this_program().claim;
   auto counts = summary.counts;
   if (!claim || counts[claim->trials] == 0) return "";
-  return fmt::format("  {} {}; {} {}, and {} {}\n", counts[claim->trials], claim->words_for_trials,
-                     counts[claim->violations], claim->words_for_violations,
-                     counts[claim->examples], claim->words_for_examples);
+  const auto others = counts[claim->trials] - counts[claim->violations] - counts[claim->examples];
+  return fmt::format("  {} {}; {} {}, and {} {}{}\n", counts[claim->trials],
+                     claim->words_for_trials, counts[claim->violations],
+                     claim->words_for_violations, counts[claim->examples],
+                     claim->words_for_examples,
+                     others == 0 ? "" : fmt::format("; {} got no answer, or another", others));
 }
 
 }  // namespace
