@@ -236,7 +236,8 @@ Result<void> Recovery::check_founders(const Survey& sealed, const std::set<Group
     });
   }
   (void)calls.join(Deadline::never());
-  return result;
+  if (result || env_.clock.now() < deadline.at) return result;
+  return Error{ErrorCode::timed_out, "the nodes are still checking their pages"};
 }
 
 // From now on each node refuses a latecomer that has more. One that has got in before must take

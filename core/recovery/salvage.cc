@@ -128,7 +128,7 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
 // Large groups take longer than one attempt of a recovery, so a long check also serves the next
 // attempts. A short one is made again, because it may find new damage.
 Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline deadline) {
-  constexpr Duration kLongCheck = std::chrono::seconds(2);
+  constexpr Duration kLongCheck = std::chrono::milliseconds(500);
   constexpr Duration kLifeOfCheck = std::chrono::minutes(10);
   Error busy{ErrorCode::timed_out, "it is still checking its pages"};
   if (!checks_.join(deadline)) return busy;

@@ -205,17 +205,13 @@ int Operator::recover(const std::vector<std::string>& groups,
                       const std::vector<std::string>& machines) {
   const json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
                              {"lost", json::array(machines.begin(), machines.end())}};
+  auto answer = client_.post("recovery", json::serialize(request));
   // The nodes go on reading large replicas after a request has used up its time.
-  constexpr Duration kLongAttempt = std::chrono::seconds(9);
-  const auto answer = [&] {
-    while (true) {
-      const Instant begun = scheduler_.clock().now();
-      auto last = client_.post("recovery", json::serialize(request));
-      const bool was_long = scheduler_.clock().now() - begun >= kLongAttempt;
-      if (!last || last->status != 503 || !was_long || !has_time()) return last;
-      progress("waiting for the nodes to read their replicas");
-    }
-  }();
+  while (answer && is_unknown(*answer) && has_time()) {
+    progress("waiting for the nodes to read their replicas");
+    pause();
+    answer = client_.post("recovery", json::serialize(request));
+  }
   if (answer && answer->status != 200 && answer->status != 503) return explain("recover", answer);
   if (!answer && answer.error().code != ErrorCode::timed_out &&
       answer.error().code != ErrorCode::connection_lost) {

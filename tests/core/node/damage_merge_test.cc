@@ -191,6 +191,31 @@ TEST(DamageMergeTest, AGroupIsRecoveredIfOnlyADamagedStateHasAnEntry) {
   bench.cluster.read_all(bench.all_objects(), "");
 }
 
+// A slow disk stands for a large group.
+TEST(DamageMergeTest, ACheckOfPagesGoesOnOverSeveralAttempts) {
+  DamageBench bench(1);
+  fill_state(bench);
+  sim::DiskConditions slow = bench.cluster.disk(1).conditions();
+  slow.read_latency = 100ms;
+  bench.cluster.disk(1).set_conditions(slow);
+  const auto check_slowly = [&] {
+    Result<void> checked = Error{ErrorCode::timed_out, "it has not ended"};
+    int attempts = 0;
+    bench.cluster.on(1, [&](Env& env, Node& node) {
+      recovery::Salvage salvage(env, node.raft(), node.state());
+      for (; attempts < 50 && !checked && checked.error().code == ErrorCode::timed_out;
+           ++attempts) {
+        checked = salvage.check_pages({GroupId(0)}, Deadline::in(env.clock, 100ms));
+      }
+    });
+    EXPECT_GT(attempts, 2);
+    return checked ? "whole" : checked.error().message;
+  };
+  EXPECT_EQ(check_slowly(), "whole");
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-59"));
+  EXPECT_THAT(check_slowly(), HasSubstr("found damage"));
+}
+
 // Only n1 has the new epoch, and the object "young". All nodes are down afterwards.
 void recover_on_one_node(DamageBench& bench) {
   fill_state(bench);
