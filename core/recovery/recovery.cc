@@ -226,17 +226,19 @@ Result<void> Recovery::check_founders(const Survey& sealed, const std::set<Group
     const NodeId node = choose_founder(sealed, group).node;
     if (!donors_for(sealed, group, node).empty()) requests[node].check.push_back(group);
   }
+  // A large group needs the other half to begin its epoch.
+  const Deadline half = Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 2);
   Result<void> result;
   TaskGroup calls(env_.scheduler);
   for (const auto& each : requests) {
     calls.spawn("check of a founder", [&] {
-      if (const auto reply = call(each.first, {each.second}, deadline); !reply) {
+      if (const auto reply = call(each.first, {each.second}, half); !reply) {
         result = reply.error();
       }
     });
   }
   (void)calls.join(Deadline::never());
-  if (result || env_.clock.now() < deadline.at) return result;
+  if (result || env_.clock.now() < half.at) return result;
   return Error{ErrorCode::timed_out, "the nodes are still checking their pages"};
 }
 

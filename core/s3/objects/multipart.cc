@@ -21,7 +21,6 @@ namespace {
 
 constexpr std::uint32_t kPartsMax = 10'000;
 constexpr Knob<std::size_t> kRowsAtOnce{"s3.multipart.rows_at_once", 1000, 2};
-// Another client's part, which came while this one completed the upload, makes it look again.
 // Each new part, and each change of the bucket's settings, can cost a completion one attempt.
 constexpr int kAttemptsMax = 32;
 
