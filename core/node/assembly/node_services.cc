@@ -109,7 +109,7 @@ bool NodeServices::is_known_to_all_nodes() const {
 }
 
 bool NodeServices::are_settings_heeded_by_all_nodes() const {
-  return raft_.all_members_speak(GroupId(0), raft::kVersionOfBucketSettings);
+  return peer_versions.all_speak(raft::kVersionOfBucketSettings);
 }
 
 bool NodeServices::may_cache_rules() const {
