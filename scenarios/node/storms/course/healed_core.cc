@@ -202,14 +202,15 @@ bool HealedCore::demand_whole_service() {
   return !context_.report.failed();
 }
 
-// A move that has begun ends.
+// A move that has begun ends. A node may learn of that only from a snapshot of the default group.
 bool HealedCore::demand_settled_shards(ShardOperator& mover) {
   std::vector<std::size_t> numbers;
   numbers.reserve(core_.size());
   for (const std::size_t position : core_) numbers.push_back(position + 1);
+  const Duration bound = options_.liveness_bound + time_for_snapshots(cluster_, config_);
   return context_.demand("a shard is on its way",
-                         "after faults ended, a shard did not end its move",
-                         options_.liveness_bound, [&] { return mover.is_settled(numbers); });
+                         "after faults ended, a shard did not end its move", bound,
+                         [&] { return mover.is_settled(numbers); });
 }
 
 // A node that hears everybody but the leader must not keep the others from being led. All have
