@@ -90,6 +90,8 @@ class DataLoss {
   void give_up(kv::KeyRange keys, sim::TrueTime since) {
     lost_.push_back({std::move(keys), since});
   }
+  // A shard began at this key when a group was lost, so a batch may survive on one side alone.
+  void note_cut(Bytes key) { cuts_.insert(std::move(key)); }
   // The cluster serves again, and must keep every write that begins from now on.
   void note_recovery(sim::TrueTime now) {
     phase_ = Phase::recovered;
@@ -106,6 +108,10 @@ class DataLoss {
       return write.end >= lost.since && lost.keys.intersects(keys);
     });
   }
+  bool is_cut(const kv::KeyRange& keys) const {
+    const auto cut = cuts_.upper_bound(keys.from);
+    return cut != cuts_.end() && keys.contains(*cut);
+  }
   RegisterHistory::MayUndo among(const kv::KeyRange& keys) const {
     return std::bind_front(&DataLoss::may_undo, this, keys);
   }
@@ -120,6 +126,7 @@ class DataLoss {
   sim::TrueTime struck_ = sim::TrueTime::end();
   sim::TrueTime recovered_ = sim::TrueTime::end();
   std::vector<Lost> lost_;
+  std::set<Bytes> cuts_;
 };
 
 }  // namespace keelson::scenarios

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "core/dynamodb/store/table_keys.h"
 #include "scenarios/node/oracles/stored_rows.h"
 #include "scenarios/node/routines/routine.h"
 
@@ -121,6 +122,7 @@ class ItemRoutine : public DynamoDbRoutine {
     RegisterHistory& history = items_[item];
     history.end_write(history.begin_write(value, reply.span.begin), reply.outcome, now());
     if (value.empty()) return;
+    if (reply.is_done()) last_put_at_[item] = reply.span.begin;
     records_.note_send(fmt::format("{}={}", item, value), reply.outcome, reply.span);
   }
 
@@ -182,19 +184,45 @@ class ItemRoutine : public DynamoDbRoutine {
 
   // Every write has its record, and each item is as its last record says.
   bool stream_agrees() {
-    const std::string arn = ask("DescribeTable", "stock").text("/Table/LatestStreamArn");
+    const JsonReply table = ask("DescribeTable", "stock");
+    const std::string arn = table.text("/Table/LatestStreamArn");
     const JsonReply stream = ask_streams("DescribeStream", R"("StreamArn":")" + arn + '"');
     std::map<std::string, std::string> last;
-    for (const std::string& shard : stream.elements("/StreamDescription/Shards")) {
+    const std::vector<std::string> shards = stream.elements("/StreamDescription/Shards");
+    for (const std::string& shard : shards) {
       if (!read_shard(arn, stream.text(shard + "/ShardId"), last)) return false;
     }
-    const auto items = stream.is_done() ? scan("stock") : std::nullopt;
+    auto items = stream.is_done() ? scan("stock") : std::nullopt;
     if (!items) return false;
     std::erase_if(last, [](const auto& item) { return item.second.empty(); });
+    for (std::size_t item = 0; item < kItems && !shards.empty(); ++item) {
+      if (!may_be_torn(item, table.text("/Table/TableId"), shards.size())) continue;
+      const std::string key = std::to_string(item);
+      last.erase(key);
+      std::erase_if(*items, [&](const auto& each) { return each.first == key; });
+    }
     const auto missing = records_.missing();
     note_detail(missing ? "it lacks the write " + *missing
                         : fmt::format("the table has {}, and the stream {}", *items, last));
     return !missing && *items == Items(last.begin(), last.end());
+  }
+
+  // A split can part an item from its records, and a loss may then take either alone. Only a put is
+  // sure to make them agree again, because the deletion of an absent item has no record.
+  bool may_be_torn(std::size_t item, std::string table_id, std::size_t partitions) {
+    api::dynamodb::Table table;
+    table.partitions = static_cast<std::uint32_t>(partitions);
+    std::erase(table_id, '-');
+    for (std::size_t i = 0; i < table_id.size(); i += 2) {
+      table.id += static_cast<char>(std::stoi(table_id.substr(i, 2), nullptr, 16));
+    }
+    const api::dynamodb::RowSpace rows{table};
+    const auto key = api::dynamodb::AttributeValue::string(std::to_string(item));
+    const std::uint32_t partition = rows.partition_of(rows.place_of(key));
+    const kv::KeyRange keys{rows.prefix_of(key),
+                            api::dynamodb::PartitionKeys::of(table, partition).streams().to};
+    const TimeSpan since_put{last_put_at_[item], now()};
+    return ground_.loss.is_cut(keys) && ground_.loss.may_undo(keys, since_put, now());
   }
 
   bool read_shard(const std::string& arn, const std::string& shard,
@@ -219,6 +247,7 @@ class ItemRoutine : public DynamoDbRoutine {
   }
 
   std::map<std::size_t, RegisterHistory> items_;
+  std::map<std::size_t, sim::TrueTime> last_put_at_;  // Only acknowledged puts count.
   DeliveryLedger records_;
   std::set<std::size_t> whole_pairs_;  // These were written since the last loss.
 };

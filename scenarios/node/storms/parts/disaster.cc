@@ -192,6 +192,7 @@ class Disaster : public DrawnEpisode {
 
   // A move may have taken old rows into the entries that are lost.
   void give_up(GroupId group, bool has_replica) {
+    for (const auto& shard : shards_.shards()) loss_.note_cut(shard.from);
     if (shards_before_.move() || shards_before_ != shards_) {
       reached("all protocols: a group was lost during a move");
       return loss_.give_up({}, {});

@@ -57,6 +57,14 @@ TEST(RegisterHistoryTest, ALossExcusesOnlyItsOwnKeysAndTimes) {
   EXPECT_FALSE(recent.may_undo({}, {{41}, {42}}, {50}));
 }
 
+TEST(DataLossTest, ARangeIsCutOnlyIfItHasKeysOnBothSides) {
+  DataLoss loss;
+  loss.note_cut("m");
+  EXPECT_TRUE(loss.is_cut({"a", "z"}));
+  EXPECT_FALSE(loss.is_cut({"a", "m"}));
+  EXPECT_FALSE(loss.is_cut({"m", "z"}));
+}
+
 TEST(DeliveryLedgerTest, ASendBecomesAsManyMessagesAsItsOutcomeAllows) {
   struct Case {
     Outcome outcome;
