@@ -181,9 +181,9 @@ std::optional<std::string> percent_decode(std::string_view text) {
       continue;
     }
     if (i + 2 >= text.size()) return std::nullopt;
-    const auto octet = parse_number<std::uint8_t>(text.substr(i + 1, 2), 16);
-    if (!octet) return std::nullopt;
-    decoded += static_cast<char>(*octet);
+    const auto byte = parse_number<std::uint8_t>(text.substr(i + 1, 2), 16);
+    if (!byte) return std::nullopt;
+    decoded += static_cast<char>(*byte);
     i += 2;
   }
   return decoded;

@@ -12,11 +12,11 @@ namespace keelson::api::sqs {
 namespace {
 
 constexpr char kHandleForm = 1;
-constexpr std::size_t kCheckOctets = 4;
+constexpr std::size_t kCheckBytes = 4;
 
 // What is cut off or mistyped is not taken for another message's.
-Bytes check_of(BytesView octets) {
-  return packed(static_cast<std::uint32_t>(hash64(octets)));
+Bytes check_of(BytesView bytes) {
+  return packed(static_cast<std::uint32_t>(hash64(bytes)));
 }
 
 auto handle_fields(Any<Receipt> auto& receipt) {
@@ -122,15 +122,15 @@ std::string md5_of_body(BytesView body) {
 }
 
 std::string Receipt::to_handle() const {
-  const Bytes octets = packed(kHandleForm, handle_fields(*this));
-  return base64_encode(octets + check_of(octets));
+  const Bytes bytes = packed(kHandleForm, handle_fields(*this));
+  return base64_encode(bytes + check_of(bytes));
 }
 
 std::optional<Receipt> Receipt::parse(std::string_view handle) {
-  const std::optional<Bytes> octets = base64_decode(handle);
-  if (!octets || octets->size() < kCheckOctets) return std::nullopt;
-  const BytesView all(*octets);
-  const BytesView said = all.substr(0, all.size() - kCheckOctets);
+  const std::optional<Bytes> bytes = base64_decode(handle);
+  if (!bytes || bytes->size() < kCheckBytes) return std::nullopt;
+  const BytesView all(*bytes);
+  const BytesView said = all.substr(0, all.size() - kCheckBytes);
   if (check_of(said) != all.substr(said.size())) return std::nullopt;
   char form = 0;
   Receipt receipt;
