@@ -2,7 +2,8 @@
 //
 // Most bugs of a limit lie just beyond it, and a simulated run has too little data and time to get
 // there. So a simulation may give a process the small value, as FoundationDB's does. The code must
-// be correct with both, also if its peers have the other one.
+// be correct with both, also if its peers have the other one. If replicas must agree on a knob, its
+// name begins with "cluster.", and all nodes get the same value.
 #pragma once
 
 #include <string_view>

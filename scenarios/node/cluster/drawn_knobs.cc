@@ -15,13 +15,14 @@ DrawnKnobs::DrawnKnobs(RunContext& context, bool differ)
 bool DrawnKnobs::is_small(std::string_view knob) {
   const sim::Machine* const machine = context_.world.running();
   if (machine == nullptr) return false;
-  const Start process = differ_ ? Start(machine->index(), machine->incarnation()) : Start();
+  const bool is_own = differ_ && !knob.starts_with("cluster.");
+  const Start process = is_own ? Start(machine->index(), machine->incarnation()) : Start();
   const auto [drawn, is_new] = drawn_[process].try_emplace(knob);
   if (!is_new) return drawn->second;
   drawn->second = context_.choices.stream(fmt::format("storm/knob/{}", knob)).chance(per_million_);
   if (drawn->second) {
     context_.world.trace().remark(
-        fmt::format("the knob '{}' is small on {}", knob, differ_ ? machine->name() : "all nodes"));
+        fmt::format("the knob '{}' is small on {}", knob, is_own ? machine->name() : "all nodes"));
     context_.report.reached("storm: a knob was small");
   }
   return drawn->second;
