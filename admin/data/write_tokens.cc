@@ -73,7 +73,7 @@ api::HttpResponse WriteTokens::once(const Write& write,
 
 // Takes away what its neighbours have left there long ago.
 Result<bool> WriteTokens::begin(const Bytes& key, const Bytes& value, Deadline deadline) {
-  kv::Batch batch{.token = random_.identifier()};
+  kv::Batch batch{.token = kv::own_token(random_.identifier())};
   batch.conditions.push_back(api::is_absent(key));
   batch.mutations.push_back({key, value});
   TRY(const kv::ScanReply neighbours, store_.scan({.from = key,
@@ -96,7 +96,7 @@ Result<bool> WriteTokens::begin(const Bytes& key, const Bytes& value, Deadline d
 void WriteTokens::end(const Bytes& key, Bytes value, const api::HttpResponse& response,
                       Deadline deadline) {
   if (is_of_unknown_outcome(response)) return;
-  kv::Batch batch{.token = random_.identifier()};
+  kv::Batch batch{.token = kv::own_token(random_.identifier())};
   if (response.status >= 500) {
     batch.mutations.push_back({key, std::nullopt});
   } else {

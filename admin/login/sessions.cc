@@ -203,7 +203,7 @@ Result<void> RevokedSessions::revoke(const std::string& id, std::int64_t expires
                                      Deadline deadline) {
   Bytes value;
   append_u64(value, static_cast<std::uint64_t>(expires_at));
-  kv::Batch batch{.token = random_.identifier()};
+  kv::Batch batch{.token = kv::own_token(random_.identifier())};
   batch.mutations.push_back({row_key(id), std::move(value)});
   const Bytes first = row_key("");
   const auto rows =

@@ -278,7 +278,7 @@ SessionService::Outcome<std::int64_t> SessionService::read_time(Deadline deadlin
   const auto found = store_.get({MajorityTime::key()}, deadline);
   if (!found) return Problem{503, "ServiceUnavailable", found.error().message};
   if (!(*found)[0]) {
-    kv::Batch batch{.token = random_.identifier()};
+    kv::Batch batch{.token = kv::own_token(random_.identifier())};
     batch.conditions.push_back(api::is_absent(MajorityTime::key()));
     batch.mutations.push_back(MajorityTime::request());
     (void)store_.execute(std::move(batch), deadline);  // If it fails, the next session asks again.
@@ -289,7 +289,7 @@ SessionService::Outcome<std::int64_t> SessionService::read_time(Deadline deadlin
 SessionService::Outcome<void> SessionService::store_session(const Session& session,
                                                             std::int64_t now_ms,
                                                             Deadline deadline) {
-  kv::Batch batch{.token = random_.identifier()};
+  kv::Batch batch{.token = kv::own_token(random_.identifier())};
   batch.mutations.push_back({session_row(session.key.id), session.record.encode()});
   const auto ended = store_.scan({.from = session_row(kSessionKey),
                                   .to = session_row(session_key_prefix(now_ms)),

@@ -84,7 +84,7 @@ Result<bool> Users::create(const std::string& name, Deadline deadline) {
     return invalid("a user's name has up to 64 letters, digits and +=,.@_-");
   }
   const UserRecord user{.name = name, .created_ms = clock_.wall_ms()};
-  kv::Batch batch{.token = random_.identifier()};
+  kv::Batch batch{.token = kv::own_token(random_.identifier())};
   batch.conditions.push_back(api::is_absent(user_row(name)));
   write_user(nullptr, &user, batch);
   TRY(const kv::BatchOutcome outcome, store_.execute(std::move(batch), deadline));
@@ -98,7 +98,7 @@ Result<void> Users::change(const std::string& name, const Change& change, Deadli
     TRY(const UserRecord before, UserRecord::decode(found[0]->value));
     UserRecord after = before;
     TRY(change(after));
-    kv::Batch batch{.token = random_.identifier()};
+    kv::Batch batch{.token = kv::own_token(random_.identifier())};
     batch.conditions.push_back(api::version_is(user_row(name), found[0]->version));
     write_user(&before, after.name.empty() ? nullptr : &after, batch);
     TRY(const kv::BatchOutcome outcome, store_.execute(std::move(batch), deadline));

@@ -155,7 +155,7 @@ Result<std::vector<Bytes>> RepairPass::prefixes_of(std::string_view service,
 Result<kv::BatchOutcome> RepairPass::execute(kv::Batch batch) {
   TRY(const Deadline deadline, ground_.next_step());
   if (uses_reserve_) kv::allow_on_full_disk(batch);
-  batch.token = ground_.random.identifier();
+  batch.token = kv::own_token(ground_.random.identifier());
   return ground_.store.execute(std::move(batch), deadline);
 }
 

@@ -1,6 +1,9 @@
 // Tested by tests/core/dynamodb/dynamodb_adapter_test.cc.
 #include "core/aws/request_id.h"
 
+#include <charconv>
+#include <optional>
+
 namespace keelson::api {
 
 namespace {
@@ -12,6 +15,12 @@ std::string hex(std::uint64_t number, bool upper) {
 #pragma GCC unroll 16
   for (std::size_t i = 0; i < 16; ++i) first[i] = digits[number >> (60 - 4 * i) & 15];
   return out;
+}
+
+std::optional<std::uint32_t> leading_count(std::string_view text) {
+  std::uint32_t count = 0;
+  const auto read = std::from_chars(text.data(), text.data() + text.size(), count);
+  return read.ec == std::errc() ? std::optional(count) : std::nullopt;
 }
 
 }  // namespace
@@ -32,8 +41,27 @@ std::string RequestIds::next_uuid() {
   return id;
 }
 
+// The SDKs for PHP and Android spell their headers with "aws".
+std::string_view invocation_of(const HttpRequest& request) {
+  const std::string_view usual = request.headers.get("amz-sdk-invocation-id");
+  return usual.empty() ? request.headers.get("aws-sdk-invocation-id") : usual;
+}
+
+// Most SDKs say "attempt=2; max=5". Others count the retries and their delay, as in "1/50".
+std::uint32_t attempt_of(const HttpRequest& request) {
+  constexpr std::string_view kAttempt = "attempt=";
+  const std::string_view said = request.headers.get("amz-sdk-request");
+  if (const std::size_t at = said.find(kAttempt); at != std::string_view::npos) {
+    return leading_count(said.substr(at + kAttempt.size())).value_or(0);
+  }
+  for (const char* const name : {"aws-sdk-retry", "amz-sdk-retry"}) {
+    if (const auto retries = leading_count(request.headers.get(name))) return *retries + 1;
+  }
+  return 0;
+}
+
 Bytes token_of_invocation(const HttpRequest& request) {
-  const std::string_view invocation = request.headers.get("amz-sdk-invocation-id");
+  const std::string_view invocation = invocation_of(request);
   if (invocation.empty()) return {};
   const std::uint64_t asked = hash64(request.body, hash64(request.headers.get("X-Amz-Target")));
   Bytes token;

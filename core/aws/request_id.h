@@ -31,8 +31,12 @@ class RequestIds {
   std::uint64_t count_ = 0;
 };
 
-// What tells a request that an SDK sends again from all others: the SDK's name for the call
-// (amz-sdk-invocation-id), and all that it asks for. Empty where it has none.
+// Returns the SDK's name for the call, which is empty if the request has none.
+std::string_view invocation_of(const HttpRequest& request);
+// What tells a request that an SDK sends again from others: that name, and all that it asks for.
+// Empty where it has none.
 Bytes token_of_invocation(const HttpRequest& request);
+// Returns which attempt of its call the request is, from 1, or 0 if it does not say.
+std::uint32_t attempt_of(const HttpRequest& request);
 
 }  // namespace keelson::api

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/aws/lost_rows.h"
+#include "core/aws/sdk_call.h"
 #include "core/kv/accepted_loss.h"
 #include "core/kv/store.h"
 #include "core/runtime/random.h"
@@ -110,6 +111,31 @@ class ServiceStore {
   Outcome<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) {
     return execute_as(StoreCall::write, std::move(batch), deadline);
   }
+  // Applies at most one batch of the call, whichever attempt and node it comes from. If the id
+  // turns out to be another call's, it is cleared, and the batch is refused by its first condition.
+  //
+  // The call's token is token_of(0). Releases before 0.11.0 use a token up with each refusal, and
+  // go on with token_of(1). REQUIRES: as Batch::may_be_repeated.
+  template <typename TokenOf>
+  Outcome<kv::BatchOutcome> execute_once(kv::Batch batch, SdkCall& call, const TokenOf& token_of,
+                                         Deadline deadline) {
+    if (call.id.empty()) return execute(std::move(batch), deadline);
+    using Source = kv::BatchOutcome::Source;
+    for (std::size_t used_up = 0;; ++used_up) {
+      auto outcome = execute({.token = token_of(used_up),
+                              .conditions = batch.conditions,
+                              .mutations = std::move(batch.mutations),
+                              .may_be_repeated = true,
+                              .is_first_attempt = call.is_first_attempt()},
+                             deadline);
+      if (outcome && outcome->source == Source::first_attempt && call.is_first_attempt()) {
+        call.id.clear();
+        return kv::BatchOutcome();
+      }
+      if (!outcome || outcome->applied || outcome->source == Source::this_batch) return outcome;
+      batch.mutations = std::move(outcome->mutations);
+    }
+  }
   // For rows that no client sees before another write refers to them: to clients, a failure has
   // changed as little as that of a read.
   Outcome<kv::BatchOutcome> execute_unseen(kv::Batch batch, Deadline deadline) {
@@ -124,7 +150,7 @@ class ServiceStore {
 
  private:
   Outcome<kv::BatchOutcome> execute_as(StoreCall call, kv::Batch batch, Deadline deadline) {
-    if (batch.token.empty()) batch.token = new_identifier();
+    if (batch.token.empty()) batch.token = kv::own_token(new_identifier());
     return explained(call, store_.execute(std::move(batch), deadline));
   }
   template <typename T>

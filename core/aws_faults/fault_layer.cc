@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "core/aws/request_id.h"
 #include "core/aws_faults/replies.h"
 #include "core/base/check.h"
 #include "core/http/http_server.h"
@@ -27,7 +28,7 @@ std::set<std::uint64_t> hashes_of_retries(const Call& call) {
   const std::string asked =
       call.client + call.operation + call.resource + std::string(call.parameter("partNumber"));
   std::set<std::uint64_t> hashes = {hash64(asked, hash64(call.document))};
-  const std::string_view invocation = call.http.headers.get("amz-sdk-invocation-id");
+  const std::string_view invocation = invocation_of(call.http);
   if (!invocation.empty()) hashes.insert(hash64(invocation));
   return hashes;
 }
@@ -157,7 +158,7 @@ FaultLayer::Reply FaultLayer::handle(const api::HttpRequest& request, const Addr
   Call call = parse_call(request, options_.s3_domains);
   restore_receipt_handles(call);
   const std::set<std::uint64_t> hashes = hashes_of_retries(call);
-  if (!options_.keeps_invocation_ids) remove_headers(call.http, {"amz-sdk-"});
+  if (!options_.keeps_invocation_ids) remove_headers(call.http, {"amz-sdk-", "aws-sdk-"});
   Region& region = region_of(call);
   const bool is_unsupported = call.service != Service::other && region_map_.links_two_nodes(call);
   if (!stands_for.empty() && !is_unsupported) {

@@ -104,7 +104,7 @@ api::HttpResponse Upstream::ask(const Call& call, std::string_view operation,
   request.headers = call.http.headers;
   request.body = boost::json::serialize(document);
   remove_headers(request, {"content-", "x-amz-target"});
-  if (!call.is(operation)) remove_headers(request, {"amz-sdk-"});
+  if (!call.is(operation)) remove_headers(request, {"amz-sdk-", "aws-sdk-"});
   request.headers.add("Content-Type", "application/x-amz-json-1.0");
   request.headers.add("X-Amz-Target", prefix + std::string(operation));
   return send(request);

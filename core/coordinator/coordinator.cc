@@ -74,6 +74,7 @@ void Coordinator::renew_loop() {
   while (true) {
     timestamps_.renew_if_leading(Deadline::in(env_.clock, interval));
     leader_.give_groups_ceilings(Deadline::in(env_.clock, interval));
+    leader_.forget_closed_proposals();
     ask_other_groups(Deadline::in(env_.clock, interval));
     env_.scheduler.sleep_for(interval);
   }
@@ -138,7 +139,14 @@ Result<BatchOutcome> Coordinator::execute(Batch batch, Deadline deadline) {
 }
 
 Result<BatchOutcome> Coordinator::execute_as_it_is(Batch batch, Deadline deadline) {
+  if (batch.may_be_repeated && !batch.token.empty() && !batch.conditions.empty()) {
+    return execute_call(std::move(batch), deadline);
+  }
   Work work(std::move(batch));
+  return route(work, deadline);
+}
+
+Result<BatchOutcome> Coordinator::route(Work& work, Deadline deadline) {
   auto outcome = while_shards_move<BatchOutcome>(deadline, [&]() -> Result<BatchOutcome> {
     const Batch& whole = std::get<Batch>(work);
     const auto group = only_group_of(whole);

@@ -88,12 +88,20 @@ class Coordinator : public Store, public Leadership {
 
   // Does not look for mirrors that the batch must remove.
   Result<BatchOutcome> execute_as_it_is(Batch batch, Deadline deadline);
+  // `work` is a Batch. It keeps all but the mutations of a refused batch.
+  Result<BatchOutcome> route(Work& work, Deadline deadline);
   template <typename T, typename WorkOnce>
   Result<T> while_shards_move(Deadline deadline, const WorkOnce& work_once);
   bool is_leader_of(GroupId group) const;
   Result<void> verify_leader_of(GroupId group, Deadline deadline);
   void renew_loop();
   void ask_other_groups(Deadline deadline);
+
+  // retried_calls.cc
+  Result<BatchOutcome> execute_call(Batch batch, Deadline deadline);
+  Result<BatchOutcome> execute_bare(Batch batch, Deadline deadline);
+  Result<BatchOutcome> note_first_attempt(const Batch& batch, BatchOutcome outcome,
+                                          Deadline deadline);
 
   // cross_group.cc
   std::optional<GroupId> only_group_of(const Batch& batch) const;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "core/base/cluster_identity.h"
@@ -39,6 +40,9 @@ struct CoordinatorOptions {
   ClusterIdentity cluster = {};
   BatchHook batch_hook = {};
   ReadMeter read_meter = {};
+  // These say who is known to speak a protocol before raft::kVersionOfDatedBatches.
+  std::function<bool(NodeId)> is_older_peer = [](NodeId) { return false; };
+  std::function<bool()> has_older_member = [] { return false; };
 
   GroupId default_group() const { return groups.front(); }
 };

@@ -165,15 +165,17 @@ Result<BatchOutcome> Coordinator::execute_across_once(const Batch& batch, Deadli
     if (!refusal) {
       TRY(BatchOutcome outcome, execute_across(batch, deadline, home));
       if (outcome.applied) return outcome;
-      if (outcome.failed_condition < batch.conditions.size()) refusal = std::move(outcome);
+      if (outcome.failed_condition == batch.conditions.size()) continue;
+      if (TokenParts::of(batch.token).form == TokenParts::Form::tagged) return outcome;
+      refusal = std::move(outcome);
       continue;
     }
-    // The caller goes on with its next token, so a repetition must be refused, too. The condition
+    // An older node goes on with the next token, so a retry must be refused, too. The condition
     // on the key keeps the row out of a group that the key has left.
     const std::optional<VersionedValue>& row = reply->values.at(0);
     const Condition is_here{.key = key,
                             .kind = row ? Condition::Kind::exists : Condition::Kind::absent};
-    Batch note{.token = new_identifier(),
+    Batch note{.token = own_token(new_identifier()),
                .conditions = {is_here, is_first},
                .mutations = {own_token_row(batch, *refusal)}};
     TRY(client_.execute(home, std::move(note), deadline));

@@ -77,14 +77,22 @@ constexpr auto wire_form(Of<ForwardRequest>) {
   return std::tuple(field(1, &Request::request_id), field(2, &Request::group),
                     span<std::chrono::microseconds>(4, &Request::remaining),
                     field(5, &Request::hops), one_of<Work>(6, &Request::work),
-                    field(10, &Request::now));
+                    field(10, &Request::now), field(11, &Request::first_sent));
 }
 
 // --- replies ---
 
 constexpr auto wire_form(Of<BatchOutcome>) {
+  // Earlier releases leave the source out, which the wire form of an enum does not allow.
+  const auto source = [](const BatchOutcome& outcome) {
+    return static_cast<std::uint64_t>(outcome.source);
+  };
+  const auto set_source = [](BatchOutcome& outcome, std::uint64_t number) {
+    outcome.source = static_cast<BatchOutcome::Source>(std::min<std::uint64_t>(number, 2));
+  };
   return std::tuple(field(1, &BatchOutcome::applied), field(2, &BatchOutcome::failed_condition),
-                    field(3, &BatchOutcome::version));
+                    field(3, &BatchOutcome::version),
+                    converted<std::uint64_t>(4, source, set_source));
 }
 constexpr auto wire_form(Of<std::optional<VersionedValue>>) {
   return std::tuple(presence(1, std::identity()),

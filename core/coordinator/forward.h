@@ -42,6 +42,7 @@ struct ForwardRequest {
   std::uint32_t hops = 0;  // How many nodes have passed it on: the guard against loops.
   Timestamp now = {};      // The sender's: whoever reads it is not behind it from then on.
   Work work;
+  Timestamp first_sent = {};  // It is 0, or the date of a batch (batch_sendings.h).
 };
 
 struct ForwardReply {

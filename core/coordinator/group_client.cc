@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/coordinator/batch_sendings.h"
 #include "core/coordinator/group_leader.h"
 #include "core/raft/epoch.h"
 #include "core/runtime/knob.h"
@@ -119,8 +120,11 @@ std::vector<NodeId> GroupClient::nodes_to_ask(GroupId group) const {
 Result<Answer> GroupClient::ask(GroupId group, const Work& work, Deadline deadline) {
   const Effect effect = effect_of(work);
   Result<Answer> answer = Error{ErrorCode::unavailable, {}};
+  const bool has_token = effect == Effect::once && std::holds_alternative<Batch>(work);
+  BatchSendings sendings;
   const auto attempt = [&](std::optional<NodeId> leader) -> std::optional<ErrorCode> {
-    answer = try_once(group, leader, work, deadline);
+    answer = has_token && leader ? send_batch(group, *leader, work, sendings, deadline)
+                                 : try_once(group, leader, work, deadline);
     if (answer) return std::nullopt;
     const ErrorCode code = answer.error().code;
     if (may_have_happened(code) && effect != Effect::each_time) {
@@ -135,12 +139,41 @@ Result<Answer> GroupClient::ask(GroupId group, const Work& work, Deadline deadli
 }
 
 Result<Answer> GroupClient::try_once(GroupId group, std::optional<NodeId> leader, const Work& work,
-                                     Deadline deadline) {
+                                     Deadline deadline, Timestamp first_sent) {
   if (!leader) {
     return Error{ErrorCode::unavailable, fmt::format("{} has no leader", to_string(group))};
   }
-  if (*leader == options_.self) return here_.work(group, work, deadline);
-  return forward(*leader, group, work, deadline);
+  if (*leader == options_.self) return here_.work(group, work, deadline, first_sent);
+  return forward(*leader, group, work, deadline, first_sent);
+}
+
+Result<Answer> GroupClient::send_batch(GroupId group, NodeId leader, const Work& work,
+                                       BatchSendings& sendings, Deadline deadline) {
+  using enum BatchSendings::Leader;
+  while (true) {
+    auto kind = self;
+    Timestamp now = here_.last_stamp(group).next();
+    if (leader != options_.self) {
+      kind = options_.is_older_peer(leader) ? older_peer : peer;
+      now = std::max(now, timestamps_.now());  // This node may have no current replica.
+    }
+    const auto [only_asks, first_sent] = sendings.next(kind, now);
+    if (only_asks) return ask_for_outcome(group, leader, std::get<Batch>(work).token, deadline);
+    Result<Answer> answer = try_once(group, leader, work, deadline, first_sent);
+    if (answer || !sendings.on_failure(answer.error().code)) return answer;
+    SOMETIMES(env_.marks, "kv: a new batch was older than the ring of tokens");
+  }
+}
+
+Result<Answer> GroupClient::ask_for_outcome(GroupId group, NodeId leader, BytesView token,
+                                            Deadline deadline) {
+  SOMETIMES(env_.marks, "kv: asked for the outcome of an undated batch");
+  const ReadRequest request{.keys = {Bytes(kClockRow)}, .token = Bytes(token)};
+  TRY(const Answer answer, try_once(group, leader, request, deadline));
+  const std::optional<BatchOutcome>& known = std::get<ReadReply>(answer).outcome;
+  if (known && known->source == BatchOutcome::Source::this_batch) return Answer(*known);
+  return Error{kTokenIsForgotten,
+               fmt::format("{} does not know what became of the write", to_string(group))};
 }
 
 Result<void> GroupClient::check_size(const Batch& batch) const {
@@ -189,7 +222,7 @@ Result<CeilingReply> GroupClient::raise_ceiling(const CeilingRequest& request, D
 }
 
 Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& work,
-                                    Deadline deadline) {
+                                    Deadline deadline, Timestamp first_sent) {
   Circuit& circuit = circuits_[group];
   const raft::Term term = has_group(group) ? raft_.core(group).current_term() : raft::Term();
   if (circuit.leader != leader || circuit.term != term) circuit = {.leader = leader, .term = term};
@@ -204,7 +237,8 @@ Result<Answer> GroupClient::forward(NodeId leader, GroupId group, const Work& wo
                                                 .remaining = deadline.at - env_.clock.now(),
                                                 .hops = 1,
                                                 .now = timestamps_.now(),
-                                                .work = work});
+                                                .work = work,
+                                                .first_sent = first_sent});
   ++counts_.forwarded;
   const Instant sent = env_.clock.now();
   auto bytes = peers_.call(leader, request, deadline);
@@ -270,8 +304,8 @@ Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max,
     reply.result = Error{ErrorCode::not_leader, "this node has no " + to_string(request->group)};
     return to_bytes(reply);
   }
-  reply.result =
-      here_.work(request->group, request->work, Deadline::in(env_.clock, request->remaining));
+  reply.result = here_.work(request->group, request->work,
+                            Deadline::in(env_.clock, request->remaining), request->first_sent);
   if (!reply.result) SOMETIMES(env_.marks, "kv: forwarded request refused");
   reply.now = timestamps_.now();
   if (!is_outside(request->group)) {

@@ -2,9 +2,9 @@
 // (ask_leader.h).
 //
 // What an error says is kept honest all the way: unavailable = surely did not happen; timed_out =
-// may have happened. A batch with a token acts once however often it is sent, and so do the
-// commands of transactions, which name theirs; a batch without a token is not sent again after an
-// unknown outcome.
+// may have happened. A batch with a token acts once however often it is sent (batch_sendings.h),
+// and so do the commands of transactions, which name theirs; a batch without a token is not sent
+// again after an unknown outcome.
 //
 // A group that this node does not belong to is served like any other: LeaderSearch finds its
 // leader. So is a new group that the shard map names before this node has added it.
@@ -66,6 +66,7 @@ class LeaderSearch {
   std::map<GroupId, Search> searches_;
 };
 
+class BatchSendings;
 class GroupLeader;
 
 // Asks another node: core/transport/transport.h.
@@ -144,8 +145,12 @@ class GroupClient : public CeilingSource, public LeaderView {
   };
 
   Result<Answer> try_once(GroupId group, std::optional<NodeId> leader, const Work& work,
-                          Deadline deadline);
-  Result<Answer> forward(NodeId leader, GroupId group, const Work& work, Deadline deadline);
+                          Deadline deadline, Timestamp first_sent = {});
+  Result<Answer> send_batch(GroupId group, NodeId leader, const Work& work, BatchSendings& sendings,
+                            Deadline deadline);
+  Result<Answer> ask_for_outcome(GroupId group, NodeId leader, BytesView token, Deadline deadline);
+  Result<Answer> forward(NodeId leader, GroupId group, const Work& work, Deadline deadline,
+                         Timestamp first_sent = {});
   void ask_who_leads(NodeId node, GroupId group, Deadline deadline);
   void note_answer(GroupId group, NodeId from, const ForwardReply& reply);
   std::vector<NodeId> nodes_to_ask(GroupId group) const;

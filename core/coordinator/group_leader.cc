@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/coordinator/batch_sendings.h"
 #include "core/coordinator/token_rows.h"
 #include "core/kv/frees_space.h"
 #include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
+#include "core/state/state_tokens.h"
 
 namespace keelson::kv {
 
@@ -56,7 +58,10 @@ bool may_have_token_row(const GroupMemory& group, BytesView token) {
 
 }  // namespace
 
-Result<Answer> GroupLeader::work(GroupId group, const Work& work, Deadline deadline) {
+Result<Answer> GroupLeader::work(GroupId group, const Work& work, Deadline deadline,
+                                 Timestamp first_sent) {
+  const auto* const batch = std::get_if<Batch>(&work);
+  if (batch != nullptr) return work_on(group, *batch, deadline, first_sent);
   return std::visit([&](const auto& one) { return work_on(group, one, deadline); }, work);
 }
 
@@ -99,10 +104,10 @@ Result<Bytes> GroupLeader::propose_stamped(GroupId group, const CommandRequest& 
   return raft_.propose(group, std::move(entry), deadline, room);
 }
 
-// Returns the outcome that the group has for the batch's token (token_rows.h). Its errors say that
-// nothing happened.
-Result<std::optional<BatchOutcome>> GroupLeader::find_token_row(GroupId group, const Batch& batch,
-                                                                Deadline deadline) {
+// Returns the outcome that the group has for the batch's call, in its ring or in a row. Its errors
+// say that nothing happened.
+Result<std::optional<BatchOutcome>> GroupLeader::find_outcome(GroupId group, const Batch& batch,
+                                                              Deadline deadline) {
   while (true) {
     // A shard's tokens are all here only once the shard is served.
     const bool is_served = state_.memory(group).ownership.serves(batch.conditions, batch.mutations);
@@ -114,25 +119,67 @@ Result<std::optional<BatchOutcome>> GroupLeader::find_token_row(GroupId group, c
     }
     TRY(std::optional<BatchOutcome> known, outcome_in(*read->reply));
     if (!known && !is_served) return has_moved(group);
-    if (known) SOMETIMES(env_.marks, "kv: a token's row answered a repeated batch");
+    if (read->reply->outcome) {
+      SOMETIMES(env_.marks, "kv: retried token answered from memory");
+    } else if (known) {
+      SOMETIMES(env_.marks, "kv: a token's row answered a repeated batch");
+    }
     return known;
   }
 }
 
-Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline deadline) {
-  const Room room = room_of(batch);
-  for (bool is_new = batch.token.empty();;) {
-    // A leader that can stamp has applied the rows that came with its shards.
-    TRY(const Stamp stamp, draw_stamp(group, {}, deadline));
-    if (!is_new && may_have_token_row(state_.memory(group), batch.token)) {
-      TRY(std::optional<BatchOutcome> known, find_token_row(group, batch, deadline));
-      if (known) return Answer(*std::move(known));
-      is_new = true;
-      continue;
+// A leader that can stamp has applied the entries of earlier terms, and the rows that came with its
+// shards. So the state then shows all earlier batches of the call, until this fiber suspends.
+Result<Stamp> GroupLeader::stamp_in_turn(GroupId group, std::uint64_t call, Timestamp at_least,
+                                         Deadline deadline) {
+  while (true) {
+    Result<Stamp> stamp = draw_stamp(group, at_least, deadline);
+    const std::optional<raft::LogIndex> earlier = proposals_.find(group, call);
+    if (!stamp || !earlier) return stamp;
+    SOMETIMES(env_.marks, "kv: a batch waited for another of its call");
+    if (env_.clock.now() >= deadline.at) {
+      return Error{ErrorCode::unavailable, "an earlier attempt is still under way"};
     }
-    Bytes entry = encode_command(batch);
-    set_stamp(entry, stamp);
-    TRY(const Bytes& bytes, raft_.propose(group, std::move(entry), deadline, room));
+    // If this node loses leadership, that entry may never be applied.
+    const Deadline soon = Deadline::in(env_.clock, options_.retry_interval);
+    (void)raft_.wait_until_applied(group, *earlier, std::min(soon, deadline));
+  }
+}
+
+Result<Bytes> GroupLeader::propose_batch(GroupId group, const Batch& batch, std::uint64_t call,
+                                         const Stamp& stamp, Deadline deadline) {
+  Bytes entry = encode_command(batch);
+  set_stamp(entry, stamp);
+  OpenProposals::Entry open;
+  if (!batch.token.empty()) open = proposals_.add(group, call);
+  Result<Bytes> result = raft_.propose(group, std::move(entry), deadline, room_of(batch));
+  if (result || !may_have_happened(result.error().code)) proposals_.remove(group, call, open);
+  return result;
+}
+
+Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline deadline,
+                                    Timestamp first_sent) {
+  const std::uint64_t call = TokenIndex::hash_of(batch.token);
+  const auto is_forgotten = [&] {
+    return first_sent != Timestamp() && first_sent <= state_.token_index(group).forgotten_until();
+  };
+  // A search suspends. It counts only until the call gets another token, or a shard arrives.
+  for (std::optional<std::pair<std::optional<std::uint64_t>, std::uint64_t>> searched;;) {
+    TRY(const Stamp stamp, stamp_in_turn(group, call, first_sent, deadline));
+    const GroupMemory& memory = state_.memory(group);
+    const std::pair now(state_.token_index(group).newest(call), memory.ownership.newest_move());
+    const bool may_be_known = now.first || may_have_token_row(memory, batch.token);
+    if (may_be_known && !batch.token.empty() && std::exchange(searched, now) != now) {
+      TRY(std::optional<BatchOutcome> known, find_outcome(group, batch, deadline));
+      // A row does not say whether it comes from this very batch, which only the ring could.
+      if (!known || (known->source != BatchOutcome::Source::this_batch && is_forgotten())) continue;
+      return Answer(*std::move(known));
+    }
+    if (is_forgotten()) {
+      SOMETIMES(env_.marks, "kv: the ring of tokens did not reach back to a batch");
+      return Error{kTokenIsForgotten, to_string(group) + " has forgotten the writes of that time"};
+    }
+    TRY(const Bytes& bytes, propose_batch(group, batch, call, stamp, deadline));
     BatchResult result = decode_batch_result(bytes);
     if (result.outcome) return Answer(*result.outcome);
     if (result.has_moved) return has_moved(group);

@@ -84,6 +84,7 @@ Result<void> ShardMover::carry_on(const ShardMove& move) {
                           Deadline::in(env_.clock, kStepTime()));
   }
   TRY(drop_rows(move));
+  (void)drop_token_rows(move);  // They also expire.
   TRY(shards_.change(EndMove{move.number}, shards_.map().version(),
                      Deadline::in(env_.clock, kStepTime())));
   ++counts_.moved;
@@ -171,6 +172,27 @@ Result<void> ShardMover::drop_rows(const ShardMove& move) {
   while (true) {
     TRY(const CommandResult dropped, command(move.source, DropRange{move.number}));
     if (dropped.status == CommandResult::Status::done) return {};
+  }
+}
+
+// The condition keeps a late batch from removing the rows of a shard that is coming back.
+Result<void> ShardMover::drop_token_rows(const ShardMove& move) {
+  const auto is_in_source = [&](const auto& part) { return part.first == move.source; };
+  for (Bytes next(kTokenRows);;) {
+    TRY(const auto rows, state_.scan(move.source, next, end_of(kTokenRows), kCopiedTokensMax()));
+    if (state_.memory(move.source).ownership.newest_move() != move.number) return {};
+    Batch batch;
+    for (const Row& row : rows) {
+      TRY(const TokenRow token, TokenRow::decode(row));
+      if (std::ranges::any_of(shards_.map().parts_of(token.range), is_in_source)) continue;
+      batch.conditions.push_back({row.key, Condition::Kind::version_is, row.value.version});
+      batch.mutations.push_back({row.key, std::nullopt});
+    }
+    if (!batch.mutations.empty()) {
+      TRY(client_.execute(move.source, std::move(batch), Deadline::in(env_.clock, kStepTime())));
+    }
+    if (rows.size() < kCopiedTokensMax()) return {};
+    next = rows.back().key + '\0';
   }
 }
 
@@ -309,11 +331,12 @@ Result<void> ShardCopy::copy_ring() {
     if (page.empty()) break;
     copied = page.size() < kCopiedTokensMax() ? most : copied + page.size();
     next_token_ = page.back().number + 1;
-    // A refused batch has no version, so it takes the time of the next one that was applied.
-    Timestamp time = state_.memory(move_.source).clock.last;
-    for (auto token = page.rbegin(); token != page.rend(); ++token) {
-      if (token->outcome.applied) time = Timestamp(token->outcome.version);
-      TRY(add_token({TokenFilter::name_of(token->token), token->outcome, time, move_.range}));
+    for (const RememberedToken& token : page) {
+      const TokenParts parts = TokenParts::of(token.token);
+      const std::optional<BatchOutcome> outcome = parts.for_other_batches(token.outcome);
+      // A node repeats its own batch only in the group that it first sent it to.
+      if (parts.form == TokenParts::Form::own || !outcome) continue;
+      TRY(add_token({TokenFilter::name_of(token.token), *outcome, token.time, parts.range()}));
     }
   }
   return {};
@@ -334,13 +357,14 @@ Result<void> ShardCopy::copy_token_rows(KeyRange range) {
 Result<void> ShardCopy::add_token(const TokenRow& token) {
   const bool is_old = token.time + kTokenRowLife < state_.memory(move_.source).clock.last;
   if (is_old || !token.range.intersects(move_.range)) return {};
-  token_rows_.push_back(token.moved_with(move_.range));
+  token_rows_.push_back(token.moved_with(token.range));
   return token_rows_.size() < kCopiedTokensMax() ? Result<void>() : send_tokens();
 }
 
 Result<void> ShardCopy::send_tokens() {
   if (token_rows_.empty()) return {};
-  Batch batch{.token = env_.random.identifier(), .mutations = std::exchange(token_rows_, {})};
+  Batch batch{.token = own_token(env_.random.identifier()),
+              .mutations = std::exchange(token_rows_, {})};
   const Deadline deadline = Deadline::in(env_.clock, kCopyStepTime());
   TRY(const BatchOutcome outcome, client_.execute(move_.target, std::move(batch), deadline));
   CHECK(outcome.applied);  // It has no conditions.

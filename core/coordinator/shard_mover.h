@@ -48,6 +48,7 @@ class ShardMover {
   bool is_fenced(const ShardMove& move) const;
   Timestamp time_of(const ShardMove& move) const;
   Result<void> drop_rows(const ShardMove& move);
+  Result<void> drop_token_rows(const ShardMove& move);
   Result<CommandResult> command(GroupId group, const Command& command, Timestamp at_least = {});
 
   Env& env_;

@@ -13,13 +13,19 @@ namespace {
 
 // Keys may be long. A range that is a little too wide only moves a token without need.
 constexpr std::size_t kBoundBytes = 24;
+// A call has a row for each form of its token, and one for each shard that 0.10.0 has moved.
+constexpr std::size_t kRowsOfCallMax = 64;
+
+bool has_first_attempt(const BatchOutcome& outcome) {
+  return outcome.source == BatchOutcome::Source::first_attempt;
+}
 
 Bytes encode_token_row(const BatchOutcome& outcome, Timestamp time, const KeyRange& range) {
   const Bytes to =
       range.to.size() > kBoundBytes ? end_of(range.to.substr(0, kBoundBytes)) : range.to;
-  return packed(static_cast<std::uint8_t>(outcome.applied),
-                static_cast<std::uint32_t>(outcome.failed_condition), outcome.version, time,
-                range.from.substr(0, kBoundBytes), to);
+  const auto detail = outcome.applied ? has_first_attempt(outcome) : outcome.failed_condition;
+  return packed(static_cast<std::uint8_t>(outcome.applied), static_cast<std::uint32_t>(detail),
+                outcome.version, time, range.from.substr(0, kBoundBytes), to);
 }
 
 }  // namespace
@@ -35,7 +41,9 @@ Result<TokenRow> TokenRow::decode(const Row& row) {
     return Error{ErrorCode::corrupt, "a token's row"};
   }
   token.outcome.applied = applied != 0;
-  token.outcome.failed_condition = failed_condition;
+  token.outcome.failed_condition = applied != 0 ? 0 : failed_condition;
+  using enum BatchOutcome::Source;
+  token.outcome.source = applied != 0 && failed_condition != 0 ? first_attempt : other_attempt;
   if (token.time == Timestamp()) {
     token.time = Timestamp(row.value.version);
     if (token.outcome.applied) token.outcome.version = row.value.version;
@@ -43,11 +51,11 @@ Result<TokenRow> TokenRow::decode(const Row& row) {
   return token;
 }
 
-// Two shards of one group may bring the same token, and each may move on by itself.
+// The rows of one call must not replace each other.
 Mutation TokenRow::moved_with(const KeyRange& shard) const {
   CHECK(name.size() == TokenFilter::kNameBytes && time != Timestamp());
   Bytes key = Bytes(kTokenRows) + name;
-  append_u64(key, hash64(shard.from, hash64(shard.to)));
+  append_u64(key, hash64(shard.from, hash64(shard.to)) + has_first_attempt(outcome));
   return {std::move(key), encode_token_row(outcome, time, shard)};
 }
 
@@ -58,18 +66,23 @@ Bytes own_token_key(BytesView token) {
 Mutation own_token_row(const Batch& batch, const BatchOutcome& outcome) {
   CHECK(!batch.token.empty() && !batch.conditions.empty());
   const Bytes& key = batch.conditions.front().key;
-  return {own_token_key(batch.token), encode_token_row(outcome, Timestamp(), {key, key + '\0'})};
+  const auto noted = TokenParts::of(batch.token).for_other_batches(outcome).value_or(outcome);
+  return {own_token_key(batch.token), encode_token_row(noted, Timestamp(), {key, key + '\0'})};
 }
 
 ReadRequest token_request(BytesView token) {
   const Bytes first = own_token_key(token);
-  return {.range = KeyRange{first, end_of(first)}, .rows_limit = 1, .token = Bytes(token)};
+  return {
+      .range = KeyRange{first, end_of(first)}, .rows_limit = kRowsOfCallMax, .token = Bytes(token)};
 }
 
 Result<std::optional<BatchOutcome>> outcome_in(const ReadReply& reply) {
-  if (reply.outcome || reply.rows.empty()) return reply.outcome;
-  TRY(TokenRow row, TokenRow::decode(reply.rows.front()));
-  return std::optional(std::move(row.outcome));
+  std::optional<BatchOutcome> known = reply.outcome;
+  for (const Row& row : reply.rows) {
+    TRY(TokenRow token, TokenRow::decode(row));
+    keep_decisive(known, std::move(token.outcome));
+  }
+  return known;
 }
 
 }  // namespace keelson::kv

@@ -1,7 +1,7 @@
 // Token rows: they recognize a repeated batch where a group's ring of tokens cannot
 // (core/state/state_store.h).
-//   * A shard that moves takes the recent tokens of its group along, as rows of the new group. The
-//     ring does not say which keys a batch had, so all of them go.
+//   * A shard that moves takes the recent tokens of its calls along, as rows of the new group. A
+//     bare token (core/kv/tokens.h) does not say which keys its batch had, so it goes with any.
 //   * A batch over several groups writes its token's row in the same transaction, in the group of
 //     its first key. That row moves with the key, too.
 // Ordinary batches write these rows, and only leaders look at them, before they propose a batch.
@@ -10,7 +10,8 @@
 //   key   = kTokenRows name:16 [digest of the range:u64]    a row that has moved has the digest
 //   value = applied:u8 failed_condition:u32 version:u64 time:u64 from to
 //
-// The batch had a key in the range. A time of 0 stands for the version of the row.
+// The batch had a key in the range. A time of 0 stands for the version of the row. If the batch
+// was applied, failed_condition is 1 once the first attempt of its call has come.
 #pragma once
 
 #include <optional>
@@ -28,7 +29,7 @@ struct TokenRow {
 
   // Errors: corrupt.
   static Result<TokenRow> decode(const Row& row);
-  // Writes the row in the group that gets this shard.
+  // Writes a row that follows the keys of this range.
   Mutation moved_with(const KeyRange& shard) const;
 };
 
@@ -39,7 +40,7 @@ Mutation own_token_row(const Batch& batch, const BatchOutcome& outcome);
 
 // Asks a group for all that it knows of a token.
 ReadRequest token_request(BytesView token);
-// Returns the first outcome of the token, if the reply has one. Errors: corrupt.
+// Returns the outcome that counts for the call, if the reply has one. Errors: corrupt.
 Result<std::optional<BatchOutcome>> outcome_in(const ReadReply& reply);
 
 }  // namespace keelson::kv

@@ -178,7 +178,7 @@ CommitOutcome Transaction::commit(Deadline deadline) {
 CommitOutcome Transaction::commit_in_one(GroupId group, GroupCommit::Part part,
                                          Deadline deadline) {
   auto outcome = coordinator_.client().execute(group,
-                                               {.token = id_,
+                                               {.token = own_token(id_),
                                                 .conditions = std::move(part.conditions),
                                                 .mutations = std::move(part.mutations)},
                                                deadline);

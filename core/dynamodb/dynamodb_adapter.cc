@@ -2,7 +2,6 @@
 #include "core/dynamodb/dynamodb_adapter.h"
 
 #include <boost/json.hpp>
-#include <charconv>
 #include <span>
 #include <utility>
 
@@ -122,18 +121,6 @@ Refusal refusal_of(const AuthFailure& failure) {
   }
 }
 
-// Of "attempt=2; max=5", as SDKs count. 1 where nothing is said.
-std::uint32_t sending_of(const HttpRequest& request) {
-  constexpr std::string_view kAttempt = "attempt=";
-  const std::string_view said = request.headers.get("amz-sdk-request");
-  const std::size_t at = said.find(kAttempt);
-  std::uint32_t sending = 1;
-  if (at == std::string_view::npos) return sending;
-  const std::string_view number = said.substr(at + kAttempt.size());
-  std::from_chars(number.data(), number.data() + number.size(), sending);
-  return sending;
-}
-
 dynamodb::Options in_region_of(const HttpRequest& request, dynamodb::Options options) {
   if (!options.follows_client_region) return options;
   if (std::string region = signed_region(request); !region.empty()) {
@@ -204,7 +191,7 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
                             .deadline = deadline,
                             .host = request.headers.get("Host"),
                             .token = token_of_invocation(request),
-                            .sending = sending_of(request)};
+                            .sending = attempt_of(request)};
   if (operation.carry_out == nullptr) return dynamodb::answer_without_feature(context, call, name);
   return operation.carry_out(context, call);
 }

@@ -168,7 +168,7 @@ Result<StampedCommand> decode_command(BytesView entry) {
 
 Bytes encode(const BatchResult& result) {
   if (result.outcome) {
-    const auto& [applied, failed_condition, version, mutations] = *result.outcome;
+    const auto& [applied, failed_condition, version, mutations, source] = *result.outcome;
     const FixedInts fields(static_cast<std::uint8_t>(applied),
                            static_cast<std::uint32_t>(failed_condition), version);
     return Bytes(fields.view());
@@ -191,6 +191,10 @@ BatchResult decode_batch_result(BytesView bytes) {
   return {.outcome = BatchOutcome{.applied = bytes[0] != '\0',
                                   .failed_condition = read_u32(bytes.substr(1)),
                                   .version = read_u64(bytes.substr(5))}};
+}
+
+Timestamp time_of_outcome(BytesView bytes) {
+  return Timestamp(bytes.size() == kOutcomeBytes ? read_u64(bytes.substr(5)) : 0);
 }
 
 Bytes encode(const CommandResult& result) { return protobuf::encode_record(result); }

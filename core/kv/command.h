@@ -184,6 +184,8 @@ struct CommandResult {
 Bytes encode(const BatchResult& result);
 // REQUIRES: encode() made it.
 BatchResult decode_batch_result(BytesView bytes);
+// Returns the stamp of the batch if these bytes say that it was applied, and otherwise 0.
+Timestamp time_of_outcome(BytesView bytes);
 
 Bytes encode(const CommandResult& result);
 // Errors: corrupt.

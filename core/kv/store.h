@@ -59,21 +59,30 @@ struct Mutation {
   std::optional<Bytes> value;
 };
 
+// All tokens of releases before 0.11.0 are longer. A string of this size also needs no allocation.
+inline constexpr std::size_t kOwnTokenBytes = 15;
+
+// Makes the token of a batch that no client repeats, from a RandomSource::identifier().
+inline Bytes own_token(BytesView identifier) {
+  return Bytes(identifier.substr(0, kOwnTokenBytes));
+}
+
 // Applied at one moment: all mutations if every condition holds, otherwise none. As one entry of
 // one group's log if one group has all its keys, otherwise as a transaction over several.
 // REQUIRES: a range_is is a nothing_between(); what was read of a range is for transactions
 // (core/coordinator/transaction.h), which know what part of it each group has.
 struct Batch {
   // Idempotency: a batch whose token was applied before is not applied again and gives the first
-  // outcome. RandomSource::identifier(), once per client request; empty asks for no protection, and
+  // outcome. It is an own_token(), or names a client's call. Empty asks for no protection, and
   // then the batch is not tried again when its outcome is unknown.
   Bytes token = {};
   std::vector<Condition> conditions = {};
   std::vector<Mutation> mutations = {};
-  // Set if another call may bring the same token. It is then recognized even if the keys are in
-  // several groups (core/coordinator/token_rows.h). REQUIRES: each such batch begins with a
-  // condition on the same key.
+  // Set if the token names a call that a client may retry. One batch with that token is applied,
+  // even if the keys move or are in several groups, and a refused batch leaves the call open.
+  // REQUIRES: each such batch begins with a condition on the same key.
   bool may_be_repeated = false;
+  bool is_first_attempt = false;  // The client says so.
 };
 
 struct BatchOutcome {
@@ -84,6 +93,10 @@ struct BatchOutcome {
   // Those of a batch that was not applied, back from Store::execute(): whoever tries again with
   // other conditions need not have kept a copy.
   std::vector<Mutation> mutations = {};
+  // A batch that may be repeated can get the outcome of an earlier one with its token. If that is a
+  // refusal, a release before 0.11.0 has used the token up.
+  enum class Source { this_batch, first_attempt, other_attempt };
+  Source source = Source::this_batch;
 };
 
 struct VersionedValue {

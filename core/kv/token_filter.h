@@ -8,6 +8,7 @@
 
 #include "core/base/bytes.h"
 #include "core/kv/hlc.h"
+#include "core/kv/tokens.h"
 
 namespace keelson::kv {
 
@@ -22,9 +23,10 @@ class TokenFilter {
   bool is_empty() const { return bits_.empty(); }
   bool may_have(BytesView token) const { return !is_empty() && bits_[bit_of(name_of(token))]; }
 
-  // The keys of all rows of a token have this after kTokenRows.
+  // The keys of all rows of a token's call have this after kTokenRows.
   static Bytes name_of(BytesView token) {
-    const FixedInts hashes(hash64(token, 1), hash64(token, 2));
+    const BytesView call = TokenParts::of(token).call;
+    const FixedInts hashes(hash64(call, 1), hash64(call, 2));
     return Bytes(hashes.view());
   }
   static constexpr std::size_t kNameBytes = 16;

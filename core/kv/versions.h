@@ -28,7 +28,7 @@ struct ReadRequest {
   // the reader has not asked this group before, and is told with the reply.
   Timestamp uncertain_until = {};
   bool is_backward = false;  // The range is read as ScanRequest says.
-  Bytes token = {};          // Asks for the outcome that the group's ring has for this token.
+  Bytes token = {};          // Asks for the outcome that the group's ring has for its call.
 };
 
 struct ReadReply {

@@ -23,7 +23,18 @@ class PeerVersions {
 
   // The node calls this whenever a peer has connected.
   void note(NodeId peer) {
-    if (const auto version = transport_.version_of(peer)) versions_[peer] = *version;
+    const auto version = transport_.version_of(peer);
+    if (!version) return;
+    versions_[peer] = *version;
+    lowest_ = UINT32_MAX;
+    for (const auto& [id, its] : versions_) lowest_ = std::min(lowest_, its);
+  }
+
+  // True if a member is known to be older. Every write asks this, so the usual answer is quick.
+  bool is_any_before(std::uint32_t version) const {
+    return lowest_ < version && std::ranges::any_of(members(), [&](NodeId id) {
+             return versions_.contains(id) && versions_.at(id) < version;
+           });
   }
 
   // False if a member is older, or has not been connected since this node started.
@@ -32,7 +43,7 @@ class PeerVersions {
       const NodeId id = member.first;
       if (id == self_) return true;
       if (!versions_.contains(id)) note(id);  // It may have connected before this object existed.
-      return versions_[id] >= version;
+      return versions_.contains(id) && versions_.at(id) >= version;
     };
     const raft::Configuration& all = raft_.core(GroupId(0)).configuration();
     return std::ranges::all_of(all.members, speaks) && std::ranges::all_of(all.outgoing, speaks);
@@ -45,6 +56,7 @@ class PeerVersions {
   const raft::Transport& transport_;
   const NodeId self_;
   std::map<NodeId, std::uint32_t> versions_;
+  std::uint32_t lowest_ = UINT32_MAX;  // It also counts peers that have left.
 };
 
 }  // namespace keelson

@@ -16,6 +16,8 @@
 //   10  each change of a bucket's policy rewrites its record (core/s3/cached_rules.cc).
 //   11  nodes tell each other how far their logs have come (core/transport/peer_marks.h), and
 //       what their clocks say (core/transport/majority_clock.h).
+//   12  a forwarded batch says when it was first sent (core/coordinator/batch_sendings.h), and
+//       leaders know tagged tokens (core/kv/tokens.h).
 //
 // A node is only ever sent what belongs to the version agreed with it (MessageSender::version_of),
 // so a rolling upgrade mixes two versions in any order of nodes.
@@ -26,7 +28,7 @@
 namespace keelson::raft {
 
 constexpr std::uint32_t kProtocolVersionMin = 1;
-constexpr std::uint32_t kProtocolVersionMax = 11;
+constexpr std::uint32_t kProtocolVersionMax = 12;
 
 // The first that knows FrameKind::heartbeats.
 constexpr std::uint32_t kVersionOfHeartbeatFrames = 2;
@@ -52,5 +54,7 @@ constexpr std::uint32_t kVersionOfLostValues = 9;
 constexpr std::uint32_t kVersionOfCachedRules = 10;
 // The first version that knows FrameKind::recall, and whose pings have a body.
 constexpr std::uint32_t kVersionOfMarks = 11;
+// The first version whose leaders heed ForwardRequest::first_sent, and know tagged tokens.
+constexpr std::uint32_t kVersionOfDatedBatches = 12;
 
 }  // namespace keelson::raft

@@ -342,7 +342,7 @@ Result<void> Recovery::remove_mirrors(const Survey& survey, const kv::ShardMap& 
   for (const GroupId group : survey.groups()) {
     const Replica* const best = survey.best_replica(group);
     if (best == nullptr || survey.is_lost(group)) continue;
-    kv::Batch batch{.token = env_.random.identifier()};
+    kv::Batch batch{.token = kv::own_token(env_.random.identifier())};
     const auto note = [&](const kv::Row& row) {
       const Bytes spread(kv::row_of_mirror(row.key).substr(0, kv::nth_spread(0).size()));
       const bool is_in_doubt =

@@ -130,7 +130,7 @@ Result<std::vector<kv::Row>> Repairs::read_findings(Deadline deadline) {
 
 Result<void> Repairs::write(kv::Batch batch, Deadline deadline) {
   kv::allow_on_full_disk(batch);
-  batch.token = random_.identifier();
+  batch.token = kv::own_token(random_.identifier());
   TRY(client_.execute(kGroupOfRepairs, std::move(batch), deadline));
   return {};
 }

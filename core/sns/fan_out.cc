@@ -154,17 +154,9 @@ Outcome<void> finish_stored(const Context& context, const std::string& name, Dea
   return Refusal{ErrorType::service_unavailable, "The topic is too busy; try again."};
 }
 
-}  // namespace
-
-Bytes publication_key(std::string_view topic) {
-  return sqs::topic_catalogue_key("publication/") + Bytes(topic);
-}
-Bytes cursor_key(std::string_view topic) {
-  return sqs::topic_catalogue_key("cursor/") + Bytes(topic);
-}
-
-Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
-                      Deadline deadline, const TokenSource& next_token) {
+Outcome<bool> copy_to_queues(const Context& context, const Publication& publication,
+                             kv::Batch batch, Deadline deadline,
+                             const std::function<Outcome<bool>(sqs::Delivery&)>& commit) {
   const std::string& name = publication.topic.name;
   sqs::Delivery delivery(context);
   delivery.batch() = std::move(batch);
@@ -176,13 +168,35 @@ Outcome<bool> fan_out(const Context& context, const Publication& publication, kv
     delivery.batch().mutations.push_back({publication_key(name), encode_publication(publication)});
     delivery.batch().mutations.push_back({cursor_key(name), next});
   }
-  const auto& conditions = delivery.batch().conditions;
-  if (next_token && !conditions.empty()) delivery.batch().token = next_token(conditions[0].key);
-  TRY(const bool is_published, delivery.commit(deadline));
+  TRY(const bool is_published, commit(delivery));
   if (!is_published && must_be_alone) TRY(finish_stored(context, name, deadline));
   // A failure from here on only delays the other copies.
   if (is_published && is_wide) (void)finish_stored(context, name, deadline);
   return is_published;
+}
+
+}  // namespace
+
+Bytes publication_key(std::string_view topic) {
+  return sqs::topic_catalogue_key("publication/") + Bytes(topic);
+}
+Bytes cursor_key(std::string_view topic) {
+  return sqs::topic_catalogue_key("cursor/") + Bytes(topic);
+}
+
+Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
+                      Deadline deadline, const TokenSource& next_token) {
+  return copy_to_queues(context, publication, std::move(batch), deadline, [&](auto& delivery) {
+    const auto& conditions = delivery.batch().conditions;
+    if (next_token && !conditions.empty()) delivery.batch().token = next_token(conditions[0].key);
+    return delivery.commit(deadline);
+  });
+}
+
+Outcome<bool> fan_out_once(const Context& context, const Publication& publication, kv::Batch batch,
+                           SdkCall& call, Deadline deadline) {
+  return copy_to_queues(context, publication, std::move(batch), deadline,
+                        [&](auto& delivery) { return delivery.commit_once(call, deadline); });
 }
 
 Outcome<bool> finish_abandoned(const Context& context) {

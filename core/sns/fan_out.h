@@ -25,6 +25,9 @@ using TokenSource = std::function<Bytes(const Bytes& home)>;
 // and has published nothing, if a condition failed. Suspends. Errors: those of the store.
 Outcome<bool> fan_out(const Context& context, const Publication& publication, kv::Batch batch,
                       Deadline deadline, const TokenSource& next_token = nullptr);
+// Does the same by ServiceStore::execute_once().
+Outcome<bool> fan_out_once(const Context& context, const Publication& publication, kv::Batch batch,
+                           SdkCall& call, Deadline deadline);
 
 // Implements TopicService::finish_publications().
 Outcome<bool> finish_abandoned(const Context& context);

@@ -71,37 +71,36 @@ Outcome<Notifications> deduplicate(const Context& context, const Topic& topic, N
   return fresh;
 }
 
-// A node with a stale cache may begin with another first queue, in another group. It then counts
-// anew, so that it comes to the same token as any other node.
-TokenSource tokens_of_attempts(const Bytes& token) {
-  return [token, last_home = Bytes(), attempts = std::size_t{0}](const Bytes& home) mutable {
-    if (std::exchange(last_home, home) != home) attempts = 0;
-    return sqs::part_of_token(token, "attempt", attempts++);
-  };
+// A retry gets the same ids as the attempt that has published.
+Notifications with_ids(const Context& context, Notifications all, const SdkCall& call) {
+  const Bytes seed = call.id.empty() ? context.store.new_identifier() : call.id;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    all[i].message.id = sqs::as_uuid(sqs::part_of_token(seed, "message", i));
+  }
+  return all;
 }
 
 // Returns the answer for each message. A request that an SDK repeats has the same token. The store
 // then applies its batch once, and keeps the token with the first queue.
 Outcome<std::vector<json::object>> deliver(const Context& context, const Call& call, Topic topic,
-                                           const Notifications& notifications, const Bytes& token) {
+                                           const Notifications& notifications) {
   Publication publication = new_publication(context, std::move(topic));
   if (publication.endpoint.empty() && call.requester != nullptr && !call.host.empty()) {
     publication.endpoint = call.requester->request->scheme() + call.host;
   }
   // A FIFO topic needs no token: a repeated request finds its deduplication ids.
-  const TokenSource tokens = publication.topic.is_fifo() ? nullptr : tokens_of_attempts(token);
+  SdkCall sdk_call{publication.topic.is_fifo() ? Bytes() : call.token, call.attempt};
   while (context.clock.now() < call.deadline.at) {
-    Notifications all = notifications;
+    Notifications all = with_ids(context, notifications, sdk_call);
     kv::Batch batch;
     if (publication.topic.is_fifo()) {
       TRY(publication.notifications,
           deduplicate(context, publication.topic, all, batch, call.deadline));
     } else {
-      batch.may_be_repeated = !call.token.empty();
       publication.notifications = all;
     }
     TRY(const bool is_published,
-        fan_out(context, publication, std::move(batch), call.deadline, tokens));
+        fan_out_once(context, publication, std::move(batch), sdk_call, call.deadline));
     if (!is_published) continue;
     std::vector<json::object> answers;
     for (const Notification& each : all) {
@@ -118,7 +117,6 @@ Outcome<std::vector<json::object>> publish_entries(const Context& context, const
                                                    const std::vector<sqs::Members>& entries,
                                                    bool is_batch) {
   TRY(Topic topic, read_topic(context, call, name));
-  const Bytes token = call.token.empty() ? context.store.new_identifier() : call.token;
   Notifications notifications;
   std::size_t bytes = 0;
   for (const sqs::Members& entry : entries) {
@@ -126,7 +124,6 @@ Outcome<std::vector<json::object>> publish_entries(const Context& context, const
     const std::string path =
         is_batch ? "publishBatchRequestEntries." + std::to_string(index + 1) + ".member." : "";
     TRY(Notification notification, parse_notification(topic, entry, path));
-    notification.message.id = sqs::as_uuid(sqs::part_of_token(token, "message", index));
     notification.message.sender = call.sender;
     sqs::add_trace(notification.message.system_attributes, call.trace);
     bytes += published_bytes(entry, notification);
@@ -138,7 +135,7 @@ Outcome<std::vector<json::object>> publish_entries(const Context& context, const
     return Refusal{ErrorType::batch_request_too_long,
                    "The length of all the messages put together is more than the limit."};
   }
-  return deliver(context, call, std::move(topic), notifications, token);
+  return deliver(context, call, std::move(topic), notifications);
 }
 
 Outcome<std::vector<std::string>> entry_ids(const std::vector<sqs::Members>& entries) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/state/last_checkpoint.h"
 #include "core/state/state_parts.h"
@@ -95,7 +96,8 @@ Result<void> StateStore::Parts::load_group(GroupId id, const GroupRow& row) {
   const auto load_slots = [&](std::uint64_t first, std::uint64_t end) {
     return for_each_row(walk.bind(1, row.store).bind(2, first).bind(3, end), [&] {
       is_a_ring = is_a_ring && walk.integer(0) == tokens.next();
-      if (is_a_ring) tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next());
+      if (!is_a_ring) return;
+      tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next(), time_of_outcome(walk.bytes(2)));
     });
   };
   const std::uint64_t oldest = row.tokens % options.tokens_remembered;
@@ -116,6 +118,11 @@ Result<void> StateStore::Parts::load_group(GroupId id, const GroupRow& row) {
   group.tokens = std::move(tokens);
   StoreRows rows(reader, group.store);
   TRY(group.memory, GroupMemory::load(rows));
+  group.tokens.complete_times(group.memory.clock.last);
+  // The state does not say when its recovery was, which may have lost tokens.
+  if (raft::epoch_of(group.label.term) != raft::Epoch()) {
+    group.tokens.doubt_until(group.memory.clock.last);
+  }
   return {};
 }
 

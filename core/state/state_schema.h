@@ -104,7 +104,8 @@ inline constexpr char kWalkTokens[] =
     "SELECT * FROM (SELECT number, token, outcome FROM tokens WHERE store=?1 AND slot<?2 "
     "ORDER BY slot)";
 inline constexpr char kListTokens[] =
-    "SELECT number, token FROM tokens WHERE store=?1 AND slot>=?2 AND slot<?3 ORDER BY slot";
+    "SELECT number, token, outcome FROM tokens WHERE store=?1 AND slot>=?2 AND slot<?3 "
+    "ORDER BY slot";
 
 inline constexpr char kLoadStaging[] =
     "SELECT snapshot, label_index, label_term, store, next_chunk, progress, rest FROM staging "

@@ -81,6 +81,9 @@ class StateStore::Application {
         if (is_taken) {
           TRY(done, machine.apply(stamped->stamp, stamped->command));
         }
+        if (std::holds_alternative<ResetGroup>(stamped->command)) {
+          group.tokens.doubt_until(group.memory.clock.last);
+        }
         result = encode(done);
       }
     }
@@ -96,7 +99,7 @@ class StateStore::Application {
     for (const std::uint64_t number : group.tokens.find(hash)) {
       TRY(const std::optional<BatchOutcome> before, rows.find_outcome(number, batch.token));
       if (!before) continue;
-      SOMETIMES(parts_.env.marks, "kv: retried token answered from memory");
+      // Only a leader of a release before 0.11.0 proposes a batch again.
       return BatchResult{.outcome = *before};
     }
     TRY(BatchResult result, machine.apply(stamp, batch));
@@ -104,7 +107,7 @@ class StateStore::Application {
       // The oldest token makes room, by its place in the ring: age is the order of the log, so all
       // nodes forget the same one.
       const std::uint64_t number = group.tokens.next();
-      group.tokens.add(hash, number);
+      group.tokens.add(hash, number, stamp.at);
       parts_.applied.unsaved.put_token(
           group.store,
           {number, std::move(batch.token), encode(BatchResult{.outcome = *result.outcome})});
@@ -212,6 +215,10 @@ std::uint64_t StateStore::tokens_remembered(GroupId group) const {
   return parts_->group(group).tokens.count();
 }
 
+const TokenIndex& StateStore::token_index(GroupId group) const {
+  return parts_->group(group).tokens;
+}
+
 const GroupMemory& StateStore::memory(GroupId group) const { return parts_->group(group).memory; }
 
 StateStoreSizes StateStore::sizes() const {
@@ -276,8 +283,11 @@ Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) 
     if (request.token.empty() || !outcome || !outcome->reply) return outcome;
     std::optional<BatchOutcome>& known = outcome->reply->outcome;
     for (const auto number : parts_->group(group).tokens.find(TokenIndex::hash_of(request.token))) {
-      if (known) break;
-      TRY(known, rows.find_outcome(number, request.token));
+      TRY(const UnsavedRows::Token found, rows.token(number));
+      const TokenParts other = TokenParts::of(found.token);
+      const BatchOutcome its = *decode_batch_result(found.outcome).outcome;
+      if (other.call != TokenParts::of(request.token).call) continue;
+      keep_decisive(known, found.token == request.token ? its : other.for_other_batches(its));
     }
     return outcome;
   };
@@ -295,7 +305,7 @@ Result<std::vector<RememberedToken>> StateStore::tokens(GroupId group, std::uint
       TRY(UnsavedRows::Token token, rows.token(number));
       const std::optional<BatchOutcome> outcome = decode_batch_result(token.outcome).outcome;
       CHECK(outcome.has_value());  // The ring takes no other result.
-      found.push_back({number, std::move(token.token), *outcome});
+      found.push_back({number, std::move(token.token), *outcome, ring.time_of(number)});
     }
     return found;
   };

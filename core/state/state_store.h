@@ -47,7 +47,7 @@ struct StateStoreOptions {
   std::string folder = "state";
   // Retried tokens are recognised while they are among a group's newest so many. Part of the
   // replicated state, hence the same for every node of a group and for all time.
-  std::uint64_t tokens_remembered = 10'000;
+  std::uint64_t tokens_remembered = kTokensRemembered();
   // Of a snapshot that we send; at least one byte.
   std::size_t chunk_bytes = 256 * 1024;
   // What was applied is written to the database when there is so much of it. Applying goes on
@@ -99,7 +99,10 @@ struct RememberedToken {
   std::uint64_t number = 0;
   Bytes token;
   BatchOutcome outcome;
+  Timestamp time = {};  // The batch was stamped at this time, or a little earlier.
 };
+
+class TokenIndex;
 
 // All groups of a node at one moment between two calls of StateStore::apply(). The store outlives
 // it. It counts as one open snapshot.
@@ -211,6 +214,8 @@ class StateStore final : public raft::StateMachine {
                                    Deadline deadline);
   // How many tokens of the group are remembered. Never suspends.
   std::uint64_t tokens_remembered(GroupId group) const;
+  // It is valid until the caller suspends.
+  const TokenIndex& token_index(GroupId group) const;
 
   // Never suspends.
   StateStoreSizes sizes() const;

@@ -17,15 +17,32 @@ std::vector<std::uint64_t> TokenIndex::find(std::uint64_t hash) const {
   return numbers;
 }
 
+std::optional<std::uint64_t> TokenIndex::newest(std::uint64_t hash) const {
+  const auto found = newest_.find(hash);
+  if (found == newest_.end()) return std::nullopt;
+  CHECK(found->second < next_ && found->second >= next_ - count_);
+  return found->second;
+}
+
+void TokenIndex::complete_times(Timestamp last) {
+  for (std::uint64_t number = next_; number > next_ - count_; --number) {
+    Timestamp& time = tokens_[(number - 1) % limit_].time;
+    if (time == Timestamp()) time = last;
+    last = time;
+  }
+  if (next_ > count_) doubt_until(last);
+}
+
 void TokenIndex::begin_at(std::uint64_t number) {
   CHECK(count_ == 0);
   next_ = number;
 }
 
-void TokenIndex::add(std::uint64_t hash, std::uint64_t number) {
+void TokenIndex::add(std::uint64_t hash, std::uint64_t number, Timestamp time) {
   CHECK(number == next_);
   const auto at = static_cast<std::size_t>(number % limit_);
   if (tokens_.size() <= at) tokens_.resize(at + 1);
+  doubt_until(tokens_[at].time);
   if (count_ < limit_) {
     ++count_;
   } else if (const auto forgotten = newest_.find(tokens_[at].hash);
@@ -33,7 +50,7 @@ void TokenIndex::add(std::uint64_t hash, std::uint64_t number) {
     newest_.erase(forgotten);
   }
   const auto [newest, is_first] = newest_.try_emplace(hash, number);
-  tokens_[at] = {.hash = hash, .before_plus_1 = is_first ? 0 : newest->second + 1};
+  tokens_[at] = {.hash = hash, .before_plus_1 = is_first ? 0 : newest->second + 1, .time = time};
   newest->second = number;
   ++next_;
 }

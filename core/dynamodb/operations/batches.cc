@@ -184,6 +184,7 @@ void carry_out(const Context& context, const Call& call, std::size_t number, boo
                BatchWrite& write) {
   WriteRequest request{.actions = {write.action}, .needs_items = counts_capacity};
   if (!call.token.empty()) request.token = call.token + static_cast<char>(number);
+  request.sending = call.sending;
   request.answer = [&](const std::vector<WrittenItem>& items) {
     const WrittenItem& item = items[0];
     if (counts_capacity) write.capacity = write_capacity(item.table, item.before, item.after);

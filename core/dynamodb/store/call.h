@@ -37,8 +37,8 @@ struct Call {
   // What an SDK repeats when it sends the same request again, with the request's body: 16 octets,
   // or none.
   Bytes token = {};
-  // How often an SDK has sent it, this time included.
-  std::uint32_t sending = 1;
+  // How often an SDK has sent it, this time included, or 0 if the request does not say.
+  std::uint32_t sending = 0;
 };
 
 // The body of the answer, in JSON.

@@ -13,12 +13,14 @@
 #include "core/dynamodb/store/table_keys.h"
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
+#include "core/kv/full_disk.h"
 
 namespace keelson::api::dynamodb {
 
 namespace {
 
-constexpr std::uint32_t kStop = UINT32_MAX;  // In the place of a fingerprint's size.
+// A write that has succeeded waits at most this long while older answers are removed.
+constexpr Duration kTrimTime = std::chrono::seconds(1);
 constexpr Duration kPauseMax = std::chrono::milliseconds(20);
 
 // Where the item of an action lies, and what was found there.
@@ -123,6 +125,7 @@ class ItemWriter {
   Outcome<void> locate_by_cache() {
     items_.clear();
     places_.clear();
+    receipt_.reset();
     for (const ItemAction& action : request_.actions) {
       TRY(Table table, context_.store.find(action.table, deadline_));
       if (action.kind == ItemAction::Kind::put && size_of(action.item) > kItemBytesMax) {
@@ -200,33 +203,41 @@ class ItemWriter {
   bool is_plain() const {
     // Every view type needs the old item: it tells INSERT from MODIFY, and a change from none.
     if (items_[0].table.has_stream()) return false;
+    return may_be_plain() && items_[0].table.indexes.empty() && !has_met_receipt_;
+  }
+
+  // True if only its table keeps the request from being plain.
+  bool may_be_plain() const {
     const ItemAction& action = request_.actions[0];
     return request_.actions.size() == 1 && !places_[0].refusal && !request_.needs_items &&
            !action.condition && !action.must_be_new && !action.expected &&
-           items_[0].table.indexes.empty() && action.kind != ItemAction::Kind::update &&
-           action.kind != ItemAction::Kind::check;
+           action.kind != ItemAction::Kind::update && action.kind != ItemAction::Kind::check;
+  }
+
+  Outcome<kv::BatchOutcome> execute_once(kv::Batch batch) {
+    const auto token_of = [&](std::size_t used_up) {
+      return call_.id + Bytes(used_up / 256, '+') + static_cast<char>(used_up);
+    };
+    return context_.store.execute_once(std::move(batch), call_, token_of, deadline_);
   }
 
   // Nothing if the table had changed.
   Outcome<std::optional<WriteOutcome>> write_plainly() {
-    kv::Batch batch{.token = request_.token, .may_be_repeated = !request_.token.empty()};
+    kv::Batch batch;
     WrittenItem& item = items_[0];
     batch.conditions.push_back(
         version_is(mark_key(item.table, places_[0].partition), item.table.version));
-    // A group remembers a refusal, too, so each attempt has its own token. All nodes must come to
-    // the same one, whatever they have cached, and a new table may be in another group.
-    const Bytes& mark = batch.conditions.front().key;
-    if (std::exchange(last_mark_, mark) != mark) plain_attempts_ = 0;
-    if (!batch.token.empty()) batch.token += static_cast<char>(plain_attempts_++);
     if (request_.actions[0].kind == ItemAction::Kind::put) {
       batch.mutations.push_back({places_[0].key, encode_item(request_.actions[0].item)});
     } else {
       batch.mutations.push_back({places_[0].key, std::nullopt});
     }
-    TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline_));
-    if (outcome.applied) {
-      return std::optional(WriteOutcome{.answer = request_.answer(items_)});
-    }
+    WriteOutcome result{.answer = request_.answer(items_)};
+    // A first attempt that was not plain heeds only receipts, and may come before or after this.
+    if (call_.attempt > 1 && !receipt_key_.empty()) add_receipt(make_receipt(result.answer), batch);
+    TRY(const kv::BatchOutcome outcome, execute_once(std::move(batch)));
+    if (outcome.applied) return std::optional(std::move(result));
+    has_met_receipt_ = outcome.failed_condition > 0;
     context_.store.forget(item.table.name);
     return std::optional<WriteOutcome>();
   }
@@ -235,7 +246,7 @@ class ItemWriter {
   Outcome<std::optional<WriteOutcome>> write_what_was_read() {
     TRY(const bool is_current, read());
     if (!is_current) return std::optional<WriteOutcome>();
-    if (has_receipt()) return repeat();
+    if (auto receipt = receipt_of_call()) return repeat(*std::move(receipt));
     if (is_stopped()) {
       return Refusal{ErrorType::throttling, "It was sent again meanwhile. Nothing was done"};
     }
@@ -259,40 +270,47 @@ class ItemWriter {
     }
     result.reasons.clear();
     result.answer = request_.answer(items_);
+    const Receipt receipt = make_receipt(result.answer);
+    // Across groups the token costs a read and a row, so a first attempt does without it.
+    const bool needs_token = may_be_plain() && !call_.is_first_attempt();
     TRY(const kv::BatchOutcome outcome,
-        context_.store.execute(make_batch(result.answer), deadline_));
+        needs_token ? execute_once(make_batch(receipt))
+                    : context_.store.execute(make_batch(receipt), deadline_));
     if (!outcome.applied) return std::optional<WriteOutcome>();
+    note_written(receipt, outcome.version);
     return std::optional(std::move(result));
   }
 
   // False if the receipt has changed: an earlier sending may have done it.
   Outcome<bool> stop_earlier_sendings() {
     if (request_.sending <= 1 || request_.invocation.empty() || receipt_key_.empty()) return true;
-    kv::Batch batch;
-    batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
-    batch.mutations.push_back({receipt_key_, make_stop()});
-    TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline_));
+    const AttemptStop stop{context_.clock.wall_ms(), request_.sending, request_.invocation};
+    TRY(const kv::BatchOutcome outcome, replace_receipt(stop.encode()));
     return outcome.applied;
   }
 
-  // stop = time (u64, ms) kStop (u32) sending (u32) invocation
-  Bytes make_stop() const {
-    Bytes stop;
-    append_u64(stop, static_cast<std::uint64_t>(context_.clock.wall_ms()));
-    append_u32(stop, kStop);
-    append_u32(stop, request_.sending);
-    return stop + request_.invocation;
+  // The request writes nothing else, so a full disk must not keep its answer from it.
+  Outcome<kv::BatchOutcome> replace_receipt(Bytes row) {
+    kv::Batch batch;
+    batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
+    batch.mutations.push_back({receipt_key_, std::move(row)});
+    kv::allow_on_full_disk(batch);
+    return context_.store.execute(std::move(batch), deadline_);
   }
 
   bool is_known() const { return receipt_ && !is_over(receipt_->value, context_.clock.wall_ms()); }
-  bool has_receipt() const {
-    return is_known() && read_u32(BytesView(receipt_->value).substr(8)) != kStop;
+  // A token that the client has chosen has a fingerprint, and counts across calls.
+  bool is_first_attempt() const { return call_.is_first_attempt() && request_.fingerprint.empty(); }
+  // A call has one first attempt, so a second one belongs to another call with the same id.
+  std::optional<Receipt> receipt_of_call() const {
+    auto receipt = is_known() ? Receipt::decode(receipt_->value) : std::nullopt;
+    if (receipt && receipt->has_seen_first_attempt && is_first_attempt()) return std::nullopt;
+    return receipt;
   }
   // Whether a later sending of the same call was refused.
   bool is_stopped() const {
-    if (!is_known() || has_receipt()) return false;
-    const BytesView stop = receipt_->value;
-    return stop.substr(16) == request_.invocation && request_.sending <= read_u32(stop.substr(12));
+    const auto stop = is_known() ? AttemptStop::decode(receipt_->value) : std::nullopt;
+    return stop && stop->invocation == request_.invocation && request_.sending <= stop->attempt;
   }
 
   // Items, the marks of their partitions and the receipt, at one moment. False if a table that this
@@ -342,7 +360,7 @@ class ItemWriter {
     return found;
   }
 
-  kv::Batch make_batch(const std::string& answer) const {
+  kv::Batch make_batch(const Receipt& receipt) const {
     kv::Batch batch;
     for (std::size_t i = 0; i < items_.size(); ++i) {
       const WrittenItem& item = items_[i];
@@ -359,10 +377,7 @@ class ItemWriter {
         change.append_to(item.table, batch.mutations);
       }
     }
-    if (!receipt_key_.empty()) {
-      batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
-      batch.mutations.push_back({receipt_key_, make_receipt(answer)});
-    }
+    if (!receipt_key_.empty()) add_receipt(receipt, batch);
     append_stream_records(batch.mutations);
     return batch;
   }
@@ -380,25 +395,50 @@ class ItemWriter {
     }
   }
 
-  // receipt = time (u64, ms) fingerprint size (u32) fingerprint answer
-  Bytes make_receipt(const std::string& answer) const {
-    Bytes receipt;
-    append_u64(receipt, static_cast<std::uint64_t>(context_.clock.wall_ms()));
-    append_u32(receipt, static_cast<std::uint32_t>(request_.fingerprint.size()));
-    return receipt + request_.fingerprint + answer;
+  Receipt make_receipt(const std::string& answer) const {
+    if (receipt_key_.empty()) return {};
+    return {context_.clock.wall_ms(), request_.fingerprint, answer, is_first_attempt()};
   }
 
-  Outcome<std::optional<WriteOutcome>> repeat() const {
-    const BytesView receipt = receipt_->value;
-    const std::size_t size = read_u32(receipt.substr(8));
-    if (receipt.substr(12, size) != request_.fingerprint) {
+  void add_receipt(const Receipt& receipt, kv::Batch& batch) const {
+    kv::Batch rows{.mutations = {{receipt_key_, receipt.encode()}}};
+    const auto adds_nothing = [](const ItemAction& action) {
+      return action.kind == ItemAction::Kind::remove || action.kind == ItemAction::Kind::check;
+    };
+    // A full disk takes a delete, so it must take its receipt.
+    if (std::ranges::all_of(request_.actions, adds_nothing)) kv::allow_on_full_disk(rows);
+    batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
+    std::ranges::move(rows.mutations, std::back_inserter(batch.mutations));
+  }
+
+  void note_written(const Receipt& receipt, std::uint64_t version) {
+    if (!receipt.answer || !KeptAnswers::is_large(*receipt.answer)) return;
+    const Receipt rest{receipt.written_ms, receipt.fingerprint, request_.short_answer,
+                       receipt.has_seen_first_attempt};
+    context_.store.answers().add({receipt_key_, version, receipt.answer->size(), rest.encode()},
+                                 context_.store,
+                                 std::min(deadline_, Deadline::in(context_.clock, kTrimTime)));
+  }
+
+  // Nothing if the receipt has changed meanwhile.
+  Outcome<std::optional<WriteOutcome>> repeat(Receipt receipt) {
+    if (receipt.fingerprint != request_.fingerprint) {
       return Refusal{ErrorType::idempotent_parameter_mismatch,
                      "The request uses the same client token as a previous, but non-identical "
                      "request. Do not reuse a client token with different requests, unless the "
                      "requests are identical"};
     }
-    return std::optional(
-        WriteOutcome{.answer = std::string(receipt.substr(12 + size)), .is_repeated = true});
+    if (is_first_attempt()) {  // A retry has overtaken it.
+      receipt.has_seen_first_attempt = true;
+      TRY(const kv::BatchOutcome noted, replace_receipt(receipt.encode()));
+      if (!noted.applied) return std::optional<WriteOutcome>();
+      note_written(receipt, noted.version);
+    }
+    if (!receipt.answer) {
+      return internal_error(
+          "An earlier attempt of this request was carried out, but its answer is no longer kept");
+    }
+    return std::optional(WriteOutcome{.answer = *std::move(receipt.answer), .is_repeated = true});
   }
 
   static Refusal too_late() {
@@ -427,8 +467,8 @@ class ItemWriter {
   const WriteRequest& request_;
   const Deadline deadline_;
   ItemTurns::Turn turn_;
-  Bytes last_mark_;
-  int plain_attempts_ = 0;  // It counts those with a condition on `last_mark_`.
+  SdkCall call_{request_.token, request_.sending};
+  bool has_met_receipt_ = false;
 
   // By action; made anew for each attempt.
   std::vector<WrittenItem> items_;
@@ -438,10 +478,6 @@ class ItemWriter {
 };
 
 }  // namespace
-
-bool is_over(BytesView receipt, std::int64_t now_ms) {
-  return receipt.size() < 12 || static_cast<std::int64_t>(read_u64(receipt)) + kReceiptMs < now_ms;
-}
 
 Outcome<WriteOutcome> write_items(const Context& context, const WriteRequest& request,
                                   Deadline deadline) {

@@ -7,9 +7,10 @@
 // log. The same batch writes the records of tables that have a stream (stream_shard.h).
 //
 // A request that a client sends again must not act again. A plain put or delete has its token
-// remembered by the store, which costs nothing. Any other write leaves a receipt in the same batch:
-// a row that holds the answer, and is given to whoever comes with the same token. A refusal of what
-// was sent again leaves a mark there, which stops the earlier sendings wherever they are.
+// remembered by the store, which costs nothing. Any other write leaves a receipt in the same batch
+// (receipts.h). A table may gain or lose a stream or an index between two attempts, so the retry of
+// a put or delete heeds both. A refusal of a retry leaves a stop in the receipt's place, which ends
+// the earlier attempts wherever they are.
 #pragma once
 
 #include <functional>
@@ -58,9 +59,11 @@ struct WriteRequest {
   Bytes fingerprint = {};
   // Of an SDK's call, how often it was sent: an earlier sending may still be under way.
   Bytes invocation = {};
-  std::uint32_t sending = 1;
+  std::uint32_t sending = 0;
   // Makes the answer, in JSON. Never suspends.
   std::function<std::string(const std::vector<WrittenItem>& items)> answer = {};
+  // A retry gets this if the answer is no longer kept. Without it, that retry fails.
+  std::optional<std::string> short_answer = {};
 };
 
 // Why nothing was written: for each action its refusal, or none.
@@ -81,9 +84,5 @@ Outcome<WriteOutcome> write_items(const Context& context, const WriteRequest& re
 // ResourceNotFoundException, ValidationException.
 Outcome<void> check_actions(const Context& context, const std::vector<ItemAction>& actions,
                             Deadline deadline);
-
-// Receipts are kept for so long.
-inline constexpr std::int64_t kReceiptMs = 10 * 60 * 1000;
-bool is_over(BytesView receipt, std::int64_t now_ms);
 
 }  // namespace keelson::api::dynamodb

@@ -6,6 +6,7 @@
 
 #include "core/aws/service_store.h"
 #include "core/dynamodb/store/item_turns.h"
+#include "core/dynamodb/store/receipts.h"
 #include "core/dynamodb/store/table.h"
 #include "core/dynamodb/values/refusal.h"
 
@@ -31,9 +32,11 @@ class TableStore : public RecordStore<Table, Refusal> {
   kv::Timestamp now() { return kv_store().now(); }
 
   ItemTurns& turns() { return turns_; }
+  KeptAnswers& answers() { return answers_; }
 
  private:
   ItemTurns turns_;
+  KeptAnswers answers_;
 };
 
 }  // namespace keelson::api::dynamodb

@@ -163,6 +163,12 @@ void Node::build_groups() {
   coordinator_options.read_meter = {
       .try_add = std::bind_front(&api::RequestMemory::try_add_read, request_memory_.get()),
       .wait = std::bind_front(&api::RequestMemory::admit_read, request_memory_.get())};
+  coordinator_options.is_older_peer = [this](NodeId peer) {
+    return transport_->version_of(peer).value_or(UINT32_MAX) < raft::kVersionOfDatedBatches;
+  };
+  coordinator_options.has_older_member = [this] {
+    return services_ && services_->peer_versions.is_any_before(raft::kVersionOfDatedBatches);
+  };
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
     add_group(GroupId(i), directory_->identity().founders);

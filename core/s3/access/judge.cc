@@ -36,13 +36,28 @@ constexpr access::KeyGroups kKeysOfUpload = access::keys::kAcl | access::keys::k
                                             access::keys::kNewObject | access::keys::kRequestTags |
                                             access::keys::kLock;
 
+// A repeated completion has the facts that the first one had, also about the time left of a lock.
+Outcome<access::Facts> read_facts_of_completion(const Context& context, const Call& call,
+                                                const BucketRecord& in, BytesView id) {
+  const Bytes row = completed_record_key(call.request.bucket, id);
+  TRY(const auto found, context.store.get({row}, call.deadline()));
+  if (!found[0]) return access::Facts();
+  TRY(const CompletedRecord done, decode_record<CompletedRecord>(found[0]->value));
+  const bool is_its_own = done.key == call.request.key && done.bucket_created_ms == in.created_ms;
+  if (!is_its_own || !done.upload) return access::Facts();
+  return facts_of_upload(*done.upload, done.completed_ms);
+}
+
 Outcome<access::Facts> read_facts_of_upload(const Context& context, const Call& call,
                                             const BucketRecord& in) {
   const auto& [bucket, key, operation, parameters] = call.request;
   const auto id = parse_id(call.request.get("uploadId"));
   if (!id) return access::Facts();
   TRY(const auto found, context.store.get({upload_record_key(bucket, key, *id)}, call.deadline()));
-  if (!found[0]) return access::Facts();
+  if (!found[0]) {
+    if (operation != Operation::complete_multipart_upload) return access::Facts();
+    return read_facts_of_completion(context, call, in, *id);
+  }
   TRY(const UploadRecord upload, decode_record<UploadRecord>(found[0]->value));
   if (upload.bucket_created_ms != in.created_ms) return access::Facts();
   return facts_of_upload(upload, call.clock.wall_ms());

@@ -302,7 +302,7 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
   TRY(FoundUpload upload, find_upload(context_, call));
   const std::uint64_t upload_version = upload.version;
   const std::uint64_t bucket_version = upload.bucket_version;
-  const std::int64_t bucket_created_ms = upload.record.bucket_created_ms;
+  UploadRecord begun = upload.record;
   if (const auto choice = checksum_of(upload.record)) TRY(check_vouched(*choice, asked));
   const Bytes mark_key = parts_mark_key(bucket, id);
   // Before the parts: if it is the same in the end, so are they.
@@ -322,7 +322,8 @@ Outcome<bool> Multipart::try_to_complete(const Call& call, BytesView id,
           .key = key,
           .etag = record.head.etag,
           .checksums = record.checksums,
-          .bucket_created_ms = bucket_created_ms};
+          .bucket_created_ms = begun.bucket_created_ms,
+          .upload = std::move(begun)};
   const Bytes upload_key = upload_record_key(bucket, key, id);
   kv::Batch batch;
   batch.conditions.push_back(version_is(upload_key, upload_version));

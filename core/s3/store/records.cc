@@ -159,7 +159,8 @@ constexpr auto wire_form(Of<CompletedRecord>) {
   using Completed = CompletedRecord;
   return std::tuple(field(1, &Completed::completed_ms), field(2, &Completed::key),
                     field(3, &Completed::etag), field(4, &Completed::checksums),
-                    field(5, &Completed::version), field(6, &Completed::bucket_created_ms));
+                    field(5, &Completed::version), field(6, &Completed::bucket_created_ms),
+                    field(7, &Completed::upload));
 }
 constexpr auto wire_form(Of<PartRecord>) {
   return std::tuple(field(1, &PartRecord::modified_ms), field(2, &PartRecord::size),

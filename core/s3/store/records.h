@@ -250,6 +250,9 @@ struct CompletedRecord {
   std::string version = {};  // As clients have it; empty: versions were never on.
   // This tells its bucket from a later one of the same name. Releases up to 0.9.0 leave it 0.
   std::int64_t bucket_created_ms = 0;
+  // A policy judges a repeated completion by this, as it did the first. Releases up to 0.10.0 leave
+  // it out.
+  std::optional<UploadRecord> upload = {};
 
   Bytes encode() const;
   static Result<CompletedRecord> decode(BytesView bytes);

@@ -103,10 +103,7 @@ Outcome<ToSend> parse_entry(const Queue& queue, const Members& entry, std::strin
 class Sending {
  public:
   Sending(const Context& context, const Call& call, bool is_batch)
-      : context_(context),
-        call_(call),
-        is_batch_(is_batch),
-        token_(call.token.empty() ? context.store.new_identifier() : call.token) {}
+      : context_(context), call_(call), is_batch_(is_batch), sdk_call_{call.token, call.attempt} {}
 
   Outcome<std::vector<EntryAnswer>> run(const std::vector<Members>& entries) {
     TRY(const std::string name, queue_name_of(call_));
@@ -120,7 +117,6 @@ class Sending {
         TRY(parse(queue, entries));
         TRY(check_whole(queue));
       }
-      if (!call_.token.empty() && !queue.is_fifo()) align_attempts(queue);
       TRY(const bool is_done, queue.is_fifo() ? send_in_order(queue) : send(queue));
       if (is_done) {
         context_.metrics.note_sent(name, messages_sent_);
@@ -132,20 +128,11 @@ class Sending {
   }
 
  private:
-  // A call that is repeated at another node must come to the same token, whatever each has cached.
-  void align_attempts(Queue& queue) {
-    // A new queue of this name may be in another group, which knows none of the earlier tokens.
-    const Bytes row = mark_key(queue);
-    if (std::exchange(row_of_queue_, row) != row) attempts_ = 0;
-    // A node with a stale limit would take the first attempt's success for that of all entries. So
-    // that attempt must fail, which makes it read the queue.
-    if (attempts_ == 0 && !too_large_.empty()) --queue.version;
-  }
-
   Outcome<void> parse(const Queue& queue, const std::vector<Members>& entries) {
     parsed_.clear();
     too_large_.clear();
     sent_.assign(entries.size(), std::nullopt);
+    const Bytes seed = sdk_call_.id.empty() ? context_.store.new_identifier() : sdk_call_.id;
     std::size_t octets = 0;
     for (const Members& entry : entries) {
       const std::size_t number = parsed_.size();
@@ -155,7 +142,7 @@ class Sending {
       if (!parsed_.back()) continue;
       Message& message = parsed_.back()->message;
       // Whoever sends the same request again is told the same.
-      message.id = as_uuid(part_of_token(token_, "message", number));
+      message.id = as_uuid(part_of_token(seed, "message", number));
       message.sender = call_.sender;
       message.which_of_batch = static_cast<std::uint32_t>(number);
       octets += message.size();
@@ -189,24 +176,37 @@ class Sending {
     return numbers;
   }
 
-  // An outcome is remembered with its token, be it that a condition did not hold: each attempt has
-  // its own, and the same one when the request is sent again.
-  Outcome<kv::BatchOutcome> execute(kv::Batch batch, const Bytes& subject = {}) {
-    batch.token = part_of_token(token_, "attempt" + subject, attempts_++);
-    return context_.store.execute(std::move(batch), call_.deadline);
+  // A batch that leaves entries out has another token, or a retry that meets a higher limit would
+  // take its success for that of all. Earlier releases number those tokens from 1.
+  Outcome<kv::BatchOutcome> execute_once(kv::Batch batch, const Bytes& left_out = {}) {
+    const auto token_of = [&](std::size_t used_up) {
+      return part_of_token(sdk_call_.id, "attempt" + left_out, used_up + !left_out.empty());
+    };
+    return context_.store.execute_once(std::move(batch), sdk_call_, token_of, call_.deadline);
+  }
+
+  // An earlier attempt may have met a higher limit. A batch that cannot be applied asks for that.
+  Outcome<bool> was_sent_whole(Queue queue) {
+    if (too_large_.empty() || sdk_call_.id.empty() || sdk_call_.is_first_attempt()) return false;
+    --queue.version;
+    kv::Batch question{.conditions = {is_current(queue)}};
+    TRY(const auto outcome, execute_once(std::move(question)));
+    return outcome.applied;
   }
 
   // False when the queue has changed.
   Outcome<bool> send(const Queue& queue) {
     const auto numbers = left();
     if (numbers.empty()) return true;
-    kv::Batch batch{.conditions = {is_current(queue)}, .may_be_repeated = !call_.token.empty()};
+    kv::Batch batch{.conditions = {is_current(queue)}};
     for (const std::size_t i : numbers) {
       add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch);
     }
-    // A repeated call may meet a higher limit, and must not take this success for its own.
-    TRY(const auto outcome, execute(std::move(batch), attempts_ > 0 ? too_large_ : Bytes()));
-    if (!outcome.applied) return false;
+    TRY(const bool is_sent, was_sent_whole(queue));
+    if (!is_sent) {
+      TRY(const auto outcome, execute_once(std::move(batch), too_large_));
+      if (!outcome.applied) return false;
+    }
     for (const std::size_t i : numbers) sent_[i] = Sent{parsed_[i]->message.id};
     messages_sent_ = numbers.size();
     return true;
@@ -235,15 +235,14 @@ class Sending {
 
   Outcome<bool> send_in_order(const Queue& queue) {
     Deduplications ids = deduplications(queue);
-    while (!ids.empty()) {
+    for (const std::size_t all = ids.size(); !ids.empty();) {
       if (context_.clock.now() >= call_.deadline.at) {
         return Refusal{ErrorType::service_unavailable, "The message group is too busy; try again."};
       }
       const kv::Batch batch = batch_in_order(queue, ids);
-      // A request that is sent again finds other duplicates, so its later attempts are new ones.
-      Bytes subject;
-      for (const auto& [key, id] : ids) subject += attempts_ > 0 ? key : Bytes();
-      TRY(const auto outcome, execute(batch, subject));
+      // The call's token stands for all its messages. The deduplication ids cover a part of them.
+      TRY(const auto outcome,
+          ids.size() == all ? execute_once(batch) : context_.store.execute(batch, call_.deadline));
       if (outcome.applied) {
         for (const auto& [key, id] : ids) note_sent(id, outcome.version);
         messages_sent_ = ids.size();
@@ -338,10 +337,8 @@ class Sending {
   const Context& context_;
   const Call& call_;
   const bool is_batch_;
-  const Bytes token_;
-  Bytes row_of_queue_;
+  SdkCall sdk_call_;
   Bytes too_large_;  // It names the entries that exceed the queue's limit.
-  std::size_t attempts_ = 0;
   std::size_t messages_sent_ = 0;
   std::vector<Outcome<ToSend>> parsed_;  // By entry.
   std::vector<std::optional<Sent>> sent_;

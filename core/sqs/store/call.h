@@ -86,6 +86,7 @@ struct Call {
   // Null for the console, whose operators have roles of their own.
   const access::Requester* requester = nullptr;
   std::string right = {};  // The right that the action needs, for example "sqs:SendMessage".
+  std::uint32_t attempt = 0;  // See SdkCall.
 };
 
 // In the members of the JSON protocol. Those that are empty are left out by whoever writes it.

@@ -51,9 +51,17 @@ Outcome<void> Delivery::add_ordered(Deadline deadline) {
 }
 
 Outcome<bool> Delivery::commit(Deadline deadline) {
+  SdkCall none;
+  return commit_once(none, deadline);
+}
+
+Outcome<bool> Delivery::commit_once(SdkCall& call, Deadline deadline) {
   TRY(add_ordered(deadline));
   if (batch_.mutations.empty()) return true;
-  TRY(const auto outcome, context_.store.execute(std::move(batch_), deadline));
+  const auto token_of = [&](std::size_t used_up) {
+    return part_of_token(call.id, "attempt", used_up);
+  };
+  TRY(const auto outcome, context_.store.execute_once(std::move(batch_), call, token_of, deadline));
   for (const auto& [name, count] : counts_) {
     if (outcome.applied) {
       context_.metrics.note_sent(name, count);

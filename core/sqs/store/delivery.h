@@ -28,6 +28,8 @@ class Delivery {
   // Returns false, and writes nothing, if a condition failed. The cached queues are forgotten then,
   // so that the caller can try again with a new Delivery. Errors: those of the store.
   Outcome<bool> commit(Deadline deadline);
+  // Does the same by ServiceStore::execute_once(). The first queue's group keeps the token.
+  Outcome<bool> commit_once(SdkCall& call, Deadline deadline);
 
  private:
   Outcome<void> add_ordered(Deadline deadline);

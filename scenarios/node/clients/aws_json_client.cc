@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/digest/checksums.h"
+#include "core/kv/tokens.h"
 #include "scenarios/node/clients/exchange.h"
 
 namespace keelson::scenarios {
@@ -27,6 +28,15 @@ std::string error_type_of(const Bytes& body) {
   return body.substr(begin + 1, end - begin - 1);
 }
 
+// These writes are recognized only while their group's ring has their token.
+bool may_be_forgotten(std::string_view operation) {
+  constexpr std::string_view kByRing[] = {"PutItem",          "DeleteItem",  "BatchWriteItem",
+                                          "ExecuteStatement", "SendMessage", "SendMessageBatch",
+                                          "BatchExecuteStatement"};
+  return std::ranges::count(kByRing, operation) > 0 &&
+         KnobSource::wants_small(kv::kTokensRemembered.name);
+}
+
 }  // namespace
 
 AwsJsonClient::AwsJsonClient(Env& env, sim::Machine& machine, sim::ChoiceStream& chance,
@@ -38,7 +48,8 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
   const std::string invocation = to_hex(env_.random.identifier());
   AwsJsonAnswer answer;
   Manners manners;
-  if (chance_.chance(kLeavesPerMillion)) manners.kind = Manners::Kind::leave;
+  const bool is_retry_unsafe = may_be_forgotten(request.operation);
+  if (chance_.chance(kLeavesPerMillion) && !is_retry_unsafe) manners.kind = Manners::Kind::leave;
   for (int attempt = 1;; ++attempt) {
     const Instant sent = env_.clock.now();
     bool is_over = false;
@@ -64,7 +75,7 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
                     result.end == CallResult::End::answered ? result.response.body
                                                             : "no whole answer: " + result.why);
     move_on();
-    const bool may_go_on = request.may_repeat || answer.sendings == 0;
+    const bool may_go_on = (request.may_repeat && !is_retry_unsafe) || answer.sendings == 0;
     if (!may_go_on || env_.clock.now() + kBetweenAttempts >= deadline.at) break;
     if (!is_racing_ || attempt > 1) env_.scheduler.sleep_for(kBetweenAttempts);
   }

@@ -26,7 +26,8 @@ class SqsClient : public AwsJsonClient {
       : AwsJsonClient(env, machine, chance, nodes,
                       {.port = kSqsPort,
                        .target_prefix = "AmazonSQS.",
-                       .content_type = "application/x-amz-json-1.0"}) {}
+                       .content_type = "application/x-amz-json-1.0",
+                       .is_told_attempts = true}) {}
 };
 
 }  // namespace keelson::scenarios

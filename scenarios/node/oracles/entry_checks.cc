@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "core/kv/tokens.h"
+
 namespace keelson::scenarios {
 
 namespace {
@@ -76,6 +78,9 @@ void EntryChecks::take(const kv::Batch& batch, const kv::BatchResult& result) {
   const kv::BatchOutcome& outcome = *result.outcome;
   const bool is_new = batch.token.empty() || group_->tokens.insert(batch.token).second;
   if (!is_new && outcome.version != stamp_.value) return;
+  // Only a client brings a bare token again, and may do so after the ring has forgotten it.
+  demand(is_new || kv::TokenParts::of(batch.token).form == kv::TokenParts::Form::bare,
+         "a batch is applied although it already had an outcome");
   check_conditions(batch.conditions, outcome.applied ? SIZE_MAX : outcome.failed_condition);
   if (!outcome.applied) return;
   for (const kv::Mutation& one : batch.mutations) check_access(keys_of(one), /*writes=*/true);

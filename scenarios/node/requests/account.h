@@ -71,6 +71,7 @@ struct Upload {
   Version object;
   Fields parts;            // The bodies by their numbers, which have one digit.
   std::string completion;  // The body of the request that has completed it.
+  Version as_begun = {};   // The completion keeps `object` here, before it changes that.
 };
 
 struct LifecycleRule {

@@ -1,6 +1,8 @@
 // Tested by tests/scenarios/node/requests/requests_test.cc.
 #include "scenarios/node/requests/client.h"
 
+#include "core/dynamodb/store/receipts.h"
+#include "core/kv/tokens.h"
 #include "core/runtime/task_group.h"
 #include "scenarios/node/requests/operations.h"
 #include "scenarios/node/tours/encoding.h"
@@ -69,6 +71,21 @@ Fields lasting_part(const Request& request, Fields leaves) {
   });
   return leaves;
 }
+
+// The ways in which SDKs name a call and count its attempts.
+struct SdkHeaders {
+  const char* id;
+  const char* attempt;
+  const char* first;
+  const char* retry;
+  bool is_forked = false;  // Another process makes the same call with the same id.
+};
+constexpr SdkHeaders kSdkHeaders[] = {
+    {"amz-sdk-invocation-id", "amz-sdk-request", "attempt=1", "attempt=2", true},
+    {"amz-sdk-invocation-id", "amz-sdk-request", "attempt=1", "attempt=2; max=3"},
+    {"amz-sdk-invocation-id", "amz-sdk-request", "", ""},
+    {"aws-sdk-invocation-id", "aws-sdk-retry", "0/0", "1/50"},
+    {"amz-sdk-invocation-id", "amz-sdk-retry", "0/0/500", "1/25/495"}};
 
 }  // namespace
 
@@ -286,9 +303,19 @@ bool Client::send(Request request, const Model& model, bool writes) {
 
 void Client::write_once(Request request, const Model& model) {
   const bool is_repeated_now = dice_->one_in(8);
-  if (is_repeated_now || do_shards_move())
-    add(request.headers, {{"amz-sdk-invocation-id", name(decimal(++invocations_))}});
-  if (!write(request, model)) return;
+  if (!is_repeated_now && !do_shards_move()) return (void)write(request, model);
+  const SdkHeaders& sdk = kSdkHeaders[++invocations_ % std::ssize(kSdkHeaders)];
+  add(request.headers, {{sdk.id, name(decimal(invocations_))}});
+  Request first = request;
+  add(first.headers, {{sdk.attempt, sdk.first}});
+  if (!write(first, model)) return;
+  if (sdk.is_forked && is_calm_) {
+    report_.reached("requests: two calls had the same id");
+    return (void)write(first, model);
+  }
+  // Beyond the ring, a client's retry may act again.
+  if (KnobSource::wants_small(kv::kTokensRemembered.name)) return;
+  add(request.headers, {{sdk.attempt, sdk.retry}});
   if (caller_.kind == Caller::Kind::anonymous) request.style = Style::anonymous;
   request.headers.insert(request.headers.end(), headers_of_caller_.begin(),
                          headers_of_caller_.end());
@@ -307,6 +334,10 @@ void Client::repeat_writes() {
 void Client::repeat(const AnsweredWrite& write) {
   if (is_lost_ || is_stopping_ || report_.failed()) return;
   const Answer answer = sender_->send(write.request);
+  if (answer.status == 500 && answer.body.find("answer is no longer kept") != Bytes::npos &&
+      KnobSource::wants_small(api::dynamodb::kAnswersBudget.name)) {
+    return report_.reached("requests: the answer to a retry was gone");
+  }
   if (answer.kind != Answer::Kind::final) {
     if (is_calm_) return fail(write.request, "a cluster without faults should serve it");
     // It may arrive when its table or queue has been replaced.

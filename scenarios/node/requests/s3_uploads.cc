@@ -92,9 +92,10 @@ Request upload_request(Client& client, Text method, const UploadName& name) {
 // Only the request that has completed an upload still finds it.
 Upload* open_upload(Prediction& must, const UploadName& name, Text actions) {
   Upload* const upload = find_upload(must.account, name);
-  if (upload != nullptr && upload->completion.empty()) {
-    add_facts(must, upload->object);
-    must.facts["s3:x-amz-storage-class"] = storage_class_of(upload->object);
+  if (upload != nullptr && (upload->completion.empty() || must.request.method == "POST")) {
+    const Version& begun = upload->completion.empty() ? upload->object : upload->as_begun;
+    add_facts(must, begun);
+    must.facts["s3:x-amz-storage-class"] = storage_class_of(begun);
   }
   must.facts["s3:ObjectCreationOperation"] = boolean(must.request.method == "POST");
   if (open_bucket(must, name.target, actions) == nullptr) return nullptr;
@@ -186,7 +187,7 @@ void predict_completion(Prediction& must, const UploadName& name, const Texts& n
     must.refuse_if(mistake == "checksum", "400 BadDigest");
     Version object = assemble(*upload, numbers);
     if (!store_object(must, name.target, object, "CompleteMultipartUpload")) return;
-    upload->object = object;
+    upload->as_begun = std::exchange(upload->object, object);
     upload->completion = must.request.body;
   } else {
     set(must.headers, {{"x-amz-version-id", when(upload->object.id != "null", upload->object.id)},

@@ -30,6 +30,9 @@ void add_lost_keys(StormDraft& draft);
 bool visit_as_peer(Env& env, std::size_t node, const std::vector<Bytes>& secrets, Duration pause);
 void demand_peer_refused(ClusterScript& s, std::size_t node, const std::vector<Bytes>& secrets);
 
+// lost_answers.cc
+void add_lost_answers(StormDraft& draft);
+
 // outage.cc
 void add_outage(StormDraft& draft);
 

@@ -505,6 +505,8 @@ std::vector<StormPart> shape_rows() {
      nullptr, 90, 0, kNewVersions, {{"mixed_versions"}}},
     {"failed_batches", "The store fails some batches, before or after they take effect",
      add_failed_batches, 100},
+    {"lost_answers", "Faults are aimed at forwarded writes and their answers",
+     add_lost_answers, 250, 0, 0, {{"small_knobs", 900}}},
     {"changing_settings", "A node may have other settings at each start",
      add_changing_settings, 300},
     {"small_knobs", "Internal pages and timeouts are small",

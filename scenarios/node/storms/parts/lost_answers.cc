@@ -1,0 +1,62 @@
+// Faults that are aimed at a forwarded write. Either its answer is lost, or the write itself
+// arrives late. The node then sends it again, after other clients have gone on writing.
+#include <algorithm>
+
+#include "scenarios/node/storms/parts/adders.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+class LostAnswers {
+ public:
+  explicit LostAnswers(StormDraft& draft) : s_(draft, "lost answers") {}
+
+  // It runs on a fiber of the node that is about to execute the batch.
+  void before(const kv::Batch& batch) {
+    if (!s_.storm().is_raging() || s_.now() < next_ || batch.mutations.empty()) return;
+    const auto machines = s_.cluster().machines();
+    const std::size_t node =
+        std::ranges::find(machines, s_.world().running()) - machines.begin() + 1;
+    if (node > machines.size() || s_.cluster().node(node) == nullptr) return;
+    const kv::Coordinator& store = s_.cluster().node(node)->coordinator();
+    const auto leader = store.client().leader_of(store.group_of(batch.mutations.front().key));
+    if (!leader || leader->value == node || leader->value > machines.size()) return;
+    if (s_.choices().chance(250'000)) aim(node, leader->value);
+  }
+
+ private:
+  void aim(std::size_t node, std::size_t leader) {
+    // The node repeats the write only while its client still waits.
+    const auto tenths = static_cast<int>(1 + s_.choices().choose(8));
+    const Duration span = std::min<Duration>(s_.config().request_timeout, kLongest) * tenths / 10;
+    const bool is_late = s_.choices().chance(200'000);
+    next_ = s_.now() + 2 * span;
+    s_.reached("lost answers: a fault was aimed at a forwarded write");
+    if (is_late) return s_.strike(FaultKind::hold_and_release, {node, leader}, 2 * span);
+    s_.strike(FaultKind::cut_one_way, {leader, node}, span + std::chrono::milliseconds(1));
+    // Otherwise the answer would arrive when the cut ends.
+    s_.after(span, [this, node] { s_.strike(FaultKind::reset_connections, {node}, {}); });
+  }
+
+  static constexpr Duration kLongest = std::chrono::seconds(1);
+
+  ClusterScript s_;
+  sim::TrueTime next_;
+};
+
+}  // namespace
+
+void add_lost_answers(StormDraft& draft) {
+  draft.configure([faults = std::make_shared<LostAnswers>(draft)](NodeConfig& config) {
+    config.batch_hook = [faults, held = config.batch_hook](Scheduler& scheduler, kv::Batch batch,
+                                                           const auto& execute) {
+      return held(scheduler, std::move(batch), [&](kv::Batch released) {
+        faults->before(released);
+        return execute(std::move(released));
+      });
+    };
+  });
+}
+
+}  // namespace keelson::scenarios
