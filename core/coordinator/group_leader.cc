@@ -148,6 +148,7 @@ Result<Stamp> GroupLeader::stamp_in_turn(GroupId group, std::uint64_t call, Time
 
 Result<Bytes> GroupLeader::propose_batch(GroupId group, const Batch& batch, std::uint64_t call,
                                          const Stamp& stamp, Deadline deadline) {
+  CHECK(!proposals_.find(group, call));
   Bytes entry = encode_command(batch);
   set_stamp(entry, stamp);
   OpenProposals::Entry open;
@@ -166,6 +167,7 @@ Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline 
   // A search suspends. It counts only until the call gets another token, or a shard arrives.
   for (std::optional<std::pair<std::optional<std::uint64_t>, std::uint64_t>> searched;;) {
     TRY(const Stamp stamp, stamp_in_turn(group, call, first_sent, deadline));
+    CHECK(stamp.at > first_sent);
     const GroupMemory& memory = state_.memory(group);
     const std::pair now(state_.token_index(group).newest(call), memory.ownership.newest_move());
     const bool may_be_known = now.first || may_have_token_row(memory, batch.token);

@@ -2,6 +2,7 @@
 // tests/core/coordinator/token_rows_test.cc.
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/coordinator/coordinator.h"
 #include "core/coordinator/token_rows.h"
 #include "core/kv/full_disk.h"
@@ -24,6 +25,7 @@ Result<BatchOutcome> Coordinator::execute_call(Batch batch, Deadline deadline) {
 // this token belongs to another call, and must learn that.
 Result<BatchOutcome> Coordinator::note_first_attempt(const Batch& batch, BatchOutcome outcome,
                                                      Deadline deadline) {
+  CHECK(batch.is_first_attempt && outcome.applied);
   SOMETIMES(env_.marks, "kv: a first attempt came after its retry");
   TokenRow row{TokenFilter::name_of(batch.token), outcome, Timestamp(outcome.version),
                TokenParts::of(batch.token).range()};
