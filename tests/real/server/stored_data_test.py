@@ -5,6 +5,7 @@ Each archive in tests/golden has the data directory of a single node. `RELEASED-
 data of all services and a backup. That of format 2 has only the objects.
 """
 
+import json
 import os
 import sys
 import tarfile
@@ -17,6 +18,8 @@ from tests.support.processes import Children, RealTest, main
 
 STORED = os.path.join(ROOT, "tests", "golden", "data_format_2.tar.xz")
 STORED_BY_0_9 = os.path.join(ROOT, "tests", "golden", "data_0.9.0.tar.xz")
+STORED_BY_0_10 = os.path.join(ROOT, "tests", "golden", "data_0.10.0.tar.xz")
+GROUPS = ["--groups", "2"]
 ITEM = {"id": {"S": "ada"}, "town": {"S": "London"}, "born": {"N": "1815"}}
 # Values below and above the size from which they are no longer in the rows, and one in several chunks.
 OBJECTS = {f"object-{size}": f"{size:08} ".encode() * (size // 9 + 1) for size in (1, 5000, 200_000, 1_500_000)}
@@ -29,6 +32,13 @@ def read_identity(cluster):
 
 def put(node, name, body):
     return node.request("s3", "PUT", f"/stored/{name}", body=body).status
+
+
+def put_new_order(node, attempt):
+    headers = {"X-Amz-Target": "DynamoDB_20120810.PutItem", "amz-sdk-invocation-id": "stored",
+               "amz-sdk-request": f"attempt={attempt}"}
+    body = json.dumps({"TableName": "orders", "Item": {"id": {"S": "1"}, "state": {"S": "new"}}})
+    assert node.request("dynamodb", "POST", "/", body=body.encode(), headers=headers).status == 200
 
 
 def clients_of(node):
@@ -85,8 +95,23 @@ class StoredData(RealTest):
             archive.extractall(self.children.folder)
         self.expect_all_services(Cluster(self.children, self.binary, nodes=loopback_nodes(1)))
 
+    def test_a_directory_of_0_10_opens_whole_and_knows_a_retry(self):
+        with tarfile.open(STORED_BY_0_10) as archive:
+            archive.extractall(self.children.folder)
+        cluster = Cluster(self.children, self.binary, nodes=loopback_nodes(1), arguments=GROUPS)
+        self.expect_all_services(cluster)
+        put_new_order(cluster.nodes[0], attempt=2)
+        orders = clients_of(cluster.nodes[0])[1].scan(TableName="orders")["Items"]
+        self.assertEqual([order["state"]["S"] for order in orders], ["paid"])
+
     def test_a_backup_of_0_9_is_restored_whole(self):
-        with tarfile.open(STORED_BY_0_9) as archive:
+        self.expect_whole_restore(STORED_BY_0_9)
+
+    def test_a_backup_of_0_10_is_restored_whole(self):
+        self.expect_whole_restore(STORED_BY_0_10)
+
+    def expect_whole_restore(self, path):
+        with tarfile.open(path) as archive:
             archive.extract("backup", self.children.folder)
         cluster = Cluster(self.children, self.binary, nodes=loopback_nodes(1), name="restored", cluster_id="restored")
         run(os.path.join(os.path.dirname(self.binary), "keelsonctl"), "restore", "--from", "backup", "--cluster-id",
@@ -111,17 +136,31 @@ def fill_services(node):
     sqs.create_queue(QueueName="orders.fifo", Attributes={"FifoQueue": "true", "VisibilityTimeout": "77"})
 
 
+def leave_token_rows(cluster, node):
+    """Each shard moves to the other group and back, and takes the token of a put along."""
+    dynamodb = clients_of(node)[1]
+    dynamodb.create_table(
+        TableName="orders", BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
+        AttributeDefinitions=[{"AttributeName": "id", "AttributeType": "S"}])
+    put_new_order(node, attempt=1)
+    dynamodb.put_item(TableName="orders", Item={"id": {"S": "1"}, "state": {"S": "paid"}})
+    for shard in json.loads(cluster.ctl("--json", "shards").stdout)["shards"]:
+        for group in "g1" if shard["group"] == "g0" else "g0", shard["group"]:
+            cluster.ctl("move", shard["from"], group, "--wait")
+
+
 def make(binary, path):
     with Children() as children:
         cluster = Cluster(children, binary, nodes=loopback_nodes(1),
                           arguments=["--wal-segment-bytes", "1048576", "--wal-preallocate-bytes", "0",
-                                     "--wal-bytes-max", "2097152", "--log-bytes-max", "1048576"])
+                                     "--wal-bytes-max", "2097152", "--log-bytes-max", "1048576", *GROUPS])
         cluster.start()
         node = cluster.wait_settled()
         cluster.create_bucket("stored")
         for name, body in OBJECTS.items():
             assert put(node, name, body) == 200
         fill_services(node)
+        leave_token_rows(cluster, node)
         backup = os.path.join(children.folder, "backup")
         cluster.ctl("backup", "--out", backup)
         node.process.terminate()
