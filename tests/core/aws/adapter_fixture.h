@@ -22,9 +22,15 @@ class RememberingStore : public FakeStore {
  public:
   Result<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) override {
     const Bytes token = batch.token;
-    if (const auto known = outcomes_.find(token); known != outcomes_.end()) return known->second;
+    using enum kv::BatchOutcome::Source;
+    const auto source = batch.is_first_attempt ? first_attempt : other_attempt;
+    if (const auto known = outcomes_.find(token); known != outcomes_.end()) {
+      const kv::BatchOutcome earlier = known->second;
+      if (source == first_attempt) known->second.source = source;
+      return earlier;
+    }
     auto outcome = FakeStore::execute(std::move(batch), deadline);
-    if (outcome) outcomes_.emplace(token, *outcome);
+    if (outcome && outcome->applied) (outcomes_[token] = *outcome).source = source;
     if (std::exchange(loses_next_answer, false)) {
       return Error{ErrorCode::timed_out, "the answer was lost"};
     }
@@ -36,6 +42,17 @@ class RememberingStore : public FakeStore {
  private:
   std::map<Bytes, kv::BatchOutcome> outcomes_;
 };
+
+// Requests with one id arrive with these numbers of attempts, and so many of them must act. A
+// request with 0 does not say which attempt it is.
+inline const std::pair<std::string, int> kAttemptOrders[] = {{"123", 1}, {"21", 1},   {"000", 1},
+                                                             {"111", 3}, {"1212", 2}, {"211", 2}};
+
+inline HttpHeaders sdk_headers(const std::string& call, char attempt) {
+  HttpHeaders headers{{"amz-sdk-invocation-id", call}};
+  if (attempt != '0') headers.add("amz-sdk-request", std::string("attempt=") + attempt);
+  return headers;
+}
 
 class AdapterFixture : public testing::Test {
  protected:

@@ -100,8 +100,8 @@ TEST_F(ServiceStoreTest, EveryBatchHasATokenAndKeepsItsOwn) {
   EXPECT_TRUE(s3_.execute_unseen({}, deadline));
   EXPECT_TRUE(dynamodb_.execute({.token = "mine"}, deadline));
   ASSERT_EQ(store_.tokens.size(), 3);
-  EXPECT_EQ(store_.tokens[0].size(), 16);
-  EXPECT_EQ(store_.tokens[1].size(), 16);
+  EXPECT_EQ(store_.tokens[0].size(), kv::kOwnTokenBytes);
+  EXPECT_EQ(store_.tokens[1].size(), kv::kOwnTokenBytes);
   EXPECT_NE(store_.tokens[0], store_.tokens[1]);
   EXPECT_EQ(store_.tokens[2], "mine");
 }

@@ -16,6 +16,8 @@ using namespace std::chrono_literals;
 // A batch checks the key "ka" and writes the key "kb". Each is in a shard of its own.
 class TokenRowsTest : public testing::Test {
  protected:
+  using Source = kv::BatchOutcome::Source;
+
   TokenRowsTest() : nodes_(3, 3) {
     for (std::uint64_t group = 0; group < 3; ++group) nodes_.elect(GroupId(group));
     nodes_.run_for(2s);
@@ -65,23 +67,29 @@ class TokenRowsTest : public testing::Test {
     });
   }
 
-  // One batch is applied and one is refused. Both must get the same outcomes after each move.
+  void restart_with_version(std::uint32_t version) {
+    nodes_.cluster().machine(3).kill();
+    nodes_.cluster().set_protocol_version(3, version);
+    nodes_.cluster().start();
+    nodes_.run_for(3s);
+  }
+
+  // A call is refused and then applied. It must get the second outcome after each move.
   void expect_first_outcomes(const std::vector<std::string>& places) {
     const std::string name = testing::PrintToString(places);
     SCOPED_TRACE(name);
     place(places.front());
+    set("ka", "exists");
+    ASSERT_FALSE(execute(put(name)).applied);
+    set("ka", std::nullopt);
     const kv::BatchOutcome first = execute(put(name));
     ASSERT_TRUE(first.applied);
-    set("ka", "exists");
-    ASSERT_FALSE(execute(put("refused " + name)).applied);
-    set("ka", std::nullopt);
     set("kb", "newer");
     for (const std::string& groups : places) {
       place(groups);
       const kv::BatchOutcome again = execute(put(name));
       EXPECT_TRUE(again.applied) << groups;
       EXPECT_EQ(again.version, first.version) << groups;
-      EXPECT_FALSE(execute(put("refused " + name)).applied) << groups;
       EXPECT_EQ(written(), "newer") << groups;
     }
   }
@@ -94,6 +102,58 @@ TEST_F(TokenRowsTest, ARepeatedBatchGetsItsFirstOutcomeAfterMovesSplitsAndMerges
   expect_first_outcomes({"11", "12", "02", "00"});
   expect_first_outcomes({"12", "11"});
   expect_first_outcomes({"12", "22", "01"});
+}
+
+TEST_F(TokenRowsTest, AFirstAttemptLearnsWhetherAnotherCameBeforeIt) {
+  for (const std::string groups : {"11", "12"}) {
+    const auto attempt = [&](const char* call, bool is_first) {
+      kv::Batch batch = put(call + groups);
+      batch.is_first_attempt = is_first;
+      return execute(batch).source;
+    };
+    place(groups);
+    EXPECT_EQ(attempt("twins", true), Source::this_batch);
+    EXPECT_EQ(attempt("late", false), Source::this_batch);
+    EXPECT_EQ(attempt("late", true), Source::other_attempt);
+    for (const char* const later : {groups.c_str(), "00"}) {
+      place(later);
+      EXPECT_EQ(attempt("twins", true), Source::first_attempt) << groups << later;
+      EXPECT_EQ(attempt("late", true), Source::first_attempt) << groups << later;
+    }
+  }
+}
+
+TEST_F(TokenRowsTest, CallsBesideAnOlderMemberAreKnownAfterItsUpgrade) {
+  for (const std::string groups : {"11", "12"}) {
+    const kv::Batch applied = put("a call that is applied in " + groups);
+    const kv::Batch refused = put("a call that is refused in " + groups);
+    restart_with_version(raft::kVersionOfDatedBatches - 1);
+    place(groups);
+    const std::uint64_t version = execute(applied).version;
+    set("ka", "exists");
+    EXPECT_EQ(execute(refused).source, Source::this_batch);
+    set("ka", std::nullopt);
+    for (const char* const later : {"22", "00"}) {
+      place(later);
+      EXPECT_EQ(execute(applied).version, version);
+      const kv::BatchOutcome used_up = execute(refused);
+      EXPECT_TRUE(!used_up.applied && used_up.source == Source::other_attempt);
+      restart_with_version(raft::kProtocolVersionMax);
+    }
+  }
+}
+
+TEST_F(TokenRowsTest, AShardTakesOnlyTheTokensOfItsOwnCallsAndLeavesNoneBehind) {
+  place("11");
+  execute(put("call"));
+  execute({.token = "own", .mutations = {{"ka1", "1"}}});
+  place("12");
+  EXPECT_EQ(token_rows(), 0U);
+  for (const char* const groups : {"22", "00", "11", "22"}) {
+    place(groups);
+    nodes_.run_for(1s);
+    EXPECT_EQ(token_rows(), 1U) << groups;
+  }
 }
 
 TEST_F(TokenRowsTest, TokensMoveWhileANodeIsDown) {
@@ -116,18 +176,20 @@ TEST_F(TokenRowsTest, ALeaderFindsTheRowsAfterARestart) {
 }
 
 TEST_F(TokenRowsTest, SendingsAtTheSameTimeActOnce) {
-  place("12");
-  const auto versions = nodes_.on(1, [&](Node& node) {
-    std::set<std::uint64_t> all;
-    TaskGroup sendings(node.coordinator().scheduler());
-    for (int i = 0; i < 3; ++i) {
-      sendings.spawn("sending",
-                     [&] { all.insert(node.coordinator().execute(put("one"), soon())->version); });
-    }
-    CHECK(sendings.join(Deadline::never()));
-    return all;
-  });
-  EXPECT_EQ(versions.size(), 1U);
+  for (const char* const groups : {"12", "11"}) {
+    place(groups);
+    const auto versions = nodes_.on(1, [&](Node& node) {
+      std::set<std::uint64_t> all;
+      TaskGroup sendings(node.coordinator().scheduler());
+      const auto send = [&] {
+        all.insert(node.coordinator().execute(put(groups), soon())->version);
+      };
+      for (int i = 0; i < 3; ++i) sendings.spawn("sending", send);
+      CHECK(sendings.join(Deadline::never()));
+      return all;
+    });
+    EXPECT_EQ(versions.size(), 1U) << groups;
+  }
 }
 
 TEST_F(TokenRowsTest, RowsAreRemovedAfterTheirTimeAndOldTokensStayBehind) {

@@ -329,7 +329,7 @@ TEST_F(S3AdapterTest, EachWriteHasATokenOfItsOwn) {
   put("x");
   put("x");
   ask("DELETE", "/bucket/key");
-  for (const Bytes& token : store_.tokens) EXPECT_EQ(token.size(), 16u);
+  for (const Bytes& token : store_.tokens) EXPECT_EQ(token.size(), kv::kOwnTokenBytes);
   const std::set<Bytes> distinct(store_.tokens.begin(), store_.tokens.end());
   EXPECT_EQ(distinct.size(), store_.tokens.size());
 }

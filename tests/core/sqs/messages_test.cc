@@ -225,6 +225,20 @@ TEST_F(SqsMessagesTest, ARequestThatIsSentAgainActsOnce) {
   EXPECT_EQ(values_of(received, "MessageId"), Bodies{value_of(sent, "MessageId")});
 }
 
+TEST_F(SqsMessagesTest, CallsWithTheSameIdSendMessagesOfTheirOwn) {
+  create("jobs");
+  for (const auto& [attempts, effects] : kAttemptOrders) {
+    std::set<std::string> told;
+    for (const char attempt : attempts) {
+      const std::string body = "{'QueueUrl':'jobs','MessageBody':'a'}";
+      told.insert(value_of(ask("SendMessage", body, sdk_headers(attempts, attempt)), "MessageId"));
+    }
+    const auto ids = values_of(receive("jobs", ",'MaxNumberOfMessages':10"), "MessageId");
+    EXPECT_EQ(std::ssize(ids), effects) << attempts;
+    EXPECT_TRUE(std::ranges::is_permutation(ids, told)) << attempts;
+  }
+}
+
 TEST_F(SqsMessagesTest, ABatchThatIsSentAgainUnderAHigherLimitLosesNothing) {
   create("jobs", "'MaximumMessageSize':'1024'");
   const HttpHeaders headers = {{"amz-sdk-invocation-id", "8d6a2e2e"}};

@@ -23,6 +23,17 @@ TEST(TokenIndexTest, TheNewestTokensAreFoundByTheirHash) {
   EXPECT_EQ(index.find(7), Serials{});
 }
 
+TEST(TokenIndexTest, ItKnowsUntilWhenItHasForgotten) {
+  TokenIndex index(3);
+  index.begin_at(5);
+  for (const std::uint64_t time : {0, 20, 0}) index.add(time, index.next(), Timestamp(time));
+  index.complete_times(Timestamp(30));
+  for (const std::uint64_t until : {20, 20, 20, 30, 48}) {
+    EXPECT_EQ(index.forgotten_until(), Timestamp(until));
+    index.add(1, index.next(), Timestamp(40 + index.next()));
+  }
+}
+
 // Against a list, with hashes that crowd the same cells.
 TEST(TokenIndexTest, ItIsTheListOfTheNewest) {
   for (const std::uint64_t limit : {1, 2, 13, 100}) {

@@ -36,6 +36,8 @@ TEST(EntryChecksTest, EachWrongDecisionIsNamed) {
   const std::vector<kv::Mutation> put{{"k", "v"}};
   const std::vector<kv::Condition> is_absent{{"k", kv::Condition::Kind::absent}};
   const LoggedEntry write{1, kv::Batch{.mutations = put}};
+  const LoggedEntry forwarded{1, kv::Batch{.token = "own", .mutations = put}};
+  const LoggedEntry retried{1, kv::Batch{.token = Bytes(17, 'b'), .mutations = put}};
   const LoggedEntry ask{1, kv::Batch{.conditions = is_absent}};
   const LoggedEntry begin{0, kv::Prepare{"t", {}, {GroupId(0), GroupId(1)}, {}, {}, {}, {}}};
   const LoggedEntry lock{1, kv::Prepare{"t", {}, {}, {}, {}, {}, put}};
@@ -50,6 +52,8 @@ TEST(EntryChecksTest, EachWrongDecisionIsNamed) {
   const std::vector<std::pair<std::vector<LoggedEntry>, std::string>> cases{
       {{begin, lock, commit, finish, lock, forget, abort, write}, ""},
       {{read_lock, ask}, ""},
+      {{retried, retried}, ""},
+      {{forwarded, forwarded}, "a batch is applied although it already had an outcome"},
       {{write, fence, copy, own, copy, own, {2, write.command}}, ""},
       {{write, ask}, "a condition has a wrong outcome"},
       {{begin, lock, commit, finish, ask}, "a condition has a wrong outcome"},

@@ -1,0 +1,113 @@
+// A node that sends a batch again never makes it act twice.
+#include "core/coordinator/batch_sendings.h"
+
+#include <gtest/gtest.h>
+
+#include "core/kv/tokens.h"
+#include "tests/core/node/world_of_nodes.h"
+
+namespace keelson {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(BatchSendingsTest, TheNextSendingFollowsFromTheEarlierOnes) {
+  using Leader = kv::BatchSendings::Leader;
+  using enum Leader;
+  constexpr auto kLost = ErrorCode::connection_lost;
+  constexpr auto kTooOld = kv::kTokenIsForgotten;
+  const struct {
+    std::vector<std::pair<Leader, ErrorCode>> failed;  // The nth is sent at the time n.
+    Leader next;
+    std::string sending;
+  } cases[] = {{{}, self, "0"},
+               {{}, peer, "1"},
+               {{}, older_peer, "0"},
+               {{{self, kLost}}, peer, "1"},
+               {{{peer, kLost}, {peer, ErrorCode::not_leader}}, self, "1"},
+               {{{peer, kLost}}, older_peer, "asks"},
+               {{{older_peer, kLost}}, peer, "asks"},
+               {{{older_peer, ErrorCode::not_leader}, {peer, kLost}}, peer, "2"},
+               {{{peer, kTooOld}}, peer, "2"},
+               {{{peer, kTooOld}, {peer, kTooOld}}, peer, "0"},
+               {{{peer, kTooOld}, {peer, kTooOld}, {peer, kLost}}, peer, "asks"}};
+  for (const auto& one : cases) {
+    kv::BatchSendings sendings;
+    kv::Timestamp now(1);
+    for (const auto& [leader, code] : one.failed) {
+      sendings.next(leader, std::exchange(now, now.next()));
+      EXPECT_EQ(sendings.on_failure(code), code == kTooOld);
+    }
+    const auto [only_asks, first_sent] = sendings.next(one.next, now);
+    EXPECT_EQ(only_asks ? "asks" : std::to_string(first_sent.value), one.sending) << &one - cases;
+  }
+}
+
+class TinyRing : public KnobSource {
+  bool is_small(std::string_view knob) override { return knob == kv::kTokensRemembered.name; }
+};
+
+struct LostAnswer {
+  int other_writes;
+  std::int64_t clock_step_ms = 0;  // The follower's clock steps before it forwards the delete.
+  bool is_leader_older = false;
+  bool do_others_restart = false;
+};
+
+// A follower forwards a delete and loses the answer, while the key is written anew. Returns whether
+// the follower learns the outcome.
+bool delete_beside_newer_writes(const LostAnswer& events) {
+  const TinyRing ring;
+  NodeConfig config = scenarios::scenario_config(3, 1);
+  if (events.is_leader_older) config.protocol_version_max = raft::kVersionOfDatedBatches - 1;
+  WorldOfNodes nodes(config);
+  const std::size_t leader = nodes.elect();
+  const std::size_t follower = 1 + leader % 3;
+  const auto machine = [&](std::size_t node) -> auto& {
+    return nodes.cluster().machine(node);
+  };
+  const auto soon = [&](std::size_t node) { return Deadline::in(machine(node).clock(), 20s); };
+  machine(follower).clock().step_wall(events.clock_step_ms);
+  nodes.run_for(1s);
+  for (const auto other : {leader, 1 + follower % 3})
+    nodes.world().network().cut(machine(other), machine(follower));
+  std::optional<Result<kv::BatchOutcome>> answer;
+  nodes.begin_on(follower, [&](Node& node) {
+    answer = node.coordinator().execute({"delete", {}, {{"k", std::nullopt}}}, soon(follower));
+  });
+  nodes.run_for(100ms);
+  for (int i = 0; i < events.other_writes; ++i) {
+    EXPECT_TRUE(nodes.on(leader, [&](Node& node) {
+      return node.coordinator().execute({std::to_string(i), {}, {{"k", "new"}}}, soon(leader));
+    }));
+  }
+  nodes.run_for(6s);  // The connection times out, and the idle nodes save their rows.
+  if (events.do_others_restart) {
+    for (const auto other : {leader, 1 + follower % 3}) machine(other).kill();
+    nodes.cluster().start();
+  }
+  nodes.world().network().heal_all();
+  CHECK(nodes.world().run_until([&] { return answer.has_value(); }, nodes.world().now() + 20s));
+  EXPECT_TRUE(nodes.on(follower, [&](Node& node) {
+    return node.coordinator().get({"k"}, soon(follower))->front().has_value();
+  }));
+  EXPECT_TRUE(*answer ? (*answer)->applied : answer->error().code == ErrorCode::timed_out);
+  return answer->has_value();
+}
+
+TEST(BatchSendingsTest, AForgottenBatchHasAnUnknownOutcomeAndDoesNotActAgain) {
+  for (const int writes : {2, 20}) {
+    const LostAnswer cases[] = {{writes},
+                                {writes, 86'400'000},
+                                {writes, -86'400'000},
+                                {.other_writes = writes, .is_leader_older = true},
+                                {.other_writes = writes, .do_others_restart = true}};
+    for (const LostAnswer& one : cases) {
+      SCOPED_TRACE(&one - cases);
+      EXPECT_EQ(delete_beside_newer_writes(one), writes == 2);
+    }
+  }
+}
+
+}  // namespace
+}  // namespace keelson
