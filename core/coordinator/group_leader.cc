@@ -50,6 +50,13 @@ Error has_moved(GroupId group) {
           fmt::format("{} does not serve all of it any more", to_string(group))};
 }
 
+// True if the batch may have acted although the ring does not have its token.
+bool may_be_forgotten(const TokenIndex& ring, const Batch& batch, Timestamp first_sent) {
+  if (first_sent != Timestamp()) return first_sent <= ring.forgotten_until();
+  return !batch.may_be_repeated && TokenParts::of(batch.token).form == TokenParts::Form::bare &&
+         ring.has_kept_hash(TokenIndex::hash_of(batch.token));
+}
+
 bool may_have_token_row(const GroupMemory& group, BytesView token) {
   if (group.token_rows.may_have(token)) return true;
   return !group.locks.is_empty() &&
@@ -162,7 +169,7 @@ Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline 
                                     Timestamp first_sent) {
   const std::uint64_t call = TokenIndex::hash_of(batch.token);
   const auto is_forgotten = [&] {
-    return first_sent != Timestamp() && first_sent <= state_.token_index(group).forgotten_until();
+    return may_be_forgotten(state_.token_index(group), batch, first_sent);
   };
   // A search suspends. It counts only until the call gets another token, or a shard arrives.
   for (std::optional<std::pair<std::optional<std::uint64_t>, std::uint64_t>> searched;;) {

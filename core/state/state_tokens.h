@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -31,6 +32,13 @@ class TokenIndex {
   // `time` is the stamp of its batch, or 0 until complete_times(). REQUIRES: number == next().
   void add(std::uint64_t hash, std::uint64_t number, Timestamp time = {});
 
+  // A node before 0.11.0 repeats a batch without a date, for up to 30 s. So the hash of the newest
+  // token will outlast the ring by a minute, though not a restart.
+  void keep_hash_of_newest() { tokens_[(next_ - 1) % limit_].is_hash_kept = true; }
+  bool has_kept_hash(std::uint64_t hash) const {
+    return kept_hashes_.contains(hash) || older_hashes_.contains(hash);
+  }
+
   // Only leaders consult the times. After a restart they are upper bounds, so replicas may differ.
 
   // The ring has the token of every batch that was stamped after this time.
@@ -53,7 +61,10 @@ class TokenIndex {
     std::uint64_t hash = 0;
     std::uint64_t before_plus_1 = 0;  // The token before it with the same hash; 0: there is none.
     Timestamp time = {};
+    bool is_hash_kept = false;
   };
+
+  void forget(const Token& token, Timestamp now);
 
   std::uint64_t limit_;
   std::uint64_t next_ = 0;
@@ -61,6 +72,8 @@ class TokenIndex {
   Timestamp forgotten_until_;
   std::vector<Token> tokens_;  // By number modulo limit_; grows to that size.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> newest_;  // By hash.
+  boost::unordered_flat_set<std::uint64_t> kept_hashes_, older_hashes_;
+  Timestamp kept_since_;  // The first of these two sets was begun then.
 };
 
 }  // namespace keelson::kv

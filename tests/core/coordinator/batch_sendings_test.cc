@@ -109,5 +109,23 @@ TEST(BatchSendingsTest, AForgottenBatchHasAnUnknownOutcomeAndDoesNotActAgain) {
   }
 }
 
+TEST(BatchSendingsTest, TheUndatedRepetitionOfAnOlderNodeDoesNotActAgain) {
+  const TinyRing ring;
+  WorldOfNodes nodes;
+  const std::size_t leader = nodes.elect();
+  const auto forward = [&](char token) {
+    const kv::ForwardRequest request{.group = GroupId(0),
+                                     .remaining = 1s,
+                                     .work = kv::Batch{Bytes(16, token), {}, {{"k", "v"}}}};
+    return nodes.on(leader, [&](Node& node) {
+      const Bytes reply = node.coordinator().client().serve_forwarded(to_bytes(request));
+      return kv::forward_reply_from_bytes(reply)->result;
+    });
+  };
+  for (char token = 'a'; token <= 'z'; ++token) EXPECT_TRUE(forward(token));
+  EXPECT_TRUE(forward('z'));
+  EXPECT_EQ(forward('a').error().code, kv::kTokenIsForgotten);
+}
+
 }  // namespace
 }  // namespace keelson
