@@ -215,7 +215,6 @@ Answer write_together(const Context& context, const Call& call, std::vector<Item
     }
     return json::serialize(answers);
   };
-  request.short_answer = "[{},{}]";
   TRY(const WriteOutcome outcome, write_items(context, request, call.deadline));
   if (!outcome.reasons.empty()) return cancelled(outcome.reasons);
   const auto answers = parse_json(outcome.answer);

@@ -413,8 +413,9 @@ class ItemWriter {
 
   void note_written(const Receipt& receipt, std::uint64_t version) {
     if (!receipt.answer || !KeptAnswers::is_large(*receipt.answer)) return;
-    const Receipt rest{receipt.written_ms, receipt.fingerprint, request_.short_answer,
-                       receipt.has_seen_first_attempt};
+    // AWS promises the answer to a ClientRequestToken for ten minutes. It never holds an item.
+    if (!receipt.fingerprint.empty()) return;
+    const Receipt rest{receipt.written_ms, {}, std::nullopt, receipt.has_seen_first_attempt};
     context_.store.answers().add({receipt_key_, version, receipt.answer->size(), rest.encode()},
                                  context_.store,
                                  std::min(deadline_, Deadline::in(context_.clock, kTrimTime)));

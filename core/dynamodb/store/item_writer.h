@@ -62,8 +62,6 @@ struct WriteRequest {
   std::uint32_t sending = 0;
   // Makes the answer, in JSON. Never suspends.
   std::function<std::string(const std::vector<WrittenItem>& items)> answer = {};
-  // A retry gets this if the answer is no longer kept. Without it, that retry fails.
-  std::optional<std::string> short_answer = {};
 };
 
 // Why nothing was written: for each action its refusal, or none.

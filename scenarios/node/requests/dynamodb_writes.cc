@@ -237,11 +237,11 @@ void write_batch(Client& client) {
   }
   Fields tables;
   for (const auto& [name, list] : entries) tables[name] = array(list);
-  Totals totals = draw_totals(dice, Dialect::expressions);
+  const Totals asked = draw_totals(dice, Dialect::expressions);
   const std::string body =
       object({{"RequestItems", object_of(tables)},
-              {"ReturnConsumedCapacity", text_if_any(totals.detail)},
-              {"ReturnItemCollectionMetrics", text_if_any(totals.wants_metrics)}});
+              {"ReturnConsumedCapacity", text_if_any(asked.detail)},
+              {"ReturnItemCollectionMetrics", text_if_any(asked.wants_metrics)}});
   client.write_once(dynamodb_request("BatchWriteItem", body), [&](Prediction& must) {
     Account& account = must.account;
     must.has_steps();
@@ -249,6 +249,7 @@ void write_batch(Client& client) {
     for (const Write& write : writes) {
       if (must.refuse_if(!effect_of(account, write).failure.empty(), kInvalid)) return;
     }
+    Totals totals = asked;
     std::map<std::string, std::int64_t> records;
     for (const Write& write : writes) {
       const std::string& stream = account.tables[write.name.table].stream;

@@ -22,16 +22,16 @@ class LostAnswers {
     const kv::Coordinator& store = s_.cluster().node(node)->coordinator();
     const auto leader = store.client().leader_of(store.group_of(batch.mutations.front().key));
     if (!leader || leader->value == node || leader->value > machines.size()) return;
-    if (s_.choices().chance(250'000)) aim(node, leader->value);
+    if (s_.choices().chance(500'000)) aim(node, leader->value);
   }
 
  private:
   void aim(std::size_t node, std::size_t leader) {
     // The node repeats the write only while its client still waits.
-    const auto tenths = static_cast<int>(1 + s_.choices().choose(8));
+    const auto tenths = static_cast<int>(8 - s_.choices().choose(6));
     const Duration span = std::min<Duration>(s_.config().request_timeout, kLongest) * tenths / 10;
     const bool is_late = s_.choices().chance(200'000);
-    next_ = s_.now() + 2 * span;
+    next_ = s_.now() + span * 3 / 2;
     s_.reached("lost answers: a fault was aimed at a forwarded write");
     if (is_late) return s_.strike(FaultKind::hold_and_release, {node, leader}, 2 * span);
     s_.strike(FaultKind::cut_one_way, {leader, node}, span + std::chrono::milliseconds(1));
