@@ -15,13 +15,13 @@ namespace keelson::kv {
 // A page and its head in the -wal file.
 inline constexpr std::uint64_t kWalFrameBytes = SqliteFiles::kPageSize + 24;
 
-// Of so many rows, those that one transaction may write; at least one. Each row may lie in a page
-// of its own, and change others: all of these are written into the -wal file, and then into the
-// database file, while others take of the same space. A transaction that is too large for what is
-// left fails again and again, and with it everything that would free space.
+// Of so many rows, those that one transaction may write; at least one, if any. Each row may lie in
+// a page of its own, and change others: all of these are written into the -wal file, and then into
+// the database file, while others take of the same space. A transaction that is too large for what
+// is left fails again and again, and with it everything that would free space.
 inline std::uint64_t rows_with_room(Disk& disk, std::uint64_t rows) {
   const auto free = disk.free_bytes();
-  return free ? std::clamp<std::uint64_t>(*free / (8 * kWalFrameBytes), 1, rows) : rows;
+  return free ? std::min(rows, std::max<std::uint64_t>(*free / (8 * kWalFrameBytes), 1)) : rows;
 }
 
 // Estimates how much of the disk a row takes with its index entry. What is left of it after whole
