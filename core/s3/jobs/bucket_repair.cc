@@ -134,7 +134,9 @@ class BucketRows {
     if (found_[kPolicy] && is_lost_row(*found_[kPolicy])) {
       // If the mark was lost too, nothing says that the policy denied nothing. But a gap of unknown
       // keys does not show that there was a policy, and must not cost root the whole bucket.
-      const bool had_policy = !pass_.has_gaps(only(keys_[kPolicy] + '\0'));
+      // A row that only stands for a gap has no time.
+      const bool is_stored = kv::ms_of(kv::Timestamp(found_[kPolicy]->version)) > 0;
+      const bool had_policy = is_stored || !pass_.has_gaps(only(keys_[kPolicy] + '\0'));
       if (had_policy && pass_.has_gaps(only(keys_[kDenials]))) wanted_[kDenials] = Bytes();
       return {};
     }
