@@ -215,14 +215,15 @@ std::string advice_without_majority(const std::vector<NodeId>& missing,
   const auto was_rolled_back = [&](NodeId node) {
     return reports.at(node) && reports.at(node)->rolled_back_ms;
   };
-  if (!std::ranges::all_of(missing, was_rolled_back)) return kAdviceWithoutMajority;
+  if (std::ranges::none_of(missing, was_rolled_back)) return kAdviceWithoutMajority;
   for (const auto& [node, report] : reports) {
     if (!report || report->obstacle_to_resuming.empty()) continue;
     return fmt::format(
-        "Their disks were rolled back, and the nodes do not recover by themselves: {}. If that "
+        "Disks were rolled back, and the nodes do not recover by themselves: {}. If that "
         "stays so, run `keelsonctl recover`.",
         report->obstacle_to_resuming);
   }
+  if (!std::ranges::all_of(missing, was_rolled_back)) return kAdviceWithoutMajority;
   return "Their disks were rolled back, or have lost the ends of their logs. After a start from "
          "images, the nodes recover by themselves within seconds. Otherwise run `keelsonctl "
          "recover`.";
