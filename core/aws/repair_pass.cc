@@ -183,8 +183,9 @@ Result<void> RepairPass::remove_all(kv::KeyRange range,
 // has lost the deletion, or that the catalogue has lost the creation.
 Stray::Fate Stray::fate() const {
   if (!has_mark || is_deleted) return Fate::remove;
-  if (are_marks_in_doubt && !is_catalogue_in_doubt) return Fate::remove;
-  return has_copy ? Fate::restore : Fate::keep;
+  // The catalogue may have lost the record in an earlier recovery, whose repair kept the data.
+  if (!has_copy) return Fate::keep;
+  return are_marks_in_doubt && !is_catalogue_in_doubt ? Fate::remove : Fate::restore;
 }
 
 }  // namespace keelson::api

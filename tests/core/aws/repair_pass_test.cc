@@ -21,6 +21,7 @@ TEST(StrayTest, DataIsRemovedOnlyIfItsDeletionIsCertain) {
       {{.has_mark = true, .has_copy = true, .is_catalogue_in_doubt = true}, Fate::restore},
       {{.has_mark = true, .has_copy = true, .are_marks_in_doubt = false}, Fate::restore},
       {{.has_mark = true, .is_catalogue_in_doubt = true}, Fate::keep},
+      {{.has_mark = true}, Fate::keep},
   };
   for (const auto& one : cases) EXPECT_EQ(one.first.fate(), one.second) << &one - cases;
 }
