@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "scenarios/node/cluster/shipped_timeouts.h"
+
 namespace keelson::scenarios {
 
 namespace {
@@ -93,6 +95,19 @@ NodeConfig draw_config(sim::Choices& choices, const StormOptions& options, Resha
   return config;
 }
 
+// Half of the runs have the shipped timeouts, unless the scenario or the user sets the pace.
+NodeConfig with_timeouts_and_adjustment(sim::Choices& choices, const StormOptions& options,
+                                        NodeConfig config) {
+  if (const int divisor = pick(choices.stream("storm/shipped timeouts"), {0, 0, 5, 8})) {
+    NodeConfig scaled = config;
+    set_shipped_timeouts(scaled, divisor);
+    if (options.adjust) options.adjust(scaled);
+    if (has_shipped_timeouts(scaled)) return scaled;
+  }
+  if (options.adjust) options.adjust(config);
+  return config;
+}
+
 }  // namespace
 
 DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchHook hook) {
@@ -105,7 +120,8 @@ DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchH
   const Reshaping reshaping = draw_reshaping(context.choices, options);
   NodeConfig config = draw_config(context.choices, options, reshaping);
   config.batch_hook = std::move(hook);
-  if (options.adjust) options.adjust(config);
+  config = with_timeouts_and_adjustment(context.choices, options, std::move(config));
+  if (has_shipped_timeouts(config)) context.report.reached("storm: the shipped timeouts, scaled");
   if (options.operations) {
     options.operations->groups = config.group_count;
     if (!context.choices.stream("storm/knobs").chance(options.operations_per_thousand * 1000)) {
@@ -139,8 +155,9 @@ void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, Nod
        &C::append_bytes_max, &C::committed_bytes_max, &C::inflight_appends_max,
        &C::inflight_bytes_max, &C::peer_queue_bytes_max, &C::snapshot_chunk_bytes,
        &C::state_unsaved_bytes_limit, &C::state_cache_bytes, &C::state_wal_bytes_limit,
-       &C::state_checkpoint_write_bytes, &C::s3_chunk_bytes, &C::s3_inline_bytes_max,
-       &C::transaction_ttl, &C::timestamps_ahead, &C::balance_interval, &C::lease);
+       &C::state_checkpoint_write_bytes, &C::s3_chunk_bytes, &C::s3_inline_bytes_max, &C::lease);
+  if (!has_shipped_timeouts(config))
+    take(&C::transaction_ttl, &C::timestamps_ahead, &C::balance_interval);
 }
 
 std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node) {
