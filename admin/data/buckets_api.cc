@@ -11,6 +11,7 @@
 #include "core/aws/sigv4.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
+#include "core/runtime/knob.h"
 #include "core/runtime/task_group.h"
 #include "core/s3/buckets/lifecycle.h"
 #include "core/s3/store/records.h"
@@ -234,9 +235,9 @@ using RulesEdit = std::function<OrRefusal<void>(std::vector<api::XmlElement>& ru
 // S3 replaces all rules as one document. This writes it only over the version that was read, and
 // starts again if somebody else was faster.
 api::HttpResponse edit_rules(const BucketCall& call, const RulesEdit& edit) {
-  constexpr int kAttemptsMax = 8;
+  static constexpr Knob<int> kAttemptsMax{"refusal.admin.bucket_attempts", 8, 1};
   const std::string target = target_of(call.bucket) + "?lifecycle";
-  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kAttemptsMax(); ++attempt) {
     auto read = ask_s3(call.s3, call.request, {"GET", target}, call.deadline);
     if (!read && read.error().status != 404) return std::move(read).error();
     api::XmlElement document = read ? std::move(read->document) : api::XmlElement();

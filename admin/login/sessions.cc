@@ -12,13 +12,14 @@
 #include "core/http/date.h"
 #include "core/kv/key_range.h"
 #include "core/kv/spread.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::admin {
 
 namespace {
 
 constexpr std::string_view kRows = "sessions/revoked/";
-constexpr std::size_t kSeenMax = 1024;
+constexpr Knob<std::size_t> kSeenMax{"admin.sessions.seen_max", 1024, 1};
 constexpr std::size_t kExpiredAtOnce = 100;
 
 Bytes row_key(std::string_view id) {
@@ -192,7 +193,7 @@ SessionState RevokedSessions::look_up(const std::string& id, Deadline deadline) 
   const SessionState state = !rows           ? SessionState::unknown
                              : rows->front() ? SessionState::revoked
                                              : SessionState::valid;
-  if (seen_.size() >= kSeenMax) seen_.clear();
+  if (seen_.size() >= kSeenMax()) seen_.clear();
   Seen& now = seen_[id];
   // Somebody may have logged out here while this call was waiting.
   if (now.state != SessionState::revoked) now = {begun, state};
@@ -218,7 +219,7 @@ Result<void> RevokedSessions::revoke(const std::string& id, std::int64_t expires
   }
   const auto done = store_.execute(std::move(batch), deadline);
   if (!done) return done.error();
-  if (seen_.size() >= kSeenMax) seen_.clear();
+  if (seen_.size() >= kSeenMax()) seen_.clear();
   seen_[id] = {clock_.now(), SessionState::revoked};
   return {};
 }

@@ -12,6 +12,7 @@
 #include "core/base/protobuf_record.h"
 #include "core/digest/checksums.h"
 #include "core/kv/spread.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::access {
 
@@ -20,7 +21,7 @@ namespace {
 using protobuf::field;
 using protobuf::Of;
 
-constexpr int kAttemptsMax = 8;
+constexpr Knob<int> kAttemptsMax{"refusal.users.attempts", 8, 1};
 
 Error invalid(std::string message) {
   return {ErrorCode::invalid_argument, std::move(message)};
@@ -92,7 +93,7 @@ Result<bool> Users::create(const std::string& name, Deadline deadline) {
 }
 
 Result<void> Users::change(const std::string& name, const Change& change, Deadline deadline) {
-  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kAttemptsMax(); ++attempt) {
     TRY(const auto found, store_.get({user_row(name)}, deadline));
     if (!found[0]) return no_such("user " + name);
     TRY(const UserRecord before, UserRecord::decode(found[0]->value));

@@ -14,6 +14,7 @@
 
 #include "core/aws/service_store.h"
 #include "core/kv/key_range.h"
+#include "core/runtime/knob.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson::api {
@@ -25,8 +26,8 @@ inline constexpr std::size_t kBatchesAtOnce = 16;
 class Removals {
  public:
   void add(Bytes key, std::size_t value_bytes) {
-    constexpr std::size_t kRowsMax = 64;
-    if (batches_.empty() || batches_.back().mutations.size() == kRowsMax ||
+    static constexpr Knob<std::size_t> kRowsMax{"aws.bulk_removal.rows_max", 64, 2};
+    if (batches_.empty() || batches_.back().mutations.size() == kRowsMax() ||
         bytes_ + value_bytes > kRemovedBytesMax) {
       batches_.emplace_back();
       bytes_ = 0;
@@ -71,8 +72,8 @@ class IndependentChanges {
  public:
   // `removed_bytes` is the size of the values that the change removes or replaces.
   void add(kv::Batch change, std::size_t removed_bytes) {
-    constexpr std::size_t kChangesMax = 32;
-    if (sets_.empty() || sets_.back().size() == kChangesMax ||
+    static constexpr Knob<std::size_t> kChangesMax{"aws.bulk_removal.changes_max", 32, 2};
+    if (sets_.empty() || sets_.back().size() == kChangesMax() ||
         bytes_ + removed_bytes > kRemovedBytesMax) {
       sets_.emplace_back();
       bytes_ = 0;
@@ -139,11 +140,11 @@ Result<bool, Refusal> execute_all(Scheduler& scheduler, ServiceStore<Refusal>& s
 template <typename Refusal>
 Result<void, Refusal> remove_range(Scheduler& scheduler, ServiceStore<Refusal>& store,
                                    kv::KeyRange range, const NextDeadline& deadline) {
-  constexpr std::size_t kRowsRead = 256;
+  static constexpr Knob<std::size_t> kRowsRead{"aws.bulk_removal.rows_read", 256, 5};
   constexpr std::size_t kValueBytesRead = 16 << 10;  // A longer value may have any size.
   while (range.from < range.to) {
     const auto scan = [&](std::size_t value_bytes) {
-      return store.scan({range.from, range.to, kRowsRead, value_bytes}, deadline());
+      return store.scan({range.from, range.to, kRowsRead(), value_bytes}, deadline());
     };
     auto with_values = scan(kValueBytesRead);
     // A value may be lost. Its row can still be removed, but then no size is known.

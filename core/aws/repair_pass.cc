@@ -9,6 +9,7 @@
 #include "core/aws/lost_rows.h"
 #include "core/kv/full_disk.h"
 #include "core/kv/lost_value.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api {
 
@@ -81,19 +82,19 @@ Result<std::optional<Bytes>> RepairPass::first_key(kv::KeyRange range) {
 Result<void> RepairPass::for_each_page(kv::KeyRange range,
                                        const std::function<Result<void>(Rows&)>& visit,
                                        bool with_lost) {
-  constexpr std::size_t kPageRows = 128;
-  constexpr std::size_t kScannedBytes = 8 << 10;
+  static constexpr Knob<std::size_t> kPageRows{"aws.repair_pass.page_rows", 128, 3};
+  static constexpr Knob<std::size_t> kScannedBytes{"aws.repair_pass.scanned_bytes", 8 << 10, 128};
   CHECK(!range.to.empty());
   while (range.from < range.to) {
     TRY(const Deadline deadline, ground_.next_step());
     std::set<Bytes> lost;
     TRY(kv::ScanReply reply,
-        scan_around_lost(ground_.store, {range.from, range.to, kPageRows, kScannedBytes}, deadline,
-                         &lost));
+        scan_around_lost(ground_.store, {range.from, range.to, kPageRows(), kScannedBytes()},
+                         deadline, &lost));
     Rows rows;
     for (kv::ScannedRow& row : reply.rows) {
       if (!with_lost && lost.contains(row.key)) continue;
-      if (row.value.value.size() == kScannedBytes) {
+      if (row.value.value.size() == kScannedBytes()) {
         TRY(Value whole, get_one(row.key));
         if (!whole) continue;
         row.value = *std::move(whole);

@@ -23,6 +23,7 @@
 #include "core/aws/sdk_call.h"
 #include "core/kv/accepted_loss.h"
 #include "core/kv/store.h"
+#include "core/runtime/knob.h"
 #include "core/runtime/random.h"
 
 namespace keelson::api {
@@ -51,7 +52,8 @@ StoreFailure failure_of(StoreCall call, const Error& error);
 template <typename Key, typename Value>
 class BoundedMap {
  public:
-  explicit BoundedMap(std::size_t size_max = 10'000) : size_max_(size_max) {}
+  explicit BoundedMap(std::size_t size_max = 10'000)
+      : size_max_(Knob<std::size_t>{"aws.cache_entries_max", size_max, 2}()) {}
 
   // nullptr if there is none. Valid until the next change.
   template <typename Wanted>

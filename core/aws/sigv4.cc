@@ -8,6 +8,7 @@
 #include "core/base/number.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api {
 
@@ -309,8 +310,9 @@ bool SigV4Verifier::signature_matches(const HttpRequest& request,
 }
 
 SigningKey& SigV4Verifier::signing_key(const Claim& claim, const std::string& secret) {
-  constexpr std::size_t kKeysMax = 10'000;  // Sessions come and go.
-  if (derived_keys_.size() >= kKeysMax) derived_keys_.clear();
+  // Sessions come and go.
+  static constexpr Knob<std::size_t> kKeysMax{"aws.sigv4.keys_max", 10'000, 2};
+  if (derived_keys_.size() >= kKeysMax()) derived_keys_.clear();
   auto kept = derived_keys_.find(claim.access_key);
   if (kept == derived_keys_.end())
     kept = derived_keys_.try_emplace(std::string(claim.access_key)).first;

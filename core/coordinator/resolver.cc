@@ -7,6 +7,7 @@
 #include "core/kv/group_machine.h"
 #include "core/kv/lost_value.h"
 #include "core/kv/rows.h"
+#include "core/kv/transaction_age.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::kv {
@@ -149,7 +150,7 @@ void Resolver::look_after_records(GroupId group) {
     ++counts_.looked_after;
     SOMETIMES(env_.marks, "kv: a leader carried out a decision");
     // Before that a Prepare may come that must be refused, or the coordinator may ask again.
-    if (timestamps_.now() <= decided + kTransactionAgeMax) continue;
+    if (timestamps_.now() <= decided + kTransactionAge()) continue;
     (void)client_.command(group, Forget{transaction}, {}, deadline);
   }
 }

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/runtime/knob.h"
+
 namespace keelson::kv {
 
 namespace {
@@ -24,11 +26,11 @@ Gaps Gaps::of(const VersionedValue& row) {
 
 // The row must fit into a message, so the last gap takes in all that have no room.
 Row Gaps::to_row() const {
-  constexpr std::size_t kBytesMax = 512 << 10;
+  static constexpr Knob<std::size_t> kBytesMax{"loss.gaps.bytes_max", 512 << 10, 64};
   StoredGaps stored;
   std::size_t bytes = 0;
   for (const KeyRange& range : ranges) {
-    if (bytes < kBytesMax) stored.emplace_back(range.from, Bytes());
+    if (bytes < kBytesMax()) stored.emplace_back(range.from, Bytes());
     stored.back().second = range.to;
     bytes += range.from.size() + range.to.size();
   }

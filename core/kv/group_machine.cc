@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/kv/transaction_age.h"
 #include "core/kv/versions.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
@@ -15,9 +17,9 @@ namespace {
 using Status = CommandResult::Status;
 
 // Old versions looked at by one CollectGarbage.
-constexpr std::size_t kCollectedAtOnce = 256;
+constexpr Knob<std::size_t> kCollectedAtOnce{"cluster.kv.collected_at_once", 256, 16};
 // Rows of a shard that has moved away, dropped by one DropRange.
-constexpr std::size_t kDroppedAtOnce = 256;
+constexpr Knob<std::size_t> kDroppedAtOnce{"cluster.kv.dropped_at_once", 256, 4};
 
 Bytes row_of(BytesView prefix, BytesView transaction) {
   Bytes row(prefix);
@@ -90,7 +92,7 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, Prepare& prepa
   if (const Lock* const own = locks_.find(prepare.transaction)) {
     return CommandResult{.status = Status::done, .at = own->prepared_at};
   }
-  if (stamp.at > prepare.begun + kTransactionAgeMax) {
+  if (stamp.at > prepare.begun + kTransactionAge()) {
     return CommandResult{.status = Status::aborted};
   }
   if (!ownership_.serves(prepare.conditions, prepare.mutations)) {
@@ -150,7 +152,7 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp&, Forget& forget) {
 }
 
 Result<CommandResult> GroupMachine::apply_one(const Stamp&, CollectGarbage& collect) {
-  TRY(Bytes next, collect_versions(rows_, clock_.safe_point, collect.from, kCollectedAtOnce));
+  TRY(Bytes next, collect_versions(rows_, clock_.safe_point, collect.from, kCollectedAtOnce()));
   return CommandResult{.status = Status::done, .next = std::move(next)};
 }
 
@@ -198,7 +200,7 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, CopyRows& copy
     kept.insert(row.key);
     rows_.put_row({row.key, std::move(row.value), row.is_lost});
   }
-  const std::size_t limit = kept.size() + kDroppedAtOnce;
+  const std::size_t limit = kept.size() + kDroppedAtOnce();
   for (const KeyRange& range : copy.covered) {
     TRY(const auto present, rows_.scan_sizes(first_user_key(range.from), range.to, limit));
     for (const RowSize& row : present) {
@@ -248,9 +250,9 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp& stamp, DropRange& dro
   const KeyRange* const range = ownership_.find(drop.move, Ownership::State::dropping);
   if (range == nullptr) return CommandResult{.status = Status::done};
   TRY(const std::vector<RowSize> rows,
-      rows_.scan_sizes(first_user_key(range->from), range->to, kDroppedAtOnce));
+      rows_.scan_sizes(first_user_key(range->from), range->to, kDroppedAtOnce()));
   for (const RowSize& row : rows) rows_.remove(row.key);
-  if (rows.size() == kDroppedAtOnce) return CommandResult{.status = Status::pending};
+  if (rows.size() == kDroppedAtOnce()) return CommandResult{.status = Status::pending};
   const bool has_ended = ownership_.end_dropping(drop.move);
   CHECK(has_ended);
   save_ownership(stamp);
@@ -284,9 +286,9 @@ Result<CommandResult> GroupMachine::apply_one(const Stamp&, ResetGroup& reset) {
 
 Result<void> GroupMachine::drop_all(const KeyRange& range) {
   for (Bytes from = range.from;;) {
-    TRY(const std::vector<RowSize> rows, rows_.scan_sizes(from, range.to, kDroppedAtOnce));
+    TRY(const std::vector<RowSize> rows, rows_.scan_sizes(from, range.to, kDroppedAtOnce()));
     for (const RowSize& row : rows) rows_.remove(row.key);
-    if (rows.size() < kDroppedAtOnce) return {};
+    if (rows.size() < kDroppedAtOnce()) return {};
     from = rows.back().key + '\0';
   }
 }

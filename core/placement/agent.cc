@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "core/runtime/knob.h"
+
 namespace keelson::placement {
 
 namespace {
@@ -11,7 +13,7 @@ namespace {
 constexpr std::uint64_t kWriteCost = 25;
 constexpr std::uint64_t kReadCost = 12;
 // A member that lacks no more committed entries than this has caught up.
-constexpr std::uint64_t kLagMax = 1000;
+constexpr Knob<std::uint64_t> kLagMax{"placement.agent.lag_max", 1000, 4};
 constexpr int kRecentIntervals = 30;
 
 }  // namespace
@@ -75,7 +77,7 @@ GroupReport Agent::report_on(GroupId group) {
     (members.is_voter(id) ? report.voters : report.learners).push_back(id);
   }
   for (const auto& [id, match] : core.match_indexes()) {
-    const bool is_near = match.value > 0 && match.value + kLagMax >= core.commit_index().value;
+    const bool is_near = match.value > 0 && match.value + kLagMax() >= core.commit_index().value;
     if (is_near) report.caught_up.push_back(id);
     if (!raft_.is_fit_to_lead(group, id)) report.unfit.push_back(id);
   }
@@ -168,14 +170,14 @@ void Agent::measure_groups() {
 }
 
 Sizes Agent::sizes_of(GroupId group) {
-  constexpr std::size_t kRowsAtOnce = 500;
+  static constexpr Knob<std::size_t> kRowsAtOnce{"placement.agent.rows_at_once", 500, 16};
   Sizes sizes(group, shards_of(coordinator_.shards()));
   Bytes from = kv::first_user_key({});
   while (true) {
-    const auto rows = state_.scan_sizes(group, from, {}, kRowsAtOnce);
+    const auto rows = state_.scan_sizes(group, from, {}, kRowsAtOnce());
     if (!rows) return sizes;
     for (const kv::RowSize& row : *rows) sizes.add(row.key, row.bytes);
-    if (rows->size() < kRowsAtOnce) return sizes;
+    if (rows->size() < kRowsAtOnce()) return sizes;
     from = rows->back().key + '\0';
     env_.scheduler.sleep_for(options_.interval / 100);
   }

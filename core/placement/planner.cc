@@ -11,12 +11,13 @@
 #include "core/placement/ledger.h"
 #include "core/placement/regroup.h"
 #include "core/placement/steps.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::placement {
 
 namespace {
 
-constexpr std::uint64_t kTasksKept = 200;
+constexpr Knob<std::uint64_t> kTasksKept{"placement.planner.tasks_kept", 200, 1};
 
 // True if the reason for an open task is gone, or the task cannot end. A learner that it leaves
 // behind is removed as a surplus.
@@ -58,7 +59,7 @@ void end_tasks(Directory& directory, const Survey& survey) {
     task.ended_ms = survey.now_ms;
   }
   std::erase_if(directory.tasks, [&](const Task& task) {
-    return task.state != Task::State::open && task.number + kTasksKept <= directory.last_task &&
+    return task.state != Task::State::open && task.number + kTasksKept() <= directory.last_task &&
            task.ended_ms + directory.rest_ms() < survey.now_ms;
   });
 }

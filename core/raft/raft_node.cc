@@ -9,14 +9,16 @@
 #include <utility>
 
 #include "core/raft/raft_node_state.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::raft {
 
 namespace {
 
 // Commands proposed and not yet applied, of one group; more are refused.
-constexpr std::size_t kProposalsMax = 4096;
+constexpr Knob<std::size_t> kProposalsMax{"refusal.raft.proposals_max", 4096, 8};
 constexpr std::size_t kProposalsBytesMax = 64 << 20;
+constexpr Knob<std::size_t> kUnappliedBytesMax{"raft.unapplied_bytes_max", kToApplyBytesMax, 256};
 constexpr std::uint64_t kReservedMost = 16 << 20;
 
 }  // namespace
@@ -153,7 +155,7 @@ void RaftNode::attend(Group& group) {
   group.is_awake = false;
   const Instant now = env_.clock.now();
   if (group.core.next_deadline() <= now) group.core.tick(now);
-  const bool may_apply = to_apply_bytes_ < kToApplyBytesMax;
+  const bool may_apply = to_apply_bytes_ < kUnappliedBytesMax();
   if (group.core.has_ready(may_apply)) carry_out(group, group.core.take_ready_in_place(may_apply));
   const LogIndex log_start = group.core.log_start().index;
   if (group.core.forget_if_removed(group.chunks_queued)) {
@@ -452,7 +454,7 @@ Result<Bytes> RaftNode::propose(GroupId id, Bytes command, Deadline deadline, Ro
     return Error{ErrorCode::unavailable, fmt::format("{}: the disk is full", to_string(id))};
   }
   if (disk_is_full_) SOMETIMES(env_.marks, "raft: a full disk took what frees space");
-  if (group.proposals.size() >= kProposalsMax || group.proposals_bytes >= kProposalsBytesMax) {
+  if (group.proposals.size() >= kProposalsMax() || group.proposals_bytes >= kProposalsBytesMax) {
     return Error{ErrorCode::unavailable, fmt::format("{}: too many proposals", to_string(id))};
   }
   if (group.core.is_transferring()) {

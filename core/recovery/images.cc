@@ -9,6 +9,7 @@
 #include "core/kv/rows.h"
 #include "core/raft/quorum.h"
 #include "core/recovery/messages.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::recovery {
 
@@ -132,10 +133,10 @@ Result<bool> has_missed_a_move(const Replica& replica, const kv::ShardMap& map,
 // An idle cluster only raises its ceilings, and those commands have no stamp. Its log may have very
 // many of them, so the state answers for all but the last.
 LastCommand last_command_of(const raft::Raft& core, const kv::GroupMemory& memory) {
-  constexpr std::uint64_t kCommittedEntriesMax = 1000;
+  static constexpr Knob<std::uint64_t> kCommittedEntriesMax{"recovery.images.entries_max", 1000, 1};
   for (raft::LogIndex index = core.last_log_index();
        index > core.log_start().index &&
-       index.value + kCommittedEntriesMax > core.commit_index().value;
+       index.value + kCommittedEntriesMax() > core.commit_index().value;
        index = index.previous()) {
     if (!core.log().has_intact(index)) continue;
     const raft::Entry& entry = core.log_entry(index);

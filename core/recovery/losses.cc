@@ -9,6 +9,7 @@
 #include "core/kv/accepted_loss.h"
 #include "core/kv/full_disk.h"
 #include "core/recovery/doubts.h"
+#include "core/runtime/knob.h"
 #include "core/state/state_damage.h"
 
 namespace keelson::recovery {
@@ -17,7 +18,7 @@ namespace {
 
 // Readers fetch the row for each lost value, so its size is bounded: the closest spans are joined.
 Bytes encode_versions(kv::LostVersions versions) {
-  constexpr std::size_t kSpansMax = 16384;
+  static constexpr Knob<std::size_t> kSpansMax{"recovery.losses.spans_max", 16384, 1};
   std::ranges::sort(versions.spans);
   for (std::uint64_t distance = 0;; distance = 2 * distance + 1) {
     kv::LostVersions joined;
@@ -27,7 +28,7 @@ Bytes encode_versions(kv::LostVersions versions) {
       }
       joined.spans.back().second = std::max(joined.spans.back().second, last);
     }
-    if (joined.spans.size() <= kSpansMax) return packed(kv::LostVersions::kFormat, joined.spans);
+    if (joined.spans.size() <= kSpansMax()) return packed(kv::LostVersions::kFormat, joined.spans);
     versions = std::move(joined);
   }
 }
@@ -86,14 +87,14 @@ std::string Losses::name_of(const kv::KeyRange& gap) {
 
 // The keys only serve to name some of the values.
 void Losses::add_to(NodeReport& report) const {
-  constexpr std::size_t kKeysMax = 1000;
+  static constexpr Knob<std::size_t> kKeysMax{"recovery.losses.keys_max", 1000, 1};
   const kv::StateStore::Damage& damage = state_.damage();
   kv::LostVersions versions;
   if (const auto& span = damage.unlisted_versions()) versions.spans.push_back(*span);
   for (const auto& [group, value] : damage.values()) {
     if (!kv::is_user_key(value.key) || damage.file_error(value)) continue;
     versions.spans.emplace_back(value.version, value.version);
-    if (versions.spans.size() > kKeysMax || group.value >= report.replicas.size()) continue;
+    if (versions.spans.size() > kKeysMax() || group.value >= report.replicas.size()) continue;
     report.replicas[group.value].damaged_keys.push_back(value.key);
   }
   report.lost_versions = encode_versions(std::move(versions));

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/http/request_memory.h"
 #include "core/http/xml.h"
+#include "core/runtime/knob.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/buckets.h"
 #include "core/s3/buckets/encryption.h"
@@ -29,12 +30,12 @@ namespace keelson::api::s3 {
 
 namespace {
 
-constexpr int kReadAttemptsMax = 4;
+constexpr Knob<int> kReadAttemptsMax{"refusal.s3.read_attempts", 4, 1};
 // XML, of which the longest names a thousand keys, maybe each octet escaped ("&quot;"), or ten
 // thousand parts.
 constexpr std::uint64_t kSmallBodyBytesMax = 8 << 20;
 // A larger body is not kept for a second attempt: its request is judged before it is read.
-constexpr std::uint64_t kRewindableBytesMax = 256 << 10;
+constexpr Knob<std::uint64_t> kRewindableBytesMax{"s3.rewindable_bytes_max", 256 << 10, 64};
 
 Refusal refusal_of(const AuthFailure& failure, bool presigned) {
   switch (failure.error) {
@@ -297,7 +298,7 @@ Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
   const Call call{http, request, id, clock_, deadline, {}, &who};
   BytesSource at_hand(http.body);
   BodySource& source = http.body_source == nullptr ? at_hand : *http.body_source;
-  if (source.size().value_or(UINT64_MAX) > kRewindableBytesMax) {
+  if (source.size().value_or(UINT64_MAX) > kRewindableBytesMax()) {
     return judge_and_perform(call, authentication, source);
   }
   RewindableBody body(source);
@@ -386,7 +387,7 @@ bool S3Adapter::may_be_undenied(const Request& request) const {
                                                   BodySource& source, const BucketRules& judged) {
   if (!is_plainly_empty(call, authentication)) TRY(read_small_body(call, authentication, source));
   std::optional<BucketRules> newer;
-  for (int attempt = 0; attempt < kReadAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kReadAttemptsMax(); ++attempt) {
     auto answer = operations_.carry_out(call);
     if (answer) confirm_encryption(options_, call.request.operation, answer->headers);
     TRY(BucketRules after, judge(context_, *call.who, call, {}, &rules_));

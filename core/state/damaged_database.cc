@@ -4,13 +4,15 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/runtime/knob.h"
 #include "core/state/state_bodies.h"
 
 namespace keelson::kv {
 
 namespace {
 
-constexpr std::size_t kSingleKeysMax = 20'000;  // A list of them must fit into a message.
+// A list of them must fit into a message.
+constexpr Knob<std::size_t> kSingleKeysMax{"loss.damaged_database.single_keys_max", 20'000, 2};
 
 // The tables and indexes of state_schema.h differ in their numbers of columns.
 enum class Shape : std::uint8_t { other, group, row, key, token, reference };
@@ -223,7 +225,7 @@ Result<std::vector<KeyRange>> DamagedDatabase::read_rows(std::uint64_t store,
     if (record.row_id) newest.add(record.columns[1].bytes, record.columns[2].integer);
     if (!record.row_id && needs_index) indexed.add(record.columns[1].bytes, 0);
     for (const KeyRange& range : census_->unlisted) {
-      if (unlisted.size() < kSingleKeysMax && range.contains(place_in_index(record))) {
+      if (unlisted.size() < kSingleKeysMax() && range.contains(place_in_index(record))) {
         unlisted.insert(place_in_index(record));
       }
     }
@@ -238,7 +240,7 @@ Result<std::vector<KeyRange>> DamagedDatabase::read_rows(std::uint64_t store,
   TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
     const Bytes& key = record.columns[1].bytes;
     if (shape_of(record) == Shape::token || version_of(key)) return {};
-    if (missing.size() < 2 * kSingleKeysMax) missing.push_back({key, key + '\0'});
+    if (missing.size() < 2 * kSingleKeysMax()) missing.push_back({key, key + '\0'});
     KeyRange& last = missing.back();
     last = {std::min(last.from, key), std::max(last.to, key + '\0')};
     return {};
@@ -251,7 +253,8 @@ Result<std::vector<KeyRange>> DamagedDatabase::read_rows(std::uint64_t store,
 
 Result<void> DamagedDatabase::pass_on(std::uint64_t store, const SaveRows& save,
                                       const std::function<bool(const StoredRow&)>& is_wanted) {
-  constexpr std::size_t kSavedAtOnce = 256 << 10;
+  static constexpr Knob<std::size_t> kSavedAtOnce{"state.damaged_database.saved_at_once", 256 << 10,
+                                                  2048};
   std::vector<StoredRow> rows;
   std::size_t bytes = 0;
   TRY(visit_store(store, [&](const SqliteRecord& record) -> Result<void> {
@@ -260,7 +263,7 @@ Result<void> DamagedDatabase::pass_on(std::uint64_t store, const SaveRows& save,
     StoredRow row{stored[1].bytes, stored[2].integer, stored[3].bytes, stored[3].is_text};
     bytes += row.key.size() + row.value.size();
     if (is_wanted(row)) rows.push_back(std::move(row));
-    if (bytes < kSavedAtOnce) return {};
+    if (bytes < kSavedAtOnce()) return {};
     bytes = 0;
     return save(std::exchange(rows, {}));
   }));

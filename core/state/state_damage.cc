@@ -7,6 +7,7 @@
 
 #include "core/kv/history_rows.h"
 #include "core/kv/lost_value.h"
+#include "core/runtime/knob.h"
 #include "core/state/state_parts.h"
 #include "core/state/state_schema.h"
 
@@ -15,7 +16,7 @@ namespace keelson::kv {
 namespace {
 
 // A read repairs its value even if the list has no room for it.
-constexpr std::size_t kListedValuesMax = 100'000;
+constexpr Knob<std::size_t> kListedValuesMax{"state.state_damage.listed_values_max", 100'000, 1};
 
 // Finds a large value by the index of references, so the page of its row may be damaged.
 Result<Bytes> find_body(SqliteDatabase& database, StateBodies& bodies, std::uint64_t checksum) {
@@ -65,7 +66,7 @@ class StateStore::Damage::Turn {
 void StateStore::Damage::note(const DamagedValue& value) {
   CHECK(value.store > 0 && may_be_lost(value.key));
   const storage::EntryPlace& place = value.body.place;
-  if (values_.size() >= kListedValuesMax && !values_.contains({value.store, value.key})) {
+  if (values_.size() >= kListedValuesMax() && !values_.contains({value.store, value.key})) {
     const auto [first, last] = unlisted_versions_.value_or(VersionSpan(UINT64_MAX, 0));
     unlisted_versions_.emplace(std::min(first, value.version), std::max(last, value.version));
     return;

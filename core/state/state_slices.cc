@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/packed.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::kv {
 
@@ -15,7 +16,7 @@ namespace {
 // Applying waits while a slice is read, so slices are small. Replicas must cut them alike: a change
 // to these limits or to the digest needs a new kind of request in core/node/scrub.cc.
 constexpr std::size_t kSliceRowsMax = 128;
-constexpr std::uint64_t kSliceBytesMax = 256 << 10;
+constexpr Knob<std::uint64_t> kSliceBytesMax{"cluster.scrub.slice_bytes_max", 256 << 10, 4096};
 
 constexpr char kAtKey = 'k';
 constexpr char kAtToken = 't';
@@ -24,7 +25,7 @@ Result<SliceDigest> digest_rows(StoreRows& rows, BytesView from) {
   TRY(const std::vector<RowSize> sizes, rows.scan_sizes(from, {}, kSliceRowsMax + 1));
   SliceDigest slice;
   std::size_t count = 0;
-  while (count < std::min(sizes.size(), kSliceRowsMax) && slice.bytes < kSliceBytesMax) {
+  while (count < std::min(sizes.size(), kSliceRowsMax) && slice.bytes < kSliceBytesMax()) {
     slice.bytes += sizes[count++].bytes;
   }
   slice.next = count < sizes.size() ? kAtKey + sizes[count].key : packed(kAtToken, std::uint64_t{});

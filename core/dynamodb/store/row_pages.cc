@@ -19,7 +19,7 @@ constexpr Knob<std::size_t> kFetchedBytes{"dynamodb.row_pages.fetched_bytes", 1 
 // Looking for fewer would take more steps.
 constexpr Knob<std::size_t> kLastRowsMin{"dynamodb.row_pages.last_rows_min", 16, 1};
 // Each takes several reads, and the page must end in time.
-constexpr std::size_t kLostItemsMax = 256;
+constexpr Knob<std::size_t> kLostItemsMax{"dynamodb.row_pages.lost_items_max", 256, 1};
 
 class PageReader {
  public:
@@ -111,7 +111,7 @@ class PageReader {
     if (!found[0]) return {};
     if (is_lost_row(*found[0])) {
       TRY(meet_lost_item(context_, table, *key, found[0]->version, page_, deadline_));
-      if (page_.is_cut || page_.lost.size() < kLostItemsMax) return {};
+      if (page_.is_cut || page_.lost.size() < kLostItemsMax()) return {};
       page_.is_cut = true;
       page_.end = *key;
       return {};

@@ -4,6 +4,7 @@
 #include "core/base/check.h"
 #include "core/kv/command_summary.h"
 #include "core/node/small_files.h"
+#include "core/runtime/knob.h"
 
 namespace keelson {
 
@@ -51,6 +52,7 @@ Result<void> NodeDirectory::open_state(Deadline deadline) {
                                 .checkpoint_write_bytes = config_.state_checkpoint_write_bytes,
                                 .body_bytes_least = config_.body_bytes_least};
   options.slice_rows = config_.state_slice_rows;
+  options.snapshots_limit = Knob<std::size_t>{"state.snapshots_max", options.snapshots_limit, 2}();
   options.on_row = config_.on_state_row;
   if (identity_.format == storage::kDirectoryFormat) {
     options.place_of = [this](GroupId group, raft::LogIndex index) {

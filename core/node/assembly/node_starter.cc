@@ -95,6 +95,8 @@ Result<void> Node::listen_to_peers() {
 }
 
 void Node::build_transport(const Shape& stored) {
+  const Knob<std::size_t> greetings_max{"transport.greetings_max",
+                                        raft::TransportOptions().greetings_max, 2};
   raft::TransportOptions options{
       .self = config_.node_id,
       .incarnation = directory_->identity().incarnation,
@@ -108,6 +110,7 @@ void Node::build_transport(const Shape& stored) {
       .idle_timeout = config_.election_timeout * 2,
       .call_back_interval = config_.bootstrap_wait / 5,
       .outgoing_bytes_max = config_.peer_queue_bytes_max,
+      .greetings_max = greetings_max(),
       .incoming_calls_max = config_.peer_calls_max,
       .bootstrapped_ms = stored.bootstrapped_ms,
       .other_secrets = config_.other_peer_secrets,
@@ -160,6 +163,12 @@ void Node::build_groups() {
                                              .batch_hook = config_.batch_hook};
   coordinator_options.timestamps.kept = kVersionsKept();
   coordinator_options.timestamps.kept_after_reader = kKeptAfterReader();
+  const Knob<std::uint64_t> ready_lag_max{"refusal.coordinator.ready_lag_max",
+                                          coordinator_options.ready_lag_max, 4};
+  coordinator_options.ready_lag_max = ready_lag_max();
+  const Knob<std::uint32_t> failures_to_open{"refusal.coordinator.failures_to_open",
+                                             coordinator_options.failures_to_open, 1};
+  coordinator_options.failures_to_open = failures_to_open();
   coordinator_options.read_meter = {
       .try_add = std::bind_front(&api::RequestMemory::try_add_read, request_memory_.get()),
       .wait = std::bind_front(&api::RequestMemory::admit_read, request_memory_.get())};

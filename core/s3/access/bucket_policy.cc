@@ -6,6 +6,7 @@
 #include "core/access/policy_check.h"
 #include "core/kv/full_disk.h"
 #include "core/kv/spread.h"
+#include "core/runtime/knob.h"
 #include "core/s3/buckets/settings.h"
 #include "core/s3/store/records.h"
 #include "core/s3/wire/xml.h"
@@ -14,7 +15,7 @@ namespace keelson::api::s3 {
 
 namespace {
 
-constexpr int kPolicyAttemptsMax = 100;
+constexpr Knob<int> kPolicyAttemptsMax{"refusal.s3.policy_attempts", 100, 1};
 
 // Errors: PolicyTooLarge, MalformedPolicy.
 Outcome<access::Policy> parse_sent_policy(const Call& call) {
@@ -91,7 +92,7 @@ Answer put_bucket_policy(const Context& context, const Call& call) {
   TRY(const access::Policy policy, parse_sent_policy(call));
   TRY(check_new_nodes(context));
   const std::string& bucket = call.request.bucket;
-  for (int attempt = 0; attempt < kPolicyAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kPolicyAttemptsMax(); ++attempt) {
     TRY(const FoundBucket found, context.store.find_bucket(bucket, call.deadline()));
     if (policy.is_public() && has_access_block(found.record, "BlockPublicPolicy")) {
       return Refusal{
@@ -116,7 +117,7 @@ void remove_policy(const std::string& bucket, kv::Batch& batch) {
 
 Answer delete_bucket_policy(const Context& context, const Call& call) {
   const std::string& bucket = call.request.bucket;
-  for (int attempt = 0; attempt < kPolicyAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kPolicyAttemptsMax(); ++attempt) {
     TRY(const FoundBucket found, context.store.find_bucket(bucket, call.deadline()));
     kv::Batch batch = rewrite_record(bucket, found);
     remove_policy(bucket, batch);

@@ -8,6 +8,7 @@
 #include "core/aws/service_of_request.h"
 #include "core/aws/setting_rule.h"
 #include "core/http/date.h"
+#include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/settings.h"
@@ -21,8 +22,8 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::size_t kBucketsOnPage = 10'000;
-constexpr int kChangeAttemptsMax = 500;
-constexpr int kCreateAttemptsMax = 8;
+constexpr Knob<int> kChangeAttemptsMax{"refusal.s3.change_attempts", 500, 2};
+constexpr Knob<int> kCreateAttemptsMax{"refusal.s3.create_attempts", 8, 2};
 
 // Of the entries in the list of all buckets, those of one moment.
 struct BucketPage {
@@ -90,16 +91,16 @@ Outcome<NewBucket> parse_new_bucket(const Call& call) {
 // A bucket has no region here if it was deleted meanwhile. The records are in all groups, so one
 // that cannot be read fails only a list that is filtered by region.
 Outcome<void> add_regions(const Context& context, const Call& call, BucketPage& page) {
-  constexpr std::size_t kRecordsAtOnce = 200;
+  static constexpr Knob<std::size_t> kRecordsAtOnce{"s3.buckets.records_at_once", 200, 2};
   constexpr Duration kPatience = std::chrono::seconds(3);
   const bool is_filtered = !call.request.get("bucket-region").empty();
   if (!context.options.follows_client_region) {
     for (const auto& [name, entry] : page.buckets) page.regions[name] = context.options.region;
     return {};
   }
-  for (std::size_t first = 0; first < page.buckets.size(); first += kRecordsAtOnce) {
+  for (std::size_t first = 0; first < page.buckets.size(); first += kRecordsAtOnce()) {
     std::vector<Bytes> keys;
-    for (std::size_t i = first; i < std::min(first + kRecordsAtOnce, page.buckets.size()); ++i) {
+    for (std::size_t i = first; i < std::min(first + kRecordsAtOnce(), page.buckets.size()); ++i) {
       keys.push_back(bucket_record_key(page.buckets[i].first));
     }
     const Deadline soon = std::min(call.deadline(), Deadline::in(context.clock, kPatience));
@@ -189,7 +190,7 @@ Answer Buckets::create(const Call& call) {
     record.has_versions = true;
   }
   const HttpHeaders location = {{"Location", "/" + bucket}};
-  for (int attempt = 0; attempt < kCreateAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kCreateAttemptsMax(); ++attempt) {
     TRY(const bool is_new, try_to_create(call, record));
     if (is_new) return HttpResponse{.headers = location};
     if (region != "us-east-1" || asked.has_locks) {
@@ -263,7 +264,8 @@ Answer Buckets::get_location(const Call& call) {
 Outcome<void> change_bucket(const Context& context, const Call& call, const BucketChange& change) {
   // Each attempt that fails is another's that has succeeded.
   const Deadline limit = call.deadline();
-  for (int attempt = 0; attempt < kChangeAttemptsMax && context.clock.now() < limit.at; ++attempt) {
+  for (int attempt = 0; attempt < kChangeAttemptsMax() && context.clock.now() < limit.at;
+       ++attempt) {
     TRY(FoundBucket found, context.store.find_bucket(call.request.bucket, call.deadline()));
     const Bytes before = found.record.encode();
     TRY(change(found.record));

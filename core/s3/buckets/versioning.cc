@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "core/runtime/knob.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/buckets/settings.h"
 #include "core/s3/wire/api_table.h"
@@ -14,7 +15,7 @@ namespace {
 
 constexpr std::string_view kVersioningSetting = "versioning";
 
-constexpr int kSwitchAttemptsMax = 8;
+constexpr Knob<int> kSwitchAttemptsMax{"refusal.s3.switch_attempts", 8, 2};
 
 // Whether versions are to be kept from now on. Errors: MalformedXML, NotImplemented.
 Outcome<bool> parse_status(const Call& call) {
@@ -50,7 +51,7 @@ Outcome<void> change_versioning(const Context& context, const Call& call,
                                 const std::vector<kv::Mutation>& others) {
   const std::string& bucket = call.request.bucket;
   const Bytes row = versioning_record_key(bucket);
-  for (int attempt = 0; attempt < kSwitchAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kSwitchAttemptsMax(); ++attempt) {
     TRY(FoundBucket found, context.store.find_bucket(bucket, call.deadline()));
     TRY(const auto before, context.store.get({row}, call.deadline()));
     VersioningRecord record;

@@ -6,6 +6,7 @@
 
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
+#include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/access/judge.h"
 #include "core/s3/buckets/lifecycle.h"
@@ -170,7 +171,7 @@ HttpHeaders of_source(const HttpHeaders& source, const HttpHeaders& asked) {
 }
 
 // Others who copy the same octets at this moment make it try again.
-constexpr int kSharingAttemptsMax = 10;
+constexpr Knob<int> kSharingAttemptsMax{"s3.copies.sharing_attempts", 10, 1};
 
 }  // namespace
 
@@ -207,7 +208,7 @@ Outcome<ObjectName> source_of_copy(const HttpHeaders& headers) {
 template <typename Commit>
 Outcome<bool> Copies::share(const Call& call, const BlobOwner& owner, const ObjectOctets& octets,
                             const Commit& commit) {
-  for (int attempt = 0; attempt < kSharingAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kSharingAttemptsMax(); ++attempt) {
     TRY(std::optional<StoredBody> body, share_octets(context_, call, owner, octets));
     if (!body) return false;
     if (owner.part > 0 && body->pieces.size() != 1) return false;

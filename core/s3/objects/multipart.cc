@@ -22,7 +22,7 @@ namespace {
 constexpr std::uint32_t kPartsMax = 10'000;
 constexpr Knob<std::size_t> kRowsAtOnce{"s3.multipart.rows_at_once", 1000, 2};
 // Each new part, and each change of the bucket's settings, can cost a completion one attempt.
-constexpr int kAttemptsMax = 32;
+constexpr Knob<int> kAttemptsMax{"refusal.s3.completion_attempts", 32, 2};
 
 std::string unquoted(std::string_view etag) {
   if (etag.size() >= 2 && etag.front() == '"' && etag.back() == '"') {
@@ -344,7 +344,7 @@ Answer Multipart::complete(const Call& call) {
   TRY(const std::vector<AskedPart> asked, parse_parts(call.body));
   const auto id = parse_id(call.request.get("uploadId"));
   if (!id) return no_such_upload_in(context_, call);
-  for (int attempt = 1; attempt <= kAttemptsMax; ++attempt) {
+  for (int attempt = 1; attempt <= kAttemptsMax(); ++attempt) {
     CompletedRecord done;
     const auto is_done = try_to_complete(call, *id, asked, done);
     if (is_done && *is_done) return completed(call, done);

@@ -39,7 +39,7 @@ constexpr Knob<std::uint64_t> kLargeBytes{"s3.objects.large_bytes", 1 << 20, 100
 
 // Each attempt to commit that fails is another client's that has succeeded. The store ends them at
 // the deadline.
-constexpr int kCommitAttemptsMax = 500;
+constexpr Knob<int> kCommitAttemptsMax{"refusal.s3.commit_attempts", 500, 2};
 
 // "aws-chunked" describes the transfer, not the object. Without it, what was sent is kept as it is.
 std::string without_aws_chunked(std::string_view encodings) {
@@ -346,7 +346,7 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
   if (!version.lock) {
     TRY(plain, context.store.plain_version(bucket, call.deadline()));
   }
-  for (int attempt = 0; attempt < kCommitAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kCommitAttemptsMax(); ++attempt) {
     kv::Batch whole{.mutations = std::move(batch.mutations)};
     whole.conditions.push_back(plain != 0 ? version_is(bucket_record_key(bucket), plain)
                                           : bucket_exists(bucket));

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
+#include "core/runtime/knob.h"
 #include "core/s3/objects/locks.h"
 #include "core/s3/store/log_time.h"
 #include "core/s3/store/outbox.h"
@@ -19,7 +20,7 @@ namespace {
 constexpr std::string_view kNull = "null";
 constexpr std::size_t kPlaceDigits = 12;
 // Each attempt that fails is another's that has succeeded. The store ends them at the deadline.
-constexpr int kKeyAttemptsMax = 500;
+constexpr Knob<int> kKeyAttemptsMax{"refusal.s3.key_attempts", 500, 2};
 
 }  // namespace
 
@@ -132,7 +133,7 @@ Outcome<void> find_into(const Context& context, Deadline deadline, const std::st
                         const std::string& key, const std::optional<VersionId>& id,
                         FoundVersion& version) {
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
-  for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kKeyAttemptsMax(); ++attempt) {
     TRY(const bool is_found, find_once(context, deadline, bucket, key, id, version));
     if (is_found) return {};
   }
@@ -157,7 +158,7 @@ Outcome<FoundVersion> find_version(const Context& context, const Call& call) {
 
 Outcome<FoundVersion> change_version(const Context& context, const Call& call,
                                      const VersionChange& change) {
-  for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kKeyAttemptsMax(); ++attempt) {
     TRY(FoundVersion found, find_version(context, call));
     const auto& [bucket, key, operation, parameters] = call.request;
     found.row = found.is_current ? object_record_key(bucket, key)
@@ -440,7 +441,7 @@ Outcome<Removed> remove_object(const Context& context, Deadline deadline, const 
                                const RemovalOptions& options) {
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
   const Bytes write = context.store.new_identifier();
-  for (int attempt = 0; attempt < kKeyAttemptsMax; ++attempt) {
+  for (int attempt = 0; attempt < kKeyAttemptsMax(); ++attempt) {
     KeyChange change;
     const bool rereads = attempt > 0;
     if (id) {

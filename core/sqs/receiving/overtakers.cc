@@ -10,12 +10,12 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kLatestMax = 300;
+constexpr Knob<std::size_t> kLatestMax{"sqs.overtakers.latest_max", 300, 4};
 constexpr Knob<std::size_t> kBusyFrom{"sqs.overtakers.busy_from", 30, 2};
-constexpr std::size_t kRowsMax = 1000;
-constexpr std::size_t kRowsOfTenantMax = 50;
+constexpr Knob<std::size_t> kRowsMax{"sqs.overtakers.rows_max", 1000, 2};
+constexpr Knob<std::size_t> kRowsOfTenantMax{"sqs.overtakers.rows_of_tenant_max", 50, 1};
 // Messages in flight or delayed are hidden. Only this many of them are remembered.
-constexpr std::size_t kHiddenRowsMax = 500;
+constexpr Knob<std::size_t> kHiddenRowsMax{"sqs.overtakers.hidden_rows_max", 500, 1};
 constexpr std::size_t kHiddenRowsOfTenantMax = 10;
 // After a search that has seen everything: what is sent meanwhile is heard of.
 constexpr Knob<Duration> kRestsFor{"sqs.overtakers.rests_for", std::chrono::seconds(10),
@@ -33,7 +33,7 @@ std::int64_t KnownRow::visible_ms(BytesView key) const {
 void Overtakers::note_received(BytesView place) {
   latest_.push_back(tenant_of(place));
   if (latest_.back()) ++received_[*latest_.back()];
-  if (latest_.size() <= kLatestMax) return;
+  if (latest_.size() <= kLatestMax()) return;
   if (const Tenant oldest = latest_.front(); oldest && --received_[*oldest] == 0) {
     received_.erase(*oldest);
   }
@@ -64,8 +64,8 @@ void Overtakers::offer(BytesView key, const KnownRow& row, std::int64_t now_ms) 
   const auto found = kept_.find(tenant);
   const std::size_t kept = found == kept_.end() ? 0 : found->second;
   if (row.visible_ms(key) > now_ms) {
-    if (rows_.size() >= kHiddenRowsMax || kept >= kHiddenRowsOfTenantMax) return;
-  } else if (rows_.size() >= kRowsMax || kept >= kRowsOfTenantMax) {
+    if (rows_.size() >= kHiddenRowsMax() || kept >= kHiddenRowsOfTenantMax) return;
+  } else if (rows_.size() >= kRowsMax() || kept >= kRowsOfTenantMax()) {
     if (left_out_from_.empty() || key < left_out_from_) left_out_from_ = Bytes(key);
     return;
   }

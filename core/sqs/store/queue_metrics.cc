@@ -12,7 +12,7 @@ namespace keelson::api::sqs {
 
 namespace {
 
-constexpr std::size_t kQueuesNamedMax = 1000;
+constexpr Knob<std::size_t> kQueuesNamedMax{"sqs.queue_metrics.queues_named_max", 1000, 1};
 constexpr std::string_view kAllOthers = "(others)";  // No queue can be called so.
 constexpr std::string_view kOldestAge = "keelson_sqs_oldest_message_age_seconds";
 
@@ -76,7 +76,7 @@ Bytes end_of_reading(const CountedPages& pages, const kv::KeyRange& range) {
 QueueMetrics::Counters& QueueMetrics::counters_of(std::string_view queue) {
   const auto known = counters_.find(queue);
   if (known != counters_.end()) return known->second;
-  if (counters_.size() >= kQueuesNamedMax && queue != kAllOthers) return counters_of(kAllOthers);
+  if (counters_.size() >= kQueuesNamedMax() && queue != kAllOthers) return counters_of(kAllOthers);
   const Metrics::Labels labels = {{"queue", std::string(queue)}};
   const Counters made{
       .sent = &metrics_.counter("keelson_sqs_messages_sent_total",
@@ -92,7 +92,7 @@ void QueueMetrics::set_oldest_ages(const std::map<std::string, std::int64_t>& se
   metrics_.clear_gauge(kOldestAge);
   std::size_t named = 0;
   for (const auto& [queue, seconds] : seconds_by_queue) {
-    if (++named > kQueuesNamedMax) return;
+    if (++named > kQueuesNamedMax()) return;
     metrics_
         .gauge(kOldestAge, "Age of the oldest message, as of the last look a minute ago at most.",
                {{"queue", queue}})

@@ -6,16 +6,21 @@
 
 namespace keelson::scenarios {
 
-DrawnKnobs::DrawnKnobs(RunContext& context, bool differ)
+DrawnKnobs::DrawnKnobs(RunContext& context, bool differ, CostlyKnobs costly)
     : context_(context),
       differ_(differ),
+      costly_(costly),
       per_million_(
           pick<std::uint32_t>(context.choices.stream("storm/knob share"), {300'000, 800'000})) {}
 
 bool DrawnKnobs::is_small(std::string_view knob) {
   const sim::Machine* const machine = context_.world.running();
-  if (machine == nullptr) return false;
-  const bool is_own = differ_ && !knob.starts_with("cluster.");
+  // An oracle that applies entries is one more replica, but runs on no machine.
+  const bool is_shared = knob.starts_with("cluster.");
+  if (machine == nullptr && !is_shared) return false;
+  if (!costly_.refusals && knob.starts_with("refusal.")) return false;
+  if (!costly_.losses && knob.starts_with("loss.")) return false;
+  const bool is_own = differ_ && !is_shared;
   const Start process = is_own ? Start(machine->index(), machine->incarnation()) : Start();
   const auto [drawn, is_new] = drawn_[process].try_emplace(knob);
   if (!is_new) return drawn->second;

@@ -10,10 +10,16 @@
 
 namespace keelson::scenarios {
 
+// Some limits cost a client something. A run draws them only if its demands allow for that.
+struct CostlyKnobs {
+  bool refusals = false;  // Beyond a knob "refusal.*", a healthy node refuses requests.
+  bool losses = false;    // Beyond a knob "loss.*", a recovery also gives up readable rows.
+};
+
 class DrawnKnobs : private KnobSource {
  public:
   // If they `differ`, each process draws its own.
-  DrawnKnobs(RunContext& context, bool differ);
+  DrawnKnobs(RunContext& context, bool differ, CostlyKnobs costly = {});
 
  private:
   using Start = std::pair<std::uint32_t, std::uint64_t>;
@@ -22,6 +28,7 @@ class DrawnKnobs : private KnobSource {
 
   RunContext& context_;
   const bool differ_;
+  const CostlyKnobs costly_;
   const std::uint32_t per_million_;
   std::map<Start, std::map<std::string_view, bool>> drawn_;
 };

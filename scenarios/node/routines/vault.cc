@@ -215,11 +215,17 @@ class VaultRoutine : public Routine {
 
   bool scans_all(const std::string& members) {
     vault_.accept_losses();  // That covers only the losses which a reader has met.
-    const JsonReply reply = dynamodb("Scan", R"({"TableName":"vault")" + members + "}");
     std::set<std::string> found;
-    for (const std::string& item : reply.elements("/Items"))
-      found.insert(reply.text(item + "/id/S"));
-    return reply.is_done() && has_good_items(found);
+    // A page may end early after many lost items.
+    for (std::string more = members;;) {
+      const JsonReply page = dynamodb("Scan", R"({"TableName":"vault")" + more + "}");
+      if (!page.is_done()) return false;
+      for (const std::string& item : page.elements("/Items"))
+        found.insert(page.text(item + "/id/S"));
+      const std::string last = page.json("/LastEvaluatedKey");
+      if (last.empty()) return has_good_items(found);
+      more = members + R"(,"ExclusiveStartKey":)" + last;
+    }
   }
 
   bool has_good_items(const std::set<std::string>& found) {

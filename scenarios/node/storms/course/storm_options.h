@@ -67,6 +67,8 @@ struct StormOptions {
   TransactionClients transaction_clients = {};  // The parts `cycle` and `appends` have these.
   // For a script that brings its own clients. Nothing is drawn, and no client of S3 objects works.
   std::optional<NodeConfig> own_cluster = {};
+  // A user's own clients need not expect the refusals that only a small knob makes likely.
+  bool draws_refusals = true;
 
   bool changes_members() const { return operations && operations->changes_membership; }
 };

@@ -88,7 +88,9 @@ void add_failed_batches(StormDraft& draft) {
 
 class SmallKnobs : public Episode {
  public:
-  explicit SmallKnobs(StormDraft& draft) : knobs_(draft.context, draft.has("changing_settings")) {}
+  explicit SmallKnobs(StormDraft& draft)
+      : knobs_(draft.context, draft.has("changing_settings"),
+               {.refusals = draft.options.draws_refusals, .losses = !draft.has("damage")}) {}
 
  private:
   DrawnKnobs knobs_;

@@ -10,6 +10,7 @@
 #include "core/recovery/advice.h"
 #include "core/recovery/recovery.h"
 #include "core/state/state_damage.h"
+#include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/repairs/walked_rows.h"
@@ -439,6 +440,13 @@ class RepairWalk {
   bool is_over_ = false;
 };
 
+void run_repair_walk(RunContext& context) {
+  std::optional<DrawnKnobs> knobs;
+  if (context.choices.stream("repairs/knobs").chance(250'000))
+    knobs.emplace(context, /*differ=*/true);
+  RepairWalk(context).run();
+}
+
 }  // namespace
 
 Scenario repair_walk() {
@@ -451,7 +459,7 @@ Scenario repair_walk() {
                          "repair walk: a loss was accepted", "kv: a value was repaired from a peer",
                          "repair walk: a repair outlasted a loss of power",
                          "repair walk: repaired rows have moved"},
-          .run = [](RunContext& context) { RepairWalk(context).run(); }};
+          .run = run_repair_walk};
 }
 
 }  // namespace keelson::scenarios

@@ -304,6 +304,7 @@ struct UserStorm::State {
     if (!with_verbs.empty()) recipe.parts.needs |= kNeedsOfTest | kNeedsOfVerbs;
     StormOptions base = small_storm();
     for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
+    base.draws_refusals = base.clients.empty() && with_verbs.empty();
     const bool has_own_data = !base.clients.empty() && !has_rules_of_0_9;
     if (!base.clients.empty() || !invariants.empty()) recipe.parts.needs |= kNeedsOfTest;
     if (has_own_data) recipe.parts.needs |= kLargeChunks;
