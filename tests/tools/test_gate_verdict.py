@@ -1,6 +1,7 @@
 """The gate's verdict fits one screen, and says how hard the claim about stale leaders was tested."""
 
 import json
+import pathlib
 import re
 import shlex
 import shutil
@@ -33,6 +34,16 @@ def test_the_verdict_is_short_and_counts_the_probes_of_stale_leaders(programs, t
     assert 0 < int(re.search(CLAIM, text)[1]) == counts[STALE] < counts["probes answered 503"] / 2
     assert text.count("\n") <= 10
     assert "net.cut_one_way" in verdict(programs, tmp_path, report, "--verbose")
+
+
+def test_the_total_has_the_marks_that_no_run_has_reached(programs, tmp_path, report):
+    sources = [each.read_text() for folder in ("core", "admin") for each in pathlib.Path(ROOT, folder).rglob("*.cc")]
+    written = {mark for text in sources for mark in re.findall(r'SOMETIMES\([^"]*"([^"]*)"\)', text)}
+    marks = json.loads(report)["marks"]
+    assert written <= marks.keys() and 0 < sum(marks.values()) < len(written)
+    assert f"reached: {sum(marks.values())} of {len(marks)} situations" in verdict(programs, tmp_path, report)
+    missed = verdict(programs, tmp_path, report, "--verbose").split("not taken:")[1]
+    assert marks == {mark: f"  {mark}\n" not in missed for mark in marks}
 
 
 def test_a_run_counts_the_probes_of_stale_leaders_too(programs):

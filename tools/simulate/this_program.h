@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -37,7 +38,7 @@ struct TimeShare {
   enum class Start : std::uint8_t {
     first,  // The gate is vacuous without them, and runs their first seeds twice.
     early,  // Each has a seed within the first seconds.
-    dealt,  // Each has a seed within the default time, whatever their share is.
+    dealt,  // They take turns within their common share. The base says which is first.
   };
 
   std::uint64_t percent = 0;
@@ -65,6 +66,8 @@ struct Claim {
   std::string words_for_example = {};
   std::string words_for_examples = {};  // These follow that count.
   std::vector<TimeShare> shares = {};   // The last row names no scenario.
+  // These are all SOMETIMES marks in the code of the system. Some may come twice.
+  std::vector<std::string_view> marks = {};
 
   const TimeShare& share_of(const std::string& scenario) const {
     return *std::ranges::find_if(shares, [&](const TimeShare& row) {

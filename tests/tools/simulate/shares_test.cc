@@ -50,5 +50,45 @@ TEST(SharesTest, AFileRemembersThem) {
   EXPECT_FALSE(Shares::from_json("{\"a\": 1}").has_value());
 }
 
+// Returns the seeds of each scenario, if each seed takes a second.
+std::map<std::string, int> seeds_in(int seconds, const std::string& base) {
+  std::vector<std::string> names = {"main"};
+  for (char letter = 'a'; letter < 'm'; ++letter) names.emplace_back(1, letter);
+  GateOptions options;
+  options.base = base;
+  ThisProgram program;
+  program.claim.emplace().shares = {{90, TimeShare::Start::first, {"main"}}, {10}};
+  std::vector<ScenarioSpec> specs;
+  std::vector<SeedPlan> plans;
+  for (const std::string& name : names) {
+    program.scenarios.emplace_back().name = name;
+    specs.push_back(built_in(name));
+    plans.push_back(plan_of_shard(options, specs.back(), {}));
+  }
+  const ThisProgram before = this_program();
+  set_this_program(program);
+  SeedSource source(options, specs, Shares(), plans, {});
+  std::map<std::string, int> seeds;
+  for (int second = 0; second < seconds; ++second) {
+    const Job job = source.next().value_or(Job());
+    Outcome outcome{.scenario = job.scenario, .seed = job.seed, .failure = {}};
+    outcome.wall_ns = 1'000'000'000;
+    source.on_outcome(outcome);
+    ++seeds[job.scenario.name()];
+  }
+  set_this_program(before);
+  return seeds;
+}
+
+TEST(SharesTest, DealtScenariosKeepToTheirCommonShareAndBasesTakeTurnsAtThem) {
+  std::map<std::string, int> all;
+  for (const char* const base : {"gate-8", "gate-9", "gate-10", "gate-11"}) {
+    for (const auto& [name, seeds] : seeds_in(30, base)) all[name] += seeds;
+  }
+  EXPECT_EQ(all.size(), 13U);
+  EXPECT_EQ(all["main"], 4 * 27);
+  EXPECT_EQ(seeds_in(120, ""), all);
+}
+
 }  // namespace
 }  // namespace keelson::simulate

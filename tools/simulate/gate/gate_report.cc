@@ -97,6 +97,7 @@ void list_gate(JsonMembers& members, GateReport& report) {
     return json::object{{"scenarios", json::value_from(missed.scenarios)},
                         {"parts", json::value_from(missed.parts)}};
   });
+  members.derived("marks", [&] { return json::value_from(marks_by_reach(report)); });
   members.only_if(!report.example_page.empty(), "example_page", report.example_page);
   if (in != nullptr) report.is_merged = in->contains("merged");
   if (in != nullptr && in->contains("seeds_of")) report.shards.resize(1);

@@ -101,16 +101,31 @@ std::string say_effects(const Summary& all) {
                      idle.empty() ? " none" : idle);
 }
 
-std::string say_paths(const Summary& all) {
+// Only a list of all marks gives a total, because no run tells of a mark that it has missed.
+std::string say_reached(const GateReport& report, const Summary& all) {
+  const auto was_taken = [](const auto& path) { return static_cast<bool>(path.second); };
+  const std::map<std::string, bool> marks = marks_by_reach(report);
+  if (marks.empty()) {
+    return fmt::format("reached: {} that the code marks as worth testing\n",
+                       counted(std::ranges::count_if(all.reached, was_taken), "situation"));
+  }
+  return fmt::format("reached: {} of {} situations that the node's code marks as worth testing{}\n",
+                     std::ranges::count_if(marks, was_taken), marks.size(),
+                     std::ranges::all_of(marks, was_taken) ? "" : "; --verbose names the others");
+}
+
+std::string say_paths(const GateReport& report, const Summary& all) {
+  auto paths = all.reached;
+  for (const auto& [mark, is_reached] : marks_by_reach(report)) paths.try_emplace(mark, 0);
   std::size_t taken = 0;
   std::string missed;
-  for (const auto& [path, count] : all.reached) {
+  for (const auto& [path, count] : paths) {
     if (count > 0)
       ++taken;
     else
       missed += "\n  " + path;
   }
-  return fmt::format("paths: {} of {} taken; not taken:{}\n", taken, all.reached.size(),
+  return fmt::format("paths: {} of {} taken; not taken:{}\n", taken, paths.size(),
                      missed.empty() ? " none" : missed);
 }
 
@@ -258,7 +273,7 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
     text += fmt::format("{:20} {}\n", "canary", report.canary);
   text += at_most(examples, labelled("written", report.artifacts));
   // What follows is still to be seen when all that is above has scrolled away.
-  if (with_counters) text += "\n" + say_effects(all) + say_paths(all);
+  if (with_counters) text += "\n" + say_effects(all) + say_paths(report, all);
   text += say_walks(report) + missed_turns_as_text(report, is_verbose);
   text += say_claim(report, all, is_verbose) + say_whole_seeds(all, report, code);
   text += at_most(is_verbose ? SIZE_MAX : kLinesOfProblems, labelled("VACUOUS", all.vacuities));
@@ -318,10 +333,8 @@ std::string say_self_checks(const GateReport& report, const Summary& all) {
 
 // After a pass it has at most 11 lines, which a newcomer understands without the manual.
 std::string short_text(const GateReport& report, const Summary& all, ExitCode code) {
-  const auto was_taken = [](const auto& path) { return path.second > 0; };
   std::string text = say_simulated(all, report) + missed_turns_as_text(report, false);
-  text += fmt::format("reached: {} of {} situations that the code marks as worth testing\n",
-                      std::ranges::count_if(all.reached, was_taken), all.reached.size());
+  text += say_reached(report, all);
   if (!report.regressions.empty()) text += say_stored_failures(report.regressions);
   text += say_self_checks(report, all);
   if (!all.ledger.totals().by_entry.empty()) text += news_as_text(all) + say_known(report, all);

@@ -9,6 +9,7 @@
 #include "scenarios/base/dealer.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/specs/catalogue.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -49,6 +50,19 @@ MissedTurns missed_turns(const GateReport& report) {
   return missed;
 }
 
+std::map<std::string, bool> marks_by_reach(const GateReport& report) {
+  std::map<std::string, bool> marks;
+  const std::optional<Claim>& claim = this_program().claim;
+  for (const Summary& each : report.scenarios) {
+    if (!claim || each.scenario.is_described() || each.scenario.is_test()) continue;
+    for (const std::string_view mark : claim->marks) {
+      const auto found = each.reached.find(std::string(mark));
+      marks[std::string(mark)] |= found != each.reached.end() && found->second > 0;
+    }
+  }
+  return marks;
+}
+
 std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
   std::string text;
   for (const Summary& each : report.scenarios) {
@@ -67,7 +81,8 @@ std::string missed_turns_as_text(const GateReport& report, bool is_verbose) {
   if (!missed.parts.empty())
     lists.push_back(say_names(missed.parts, "part", is_verbose) + " of those combinations");
   if (lists.empty()) return text;
-  return fmt::format("{}not run: {}; raise --time or --seeds\n", text, fmt::join(lists, "; "));
+  return fmt::format("{}not run: {}; raise --time or --seeds, or give another --base\n", text,
+                     fmt::join(lists, "; "));
 }
 
 }  // namespace keelson::simulate

@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <numeric>
+#include <tuple>
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/number.h"
 #include "scenarios/base/search.h"
 #include "tools/simulate/specs/catalogue.h"
 
@@ -23,8 +25,18 @@ constexpr std::uint64_t kUsualSeedUs = 250'000;
 constexpr std::uint64_t kWeightOfPercent = 10'000;
 // The early scenarios join this far apart, so that even a very short gate has several storms.
 constexpr std::uint64_t kUsBetweenEarlyStarts = 500'000;
-// The dealt scenarios join after the early ones, while the rest has this much processor time.
-constexpr std::uint64_t kUsToDealAll = 60'000'000;
+// The default minute on two cores has time for at least so many of the dealt scenarios.
+constexpr std::uint64_t kTurnsOfBase = 3;
+
+// Bases that count up, as those of tools/fuzz do, go through the dealt scenarios in their order.
+// Shards begin far apart.
+std::uint64_t first_turn(const GateOptions& options, std::uint64_t count) {
+  const std::size_t digits_at = options.base.find_last_not_of("0123456789") + 1;
+  const auto number = parse_number<std::uint64_t>(options.base.substr(digits_at)).value_or(0);
+  const std::uint64_t of_base =
+      hash64(options.base.substr(0, digits_at)) % count + number % count * kTurnsOfBase;
+  return (of_base + options.shard * count / options.shards) % count;
+}
 
 std::uint64_t seed_of_base(const GateOptions& options, const ScenarioSpec& scenario,
                            std::uint64_t number) {
@@ -65,7 +77,6 @@ SeedSource::SeedSource(const GateOptions& options, std::vector<ScenarioSpec> spe
   if (claim && options.scenarios.empty()) divide_time(*claim);
 }
 
-// Each base and shard deals another scenario first, so that many very short gates reach them all.
 void SeedSource::divide_time(const Claim& claim) {
   std::uint64_t early_start_us = 0;
   for (const TimeShare& row : claim.shares) {
@@ -83,12 +94,12 @@ void SeedSource::divide_time(const Claim& claim) {
       share.weight = row.percent * kWeightOfPercent * share.weight / all;
       share.start = row.start;
       if (row.start == TimeShare::Start::first) continue;
-      const std::uint64_t first =
-          hash64(options_.base) % count + options_.shard * count / options_.shards;
-      if (row.start == TimeShare::Start::early) early_start_us += kUsBetweenEarlyStarts;
-      const std::uint64_t turn = row.start == TimeShare::Start::dealt ? (first + i) % count + 1 : 0;
-      const std::uint64_t start_us = early_start_us + turn * kUsToDealAll / count;
-      share.wait_us = start_us * share.weight / (100 * kWeightOfPercent);
+      if (row.start == TimeShare::Start::early) {
+        early_start_us += kUsBetweenEarlyStarts;
+      } else {
+        share.turn = (i + count - first_turn(options_, count)) % count;
+      }
+      share.wait_us = early_start_us * share.weight / (100 * kWeightOfPercent);
     }
   }
 }
@@ -108,11 +119,7 @@ std::optional<Job> SeedSource::next() {
     return open;
   }
   if (options_.seeds > 0 && total_given_ >= options_.seeds) return std::nullopt;
-  const auto rank = [this](std::size_t i) { return std::pair(cost(i), shares_[i].start); };
-  std::size_t chosen = 0;
-  for (std::size_t i = 1; i < specs_.size(); ++i) {
-    if (rank(i) < rank(chosen)) chosen = i;
-  }
+  const std::size_t chosen = furthest_behind();
   ++total_given_;
   const std::uint64_t nth = plans_[chosen].next_position(progress_[chosen].given);
   progress_[chosen].given = nth + 1;
@@ -130,14 +137,35 @@ void SeedSource::on_outcome(const Outcome& outcome) {
                 [&](std::uint64_t nth) { return job(scenario, nth).seed == outcome.seed; });
 }
 
+// One seed of a dealt scenario costs far more than its own share of a minute. So these scenarios
+// compete with the others as one, and only then among themselves.
+std::size_t SeedSource::furthest_behind() const {
+  const auto is_dealt = [&](std::size_t i) { return shares_[i].start == TimeShare::Start::dealt; };
+  std::uint64_t dealt_us = 0;
+  std::uint64_t dealt_weight = 0;
+  for (std::size_t i = 0; i < specs_.size(); ++i) {
+    if (!is_dealt(i)) continue;
+    dealt_us += shares_[i].wait_us + used_us(i);
+    dealt_weight += shares_[i].weight;
+  }
+  const auto rank = [&](std::size_t i) {
+    const Share& share = shares_[i];
+    const std::uint64_t us = is_dealt(i) ? dealt_us : share.wait_us + used_us(i);
+    const std::uint64_t cost = us * Shares::kLeast / (is_dealt(i) ? dealt_weight : share.weight);
+    return std::tuple(cost, share.start, used_us(i) * Shares::kLeast / share.weight, share.turn);
+  };
+  std::size_t chosen = 0;
+  for (std::size_t i = 1; i < specs_.size(); ++i) {
+    if (rank(i) < rank(chosen)) chosen = i;
+  }
+  return chosen;
+}
+
 // A gate with --seeds must be the same on every computer, so there every seed costs the same.
-std::uint64_t SeedSource::cost(std::size_t scenario) const {
+std::uint64_t SeedSource::used_us(std::size_t scenario) const {
   const SeedProgress& so_far = progress_[scenario];
-  const std::uint64_t used_us =
-      options_.seeds > 0 || so_far.ended == 0
-          ? so_far.given * kUsualSeedUs
-          : so_far.spent_us + so_far.open.size() * (so_far.spent_us / so_far.ended);
-  return (shares_[scenario].wait_us + used_us) * Shares::kLeast / shares_[scenario].weight;
+  if (options_.seeds > 0 || so_far.ended == 0) return so_far.given * kUsualSeedUs;
+  return so_far.spent_us + so_far.open.size() * (so_far.spent_us / so_far.ended);
 }
 
 Job SeedSource::job(std::size_t scenario, std::uint64_t nth) {

@@ -74,11 +74,13 @@ class SeedSource {
     std::uint64_t weight = 1;
     TimeShare::Start start = TimeShare::Start::first;
     std::uint64_t wait_us = 0;  // It delays the first seed, as if it had been spent.
+    std::uint64_t turn = 0;     // It orders the first seeds of the dealt scenarios.
     std::optional<scenarios::Dealer> dealer = {};
   };
 
   void divide_time(const Claim& claim);
-  std::uint64_t cost(std::size_t scenario) const;
+  std::size_t furthest_behind() const;
+  std::uint64_t used_us(std::size_t scenario) const;
   Job job(std::size_t scenario, std::uint64_t nth);
 
   const GateOptions& options_;

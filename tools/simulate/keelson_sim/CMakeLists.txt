@@ -1,5 +1,16 @@
 set(KEELSON_FOLDER_LEVEL cold)
-add_library(keelson_built_in_storms STATIC built_in_storms.cc chosen_storm.cc)
+# A mark that no run reaches is known only from the sources.
+set(marks ${PROJECT_BINARY_DIR}/generated/tools/simulate/marks_of_node.cc)
+set(patterns core/*.cc core/*.h admin/*.cc admin/*.h)
+list(TRANSFORM patterns PREPEND ${PROJECT_SOURCE_DIR}/)
+file(GLOB_RECURSE marked_sources CONFIGURE_DEPENDS ${patterns})
+add_custom_command(
+  OUTPUT ${marks}
+  COMMAND ${CMAKE_COMMAND} -DOUT=${marks} "-DPATTERNS=${patterns}" -P ${CMAKE_CURRENT_SOURCE_DIR}/list_marks.cmake
+  DEPENDS list_marks.cmake ${marked_sources} VERBATIM)
+keelson_alone(${marks})
+
+add_library(keelson_built_in_storms STATIC built_in_storms.cc chosen_storm.cc ${marks})
 target_link_libraries(keelson_built_in_storms PUBLIC keelson_main keelson_scenarios)
 keelson_options(keelson_built_in_storms)
 if(KEELSON_LINUX_PROGRAMS)

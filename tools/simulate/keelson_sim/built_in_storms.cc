@@ -10,6 +10,9 @@
 
 namespace keelson::simulate {
 
+// The build defines it with list_marks.cmake.
+std::vector<std::string_view> marks_of_node();
+
 namespace {
 
 // Time goes to the runs that have found the most planted bugs in a second.
@@ -17,13 +20,13 @@ std::vector<TimeShare> shares_of_gate() {
   using enum TimeShare::Start;
   return {
       // It has every workload and fault, and finds the widest range of bugs.
-      {61, first, {"storm"}},
+      {55, first, {"storm"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
-      {10, first, {"replaced_leader", "late_replies"}},
+      {7, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
-      {5, first, {"raft_walk"}},
+      {4, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
-      {6, early, {"calm_requests"}},
+      {15, early, {"calm_requests"}},
       // They bring damage to the services' rows, amid other faults.
       {2, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
       // Each has a promise about the leader probe, so no gate should end without it.
@@ -32,12 +35,12 @@ std::vector<TimeShare> shares_of_gate() {
        {"stale_leader", "leader_probe", "probe_bounds", "default_group", "broken_clocks",
         "clock_drift", "transfer", "rolling_restart", "shared_port"}},
       // It checks each decision of a repair, and costs a tenth of a storm.
-      {7, early, {"repair_walk"}},
+      {8, early, {"repair_walk"}},
       // Only these runs demand every answer during an operation, and try all that it has revoked.
       {4, early, {"planned_operations"}},
       // Its first seed checks every documented answer, and further ones add little.
       {1, early, {"calm_tours"}},
-      // The others seldom find a bug that `storm` misses, so one turn each is nearly all they get.
+      // The others seldom find a bug that `storm` misses, so a minute runs only a few of them.
       {2, dealt}};
 }
 
@@ -64,7 +67,8 @@ ProgramParts built_in_storms() {
                  .examples = scenarios::kStaleProbesWith503,
                  .words_for_example = "to see such a node refuse its probes, open",
                  .words_for_examples = "got 503",
-                 .shares = shares_of_gate()};
+                 .shares = shares_of_gate(),
+                 .marks = marks_of_node()};
   parts.storm = {.make = chosen_storm, .meaning_of_part = scenarios::meaning_of_part};
 #if defined(__x86_64__)
   parts.storm.read_file = read_cluster_file;
