@@ -1,4 +1,5 @@
 #include "scenarios/node/storms/script.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 
 #include <gtest/gtest.h>
 
@@ -141,6 +142,61 @@ TEST(ScriptTest, ScriptsWithTheirOwnClustersHoldUnderTheClustersOracles) {
       EXPECT_GT(result.counts.at("entries applied"), 0U) << name;
     }
   }
+}
+
+// Jobs are known by the names of their fibers, so a new name would end these races unnoticed.
+TEST(ScriptTest, CalmRunsOvertakeBackgroundJobs) {
+  std::set<std::string> missing;
+  for (const char* const job :
+       {"a lifecycle rule", "a backfill", "the expiry of items", "a redrive"})
+    missing.insert(std::string("requests: a write overtook ") + job);
+  for (std::uint64_t seed = 1; seed <= 300 && !missing.empty(); ++seed) {
+    const RunResult result = run_seed(seed, find_scenario("calm_requests")->run);
+    ASSERT_EQ(message_of(result), "") << seed;
+    for (const auto& [path, times] : result.reached) missing.erase(path);
+  }
+  EXPECT_EQ(missing, std::set<std::string>());
+}
+
+TEST(ScriptTest, AWaitGoesOnWhileASnapshotAdvancesButNotForEverAndNotInALoop) {
+  using std::chrono::seconds;
+  const auto wait_with = [](int seconds_of_chunks, std::uint64_t starts_a_second) {
+    Duration waited{};
+    run_seed(1, [&](RunContext& context) {
+      const sim::TrueTime began = context.world.now();
+      for (int second = 1; second <= seconds_of_chunks; ++second) {
+        context.world.at(began + seconds(second), [&context, starts_a_second] {
+          context.report.count(kSnapshotSteps);
+          context.report.count(kSnapshotStarts, starts_a_second);
+        });
+      }
+      EXPECT_FALSE(CatchUpWait(context, seconds(10)).run_until([] { return false; }));
+      waited = context.world.now() - began;
+    });
+    return waited;
+  };
+  EXPECT_EQ(wait_with(0, 0), seconds(10));
+  EXPECT_EQ(wait_with(30, 0), seconds(40));
+  EXPECT_EQ(wait_with(500, 0), seconds(10) + CatchUpWait::kExtensionMax);
+  EXPECT_EQ(wait_with(500, CatchUpWait::kStartsMax), seconds(11));
+}
+
+TEST(ScriptTest, ClientsPauseInAStormWithManyEvents) {
+  const auto entries_of_run = [](bool is_limited) {
+    const RunResult result = run_seed(1, [&](RunContext& context) {
+      Storm storm(context, {.nodes = 3,
+                            .groups = 1,
+                            .safety_span = std::chrono::seconds(20),
+                            .s3_interval = std::chrono::milliseconds(20),
+                            .plan = FaultPlan(),
+                            .spread = StormOptions::Spread::none});
+      if (is_limited) storm.limit_work();
+      storm.run();
+    });
+    EXPECT_EQ(message_of(result), "");
+    return result.counts.at("entries applied");
+  };
+  EXPECT_LT(entries_of_run(true), entries_of_run(false) * 3 / 4);
 }
 
 TEST(ScriptTest, ReleasedFunctionsFindTheirRows) {

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/transport/transport.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 
@@ -85,6 +86,8 @@ void WireTap::on_message(NodeId from, NodeId to, const raft::GroupMessage& parse
     if (group == default_group_) claim_.leads(from, install->term, now);
     raft_.on_install_snapshot(from, group, *install, now);
   } else if (const auto* done = std::get_if<raft::InstallSnapshotReply>(&parsed.message)) {
+    if (done->next_chunk > 0)
+      report_.count(done->next_chunk == 1 ? kSnapshotStarts : kSnapshotSteps);
     raft_.on_install_reply(from, to, group, *done, now);
   }
 }

@@ -145,7 +145,7 @@ constexpr Operation kCallerOperations[] = {
     {revoke, 1, Operation::kCalm | Operation::kKeys},
     {begin_session, 10, Operation::kKeys | Operation::kSetsPolicy},
     {get_caller_identity, 1, Operation::kKeys},
-    {pass_time, 3, Operation::kCalm}};
+    {pass_time, 3, Operation::kStartsJob}};
 
 }  // namespace
 

@@ -108,7 +108,7 @@ void Client::draw_mix() {
   services_ = pick<Text>(chance_, {"s3", "s3", "s3", "dynamodb", "dynamodb", "sqs", "sqs|sns"});
   has_other_callers_ = chance_.chance(600'000) && has_keys();
   Dice dice(chance_.choose(UINT32_MAX));
-  const int given = (is_calm_ ? Operation::kCalm : 0) |
+  const int given = (is_calm_ ? Operation::kCalm | Operation::kStartsJob : 0) |
                     (has_other_callers_ ? Operation::kKeys | Operation::kSetsPolicy : 0);
   for (const auto& subject : kSubjects) {
     if (!is_like(services_, subject.services)) continue;
@@ -169,6 +169,7 @@ std::int64_t Client::run_operation(std::uint64_t seed, const std::optional<Calle
   draw_caller();
   if (caller) caller_ = *caller;
   operation_->run(*this);
+  set_job_holds(JobHolds::Mode::some);  // A refused request has started no job.
   return std::ranges::find(operations_, operation_) - operations_.begin();
 }
 
@@ -257,6 +258,7 @@ Request Client::signed_by_caller(Request request) const {
 bool Client::send(Request request, const Model& model, bool writes) {
   const bool is_in_doubt = if_written_.has_value();
   if (is_lost_ || report_.failed() || (writes && is_in_doubt)) return false;
+  if (admits_ && !(writes && admits_(request))) return false;
   if (writes && hold_ != nullptr && hold_->write && !may_overtake(request, *hold_->write))
     return false;
   if (writes && !changes_only_data(request)) repeatable_.clear();
@@ -290,6 +292,7 @@ bool Client::send(Request request, const Model& model, bool writes) {
     }
     if (answer.kind == Answer::Kind::final) {
       const std::string objection = check(request, model, answer);
+      if (writes && answer.status < 400) ++writes_served_;
       if (objection.empty()) return answer.status < 400 && !is_in_doubt && !is_lost_;
       if (std::exchange(may_be_torn, false)) continue;
       fail(request, objection);
@@ -396,6 +399,7 @@ void Client::fail(const Request& request, const std::string& objection) {
 }
 
 void Client::wait_for_jobs(int rounds) {
+  set_job_holds(JobHolds::Mode::none);
   env_.scheduler.sleep_for(kJobInterval * rounds + kJobInterval / 2);
 }
 
@@ -403,14 +407,16 @@ void Client::leap(std::int64_t seconds) {
   if (!may_leap_) return;
   repeatable_.clear();
   wait_for_jobs(0);
+  hold_jobs();
   world_.trace().remark(concat({"all clocks leap by ", decimal(seconds), " s"}));
   for (const auto& machine : world_.machines()) machine->clock().step_wall(seconds * 1000);
   const std::int64_t day = account_.now / kDay;
   account_.now += seconds;
-  expire_objects(account_, account_.now / kDay != day);
-  expire_items(account_);
   expire_messages(account_);
-  wait_for_jobs(6);  // Streams are trimmed in every fifth round.
+  forget_completions(account_);
+  expire_items(*this);
+  constexpr int kRounds = 6;  // Streams are trimmed in every fifth round.
+  account_.now / kDay == day ? wait_for_jobs(kRounds) : await_lifecycle(*this, "*", kRounds);
   report_.reached("requests: all clocks leapt");
 }
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <span>
 
+#include "scenarios/node/requests/job_holds.h"
 #include "scenarios/node/requests/prediction.h"
 #include "scenarios/node/tours/tour_client.h"
 
@@ -14,7 +15,13 @@ namespace keelson::scenarios::requests {
 class Client;
 
 struct Operation {
-  enum Needs : std::uint8_t { kNothing = 0, kCalm = 1, kKeys = 2, kSetsPolicy = 4 };
+  enum Needs : std::uint8_t {
+    kNothing = 0,
+    kCalm = 1,
+    kKeys = 2,
+    kSetsPolicy = 4,
+    kStartsJob = 8,  // Only calm runs have these, too.
+  };
 
   void (*run)(Client& client);
   std::uint32_t weight;
@@ -24,6 +31,7 @@ using Operations = std::span<const Operation>;
 
 // A model may be called twice for a read, each time with another account.
 using Model = std::function<void(Prediction& must)>;
+using RequestFilter = std::function<bool(const Request& request)>;
 
 // Clocks leap by multiples of this. Every span that a request sets ends at least a minute before
 // the next multiple, so the seconds that requests take never decide anything.
@@ -64,6 +72,8 @@ class Client {
 
   // From now on n1 gets most requests, so that the caches and the reads of n2 become stale.
   void let_n2_lag(Hold& hold) { hold_ = &hold; }
+  // From now on it starts more background jobs, and overtakes them.
+  void let_jobs_lag(JobHolds& holds);
 
   // --- for operations ---
 
@@ -80,6 +90,19 @@ class Client {
   // These suspend, and are for calm runs.
   void wait_for_jobs(int rounds = 2);
   void leap(std::int64_t seconds);
+
+  // If jobs lag, they change nothing from now until the client waits for them.
+  void hold_jobs() { set_job_holds(JobHolds::Mode::all); }
+  // Suspends until a job is held, and sends drawn writes that the filter admits. If one succeeds,
+  // it returns true, and the report gets the path `job`.
+  bool overtake_job(const char* job, int writes_max, const RequestFilter& admits);
+  bool do_jobs_lag() const { return job_holds_ != nullptr; }
+  std::size_t nodes() const { return options_.nodes; }
+  // The model cannot know what a race has left, so nothing more is sent.
+  void give_up() {
+    is_lost_ = true;
+    report_.count("races with a job that were left open");
+  }
 
   // A new policy should be about these questions, unless there are none.
   const std::vector<Question>& aims() const { return aims_; }
@@ -109,6 +132,9 @@ class Client {
   void run_under_aimed_policy(std::uint64_t seed);
   std::optional<tours::Answer> send_overtaken(const Request& request);
   void run_rivals();
+  void set_job_holds(JobHolds::Mode mode);
+  bool await_held_job();
+  bool run_rivals_of_job(int writes_max, const RequestFilter& admits);
   Request signed_by_caller(Request request) const;
   bool send(Request request, const Model& model, bool writes);
   void doubt(const Request& request, const Model& model);
@@ -127,6 +153,9 @@ class Client {
   std::unique_ptr<tours::TourClient> sender_;
   sim::ChoiceStream& lagging_ = world_.choices().stream("requests/lags/" + machine_.name());
   Hold* hold_ = nullptr;
+  JobHolds* job_holds_ = nullptr;
+  RequestFilter admits_;  // It is set while writes overtake a job.
+  std::int64_t writes_served_ = 0;
   bool may_leap_ = true;
   std::int64_t texts_ = 0;
 

@@ -21,6 +21,22 @@ ItemName draw_item(Client& client, const std::string& name) {
   return {name, key};
 }
 
+bool is_past_its_end(const Value& item, std::int64_t now) {
+  constexpr std::int64_t kFiveYears = kDay * 365 * 5;
+  const std::int64_t age = now - item[kEnds].number / kUnit;
+  return age >= 0 && age <= kFiveYears;
+}
+
+// Returns "" if there is none.
+std::string table_with_expired_item(const Account& account) {
+  for (const auto& [name, table] : account.tables) {
+    for (const auto& [key, item] : table.items) {
+      if (table.expires_items && is_past_its_end(item, account.now)) return name;
+    }
+  }
+  return "";
+}
+
 }  // namespace
 
 std::vector<ItemName> draw_items(Client& client, std::size_t count) {
@@ -133,14 +149,24 @@ void forget_last_order(Stream& stream) {
   for (Record& record : std::span(stream.records).last(2)) record.has_known_place = false;
 }
 
-void expire_items(Account& account) {
-  constexpr std::int64_t kFiveYears = kDay * 365 * 5;
+// Several writes are needed to meet one of the job's items.
+void overtake_with_items(Client& client, const char* job, const std::string& table) {
+  client.overtake_job(job, 10, [&](const Request& request) {
+    return (is_like(request.action, "*Item*") || is_like(request.action, "*Execute*")) &&
+           request.body.find(table) != Bytes::npos;
+  });
+}
+
+void expire_items(Client& client) {
+  Account& account = client.account();
+  // At the job's own node, a write would wait for the job's turn at the item.
+  if (const std::string due = table_with_expired_item(account); !due.empty() && client.nodes() > 1)
+    overtake_with_items(client, "requests: a write overtook the expiry of items", due);
   for (auto& [name, table] : account.tables) {
     int records = 0;
     for (auto next = table.items.begin(); table.expires_items && next != table.items.end();) {
       const Value item = (next++)->second;
-      const std::int64_t age = account.now - item[kEnds].number / kUnit;
-      if (age < 0 || age > kFiveYears) continue;
+      if (!is_past_its_end(item, account.now)) continue;
       if (store_item(account, {name, project(item, {{"k"}, {"r"}})}, {}, true) && ++records > 1)
         forget_last_order(account.streams[table.stream]);
     }

@@ -33,6 +33,9 @@ Term condition_of_key(const Value& key);
 std::string draw_detail(Dice& dice);
 Request dynamodb_request(Text action, Text body);
 
+// Suspends. Writes items of the table while a job is held.
+void overtake_with_items(Client& client, const char* job, const std::string& table);
+
 // --- state ---
 
 // Returns null if the table is missing or forbidden.

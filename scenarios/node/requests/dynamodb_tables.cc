@@ -208,14 +208,27 @@ void update_table(Client& client) {
             });
 }
 
+void delete_index(Client& client, const std::string& name, const std::string& index) {
+  const std::string updates = array({object({{"Delete", object({{"IndexName", quote(index)}})}})});
+  ask_table(
+      client, "UpdateTable", name, {{"GlobalSecondaryIndexUpdates", updates}},
+      [&](Prediction& must, Table& table) {
+        if (!must.refuse_if(index == kLocalIndex || table.indexes.erase(index) == 0, kNotFound))
+          predict_description(must, name, "UPDATING");
+      });
+}
+
 void add_index(Client& client) {
   const std::string name = draw_table(client);
+  // Most tables have the index already, and would never need a backfill.
+  if (client.do_jobs_lag() && client.dice().one_in(2)) delete_index(client, name, kGlobalIndex);
   const Table* const known = find(client.account().tables, name);
   if (known == nullptr) return;
   Table wanted = *known;
   wanted.indexes[kGlobalIndex] = draw_global_index(client.dice());
   const std::string updates =
       array({object({{"Create", json_of_index(wanted, kGlobalIndex, "")}})});
+  client.hold_jobs();
   const bool is_added = ask_table(
       client, "UpdateTable", name,
       {{"GlobalSecondaryIndexUpdates", updates},
@@ -226,19 +239,14 @@ void add_index(Client& client) {
         predict_description(must, name, "UPDATING");
         must.body = replaced(must.body, quote("ACTIVE"), R"("CREATING","Backfilling":true)");
       });
-  if (is_added) client.wait_for_jobs();
+  if (!is_added) return;
+  overtake_with_items(client, "requests: a write overtook a backfill", name);
+  client.wait_for_jobs();
 }
 
 void drop_index(Client& client) {
   const std::string name = draw_table(client);
-  const std::string index = client.dice().one_in(4) ? kLocalIndex : kGlobalIndex;
-  const std::string updates = array({object({{"Delete", object({{"IndexName", quote(index)}})}})});
-  ask_table(
-      client, "UpdateTable", name, {{"GlobalSecondaryIndexUpdates", updates}},
-      [&](Prediction& must, Table& table) {
-        if (!must.refuse_if(index == kLocalIndex || table.indexes.erase(index) == 0, kNotFound))
-          predict_description(must, name, "UPDATING");
-      });
+  delete_index(client, name, client.dice().one_in(4) ? kLocalIndex : kGlobalIndex);
 }
 
 void set_time_to_live(Client& client) {
@@ -247,15 +255,18 @@ void set_time_to_live(Client& client) {
   const std::string attribute = enables || client.dice().one_in(2) ? kEnds : "other";
   const std::string setting =
       object({{"Enabled", boolean(enables)}, {"AttributeName", quote(attribute)}});
+  client.hold_jobs();
   const bool is_set = ask_table(
       client, "UpdateTimeToLive", name, {{"TimeToLiveSpecification", setting}},
       [&](Prediction& must, Table& table) {
         if (must.refuse_if(table.expires_items == enables || attribute != kEnds, kInvalid)) return;
         table.expires_items = enables;
-        expire_items(must.account);
         must.body = object({{"TimeToLiveSpecification", setting}});
       });
-  if (is_set) client.wait_for_jobs(3);
+  if (is_set) {
+    expire_items(client);
+    client.wait_for_jobs(3);
+  }
   ask_table(client, "DescribeTimeToLive", name, {}, [](Prediction& must, Table& table) {
     const std::string description =
         object({{"TimeToLiveStatus", quote(table.expires_items ? "ENABLED" : "DISABLED")},
@@ -300,9 +311,9 @@ constexpr Operation kTableOperations[] = {{create_table_again, 1},
                                           {describe_table, 2},
                                           {delete_table, 2},
                                           {update_table, 3},
-                                          {add_index, 2, Operation::kCalm},
+                                          {add_index, 2, Operation::kStartsJob},
                                           {drop_index, 1},
-                                          {set_time_to_live, 2, Operation::kCalm},
+                                          {set_time_to_live, 2, Operation::kStartsJob},
                                           {tag_table, 1},
                                           {list_tables, 1, Operation::kCalm}};
 

@@ -39,7 +39,7 @@ Write draw_write(Client& client, const ItemName& name, Text verbs, Dialect diale
     }
     if (dice.one_in(8))
       write.item.put("pad", {"S", std::string(dice.number("950|1500|4000"), 'x')});
-    if (dice.one_in(5))
+    if (dice.one_in(client.do_jobs_lag() ? 2 : 5))
       write.item.put(
           kEnds, {"N", "", (client.account().now + dice.number("200|1000|-200000000")) * kUnit});
     if (dialect == Dialect::partiql) return write;

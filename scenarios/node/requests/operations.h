@@ -20,8 +20,11 @@ Operations message_operations();
 Operations topic_operations();
 
 // These do what the background jobs must have done by the account's time.
-void expire_objects(Account& account, bool is_new_day);
-void expire_items(Account& account);
+void forget_completions(Account& account);
 void expire_messages(Account& account);
+// These may first overtake the job, so they suspend.
+void expire_items(Client& client);
+// It also waits for the jobs. `buckets` is a name, or "*".
+void await_lifecycle(Client& client, Text buckets, int rounds);
 
 }  // namespace keelson::scenarios::requests

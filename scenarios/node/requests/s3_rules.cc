@@ -83,6 +83,86 @@ void apply_lifecycle(Account& account, const std::string& name) {
   });
 }
 
+// --- writes that overtake the lifecycle job ---
+
+std::vector<std::int64_t> serials_of(const Bucket& bucket, const std::string& key) {
+  std::vector<std::int64_t> serials;
+  if (const auto* const versions = find(bucket.objects, key)) {
+    for (const Version& each : *versions) serials.push_back(each.serial);
+  }
+  return serials;
+}
+
+// Returns the keys whose versions or uploads a pass would change.
+Texts due_keys(const Account& account, const std::string& name) {
+  Account later = account;
+  apply_lifecycle(later, name);
+  const Bucket& before = account.buckets.at(name);
+  const Bucket& after = later.buckets.at(name);
+  Texts keys;
+  for (const auto& [key, versions] : before.objects) {
+    if (serials_of(before, key) != serials_of(after, key)) keys.push_back(key);
+  }
+  for (const auto& [id, upload] : before.uploads) {
+    if (!after.uploads.contains(id)) keys.push_back(upload.key);
+  }
+  return keys;
+}
+
+// Writes to one of the keys, or deletes the rules. Returns true if the key is still due after a
+// write, since the job may leave such a key to its next pass.
+bool overtake_lifecycle(Client& client, const std::string& name, const Texts& keys) {
+  constexpr const char* kJob = "requests: a write overtook a lifecycle rule";
+  const auto deletes_rules = [&](const Request& request) {
+    return request.path == "/" + name && !request.parameters.empty() &&
+           request.parameters[0].name == "lifecycle";
+  };
+  if (client.dice().one_in(4) && client.overtake_job(kJob, 1, deletes_rules)) return false;
+  const std::string key =
+      client.dice().one_in(2) ? keys[0] : keys[client.dice().below(keys.size())];
+  const std::string path = concat({"/", name, "/", key});
+  const auto before = serials_of(client.account().buckets[name], key);
+  const auto is_due = [&] { return std::ranges::count(due_keys(client.account(), name), key) > 0; };
+  const auto may_save = [&](const Request& request) { return request.path == path && is_due(); };
+  if (!client.overtake_job(kJob, 5, may_save)) return false;
+  const Bucket& bucket = client.account().buckets[name];
+  const auto after = serials_of(bucket, key);
+  // A version's age counts from its successor, so the order of removals can decide what stays.
+  const bool is_enabled = setting_of(bucket, "versioning", "Status") == "Enabled";
+  bool is_open = is_due() && after.size() > (is_enabled ? 2 : 1);
+  for (std::size_t i = 1; i + 1 < before.size(); ++i)
+    is_open |= std::ranges::count(after, before[i]) == 0;
+  if (is_open) client.give_up();
+  return is_due();
+}
+
+// Storing the same rules again begins a new pass.
+void repeat_lifecycle(Client& client, const std::string& name) {
+  const SettingModel model = [&](Prediction& must, Bucket&) {
+    set(must.headers, {kTransitionMinimum});
+    apply_lifecycle(must.account, name);
+  };
+  client.act_as_root();
+  const std::string rules = get(client.account().buckets[name].settings, "lifecycle");
+  if (!put_setting(client, name, "lifecycle", rules, model)) return client.give_up();
+  client.wait_for_jobs(4);
+}
+
+// --- drawn lifecycle rules ---
+
+// It covers many objects, and a write can save one from it: by a new size, or by a new age.
+LifecycleRule draw_wide_rule(Dice& dice, std::int64_t now) {
+  LifecycleRule rule;
+  rule.noncurrent_days = dice.number("0|1");
+  if (dice.one_in(2)) {
+    rule.days = rule.upload_days = 1;
+  } else {
+    rule.date = now / kDay * kDay;
+    (dice.one_in(2) ? rule.larger_than : rule.smaller_than) = 16;
+  }
+  return rule;
+}
+
 LifecycleRule draw_rule(Dice& dice, std::int64_t now) {
   LifecycleRule rule;
   rule.prefix = dice.maybe(3, "a|a/|b");
@@ -128,6 +208,9 @@ void put_lifecycle(Client& client) {
   std::string xml;
   for (std::int64_t left = client.dice().number("1|2|3"); left > 0; --left) {
     LifecycleRule rule = draw_rule(client.dice(), client.account().now);
+    // Few drawn rules find anything due, and only then is there a job to overtake.
+    if (client.do_jobs_lag() && client.dice().one_in(3))
+      rule = draw_wide_rule(client.dice(), client.account().now);
     rule.id = "rule" + decimal(left);
     const bool is_enabled = !client.dice().one_in(5);
     xml += xml_of_rule(rule, is_enabled);
@@ -136,10 +219,10 @@ void put_lifecycle(Client& client) {
   const SettingModel model = [&](Prediction& must, Bucket& bucket) {
     set(must.headers, {kTransitionMinimum});
     bucket.rules = enabled;
-    apply_lifecycle(must.account, name);
   };
+  client.hold_jobs();
   if (put_setting(client, name, "lifecycle", element("LifecycleConfiguration", xml), model))
-    client.wait_for_jobs(4);
+    await_lifecycle(client, name, 4);
 }
 
 // --- events ---
@@ -252,7 +335,7 @@ void send_preflight(Client& client) {
   });
 }
 
-constexpr Operation kRuleOperations[] = {{put_lifecycle, 2, Operation::kCalm},
+constexpr Operation kRuleOperations[] = {{put_lifecycle, 2, Operation::kStartsJob},
                                          {put_notification, 1, Operation::kCalm},
                                          {receive_events, 4, Operation::kCalm},
                                          {put_cors, 1},
@@ -260,9 +343,25 @@ constexpr Operation kRuleOperations[] = {{put_lifecycle, 2, Operation::kCalm},
 
 }  // namespace
 
-void expire_objects(Account& account, bool is_new_day) {
+void await_lifecycle(Client& client, Text buckets, int rounds) {
+  Texts names;
+  for (const auto& [name, bucket] : client.account().buckets) {
+    if (is_like(name, buckets)) names.push_back(name);
+  }
+  std::string unfinished;
+  for (const std::string& name : names) {
+    const Texts keys = client.do_jobs_lag() ? due_keys(client.account(), name) : Texts();
+    if (keys.empty()) continue;
+    if (overtake_lifecycle(client, name, keys)) unfinished = name;
+    break;  // The job gets no further than this bucket.
+  }
+  for (const std::string& name : names) apply_lifecycle(client.account(), name);
+  client.wait_for_jobs(rounds);
+  if (!unfinished.empty()) repeat_lifecycle(client, unfinished);
+}
+
+void forget_completions(Account& account) {
   for (auto& [name, bucket] : account.buckets) {
-    if (is_new_day) apply_lifecycle(account, name);
     // The manual does not say for how long a completion can be repeated, so no client tries it now.
     for (const auto& [id, upload] : bucket.uploads) {
       if (!upload.completion.empty()) account.upload_ids.erase(id);

@@ -215,26 +215,32 @@ void list_queues(Client& client) {
   } while (!token.empty());
 }
 
-// Returns the number of messages that the task moves.
-std::int64_t predict_redrive(Prediction& must, const std::string& source,
-                             const std::string& destination) {
+// Returns the queue that gets the messages.
+std::string predict_redrive(Prediction& must, const std::string& source,
+                            const std::string& destination) {
   constexpr Text kMissing = "404 ResourceNotFoundException";
   Account& account = must.account;
   if (must.refuse_if(must.caller.kind == Caller::Kind::anonymous,
                      "403 MissingAuthenticationTokenException"))
-    return 0;
+    return "";
   Queue* const queue = open_queue(must, source, "", kMissing);
-  if (queue == nullptr) return 0;
+  if (queue == nullptr) return "";
   std::string origin;
   for (const auto& [name, other] : account.queues)
     origin += when(dead_letter_queue_of(other.attributes) == source, name);
-  if (must.refuse_if(origin.empty(), kInvalidValue)) return 0;
+  if (must.refuse_if(origin.empty(), kInvalidValue)) return "";
   const std::string target = either(destination, origin);
   open_queue(must, target, "SendMessage", kMissing);
   open_queue(must, source, "ReceiveMessage");
   open_queue(must, source, "DeleteMessage");
   if (must.refuse_if(target == source || is_fifo(target) != is_fifo(source), kInvalidValue))
-    return 0;
+    return "";
+  must.body = object({{"TaskHandle", kAnyJson}});
+  return target;
+}
+
+std::int64_t move_visible(Account& account, const std::string& source, const std::string& target) {
+  Queue* const queue = find(account.queues, source);
   std::int64_t moved = 0;
   for (Message& message : std::exchange(queue->messages, {})) {
     if (message.visible > account.now) {
@@ -247,8 +253,18 @@ std::int64_t predict_redrive(Prediction& must, const std::string& source,
     move_message(account, target, message);
     ++moved;
   }
-  must.body = object({{"TaskHandle", kAnyJson}});
   return moved;
+}
+
+// It is open whether a redrive takes a message that becomes visible after its start.
+void overtake_redrive(Client& client, const std::string& source) {
+  client.overtake_job("requests: a write overtook a redrive", 2, [&](const Request& request) {
+    const Fields members = leaves_of(request.body);
+    const bool hides = request.action == "ReceiveMessage" &&
+                       either(get(members, "/VisibilityTimeout"), "0") != "0";
+    return (hides || is_among(request.action, "DeleteMessage|DeleteMessageBatch|PurgeQueue")) &&
+           request.body.find(source + '"') != Bytes::npos;
+  });
 }
 
 void redrive(Client& client) {
@@ -266,10 +282,16 @@ void redrive(Client& client) {
       fields({{"SourceArn", quote(kQueueArn + source)},
               {"DestinationArn", when(!destination.empty(), quote(kQueueArn + destination))},
               {"MaxNumberOfMessagesPerSecond", dice.maybe(2, "500")}});
-  std::int64_t moved = 0;
+  std::string target;
+  client.hold_jobs();
   if (!client.write(sqs_request("StartMessageMoveTask", "", task),
-                    [&](Prediction& must) { moved = predict_redrive(must, source, destination); }))
+                    [&](Prediction& must) { target = predict_redrive(must, source, destination); }))
     return;
+  Account& account = client.account();
+  const auto is_visible = [&](const Message& each) { return each.visible <= account.now; };
+  const std::int64_t visible = std::ranges::count_if(account.queues[source].messages, is_visible);
+  if (visible > 0) overtake_redrive(client, source);
+  const std::int64_t moved = move_visible(account, source, target);
   client.wait_for_jobs();
   client.read(
       sqs_request("ListMessageMoveTasks", "", fields({{"SourceArn", get(task, "SourceArn")}})),
@@ -277,7 +299,7 @@ void redrive(Client& client) {
         Fields result = task;
         set(result, {{"Status", quote("COMPLETED")},
                      {"ApproximateNumberOfMessagesMoved", decimal(moved)},
-                     {"ApproximateNumberOfMessagesToMove", decimal(moved)},
+                     {"ApproximateNumberOfMessagesToMove", decimal(visible)},
                      {"StartedTimestamp", kAnyJson}});
         if (open_queue(must, source) != nullptr)
           must.body = object({{"Results", array({object_of(result)})}});
@@ -294,7 +316,7 @@ constexpr Operation kQueueOperations[] = {
     {tag_queue, 1},
     {get_queue_url, 1},
     {list_queues, 2},
-    {redrive, 3, Operation::kCalm}};
+    {redrive, 3, Operation::kStartsJob}};
 
 }  // namespace
 

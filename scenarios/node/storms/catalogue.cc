@@ -928,7 +928,8 @@ std::vector<ScenarioRow> scenario_rows() {
                 "whole answer that a model predicts. A recovery leaves data that agrees.",
      .paths = {"requests: all clocks leapt", "requests: a node restarted",
                "requests: a shard was split at a stored row, and moved",
-               "requests: a repair had findings"},
+               "requests: a repair had findings", "requests: a write overtook a lifecycle rule",
+               "requests: a write overtook a backfill"},
      .options = {.probes = false},
      .script = scripts::calm_requests},
     {.name = "calm_tours",
@@ -963,6 +964,7 @@ void run_row(ScenarioRow row, RunContext& context) {
                    row.draws_parts ? wishes_of_storm() : PartWishes{.odds = row.parts});
   draft.may_end_logs = is_off(Oracle::logs);
   if (is_off(Oracle::new_leaders)) draft.storm().claim().demand_own_entry({});
+  if (row.draws_parts) draft.storm().limit_work();
   draft.run(row.script);
 }
 

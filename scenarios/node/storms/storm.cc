@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "core/s3/store/records.h"
+#include "scenarios/base/faults/fault_table.h"
 #include "scenarios/node/clients/s3_signing.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/script.h"
 #include "sim/side_by_side.h"
 
@@ -23,6 +25,7 @@ void WorkloadSet::set_resting(bool do_rest) {
 }
 
 void WorkloadSet::stop() {
+  set_resting(false);  // Their last look is work, too.
   for (const Clients& each : all_) each.workload->stop();
 }
 
@@ -56,8 +59,8 @@ bool WorkloadSet::settle() {
 
 bool WorkloadSet::demand_of(const Clients& clients, const std::string& what,
                             const std::function<bool()>& condition) {
-  if (context_.demand(clients.demands.protocol, what, clients.demands.bound, condition))
-    return true;
+  CatchUpWait wait(context_, clients.demands.bound);
+  if (wait.demand(clients.demands.protocol, what, condition)) return true;
   const auto& failure = context_.report.failure();
   if (failure && failure->oracle == "liveness" && !clients.workload->last_failure().empty()) {
     context_.report.add_to_failure("; last of all, " + clients.workload->last_failure());
@@ -344,6 +347,8 @@ void Storm::rage() {
   if (shard_operator_) shard_operator_->start();
   rage_began_ = context_.world.now();
   rage_ends_ = rage_began_ + options_.safety_span;
+  if (limits_work_ && context_.choices.stream("storm/limits work").chance(970'000)) watch_work();
+  if (operator_) watch_snapshots(0, {});
   if (options_.stop_clocks_per_thousand > 0) watch_for_leaders(0);
   if (play_episodes()) context_.run_until(std::max(rage_ends_, context_.world.now()));
   for (const auto& [kind, count] : nemesis_->begun()) {
@@ -367,14 +372,59 @@ bool Storm::calm_down() {
 }
 
 void Storm::rage_on(Duration span) {
+  wake_clients();
   nemesis_->resume(span);
   nemesis_->prolong(context_.world.now() + span - rage_began_);
   rage_ends_ = std::max(rage_ends_, context_.world.now() + span);
 }
 
 void Storm::let_clients_rest(bool do_rest) {
-  s3_->set_resting(do_rest);
-  workloads_.set_resting(do_rest);
+  do_clients_rest_ = do_rest;
+  wake_clients();
+}
+
+// A few runs would take a third of a gate's time. Their clients go on in short bursts, with pauses
+// that grow with the events, so that late faults still meet requests.
+void Storm::watch_work() {
+  constexpr std::int64_t kEventsWithoutPause = 20'000;
+  constexpr Duration kBurst = milliseconds(300);
+  constexpr Duration kPauseMax = seconds(3);
+  if (is_healed_) return;
+  const sim::TrueTime now = context_.world.now();
+  const auto events = static_cast<std::int64_t>(context_.world.events().taken());
+  if (events > kEventsWithoutPause && now >= pace_lasts_until_) {
+    const Duration pause = std::min(2 * kBurst * events / kEventsWithoutPause, kPauseMax);
+    set_clients_pausing(!do_clients_pause_);
+    pace_lasts_until_ = now + (do_clients_pause_ ? pause : kBurst);
+    context_.report.reached("storm: clients paused in a run with many events");
+  }
+  context_.world.at(now + kBurst / 3, [this] { watch_work(); });
+}
+
+void Storm::set_clients_pausing(bool do_pause) {
+  do_clients_pause_ = do_pause;
+  s3_->set_resting(do_clients_rest_ || do_pause);
+  workloads_.set_resting(do_clients_rest_ || do_pause);
+}
+
+// An episode has come to a step that needs requests, however many events came before it.
+void Storm::wake_clients() {
+  set_clients_pausing(false);
+  pace_lasts_until_ = context_.world.now() + milliseconds(1200);
+}
+
+// Each new leader begins its own snapshot, so a long one never ends while the operator hands
+// leadership on. Episodes demand progress of a calm storm, so there the operator lets it end.
+void Storm::watch_snapshots(std::uint64_t steps_seen, Duration busy_for) {
+  constexpr Duration kLookEvery = seconds(1);
+  constexpr Duration kPatience = seconds(5);
+  if (is_healed_) return;
+  const std::uint64_t steps = count_in(context_.report, kSnapshotSteps);
+  const bool was_resting = busy_for >= kPatience;
+  busy_for = steps > steps_seen && nemesis_->is_held() ? busy_for + kLookEvery : Duration();
+  if (was_resting != (busy_for >= kPatience)) operator_->set_resting(!was_resting);
+  context_.world.at(context_.world.now() + kLookEvery,
+                    [this, steps, busy_for] { watch_snapshots(steps, busy_for); });
 }
 
 bool Storm::prepare_for_loss() {
@@ -384,12 +434,14 @@ bool Storm::prepare_for_loss() {
                        options_.liveness_bound, [this] { return s3_->has_stopped(); })) {
     return false;
   }
+  wake_clients();
   s3_->check();
   return !context_.report.failed();
 }
 
 void Storm::heal() {
   is_healed_ = true;
+  wake_clients();
   s3_->stop();
   if (operator_) operator_->stop();
   if (shard_operator_) shard_operator_->stop();
@@ -398,8 +450,9 @@ void Storm::heal() {
 
 bool Storm::settle_membership() {
   operator_->settle();
-  if (!context_.demand("membership", "after faults ended, the groups did not get one membership",
-                       options_.liveness_bound, [this] { return operator_->is_settled(); })) {
+  CatchUpWait wait(context_, options_.liveness_bound);
+  if (!wait.demand("membership", "after faults ended, the groups did not get one membership",
+                   [this] { return operator_->is_settled(); })) {
     return false;
   }
   std::vector<std::size_t> voters;

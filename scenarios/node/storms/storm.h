@@ -150,6 +150,9 @@ class Storm : public ApplyBroadcast {
   void add(std::unique_ptr<Workload> workload, WorkloadDemands demands);
   void add(std::unique_ptr<Episode> episode) { episodes_.push_back(std::move(episode)); }
 
+  // Clients will pause if the run has very many events. REQUIRES: the faults have not begun.
+  void limit_work() { limits_work_ = true; }
+
   // --- for episodes ---
 
   // Ends all faults for now, and waits until the founders run. False if the run has failed.
@@ -233,6 +236,10 @@ class Storm : public ApplyBroadcast {
   bool node_ended(std::size_t node, sim::EndReason reason, const std::string& why);
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
   void on_starting(const sim::Machine& machine, const NodeConfig& config) override;
+  void watch_work();
+  void set_clients_pausing(bool do_pause);
+  void wake_clients();
+  void watch_snapshots(std::uint64_t steps_seen, Duration busy_for);
   void watch_for_leaders(std::size_t reigns_seen);
   void stop_clock_of_leader(std::size_t leader);
 
@@ -254,6 +261,10 @@ class Storm : public ApplyBroadcast {
   sim::TrueTime rage_began_;
   sim::TrueTime rage_ends_;  // It is 0 until the faults begin.
   bool is_healed_ = false;
+  bool limits_work_ = false;
+  bool do_clients_rest_ = false;   // An episode has asked for it.
+  bool do_clients_pause_ = false;  // The run has too many events.
+  sim::TrueTime pace_lasts_until_;
   std::set<std::size_t> damaged_;
   std::map<std::size_t, sim::TrueTime> started_;  // It has the latest start of each node.
 };

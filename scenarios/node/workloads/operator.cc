@@ -12,6 +12,7 @@
 #include "core/kv/spread.h"
 #include "core/placement/placement.h"
 #include "scenarios/base/client_trace.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 
 namespace keelson::scenarios {
 
@@ -403,8 +404,8 @@ bool ShardOperator::is_settled(const std::vector<std::size_t>& nodes) const {
 
 bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, const char* what,
                      const NodeWork& work, GroupId group) {
-  const sim::TrueTime limit = context.world.now() + limit_of_operator(cluster);
-  for (std::size_t turn = 0; context.world.now() < limit && !context.report.failed(); ++turn) {
+  CatchUpWait wait(context, limit_of_operator(cluster));
+  for (std::size_t turn = 0; !wait.is_over(); ++turn) {
     const auto outcome = std::make_shared<std::optional<bool>>();
     const auto client = [outcome, work](Env& env, Node& node) {
       *outcome = work(node, Deadline::in(env.clock, std::chrono::seconds(1)));
@@ -414,7 +415,7 @@ bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, 
                                                   : number;
     if (asked != 0 && cluster.spawn_client(asked, client)) {
       const auto is_over = [&] { return outcome->has_value() || cluster.node(asked) == nullptr; };
-      (void)context.run_until(is_over, limit);
+      (void)wait.run_until(is_over);
     }
     if (*outcome == true) return true;
     context.run_for(std::chrono::milliseconds(5));

@@ -11,6 +11,7 @@
 #include "scenarios/base/words.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/disk/sim_disk.h"
 
@@ -19,18 +20,6 @@ namespace keelson::scenarios {
 namespace {
 
 constexpr Duration kRepeatAfter = std::chrono::milliseconds(20);
-
-// A node may need a snapshot first, and each chunk of it costs a round trip and a write. That
-// counts if chunks are tiny and many moves have left their tokens.
-Duration time_for_snapshots(Cluster& cluster, const NodeConfig& config) {
-  constexpr Duration kTimeOfChunk = std::chrono::milliseconds(1);
-  std::uint64_t largest = 0;
-  for (std::size_t number = 1; number <= cluster.size(); ++number) {
-    const auto* const state = cluster.machine(number).disk().visible_file("state/state.db");
-    if (state != nullptr) largest = std::max(largest, state->size());
-  }
-  return kTimeOfChunk * static_cast<std::int64_t>(largest / config.snapshot_chunk_bytes);
-}
 
 bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDemand& demand,
                     const std::vector<std::string>& targets) {
@@ -54,8 +43,8 @@ bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDema
       env.scheduler.sleep_for(kRepeatAfter);
     }
   });
-  const bool is_done = context.run_until([&] { return answered == targets.size(); },
-                                         context.world.now() + demand.bound);
+  const bool is_done =
+      CatchUpWait(context, demand.bound).run_until([&] { return answered == targets.size(); });
   client.kill();  // It refers to this function's variables.
   if (!is_done && !context.report.failed()) {
     context.fail("every node serves", "admin",
@@ -79,8 +68,8 @@ bool demand_reads(RunContext& context, Cluster& cluster, const ServiceDemand& de
     }
     *is_done = true;
   };
-  const sim::TrueTime limit = context.world.now() + demand.bound;
-  while (!*is_done && context.world.now() < limit && !context.report.failed()) {
+  CatchUpWait wait(context, demand.bound);
+  while (!*is_done && !wait.is_over()) {
     cluster.spawn_client(demand.node, read_all);
     (void)context.run_until([&] { return *is_done; }, context.world.now() + attempt_time);
   }
@@ -180,10 +169,11 @@ bool HealedCore::demand_leader() {
     while (!core_serves(env)) env.scheduler.sleep_for(milliseconds(20));
     serves = true;
   });
-  const bool has_served = context_.demand(
+  CatchUpWait wait(context_, options_.liveness_bound);
+  const bool has_served = wait.demand(
       "no progress",
       "after faults ended, no single node answered 200 on all listeners and took a write",
-      options_.liveness_bound, [&] { return serves; });
+      [&] { return serves; });
   judge_.kill();  // It refers to this function's variables.
   return has_served;
 }
@@ -195,7 +185,7 @@ bool HealedCore::demand_whole_service() {
     demand_service(context_, cluster_, judge_,
                    {.node = position + 1,
                     .groups = oracles_.group_count(),
-                    .bound = options_.liveness_bound + time_for_snapshots(cluster_, config_),
+                    .bound = options_.liveness_bound,
                     .admin_token = config_.admin_token});
   }
   if (!context_.report.failed()) compare_contents();
@@ -207,10 +197,9 @@ bool HealedCore::demand_settled_shards(ShardOperator& mover) {
   std::vector<std::size_t> numbers;
   numbers.reserve(core_.size());
   for (const std::size_t position : core_) numbers.push_back(position + 1);
-  const Duration bound = options_.liveness_bound + time_for_snapshots(cluster_, config_);
-  return context_.demand("a shard is on its way",
-                         "after faults ended, a shard did not end its move", bound,
-                         [&] { return mover.is_settled(numbers); });
+  return CatchUpWait(context_, options_.liveness_bound)
+      .demand("a shard is on its way", "after faults ended, a shard did not end its move",
+              [&] { return mover.is_settled(numbers); });
 }
 
 // A node that hears everybody but the leader must not keep the others from being led. All have
@@ -265,11 +254,9 @@ bool HealedCore::has_converged() {
 
 // "replicas' digests equal at equal applied index": of everything replicated, tokens included.
 void HealedCore::compare_contents() {
-  const Duration bound = options_.liveness_bound + time_for_snapshots(cluster_, config_);
-  const auto limit = context_.world.now() + bound;
-  if (!context_.demand("replicas apart",
-                       "after faults ended, some node did not apply what others have", bound,
-                       [this] { return has_converged(); })) {
+  CatchUpWait wait(context_, options_.liveness_bound);
+  if (!wait.demand("replicas apart", "after faults ended, some node did not apply what others have",
+                   [this] { return has_converged(); })) {
     return;
   }
   std::map<GroupId, std::map<std::pair<raft::LogIndex, std::uint64_t>, std::size_t>> contents;
@@ -287,7 +274,7 @@ void HealedCore::compare_contents() {
       --waiting;
     });
   }
-  if (!context_.run_until([&] { return waiting == 0; }, limit)) {
+  if (!wait.run_until([&] { return waiting == 0; })) {
     return stop_machines(context_.world);  // What still waits refers to this function's variables.
   }
   for (const auto& [group, found] : contents) {

@@ -14,6 +14,7 @@
 #include "core/raft/messages.h"
 #include "core/raft/quorum.h"
 #include "scenarios/node/clients/json_text.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/parts/adders.h"
 #include "sim/disk/sim_disk.h"
@@ -115,10 +116,10 @@ class Disaster : public DrawnEpisode {
       return true;
     };
     const auto demand = [&](const std::function<bool(Node&, GroupId)>& holds) {
-      const sim::TrueTime limit = now() + kOperatorBound;
+      CatchUpWait wait(context_, kOperatorBound);
       while (!all_voters(holds)) {
         sleep(milliseconds(5));
-        require(now() <= limit, "liveness", "a voter did not catch up");
+        require(!wait.is_over(), "liveness", "a voter did not catch up");
       }
     };
     const kv::Timestamp stamp = latest_stamp_;

@@ -103,6 +103,7 @@ class CalmRequests {
     s_.cluster().set_flags([this](NodeConfig& config) {
       configure(config, options_);
       if (config.node_id == NodeId(2)) obey_hold(config.batch_hook);
+      if (do_jobs_lag_) obey_job_holds(config.node_id.value, config.batch_hook);
     });
     sim::Machine& machine = s_.client_machine("drawn");
     // Only a leap may pass midnight.
@@ -145,6 +146,13 @@ class CalmRequests {
     };
   }
 
+  void obey_job_holds(std::size_t node, kv::BatchHook& hook) {
+    hook = [this, node, next = hook](Scheduler& scheduler, kv::Batch batch, const auto& execute) {
+      job_holds_.maybe_hold(node, scheduler, batch);
+      return next(scheduler, std::move(batch), execute);
+    };
+  }
+
   TourOptions draw_options() {
     // A second node remembers what the first has changed since.
     const std::size_t nodes = chance_.chance(200'000) && course_ != Course::loss ? 2 : 1;
@@ -160,6 +168,7 @@ class CalmRequests {
                             /*is_calm=*/true);
     client_ = &client;
     if (does_n2_lag_) client.let_n2_lag(hold_);
+    if (do_jobs_lag_) client.let_jobs_lag(job_holds_);
     while (true) {
       while (steps_left_ == 0) env.scheduler.sleep_for(20ms);
       client.reconnect();
@@ -348,6 +357,8 @@ class CalmRequests {
       static_cast<Course>(s_.stream("requests/course").choose_weighted({2, 2, 1}));
   const bool does_n2_lag_ = course_ != Course::loss && s_.stream("requests/lags").chance(500'000);
   requests::Hold hold_;
+  const bool do_jobs_lag_ = course_ != Course::loss && s_.stream("requests/jobs").chance(600'000);
+  requests::JobHolds job_holds_{s_.world()};
   const TourOptions options_ = draw_options();
   std::optional<DrawnKnobs> knobs_;
   sim::ChoiceStream& turns_ = s_.stream("requests/operator");
