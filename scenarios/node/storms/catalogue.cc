@@ -942,6 +942,26 @@ std::vector<ScenarioRow> scenario_rows() {
      .paths = {"planned: a secret was replaced"},
      .options = {.joiners = 1, .probes = false},
      .script = scripts::planned_operations},
+    {.name = "lost_settings",
+     .promise = "The loss of all logs costs only the unsaved writes, brings no old value back, and "
+                "lifts no protection of a bucket, table or queue.",
+     .paths = {"manual: lost settings were checked"},
+     .options = {.probes = false, .keeps_writes = false},
+     .script = scripts::lost_settings},
+    {.name = "restored_cluster",
+     .promise = "A cluster that starts from images goes on from the newest, and refuses a machine "
+                "that remembers more.",
+     .paths = {"manual: a cluster served from its images"},
+     .options = {.joiners = 1, .probes = false, .keeps_writes = false},
+     .script = scripts::restored_cluster,
+     .without = {{Oracle::logs, "After the restore, one index may have two committed entries."},
+                 {Oracle::model, "The model assumes that a majority keeps its promises."}}},
+    {.name = "watched_cluster",
+     .promise = "While machines move, drain and die, the metrics and the probes say what the "
+                "clients see.",
+     .paths = {"manual: the metrics were checked"},
+     .options = {.probes = false},
+     .script = scripts::watched_cluster},
     {.name = "storm",
      .promise = "Whichever shape, workloads, faults, damage and operator a seed draws, the node "
                 "keeps every promise that those do not weaken.",

@@ -38,6 +38,9 @@ std::vector<TimeShare> shares_of_gate() {
       {8, early, {"repair_walk"}},
       // Only these runs demand every answer during an operation, and try all that it has revoked.
       {4, early, {"planned_operations"}},
+      // Only these check what the runbooks promise. A seed of the first tells one of six stories.
+      {3, early, {"restored_cluster"}},
+      {2, early, {"lost_settings", "watched_cluster"}},
       // Its first seed checks every documented answer, and further ones add little.
       {1, early, {"calm_tours"}},
       // The others seldom find a bug that `storm` misses, so a minute runs only a few of them.
@@ -83,11 +86,12 @@ ProgramParts built_in_storms() {
         "liveness"}},
       {"Disks, damage and recovery",
        {"*disk*", "torn_write", "lost_*", "rot", "*_pages", "damaged_*", "last_copy", "snapshot_*",
-        "crash_loop", "foreign_directory", "deleted_space", "nearly_full", "repair_walk"}},
+        "crash_loop", "foreign_directory", "deleted_space", "nearly_full", "repair_walk",
+        "restored_cluster"}},
       {"Members, shards and upgrades",
        {"membership_*", "replace_node", "transfer", "rolling_restart", "mixed_version",
         "bootstrap_*", "cut_while_adding", "split_*", "move_range", "grow", "machine_*",
-        "nine_to_three", "hot_key", "wandering_groups"}},
+        "nine_to_three", "hot_key", "wandering_groups", "watched_cluster"}},
       {"The tester itself", {"canary", "aws_*"}},
       {"Services and transactions", {"*"}}};
   return parts;

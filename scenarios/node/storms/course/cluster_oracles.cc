@@ -312,7 +312,8 @@ void ClusterOracles::check_no_false_rollback() {
 }
 
 void ClusterOracles::check() {
-  check_no_false_rollback();
+  // A script that ends the logs and gives up writes puts images back without take_image().
+  if (!logs_->have_ended || options_.keeps_writes) check_no_false_rollback();
   logs_->raft.finish();
   if (context_.report.failed()) return;
   context_.report.count("raft messages seen", logs_->wire->raft_messages());

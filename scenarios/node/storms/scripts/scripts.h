@@ -32,6 +32,12 @@ void calm_requests(ClusterScript& s);
 void calm_tours(ClusterScript& s);
 // planned_operations.cc
 void planned_operations(ClusterScript& s);
+// lost_settings.cc
+void lost_settings(ClusterScript& s);
+// restored_cluster.cc
+void restored_cluster(ClusterScript& s);
+// watched_cluster.cc
+void watched_cluster(ClusterScript& s);
 
 // growth.cc
 struct GrowthStory {
