@@ -29,7 +29,7 @@ void Calendar::disturb(sim::ChoiceStream& chance) {
   if (!days_pass_) return;
   const bool is_new_day = chance.chance(80'000);
   if (is_new_day) pass_days(1 + static_cast<std::int64_t>(chance.choose(2)));
-  if (!chance.chance(60'000) || is_wrong_) return;
+  if (!chance.chance(60'000) || is_wrong_ || error_ms_ == 0) return;
   set_wrong(true);
   const std::chrono::milliseconds span(100 + chance.choose(2900));
   world_.at(world_.now() + span, [this] { set_wrong(false); });

@@ -22,19 +22,31 @@ class Calendar {
   // Unless `days_pass`, it leaves all clocks alone.
   Calendar(sim::World& world, Report& report, std::size_t nodes, bool days_pass = true);
 
+  // After either call, it sets no clock wrong. The second says that another fault does.
+  void keep_clocks_right() { error_ms_ = 0; }
+  void expect_wrong_clocks() {
+    keep_clocks_right();
+    may_any_be_wrong_ = true;
+  }
+
   bool days_pass() const { return days_pass_; }
 
   // Days count from 1970.
   std::int64_t today() const { return today_; }
   // Returns the earliest date that a node may give to something that happens on `day`. A node with
   // a slow clock goes by the other clocks, and may not have heard of the days that just passed.
-  std::int64_t earliest_date(std::int64_t day) const { return error_ms_ < 0 ? first_day_ : day; }
+  std::int64_t earliest_date(std::int64_t day) const {
+    return error_ms_ < 0 || may_any_be_wrong_ ? first_day_ : day;
+  }
   // Returns the same for the date that a given node may believe it is now.
   std::int64_t earliest_today(std::size_t node) const {
     if (!days_pass_) return today_ - 1;  // It may be just after midnight.
-    return node == faulty_node_ ? earliest_date(today_) : today_;
+    return node == faulty_node_ || may_any_be_wrong_ ? earliest_date(today_) : today_;
   }
-  bool may_be_fast(std::size_t node) const { return node == faulty_node_ && error_ms_ > 0; }
+  bool may_be_fast(std::size_t node) const {
+    return may_any_be_wrong_ || (node == faulty_node_ && error_ms_ > 0);
+  }
+  bool expects_wrong_clocks() const { return may_any_be_wrong_; }
   bool has_wrong_clock() const { return is_wrong_; }
 
   void pass_days(std::int64_t days);
@@ -53,6 +65,7 @@ class Calendar {
   std::size_t faulty_node_ = 0;
   std::int64_t error_ms_ = 0;
   bool is_wrong_ = false;
+  bool may_any_be_wrong_ = false;
 };
 
 }  // namespace keelson::scenarios

@@ -9,6 +9,7 @@
 #include "core/digest/checksums.h"
 #include "core/kv/tokens.h"
 #include "scenarios/node/clients/exchange.h"
+#include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
 
@@ -48,7 +49,8 @@ AwsJsonAnswer AwsJsonClient::ask(const AwsJsonRequest& request, Duration patienc
   const std::string invocation = to_hex(env_.random.identifier());
   AwsJsonAnswer answer;
   Manners manners;
-  const bool is_retry_unsafe = may_be_forgotten(request.operation);
+  const bool is_retry_unsafe =
+      may_be_forgotten(request.operation) || !Cluster::client_access(machine_.world()).may_retry;
   if (chance_.chance(kLeavesPerMillion) && !is_retry_unsafe) manners.kind = Manners::Kind::leave;
   for (int attempt = 1;; ++attempt) {
     const Instant sent = env_.clock.now();

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
+#include "core/http/date.h"
 #include "scenarios/base/client_trace.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/programs/protocols/s3/s3_client.h"
@@ -18,6 +20,15 @@ const char* service_at(int port, const HttpRequest& request) {
   if (port != kSqsPort) return port == kS3Port ? "s3" : "dynamodb";
   const auto is_target = [](const HttpField& field) { return field.has_name("X-Amz-Target"); };
   return std::ranges::any_of(request.headers, is_target) ? "sqs" : "sns";
+}
+
+// SDKs adopt the clock of a server that complains about theirs. But a node does not go by its
+// machine's clock if the others outvote it. Returns both times, the more likely one first.
+std::array<std::int64_t, 2> times_to_sign(Env& env, const Endpoint& to) {
+  const std::int64_t own = env.clock.wall_ms();
+  const std::int64_t its = to.world.machine(fmt::format("n{}", to.node)).clock().wall_ms();
+  if (std::abs(its - own) > kFarOffMs) return {own, its};
+  return {its, own};
 }
 
 CallResult call_endpoint(Env& env, const Endpoint& to, const HttpRequest& request,
@@ -36,16 +47,27 @@ CallResult call_endpoint(Env& env, const Endpoint& to, const HttpRequest& reques
       std::ranges::any_of(request.headers, is_host)) {
     return http->call(request, deadline, how.manners);
   }
-  HttpRequest with_signature = request;
-  with_signature.headers.push_back({"Host", http->server()});
-  // SDKs adopt the clock of a server that complains about theirs.
-  add_signature(with_signature, *access.keys, service_at(to.port, request),
-                to.world.machine(fmt::format("n{}", to.node)).clock().wall_ms(),
-                Cluster::signing_keys(to.world));
-  return http->call(with_signature, deadline, how.manners);
+  for (const std::int64_t signed_ms : times_to_sign(env, to)) {
+    HttpRequest with_signature = request;
+    with_signature.headers.push_back({"Host", http->server()});
+    add_signature(with_signature, *access.keys, service_at(to.port, request), signed_ms,
+                  Cluster::signing_keys(to.world));
+    CallResult result = http->call(with_signature, deadline, how.manners);
+    if (!is_refused_for_its_time(result.response, signed_ms)) return result;
+  }
+  return {.end = CallResult::End::never_sent, .response = {}, .why = "the node has another date"};
 }
 
 }  // namespace
+
+bool is_refused_for_its_time(const HttpResponse& response, std::int64_t signed_ms) {
+  if (response.status != 400 && response.status != 403) return false;
+  if (!response.body.empty()) return response.body.find("between the request time") != Bytes::npos;
+  // The answer to a HEAD has only the node's date.
+  const std::string* const date = response.header("Date");
+  return date != nullptr &&
+         std::abs(api::parse_http_date(*date).value_or(signed_ms) - signed_ms) > kFarOffMs;
+}
 
 Exchange send_request(Env& env, const Endpoint& to, const HttpRequest& request, Deadline deadline,
                       const Sending& how) {

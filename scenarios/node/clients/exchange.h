@@ -51,6 +51,12 @@ struct Sending {
 Exchange send_request(Env& env, const Endpoint& to, const HttpRequest& request, Deadline deadline,
                       const Sending& how = {});
 
+// Random faults move a clock by minutes. Only the parts of wrong_clocks.cc move it further.
+inline constexpr std::int64_t kFarOffMs = 3'600'000;
+
+// True if the node has done nothing, because its date is not that of the signature.
+bool is_refused_for_its_time(const HttpResponse& response, std::int64_t signed_ms);
+
 // Sends a request to SNS. `form` begins with the action's name.
 Exchange send_to_sns(Env& env, sim::World& world, std::size_t node, const std::string& form,
                      Deadline deadline);

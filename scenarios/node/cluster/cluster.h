@@ -32,6 +32,7 @@ struct ClientAccess {
   std::optional<std::size_t> nodes = {};  // It replaces the number that a workload assumes.
   std::optional<S3Keys> keys = {};        // Requests are signed with these.
   bool uses_shared_port = false;
+  bool may_retry = true;  // Otherwise a request that DynamoDB or SQS may have got is not repeated.
 };
 
 // Tells of which machine an entry was applied. Only for state machine safety and digests: what a

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/kv/command.h"
+#include "core/kv/spread.h"
+#include "core/raft/epoch.h"
 
 namespace keelson::scenarios {
 
@@ -25,6 +27,7 @@ void LogClock::on_applied(GroupId group, const raft::Entry& entry) {
   Last& last = last_[group];
   if (entry.index <= last.index) return;
   last.index = entry.index;
+  has_recovered_ |= raft::epoch_of(entry.term) != raft::Epoch();
   if (entry.kind != raft::EntryKind::command) return;
   const auto stamped = kv::decode_command(entry.data);
   if (!stamped || std::holds_alternative<kv::RaiseCeiling>(stamped->command)) return;
@@ -44,6 +47,20 @@ void LogClock::on_applied(GroupId group, const raft::Entry& entry) {
   move->second.left_at = last_.at(move->second.source).at;
 }
 
+bool LogClock::may_be_anywhere(const Place& place) const {
+  const Bytes spread = place.key.value_or("").substr(0, kv::nth_spread(0).size());
+  const auto cuts = [&](const Bytes& key) { return key != spread && key.starts_with(spread); };
+  return has_recovered_ || std::ranges::any_of(moves_, [&](const auto& each) {
+           return cuts(each.second.range.from) || cuts(each.second.range.to);
+         });
+}
+
+std::pair<kv::Timestamp, kv::Timestamp> LogClock::span_of_groups() const {
+  const auto [first, last] =
+      std::ranges::minmax_element(last_, {}, [](const auto& each) { return each.second.at; });
+  return {first->second.at, last->second.at};
+}
+
 const LogClock::Move* LogClock::latest_move(const Place& place) const {
   const auto found = std::find_if(moves_.rbegin(), moves_.rend(), [&](const auto& each) {
     return place.key && each.second.range.contains(*place.key);
@@ -53,6 +70,7 @@ const LogClock::Move* LogClock::latest_move(const Place& place) const {
 
 std::int64_t LogClock::now_ms(const std::string& queue) const {
   const Place& place = places_.at(queue);
+  if (may_be_anywhere(place)) return ms_of(span_of_groups().second);
   const Move* const move = latest_move(place);
   if (move == nullptr) return ms_of(last_.at(place.first_group).at);
   return ms_of(std::max(move->left_at, last_.at(move->target.value_or(move->source)).at));
@@ -60,6 +78,7 @@ std::int64_t LogClock::now_ms(const std::string& queue) const {
 
 // The source's log goes on after the fence, and may run ahead of the target's.
 std::int64_t LogClock::earliest_ms(const std::string& queue) const {
+  if (may_be_anywhere(places_.at(queue))) return ms_of(span_of_groups().first);
   const Move* const move = latest_move(places_.at(queue));
   if (move == nullptr) return now_ms(queue);
   return ms_of(move->target ? last_.at(*move->target).at : move->fenced_at);

@@ -10,13 +10,15 @@
 // That the timestamps are those of the log, and grow in its order, is for StampCheck to judge.
 //
 // A group is found by a mark: a text that only a request to that queue contains. Placement may
-// move the queue's shard, so the clock follows the row of that mark from group to group.
+// move the queue's shard, so the clock follows the row of that mark from group to group. If a
+// move cuts the queue, or a recovery may have hidden a move, the bounds are those of all groups.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/kv/hlc.h"
 #include "core/kv/key_range.h"
@@ -56,6 +58,8 @@ class LogClock {
     kv::Timestamp left_at = {};          // The source's log had then come this far.
   };
 
+  bool may_be_anywhere(const Place& place) const;
+  std::pair<kv::Timestamp, kv::Timestamp> span_of_groups() const;
   // Returns null if the queue has never begun to move.
   const Move* latest_move(const Place& place) const;
 
@@ -63,6 +67,7 @@ class LogClock {
   std::map<std::string, Place> places_;
   std::map<std::uint64_t, Move> moves_;  // By their numbers, which grow.
   std::map<GroupId, Last> last_;
+  bool has_recovered_ = false;
 };
 
 }  // namespace keelson::scenarios

@@ -13,6 +13,7 @@
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
 #include "core/kv/group_machine.h"
+#include "core/raft/epoch.h"
 #include "scenarios/node/oracles/map_rows.h"
 
 namespace keelson::scenarios {
@@ -58,15 +59,16 @@ void ItemLog::on_applied(GroupId group, const raft::Entry& entry) {
   if (!replica) replica = std::make_unique<Replica>();
   if (entry.index <= replica->applied) return;
   replica->applied = entry.index;
+  has_recovered_ |= raft::epoch_of(entry.term) != raft::Epoch();
   if (entry.kind != raft::EntryKind::command) return;
   auto stamped = kv::decode_command(entry.data);
   if (!stamped) return;
-  replica->apply(*stamped);
+  if (!has_recovered_) replica->apply(*stamped);
   time_ = std::max(time_, stamped->stamp.at);
   if (const auto* const raise = std::get_if<kv::RaiseCeiling>(&stamped->command))
     ceiling_ = std::max(ceiling_, raise->at_least);
   Commit commit{stamped->stamp.at.value, ++moment_};
-  if (replica->written.empty()) return;
+  if (has_recovered_ || replica->written.empty()) return;
   if (const auto* const decide = std::get_if<kv::Decide>(&stamped->command)) {
     decided_.emplace(decide->transaction, moment_);
   } else if (const auto* const finish = std::get_if<kv::Finish>(&stamped->command)) {
@@ -102,11 +104,12 @@ TrueShard ItemLog::shard(const std::string& table, std::int64_t created_ms,
   const auto opened = std::find_if(tables_.begin(), tables_.end(), [&](const auto& state) {
     return state.name == table && state.stream && state.stream->created_ms == created_ms;
   });
-  if (opened == tables_.end()) return {};
+  if (opened == tables_.end()) return {.is_complete = !has_recovered_};
   const auto closed = std::find_if(opened, tables_.end(), [&](const auto& state) {
     return state.name == table && !state.has_stream();
   });
   TrueShard shard{.key = opened->key, .view = std::string(name_of(opened->stream->view))};
+  shard.is_complete = !has_recovered_;
   if (closed != tables_.end()) shard.closed = closed->version;
   // An iterator lasts 15 minutes. The other five allow for a leader that raises its ceiling alone.
   shard.may_iterators_expire =
@@ -141,6 +144,7 @@ class ShardJudge {
   Checked check(const StreamReading& reading) {
     reading_ = &reading;
     delivered_.clear();
+    images_.clear();
     first_version_ = UINT64_MAX;
     last_number_.clear();
     if (!reading.opening.error.empty()) return check_error(reading.opening);
@@ -160,7 +164,7 @@ class ShardJudge {
     const boost::json::value answer = boost::json::parse(page.body);
     const boost::json::array& records = answer.at("Records").as_array();
     const bool is_end = !answer.as_object().contains("NextShardIterator");
-    if (is_end && (shard_.closed == UINT64_MAX || !records.empty())) {
+    if (is_end && ((shard_.closed == UINT64_MAX && shard_.is_complete) || !records.empty())) {
       return StreamViolation{"end", "a shard ended while it was open, or with records"};
     }
     for (const boost::json::value& record : records) TRY(check_record(record));
@@ -189,7 +193,13 @@ class ShardJudge {
         std::find_if(shard_.changes.begin(), shard_.changes.end(), [&](const auto& one) {
           return one.version == version && key_of(one) == record.at_pointer("/dynamodb/Keys");
         });
-    if (change == shard_.changes.end()) return wrong("a record without a change of its version");
+    const bool follows = follows_last_image(record.at("dynamodb").as_object());
+    if (change == shard_.changes.end()) {
+      if (shard_.is_complete) return wrong("a record without a change of its version");
+      if (!follows) return wrong("a record does not follow the last one of its item");
+      if (number <= std::exchange(last_number_, number)) return wrong("a number did not grow");
+      return {};
+    }
     const auto index = static_cast<std::size_t>(change - shard_.changes.begin());
     if (seen_[index].number.empty()) {
       if (!describes(record.as_object(), number, *change))
@@ -203,6 +213,16 @@ class ShardJudge {
     first_version_ = std::min(first_version_, version);
     last_number_ = number;
     return {};
+  }
+
+  bool follows_last_image(const boost::json::object& change) {
+    if (shard_.is_complete || change.at("StreamViewType") != "NEW_AND_OLD_IMAGES") return true;
+    const auto image = [&](const char* name) {
+      return change.contains(name) ? change.at(name) : boost::json::value();
+    };
+    const auto last =
+        images_.try_emplace(boost::json::serialize(change.at("Keys")), image("OldImage")).first;
+    return std::exchange(last->second, image("NewImage")) == image("OldImage");
   }
 
   bool describes(const boost::json::object& record, const std::string& number,
@@ -227,6 +247,9 @@ class ShardJudge {
     if (answer.error == "ExpiredIteratorException" && shard_.may_iterators_expire) return {};
     if (answer.error == "ResourceNotFoundException" && is_a_day_old(shard_.closed, answer))
       return {};
+    const bool is_gone =
+        answer.error == "ResourceNotFoundException" || answer.error == "TrimmedDataAccessException";
+    if (is_gone && !shard_.is_complete && shard_.may_iterators_expire) return {};
     const bool is_at_horizon = reading_->type == "TRIM_HORIZON" && reading_->pages.size() <= 1;
     if (answer.error == "TrimmedDataAccessException" && !is_at_horizon) {
       for (std::size_t i = 0; i < shard_.changes.size(); ++i) {
@@ -267,6 +290,7 @@ class ShardJudge {
   // The state of the reading that is being checked.
   const StreamReading* reading_ = nullptr;
   std::set<std::size_t> delivered_;
+  std::map<std::string, boost::json::value> images_;  // Has the last image of each key.
   std::uint64_t first_version_ = 0;
   std::string last_number_;
 };

@@ -7,6 +7,9 @@
 //   * Records and streams go only after 24 hours of the log's time, and a reader that misses a
 //     record is told.
 //
+// A recovery applies entries that no oracle sees, so the logs tell only the changes before it. Each
+// later record must begin with the image with which the last one of its item has ended.
+//
 // The workload follows two conventions. An item's attribute "action" is the position of the action
 // that wrote it in its transaction. Only expiry removes items that have the attribute "ends".
 #pragma once
@@ -41,6 +44,7 @@ struct TrueShard {
   std::uint64_t closed = UINT64_MAX;  // The version at which the stream was disabled.
   std::vector<ItemChange> changes = {};
   bool may_iterators_expire = true;
+  bool is_complete = true;  // Otherwise it ends at a recovery, and may have been closed since.
 };
 
 class ItemLog {
@@ -72,6 +76,7 @@ class ItemLog {
   std::vector<api::dynamodb::Table> tables_;          // Every state of every table, in order.
   std::map<Bytes, std::vector<ItemChange>> changes_;  // By the item's key in the store.
   std::uint64_t moment_ = 0;
+  bool has_recovered_ = false;
   kv::Timestamp time_;
   kv::Timestamp ceiling_;  // A node's time may come this far before any entry shows it.
 };

@@ -194,6 +194,9 @@ class ItemRoutine : public DynamoDbRoutine {
     }
     auto items = stream.is_done() ? scan("stock") : std::nullopt;
     if (!items) return false;
+    // A stream keeps its records for a day.
+    if (ground_.do_days_pass)
+      std::erase_if(*items, [&](const auto& item) { return !last.contains(item.first); });
     std::erase_if(last, [](const auto& item) { return item.second.empty(); });
     for (std::size_t item = 0; item < kItems && !shards.empty(); ++item) {
       if (!may_be_torn(item, table.text("/Table/TableId"), shards.size())) continue;
@@ -201,7 +204,7 @@ class ItemRoutine : public DynamoDbRoutine {
       last.erase(key);
       std::erase_if(*items, [&](const auto& each) { return each.first == key; });
     }
-    const auto missing = records_.missing();
+    const auto missing = ground_.do_days_pass ? std::nullopt : records_.missing();
     note_detail(missing ? "it lacks the write " + *missing
                         : fmt::format("the table has {}, and the stream {}", *items, last));
     return !missing && *items == Items(last.begin(), last.end());
@@ -274,11 +277,12 @@ class TableRoutine : public DynamoDbRoutine {
   }
 
   bool fill(const std::string& table) {
+    const std::int64_t lasting_s = ground_.do_days_pass ? 2000 * 86'400 : 3600;
     std::vector<std::string> puts;
     for (const char key : {'a', 'b', 'c', 'd'}) {
       puts.push_back(fmt::format(R"({{"Put":{{"TableName":"{}","Item":{{"k":{{"S":"{}"}},)"
                                  R"("v":{{"S":"{}"}},"ends":{{"N":"{}"}}}}}}}})",
-                                 table, key, kGarbage, wall_s() + (key < 'c' ? 3600 : -3600)));
+                                 table, key, kGarbage, wall_s() + (key < 'c' ? lasting_s : -3600)));
     }
     return dynamodb("TransactWriteItems",
                     fmt::format(R"({{"TransactItems":[{}]}})", fmt::join(puts, ",")))

@@ -26,6 +26,7 @@ struct RoutineGround {
   const DataLoss& loss;
   std::size_t nodes;
   bool leaves_messages_to_expire;
+  bool do_days_pass = false;
 };
 
 class Routine : public Workload {

@@ -298,6 +298,7 @@ class VaultRoutine : public Routine {
     }
     std::erase_if(unreceived_,
                   [this](const std::string& name) { return vault_.lost.contains(name); });
+    if (ground_.do_days_pass) return true;  // Their retention may be over.
     if (!unreceived_.empty()) note_detail("no queue has " + *unreceived_.begin());
     return unreceived_.empty();
   }

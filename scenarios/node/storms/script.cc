@@ -119,6 +119,29 @@ void ClusterScript::sleep_until(sim::TrueTime time) {
   unwind_if_failed();
 }
 
+// Connections end after 4 s, and steps of transactions and moves after 5. Jobs give up after 10
+// and 20 s, a decision is kept for 30, and an old version or an idle connection for 60.
+Duration draw_long_span(sim::ChoiceStream& chance) {
+  constexpr int kSeconds[] = {5, 10, 20, 30, 60};
+  const Duration timeout =
+      std::chrono::seconds(kSeconds[chance.choose_weighted({72, 10, 4, 12, 2})]);
+  return timeout + timeout / 10 + std::chrono::milliseconds(chance.choose(1000));
+}
+
+// It draws an octave, and a span within it. Long ones are rare, because they make a run dear.
+Duration ClusterScript::draw_span() const {
+  constexpr std::uint64_t kOctavesMs[] = {700, 44, 88, 175, 350, 1400, 2800};
+  sim::ChoiceStream& chance = draft_.stream(name_ + "/spans");
+  const bool is_long = chance.chance(40'000);
+  if (is_long) return draw_long_span(chance);
+  const std::uint64_t least = kOctavesMs[chance.choose_weighted({26, 5, 7, 13, 22, 16, 11})];
+  return std::chrono::milliseconds(least + chance.choose(least));
+}
+
+Duration ClusterScript::vary_span(Duration aimed) const {
+  return draft_.stream(name_ + "/spans").chance(200'000) ? draw_span() : aimed;
+}
+
 void ClusterScript::sleep_up_to(Duration most) {
   const Duration span = most / 1000 * static_cast<std::int64_t>(choices().choose(1001));
   if (!has("shared_victims") || !storm().victims().follows()) return sleep(span);

@@ -26,6 +26,9 @@ inline constexpr const char* kRecoveryRoute = "/admin/api/v1/recovery";
 // Calls a function that uses the verbs below. It returns early if the run fails.
 void run_script(const std::function<void()>& script);
 
+// Returns a span that just outlasts one of the node's fixed timeouts, from 5 s to 60 s.
+Duration draw_long_span(sim::ChoiceStream& chance);
+
 class ClusterScript {
  public:
   // `name` is that of its stream of choices, and of its client machine. Only a script that
@@ -103,6 +106,10 @@ class ClusterScript {
   std::size_t draw_victim(std::size_t nodes) const {
     return storm().victims().node(choices().choose(nodes), nodes);
   }
+  // Returns how long a fault lasts. The range is from 44 ms to 67 s, so it crosses every timer.
+  Duration draw_span() const;
+  // A fault that aims at an election mostly keeps its span, and otherwise draws one.
+  Duration vary_span(Duration aimed) const;
   // It does nothing while the storm is calm, or after the healing.
   void strike(FaultKind kind, std::vector<std::size_t> nodes, Duration duration,
               Duration amount = {});

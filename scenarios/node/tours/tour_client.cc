@@ -303,15 +303,19 @@ Answer TourClient::send(const Request& request, std::size_t node, Duration patie
   std::string summary;
   const auto read = [&](Exchange& got) {
     answer = read_answer(request, got);
+    // A node that has just started may have only a wrong clock to go by.
+    if (options_.has_outvoted_clocks && is_refused_for_its_time(got.response, signed_ms))
+      answer.kind = Answer::Kind::not_done;
     got.outcome = outcome_of(answer);
     return summary = in_one_line(answer.summary());
   };
+  if (is_outvoted(node)) watch_clocks(node);
   send_request(env_, {world_, node, port, Endpoint::Access::direct}, http,
                Deadline::in(env_.clock, patience), {{}, &connections_[address], words, read});
   // With a header of its own, a request may leave bytes that the node takes for the next one.
   if (!request.headers.empty() && !http.body.empty()) connections_[address]->close();
 
-  watch_clocks();
+  watch_clocks(node);
   last_exchange_ = fmt::format("{} at {} got {}", words, address, summary);
   if (answer.kind != Answer::Kind::final) avoided_until_[node] = world_.now() + kPatience;
   if (!answer.flaw.empty())
@@ -324,6 +328,8 @@ std::size_t TourClient::draw_node() {
   chance_.begin_item();
   std::size_t node = 1 + chance_.choose(options_.nodes);
   for (std::size_t i = 0; i < options_.nodes && avoided_until_[node] > world_.now(); ++i)
+    node = 1 + node % options_.nodes;
+  for (std::size_t i = 0; i < options_.nodes && is_outvoted(node); ++i)
     node = 1 + node % options_.nodes;
   return node;
 }
@@ -340,7 +346,8 @@ void TourClient::wait_for_users() {
 }
 
 void TourClient::watch_clocks_anew() {
-  earliest_wall_ms_ = env_.clock.wall_ms();
+  // The nodes and their logs may follow an earlier leap only now.
+  if (!options_.do_days_pass || earliest_wall_ms_ == 0) earliest_wall_ms_ = env_.clock.wall_ms();
   watch_clocks();
 }
 
@@ -349,11 +356,17 @@ bool TourClient::have_clocks_strayed(const Request& request) const {
          shortest_span_of(request) - std::chrono::minutes(1);
 }
 
-void TourClient::watch_clocks() {
+// Such a clock may date the objects that its own node writes. It must change no other answer.
+bool TourClient::is_outvoted(std::size_t node) {
+  return options_.has_outvoted_clocks &&
+         std::abs(machine_of(node).clock().wall_ms() - env_.clock.wall_ms()) > kFarOffMs;
+}
+
+void TourClient::watch_clocks(std::size_t asked) {
   latest_wall_ms_ = std::max(latest_wall_ms_, env_.clock.wall_ms());
   for (std::size_t node = 1; node <= options_.nodes; ++node) {
     // A read counts as the effect of a fault, which only a running node could have felt.
-    if (!machine_of(node).is_running()) continue;
+    if (!machine_of(node).is_running() || (node != asked && is_outvoted(node))) continue;
     const std::int64_t wall_ms = machine_of(node).clock().wall_ms();
     earliest_wall_ms_ = std::min(earliest_wall_ms_, wall_ms);
     latest_wall_ms_ = std::max(latest_wall_ms_, wall_ms);

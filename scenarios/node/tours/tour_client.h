@@ -81,7 +81,8 @@ class TourClient {
               bool varies_encoding = false);
   std::size_t draw_node();
   void wait_for_users();
-  void watch_clocks();
+  void watch_clocks(std::size_t asked = 0);
+  bool is_outvoted(std::size_t node);
   sim::Machine& machine_of(std::size_t node);
 
   sim::World& world_;

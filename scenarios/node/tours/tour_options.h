@@ -17,6 +17,8 @@ struct TourOptions {
   bool has_small_parts = false;         // The nodes accept parts of 32 bytes in an upload.
   bool is_calm = false;                 // The client is alone, and no request meets a fault.
   bool do_shards_move = false;
+  bool has_outvoted_clocks = false;  // The clocks of a minority may be wrong by hours or years.
+  bool do_days_pass = false;         // All clocks may leap.
 };
 
 }  // namespace keelson::scenarios

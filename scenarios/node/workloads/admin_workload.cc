@@ -55,6 +55,15 @@ AdminRequest harmless_write() {
           .body = R"({"node":"n99","configuration_index":999999999})"};
 }
 
+// A node that was removed, or has not joined yet, hears of no ended session. Its records are not
+// in the audit of the members.
+bool is_outside(Cluster& cluster, std::size_t node) {
+  const auto leader = cluster.leader_of(GroupId(0));
+  if (!leader) return false;
+  const raft::Raft& core = cluster.node(*leader)->raft().core(GroupId(0));
+  return core.configuration().find(machine_of(cluster.id_of(node))) == nullptr;
+}
+
 }  // namespace
 
 AdminKeys admin_operators() {
@@ -74,6 +83,7 @@ AdminWorkload::AdminWorkload(sim::World& world, Cluster& cluster, ProbeClaim& cl
       token_(std::move(token)) {}
 
 bool AdminWorkload::has_session(Client& client, AdminSession& session, const std::string& who) {
+  if (do_days_pass_ && client.chance.chance(250'000)) session = {};
   if (!session.token.empty()) return true;
   std::vector<AdminSending> sendings;
   session = client.protocol.log_in(who, sendings);
@@ -84,7 +94,8 @@ bool AdminWorkload::has_session(Client& client, AdminSession& session, const std
 
 AdminAnswer AdminWorkload::ask(Client& client, const AdminRequest& request,
                                const AdminSession& session) {
-  AdminAnswer answer = client.protocol.ask(request, session, options_.patience);
+  AdminAnswer answer =
+      client.protocol.ask(request, session, do_days_pass_ ? Duration::zero() : options_.patience);
   if (request.method == "GET") return answer;
   for (const AdminSending& sending : answer.sendings) checks_.on_sending(sending);
   return answer;
@@ -218,7 +229,7 @@ bool AdminWorkload::look_at_all(Client& client) {
 // The client hangs up on some of its own requests, so a next call goes on where this one stopped.
 bool AdminWorkload::ended_are_refused(Client& client) {
   for (std::size_t node = 1; node <= cluster_.size(); ++node) {
-    if (cluster_.node(node) == nullptr) continue;  // It is down, or has not joined yet.
+    if (cluster_.node(node) == nullptr || is_outside(cluster_, node)) continue;
     for (std::size_t& next = refused_[node]; next < ended_.size(); ++next) {
       const Ended ended = ended_[next];
       client.chance.begin_item();
@@ -237,7 +248,7 @@ bool AdminWorkload::look_at_audit(Client& client) {
   const std::string endpoint = fmt::format("audit?limit={}", kRecordsMost);
   const AdminSending sending = client.protocol.send(client.protocol.any_node(),
                                                     {.endpoint = endpoint, .bearer = token_}, {});
-  if (sending.status != 200) return false;
+  if (sending.status != 200 || is_outside(cluster_, sending.node)) return false;
   const JsonText audit(sending.body);
   CHECK(audit.json("/records").starts_with('[') && audit.json("/silent").starts_with('['));
   const auto node_at = [&](const std::string& at) { return std::stoul(audit.text(at).substr(1)); };
@@ -250,6 +261,9 @@ bool AdminWorkload::look_at_audit(Client& client) {
   }
   std::set<std::size_t> silent;
   for (const std::string& node : audit.elements("/silent")) silent.insert(node_at(node));
+  for (std::size_t node = 1; node <= cluster_.size(); ++node) {
+    if (is_outside(cluster_, node)) silent.insert(node);
+  }
   // Older records than those are not shown.
   if (entries.size() < kRecordsMost) checks_.judge_audit(entries, silent);
   return true;

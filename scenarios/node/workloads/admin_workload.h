@@ -31,6 +31,9 @@ class AdminWorkload : public StagedWorkload<AdminClient> {
   AdminWorkload(sim::World& world, Cluster& cluster, ProbeClaim& claim,
                 const Disturbances& disturbances, Report& report, std::string token = kAdminToken);
 
+  // Sessions and the tokens of writes then end at any time, so a write is sent only once.
+  void expect_passing_days() { do_days_pass_ = true; }
+
   void check() override;
 
  private:
@@ -68,6 +71,7 @@ class AdminWorkload : public StagedWorkload<AdminClient> {
   std::uint64_t next_value_ = 1;
   std::uint64_t buckets_ = 0;
   bool carl_is_full_ = true;
+  bool do_days_pass_ = false;
   bool has_waited_ = false;  // Since all was healed: nodes have looked again who has logged out.
 };
 

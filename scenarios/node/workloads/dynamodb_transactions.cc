@@ -276,7 +276,7 @@ bool DynamoDbAppendWorkload::write(Client& client, const std::vector<ListUse>& u
   const AwsJsonAnswer told = ask(client, "TransactWriteItems", request);
   if (told.is_done()) {
     history_.ok(id, std::move(demanded), world_.now());
-    if (client.chance.chance(kRepeatedPerMillion)) repeat(client, request);
+    if (client.chance.chance(kRepeatedPerMillion) && !do_days_pass_) repeat(client, request);
     return true;
   }
   // Lists only grow: a demand that has failed once can never be met by an earlier attempt.

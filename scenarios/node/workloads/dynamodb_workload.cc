@@ -318,6 +318,11 @@ void DynamoDbLeaseWorkload::work(Client& client) {
 
 // --- taking leases ---
 
+// A lease that is kept outlasts the run.
+std::int64_t DynamoDbLeaseWorkload::lease_s() const {
+  return do_days_pass_ ? 2000 * kDay : kDay;
+}
+
 std::vector<std::string> DynamoDbLeaseWorkload::draw_puts(Client& client,
                                                           std::set<std::string>& names) {
   std::vector<std::string> puts;
@@ -325,7 +330,7 @@ std::vector<std::string> DynamoDbLeaseWorkload::draw_puts(Client& client,
     const std::string lease = fmt::format("{}/{}", client.number, next_name_++);
     puts.push_back(
         fmt::format(R"({{"PutRequest":{{"Item":{{{},"g":{{"S":"all"}},"ends":{{"N":"{}"}}}}}}}})",
-                    lease_key(lease), wall_s(client.env) + kDay));
+                    lease_key(lease), wall_s(client.env) + lease_s()));
     names.insert(lease);
   }
   return puts;
@@ -376,7 +381,7 @@ void DynamoDbLeaseWorkload::end_and_renew(Client& client) {
   if (client.chance.chance(200'000)) return;  // It is given up.
   client.env.scheduler.sleep_for(std::chrono::milliseconds(client.chance.choose(100)));
   ended_.erase(lease);
-  const Renewal renewal = set_end(client, lease, wall_s(client.env) + kDay);
+  const Renewal renewal = set_end(client, lease, wall_s(client.env) + lease_s());
   if (renewal == Renewal::done) {
     kept_.insert(lease);
     ++renewed_;

@@ -22,11 +22,16 @@ class DynamoDbWorkload : public StagedWorkload<DynamoDbClient> {
   DynamoDbWorkload(sim::World& world, const StagedOptions& options, Report& report)
       : StagedWorkload(world, options, report, "dynamodb", "d") {}
 
+  // Tokens may then expire at any time, and items that must stay need a late end.
+  void expect_passing_days() { do_days_pass_ = true; }
+
  protected:
   // What a client asked; a violation of the protocol is reported.
   AwsJsonAnswer ask(Client& client, std::string_view operation, const std::string& body);
   // Whether the table is there, be it that it was before. `more` follows in the request.
   bool create_table(Client& client, const std::string& name, const std::string& more = {});
+
+  bool do_days_pass_ = false;
 };
 
 // Clients that put, update, read and delete a few items, mostly on conditions, and count a counter
@@ -176,6 +181,7 @@ class DynamoDbLeaseWorkload : public DynamoDbWorkload {
 
   // Returns the puts of some new leases, and adds their names to `names`.
   std::vector<std::string> draw_puts(Client& client, std::set<std::string>& names);
+  std::int64_t lease_s() const;
   void take_leases(Client& client);
   void take_with_invalid_entry(Client& client);
   void end_and_renew(Client& client);

@@ -212,7 +212,8 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
     if (name.starts_with("logs/") && !is_done) return false;
   }
   if (ending_ == Ending::everything_is_due) return true;
-  calendar_.pass_days(2);
+  // A clock that is still fast has added up to 30 days to the dates of the delete markers.
+  calendar_.pass_days(calendar_.expects_wrong_clocks() ? 32 : 2);
   ending_ = Ending::everything_is_due;
   return false;
 }
@@ -236,6 +237,9 @@ bool S3ExpiryWorkload::set_rule(Client& client, const Rule& rule) {
 }
 
 void S3ExpiryWorkload::write_key(Client& client) {
+  // However long the run is, all versions must fit the one page that list() checks.
+  constexpr std::size_t kKeysMax = 200;
+  if (keys_begun_ >= kKeysMax) return;
   const char* const prefix = kKeyPrefixes[client.chance.choose(std::size(kKeyPrefixes))];
   const std::string name = fmt::format("{}{}", prefix, ++keys_begun_);
   write_versions(client, name, {}, 1 + client.chance.choose(3));

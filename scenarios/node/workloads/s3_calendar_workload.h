@@ -69,6 +69,7 @@ class S3CalendarWorkload : public StagedWorkload<S3VersionsClient> {
         calendar_(world, report, options_.nodes, days_pass) {}
 
   void check() override {}  // Every answer was judged when it came.
+  Calendar& calendar() { return calendar_; }
 
  protected:
   // Creates the buckets and makes the nodes report their clocks. False: try again.
@@ -199,6 +200,10 @@ class S3RightsWorkload : public S3CalendarWorkload {
   S3RightsWorkload(sim::World& world, Report& report, const S3Keys& root, bool days_pass = true,
                    std::string admin_token = {});
 
+  // A node remembers a user for half a second of its own clock. After this call, one whose clock
+  // stands still may go by the user's earlier keys and policy.
+  void watch_stopped_clocks();
+
  private:
   // A set of actions, as bits.
   using Actions = std::uint64_t;
@@ -229,7 +234,8 @@ class S3RightsWorkload : public S3CalendarWorkload {
   // Sends one request and judges the answer. False if no node decided on it.
   bool attempt(Client& client, const Caller& caller, Actions action);
   bool may_be_decided(const Caller& caller, Actions action, sim::TrueTime since,
-                      bool is_allowed) const;
+                      sim::TrueTime user_since, bool is_allowed) const;
+  bool may_remember_user(std::size_t node, sim::TrueTime at) const;
 
   S3Told ask_as(Client& client, const Caller& caller, HttpRequest request);
   AdminSending ask_admin(Client& client, AdminRequest request);
@@ -237,6 +243,7 @@ class S3RightsWorkload : public S3CalendarWorkload {
   const std::string admin_token_;
   std::vector<Caller> callers_;  // Root, the user, a stranger, and then the sessions.
   std::size_t users_begun_ = 0;
+  std::map<std::size_t, sim::TrueTime> last_stopped_;  // By node.
   SettingHistory<Actions> user_policy_{0};
   SettingHistory<BucketPolicy> bucket_policy_{{0, 0}};
 };

@@ -39,6 +39,18 @@ S3RightsWorkload::S3RightsWorkload(sim::World& world, Report& report, const S3Ke
       admin_token_(std::move(admin_token)),
       callers_{{Caller::Kind::root, root}, {Caller::Kind::user}, {Caller::Kind::stranger}} {}
 
+void S3RightsWorkload::watch_stopped_clocks() {
+  for (std::size_t node = 1; node <= options_.nodes; ++node) {
+    if (world_.machine(fmt::format("n{}", node)).clock().is_frozen())
+      last_stopped_[node] = world_.now();
+  }
+  world_.at(world_.now() + std::chrono::milliseconds(40), [this] { watch_stopped_clocks(); });
+}
+
+bool S3RightsWorkload::may_remember_user(std::size_t node, sim::TrueTime at) const {
+  return last_stopped_.contains(node) && at < last_stopped_.at(node) + std::chrono::seconds(1);
+}
+
 bool S3RightsWorkload::prepare(Client& client) {
   client.chance.begin_item();  // The admin client draws whether it waits for its answers.
   const Caller root = callers_[0];
@@ -122,6 +134,7 @@ void S3RightsWorkload::use_deleted_key(Client& client) {
   (void)attempt(client, caller, kRead);  // The node now has the key in its cache.
   const std::string path = fmt::format("users/u{}/keys/{}", users_begun_, keys->access_key);
   if (ask_admin(client, {"DELETE", path}).status != 204) return;
+  if (may_remember_user(client.protocol.node, world_.now())) return;
   const S3Told told = ask_as(client, caller, {.method = "GET", .target = "/shared/key"});
   if (told.error == "InvalidAccessKeyId") report_.reached("s3 rights: a deleted key was refused");
   if (told.outcome == Outcome::ok || told.error == "AccessDenied") {
@@ -171,7 +184,8 @@ bool S3RightsWorkload::attempt(Client& client, const Caller& caller, Actions act
   const bool is_allowed = told.outcome == Outcome::ok;
   if (!is_allowed && told.error != "AccessDenied") return false;
   if (is_allowed && has_ended) fail("s3 rights", "ended", what + " came after its session's end");
-  if (!may_be_decided(caller, action, since, is_allowed)) {
+  const sim::TrueTime user_since = may_remember_user(node, since) ? sim::TrueTime() : since;
+  if (!may_be_decided(caller, action, since, user_since, is_allowed)) {
     const std::string verdict = is_allowed ? "allowed" : "denied";
     fail("s3 rights", verdict, what + " was " + verdict + " against all policies in force");
   }
@@ -186,9 +200,9 @@ bool S3RightsWorkload::attempt(Client& client, const Caller& caller, Actions act
 }
 
 bool S3RightsWorkload::may_be_decided(const Caller& caller, Actions action, sim::TrueTime since,
-                                      bool is_allowed) const {
+                                      sim::TrueTime user_since, bool is_allowed) const {
   return bucket_policy_.any_since(since, [&](const BucketPolicy& bucket) {
-    return user_policy_.any_since(since, [&](Actions of_user) {
+    return user_policy_.any_since(user_since, [&](Actions of_user) {
       Actions allowed = bucket.allowed;
       if (caller.kind == Caller::Kind::root) allowed = kBoth;
       if (caller.kind == Caller::Kind::user) allowed |= of_user;

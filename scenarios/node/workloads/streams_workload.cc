@@ -107,8 +107,8 @@ void StreamsWorkload::work(Client& client) {
     transact(client, item);
   } else if (kind < 74) {
     switch_stream(client);
-  } else if (kind < 77 && clocks_leap_ && !is_stopping_) {
-    for (sim::Machine* const node : nodes_) node->clock().step_wall(kLeapMs);
+  } else if (kind < 77 && clocks_leap_ && !is_stopping_ && !nodes_.empty()) {
+    for (const auto& machine : world_.machines()) machine->clock().step_wall(kLeapMs);
   }
   for (std::size_t moves = 1 + client.chance.choose(2); moves > 0; --moves)
     client.protocol.move_on();

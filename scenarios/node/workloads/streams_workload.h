@@ -21,7 +21,8 @@ namespace keelson::scenarios {
 
 class StreamsWorkload : public DynamoDbWorkload {
  public:
-  // The references and the machines of the nodes outlive this object.
+  // The references and the machines of the nodes outlive this object. Without nodes no clock leaps.
+  // Otherwise those of all clients leap with theirs.
   StreamsWorkload(sim::World& world, Report& report, const ItemLog& log,
                   std::vector<sim::Machine*> nodes);
 

@@ -174,10 +174,9 @@ void ClusterOracles::on_applied(const sim::Machine& machine, GroupId group,
   const sim::TrueTime now = context_.world.now();
   logs_->raft.on_applied(id_of(machine), group, entry, now);
   if (logs_->raft.has_left_epoch(id_of(machine), group, entry.index)) return entries_.reset();
-  // A scenario's own oracle expects each log from its first entry, and without a gap.
-  const bool is_first_log =
-      logs_->cluster_id == config_.cluster_id && raft::epoch_of(entry.term) == raft::Epoch();
-  if (options_.on_applied && is_first_log) options_.on_applied(group, entry);
+  // A scenario's own oracle gets each epoch from its first entry, but may miss the end of one.
+  if (options_.on_applied && logs_->cluster_id == config_.cluster_id)
+    options_.on_applied(group, entry);
   logs_->stamps.on_applied(group, entry, now);
   logs_->shards.on_applied(group, entry, now);
   if (!raft::is_configuration(entry.kind)) return;

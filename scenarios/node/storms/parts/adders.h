@@ -13,6 +13,8 @@ void add_shard_moves(StormDraft& draft);
 void add_wiped_machine(StormDraft& draft);
 void add_joining_machine(StormDraft& draft);
 void add_drain(StormDraft& draft);
+// The planner leaves the members and the shards of a pinned group alone.
+void pin_groups(ClusterScript& s, bool are_pinned);
 
 // growth_orders.cc
 void add_growth_orders(StormDraft& draft);
@@ -56,6 +58,9 @@ void add_lost_logs(StormDraft& draft);
 
 // wrong_clocks.cc
 void add_wrong_clocks(StormDraft& draft);
+void add_passing_days(StormDraft& draft);
+// Returns how many workloads of the run wait for dates.
+std::size_t count_calendars(const StormDraft& draft);
 
 // images.cc
 void add_restored_image(StormDraft& draft);

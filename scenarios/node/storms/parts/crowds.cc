@@ -205,8 +205,6 @@ class Crowds : public DrawnEpisode {
   std::optional<std::uint64_t> calm_lives_;  // It is set for the second crowd.
 };
 
-constexpr std::size_t kListenerLimit = 64;
-
 // Idle clients use up the connections of a listener. Its probes must still be answered.
 class FullListener : public DrawnEpisode {
  public:
@@ -214,10 +212,12 @@ class FullListener : public DrawnEpisode {
 
   // The storm's own probes get the spare connections.
   void play() override {
-    client_.start([this, node = leader()](Env& env) {
-      const auto idle = connect(env, node, kListenerLimit);
-      env.scheduler.sleep_for(std::chrono::seconds(1));
+    const Duration span = draw_span();
+    client_.start([this, span, node = leader()](Env& env) {
+      const auto idle = connect(env, node, config().connections_max);
+      env.scheduler.sleep_for(span);
     });
+    sleep(span);
   }
   void after_healing() override { end_process(client_); }
 
@@ -227,8 +227,8 @@ class FullListener : public DrawnEpisode {
     const std::size_t node = 1 + storm_.core()[chance_.choose(storm_.core().size())];
     if (cluster_.node(node) == nullptr) return;
     client_.start([this, node, before = lives()](Env& env) {
-      const auto idle =
-          connect(env, node, kListenerLimit + 2 * api::HttpServerOptions().spare_connections);
+      const std::size_t spare = api::HttpServerOptions().spare_connections;
+      const auto idle = connect(env, node, config().connections_max + 2 * spare);
       env.scheduler.sleep_for(std::chrono::milliseconds(10));
       const ProbeCall call{.node = fmt::format("n{}", node),
                            .listener = listener_.name,
@@ -285,7 +285,9 @@ void add_crowds(StormDraft& draft) {
 }
 
 void add_full_listener(StormDraft& draft) {
-  draft.configure([](NodeConfig& config) { config.connections_max = kListenerLimit; });
+  // A crowd must fit once the idle clients have left.
+  const std::size_t limit = draft.has("crowds") ? 128 : 64;
+  draft.configure([limit](NodeConfig& config) { config.connections_max = limit; });
   draft.add_episode<FullListener>();
 }
 

@@ -63,7 +63,8 @@ class Damage : public DrawnEpisode {
     storm_.keep_all_nodes();
     storm_.add_observer(removals_);
     vault_.accept_losses = [this] { operator_.accept_losses(); };
-    storm_.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false},
+    storm_.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false,
+                              has("passing_days")},
                              vault_),
                {"damage", "a healthy cluster did not fill the vault", "the vault was not read",
                 seconds(200)});
@@ -86,11 +87,14 @@ class Damage : public DrawnEpisode {
       sleep_up_to(milliseconds(700));
       strike_wave();
     }
-    storm_.rage_on(milliseconds(700));
+    storm_.rage_on(draw_span());
   }
 
   void after_healing() override {
-    if (absent_ && census_.has_all_without(*absent_)) demand_service_without(*absent_);
+    // Without the third clock, two machines may not learn the date that a signed write needs.
+    const bool needs_all = has("wrong_clocks") && draft_.access.keys;
+    if (absent_ && !needs_all && census_.has_all_without(*absent_))
+      demand_service_without(*absent_);
     // A cache may hide damage.
     for (const auto& [node, process] : struck_processes_) {
       if (cluster_.machine(node + 1).incarnation() == process) restart(node + 1);

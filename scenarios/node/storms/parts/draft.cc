@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/node/peer_versions.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/script.h"
@@ -43,6 +44,20 @@ class ScriptEpisode : public DrawnEpisode {
   void (*const script_)(ClusterScript&);
 };
 
+// Returns the oldest peer protocol that has what the parts need, or nothing if any will do.
+std::optional<std::uint32_t> oldest_version_for(const StormDraft& draft) {
+  constexpr std::pair<Guarantee, std::uint32_t> kNewestFirst[] = {
+      {kToldMarks, raft::kVersionOfMarks},
+      {kNewVersions, raft::kVersionOfCachedRules},
+      {kLostValues, raft::kVersionOfLostValues},
+      {kAllFeatures, kVersionOfCheckedDeliveries}};
+  for (const auto& [guarantee, version] : kNewestFirst) {
+    if (!draft.needs(guarantee)) continue;
+    return draft.has("old_versions") ? version : std::max(version, raft::kVersionOfCachedRules);
+  }
+  return std::nullopt;
+}
+
 template <typename... Arguments>
 void append_call(std::function<void(Arguments...)>& calls, std::function<void(Arguments...)> next) {
   calls = [earlier = std::move(calls), next = std::move(next)](Arguments... arguments) {
@@ -62,11 +77,10 @@ StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWis
     if (part->add != nullptr) part->add(*this);
   }
   // Random faults and shapes must keep the guarantees, too.
-  if (needs(kNewVersions) || needs(kNewestVersion)) {
+  if (const auto oldest = oldest_version_for(*this)) {
     options.has_old_nodes = has("mixed_versions");
-    options.oldest_version = raft::kVersionOfCachedRules;
+    options.oldest_version = *oldest;
   }
-  if (needs(kRunningClocks)) options.profile.set(FaultKind::freeze_clock, 0);
   if (needs(kFaultBudget)) spare_durable_data();
   if (options.shards) std::ranges::copy(shard_keys, std::back_inserter(options.shards->keys));
 }

@@ -37,7 +37,7 @@ class GrowthOrders : public DrawnEpisode {
   void at_rest() override {
     give(placement::Configure{
         .is_on = true, .is_repair_paused = false, .is_balance_paused = false, .replicas = 3});
-    pin_all(false);
+    pin_groups(*this, false);
     set_zones(0);
     come_to_rest();
     // Other zones call for moves, which any of three orders holds back.
@@ -84,15 +84,10 @@ class GrowthOrders : public DrawnEpisode {
         [&](Node& node, Deadline end) { return node.placement().change(order, end).has_value(); });
   }
 
-  void pin_all(bool are_pinned) {
-    for (GroupId group(0); group.value < storm_.group_count(); group = group.next())
-      give(placement::Pin{group, are_pinned});
-  }
-
   void hold_back(std::uint64_t brake, bool is_held) {
     if (brake == 0) give(placement::Configure{.is_balance_paused = is_held});
     if (brake == 1) give(placement::Configure{.is_on = !is_held});
-    if (brake == 2) pin_all(is_held);
+    if (brake == 2) pin_groups(*this, is_held);
   }
 
   // Without a shift there are no zones, and otherwise three.
@@ -143,6 +138,7 @@ class GrowthOrders : public DrawnEpisode {
 }  // namespace
 
 void add_growth_orders(StormDraft& draft) {
+  draft.spare_durable_data();
   draft.add_episode<GrowthOrders>();
 }
 

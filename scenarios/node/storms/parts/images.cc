@@ -96,6 +96,13 @@ class Restoring : public ImageEpisode {
     return holds_soon([&] { return have_peers_seen_more(victims_, ages); });
   }
 
+  // The storm lasts at least as long as the fault.
+  void strike_for_a_while(FaultKind kind, std::size_t node) {
+    const Duration span = draw_span();
+    strike(kind, {node}, span);
+    storm_.rage_on(span);
+  }
+
   // Another episode may have wiped a disk meanwhile.
   bool are_disks_whole() {
     return !storm_.oracles().has_wiped() && storm_.nemesis().budget().harmed_count() == 0;
@@ -131,12 +138,12 @@ class RestoredImage : public Restoring {
     // The victim's promises matter most if one peer misses them, and the leader then goes down.
     if (chance_.chance(600'000)) {
       const FaultKind kind = chance_.chance(500'000) ? FaultKind::pause : FaultKind::isolate;
-      strike(kind, {1 + chance_.choose(size())}, 3 * timeout_);
+      strike_for_a_while(kind, 1 + chance_.choose(size()));
     }
     sleep_up_to(3 * timeout_);
     if (!are_disks_whole()) return;
     const auto leader = storm_.latest_leader();
-    if (leader && chance_.chance(600'000)) strike(FaultKind::crash, {*leader + 1}, 4 * timeout_);
+    if (leader && chance_.chance(600'000)) strike_for_a_while(FaultKind::crash, *leader + 1);
     restore({.kind = FaultKind::crash, .targets = {machine_[0]}});
   }
 
@@ -155,7 +162,7 @@ class ClusterImages : public Restoring {
 
   void play() override {
     const std::size_t count = cluster_.size();
-    const std::size_t newest = draw_victim(count);
+    const std::size_t newest = draw_victim(config().peers.size());  // A joiner has no vote.
     if (count == 1) return;
     // Most faults would keep the machines from seeing each other's later states.
     calm_down();
@@ -168,7 +175,7 @@ class ClusterImages : public Restoring {
     if (!holds_by(now() + 4 * timeout_, has_all) || !are_disks_whole()) return;
     // The older images must wait for a voter that starts late.
     const std::size_t late = chance_.choose(count);
-    if (chance_.chance(400'000)) strike(FaultKind::crash, {late + 1}, 4 * timeout_);
+    if (chance_.chance(400'000)) strike_for_a_while(FaultKind::crash, late + 1);
     restore({.kind = FaultKind::crash_all, .targets = {}});
   }
 
@@ -247,8 +254,9 @@ class CopiedMachine : public ImageEpisode {
       for (sim::Machine* const copy : copies_) copy->restart();
     }
     sleep_up_to(timeout_);
-    strike(FaultKind::kill, {originals_[0] + 1}, timeout_);
-    sleep(2 * timeout_);
+    const Duration span = draw_span();
+    strike(FaultKind::kill, {originals_[0] + 1}, span);
+    sleep(span + timeout_);
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {
       Node* const node = cluster_.node(number);
       if (node == nullptr || node->recovery().epochs().known().empty()) continue;

@@ -14,15 +14,70 @@ namespace {
 
 constexpr std::size_t kFreshBytes = 2000;
 
-void await_row(ClusterScript& s, const Bytes& key, const Bytes& value, const char* otherwise) {
+// The operators and the planner wait, so that the row stays on its replicas.
+void hold_replicas(ClusterScript& s, bool are_held) {
+  if (ShardOperator* const mover = s.storm().shard_operator()) mover->set_paused(are_held);
+  if (s.has("member_changes")) {
+    s.storm().member_operator()->set_resting(are_held);
+  } else if (s.storm().options().places_groups) {
+    pin_groups(s, are_held);
+  }
+}
+
+struct RowPlace {
+  GroupId group;
+  std::vector<std::size_t> voters;
+  bool operator==(const RowPlace&) const = default;
+};
+
+// Returns nothing while a shard moves, or the members of the row's group change.
+std::optional<RowPlace> place_of_row(Cluster& cluster, const Bytes& key) {
+  const auto first = cluster.leader_of(GroupId(0));
+  if (!first || cluster.node(*first)->coordinator().shards().move()) return std::nullopt;
+  RowPlace place{cluster.node(*first)->coordinator().group_of(key), {}};
+  const auto leader = cluster.leader_of(place.group);
+  if (!leader) return std::nullopt;
+  const raft::Raft& core = cluster.node(*leader)->raft().core(place.group);
+  const raft::Configuration& members = core.configuration();
+  if (members.is_joint() || members.index > core.commit_index()) return std::nullopt;
+  for (const NodeId id : members.nodes()) {
+    if (members.is_voter(id)) place.voters.push_back(cluster.number_of(id));
+  }
+  return place;
+}
+
+// Ends the faults and the moves. Orders that are under way get a second to show.
+RowPlace settle_row(ClusterScript& s, const Bytes& key) {
+  s.sleep_up_to(std::chrono::seconds(1));
+  s.calm_down();
+  hold_replicas(s, true);
+  const StormOptions& options = s.storm().options();
+  const bool may_move = options.shards || options.places_groups || options.changes_members();
+  const Duration quiet = std::chrono::seconds(may_move ? 1 : 0);
+  std::optional<RowPlace> place;
+  sim::TrueTime since = s.now();
+  s.await("damage", "in a calm cluster, a row kept moving", std::chrono::seconds(40), [&] {
+    const std::optional<RowPlace> found = place_of_row(s.cluster(), key);
+    if (found && found != std::exchange(place, found)) since = s.now();
+    return found && s.now() >= since + quiet;
+  });
+  return place.value_or(RowPlace());
+}
+
+void await_row(ClusterScript& s, const RowPlace& place, const Bytes& key, const Bytes& value,
+               const char* otherwise) {
   const auto has_row = [&](Node& node, Deadline) {
-    const GroupId group = node.coordinator().shards().group_of(key);
-    const auto rows = node.state().scan(group, key, kv::end_of(key), 1);
+    // The planner replaces a node that stays down, even in a pinned group.
+    const std::optional<RowPlace> now = place_of_row(s.cluster(), key);
+    const std::size_t number = s.cluster().number_of(node.config().node_id);
+    const bool may_leave = s.storm().options().places_groups || s.has("member_changes");
+    if (may_leave && now && std::ranges::count(now->voters, number) == 0) return true;
+    if (!node.raft().has_group(place.group)) return false;
+    const auto rows = node.state().scan(place.group, key, kv::end_of(key), 1);
     return rows && rows->size() == 1 && rows->front().value.value == value &&
            node.state().make_durable().has_value();
   };
-  for (std::size_t node = 1; node <= s.config().peers.size(); ++node)
-    s.achieve(node, otherwise, has_row);
+  for (const std::size_t node : place.voters) s.achieve(node, otherwise, has_row);
 }
 
 // A new value is damaged on every disk. Its only good copies are then in the logs in memory. Other
@@ -30,13 +85,12 @@ void await_row(ClusterScript& s, const Bytes& key, const Bytes& value, const cha
 void damage_fresh_value(ClusterScript& s) {
   const Bytes key = kv::spread("fresh") + "fresh";
   const Bytes value = "fresh" + Bytes(kFreshBytes, 'f');
-  s.sleep_up_to(std::chrono::seconds(1));
-  s.calm_down();
+  const RowPlace place = settle_row(s, key);
   s.write({{key, value}});
-  await_row(s, key, value, "a replica did not catch up");
+  await_row(s, place, key, value, "a replica did not catch up");
   s.storm().keep_all_nodes();
-  for (const auto& [id, address] : s.config().peers) {
-    sim::SimDisk& disk = s.machine(id.value).disk();
+  for (const std::size_t node : place.voters) {
+    sim::SimDisk& disk = s.machine(node).disk();
     for (const auto& [path, content] : disk.visible_content().files) {
       const std::size_t at = content.rfind(value);
       if (!path.starts_with("wal/") || at == Bytes::npos) continue;
@@ -44,7 +98,8 @@ void damage_fresh_value(ClusterScript& s) {
         s.reached("damage: a new value was struck");
     }
   }
-  await_row(s, key, value, "a value was not repaired from the log in memory");
+  await_row(s, place, key, value, "a value was not repaired from the log in memory");
+  hold_replicas(s, false);
   s.storm().rage_on(std::chrono::milliseconds(500));
 }
 
@@ -64,6 +119,13 @@ void change_stored_row(ClusterScript& s, std::size_t victim, const Bytes& key) {
   end_outage();
 }
 
+bool has_all_states(Node* node) {
+  return node != nullptr && std::ranges::none_of(node->raft().groups(), [node](GroupId group) {
+           return node->raft().core(group).needs_snapshot() &&
+                  !node->coordinator().client().is_outside(group);
+         });
+}
+
 // One replica has a wrong row under right checksums, as after a bit has flipped in memory. Only the
 // scrub's comparison with the majority can find that. Other faults wait, because a wrong replica
 // that sends a snapshot would win the vote.
@@ -72,26 +134,23 @@ void forge_row(ClusterScript& s) {
   constexpr std::size_t kBallastRows = 12;
   constexpr std::size_t kRowBytes = 32 << 10;
   const Bytes key = kv::spread("decoy") + "decoy";
-  s.sleep_up_to(std::chrono::seconds(1));
-  s.calm_down();
+  const RowPlace place = settle_row(s, key);
   for (std::size_t row = 0; s.has("tight_disk") && row < kBallastRows; ++row)
     s.write({{fmt::format("{}-{}", key, row), Bytes(kRowBytes, 'b')}});
   s.write({{key, "right"}});
-  await_row(s, key, "right", "a replica did not catch up");
-  const std::size_t victim = 1 + s.draw_victim(s.config().peers.size());
-  GroupId group;
-  if (Node* const node = s.cluster().node(victim)) group = node->coordinator().group_of(key);
+  await_row(s, place, key, "right", "a replica did not catch up");
+  const std::size_t victim = place.voters[s.draw_victim(place.voters.size())];
   s.storm().excuse_ends_of(victim - 1);
   s.storm().keep_all_nodes();
   change_stored_row(s, victim, key);
   // A leader compares the replicas, and must also accept a vote against itself.
-  if (kLeads) s.hand_over(group, victim);
+  if (kLeads) s.hand_over(place.group, victim);
   if (s.has("tight_disk")) {
     // The new state does not fit beside the wrong one. Workloads may fill even the room that the
     // old state leaves, so an operator adds space later.
     sim::SimDisk& disk = s.machine(victim).disk();
     disk.leave_free(kRowBytes * (kBallastRows - s.choices().choose(kBallastRows / 2)));
-    s.sleep(std::chrono::seconds(3));
+    s.sleep(s.draw_span());
     disk.set_capacity(std::nullopt);
   }
   // Each new leader begins the snapshot anew, so the transfers must pause at some time.
@@ -100,12 +159,13 @@ void forge_row(ClusterScript& s) {
     s.sleep(std::chrono::seconds(2));
     orders->set_resting(true);
   }
-  await_row(s, key, "right", "the scrub did not repair a wrong row");
+  await_row(s, place, key, "right", "the scrub did not repair a wrong row");
   s.reached("damage: the majority outvoted a wrong row");
   // Other damage may follow.
   s.await("damage", "a node did not get its new state", std::chrono::seconds(20),
-          [&] { return s.storm().oracles().is_whole(victim - 1); });
+          [&] { return has_all_states(s.cluster().node(victim)); });
   if (orders != nullptr) orders->set_resting(false);
+  hold_replicas(s, false);
   s.storm().rage_on(std::chrono::milliseconds(500));
 }
 

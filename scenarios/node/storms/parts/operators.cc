@@ -1,4 +1,5 @@
 // The parts in which an operator does the daily work.
+#include "core/placement/placement.h"
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
@@ -31,16 +32,27 @@ class JoiningMachine : public DrawnEpisode {
     });
   }
 
+  // The operator of members may give it a vote at any time, so it must not stay away for long.
+  void before_faults() override {
+    if (has("member_changes")) after(milliseconds(chance_.choose(800)), [this] { join(); });
+  }
+
+  void on_applied(GroupId group, const raft::Entry& entry) override {
+    if (group != GroupId(0) || !raft::is_configuration(entry.kind)) return;
+    was_admitted_ |= raft::decode_configuration(entry.data)->find(joiner_) != nullptr;
+  }
+
   void play() override {
-    if (chance_.chance(300'000)) return;
+    if (has("member_changes") || chance_.chance(300'000)) return;
     sleep_up_to(milliseconds(800));
     join();
   }
 
   void after_healing() override {
     if (!knows_member_) join();
-    const auto is_member = [joiner = joiner_](Node& node, Deadline) {
-      return node.raft().core(GroupId(0)).committed_configuration().find(joiner) != nullptr;
+    const auto is_member = [this](Node& node, Deadline) {
+      if (has("member_changes")) return was_admitted_;  // It may have been removed again.
+      return node.raft().core(GroupId(0)).committed_configuration().find(joiner_) != nullptr;
     };
     achieve(kAnyNode, "a machine did not join", is_member);
     reached("all protocols: a machine joined");
@@ -56,6 +68,15 @@ class JoiningMachine : public DrawnEpisode {
 
   const NodeId joiner_{cluster_.first_nodes()};
   bool knows_member_ = false;
+  bool was_admitted_ = false;
+};
+
+// The manual says to pin a group before its members are changed by hand.
+class PinnedGroups : public DrawnEpisode {
+ public:
+  explicit PinnedGroups(StormDraft& draft) : DrawnEpisode(draft, "pinner") {}
+
+  void before_faults() override { pin_groups(*this, true); }
 };
 
 // The operator asks a node to stop, which it refuses if a group needs its machine.
@@ -69,12 +90,23 @@ void drain_a_node(ClusterScript& s) {
 
 }  // namespace
 
+void pin_groups(ClusterScript& s, bool are_pinned) {
+  for (GroupId group(0); group.value < s.storm().group_count(); group = group.next()) {
+    s.achieve(kAnyNode, "a healthy cluster did not take an operator's order",
+              [=](Node& node, Deadline end) {
+                return node.placement().change(placement::Pin{group, are_pinned}, end).has_value();
+              });
+  }
+}
+
 void add_member_changes(StormDraft& draft) {
+  if (draft.has("placement")) draft.add_episode<PinnedGroups>();
   draft.options.operations = {.interval = milliseconds(120), .transfers_per_thousand = 0};
   draft.options.joiners = 1 + draft.stream("joiners").choose(2);
 }
 
 void add_few_voters(StormDraft& draft) {
+  if (draft.has("placement")) draft.spare_durable_data();  // Its budget counts on three voters.
   if (auto& operations = draft.options.operations) operations->voters_least = 1;
 }
 

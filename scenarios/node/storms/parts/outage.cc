@@ -28,7 +28,7 @@ class Outage : public DrawnEpisode {
     }
     const bool is_aimed = !chance_.chance(150'000) && interrupt_shared_work();
     if (!is_aimed) begin(draw_faults());
-    const Duration span = draw_span();
+    const Duration span = draw_long_span(chance_);
     if (chance_.chance(100'000)) storm_.rage_on(span);
     // Clients work at both ends, and seldom throughout.
     sleep(kEdge);
@@ -88,14 +88,6 @@ class Outage : public DrawnEpisode {
       if (leader->state().memory(aim_.group).locks.find(aim_.transaction) != nullptr) return true;
     }
     return false;
-  }
-
-  // Connections end after 4 s, and steps of transactions and moves after 5. Jobs give up after 10
-  // and 20 s, a decision is kept for 30, and an old version or an idle connection for 60.
-  Duration draw_span() {
-    constexpr int kSeconds[] = {5, 10, 20, 30, 60};
-    const Duration timeout = seconds(kSeconds[chance_.choose_weighted({72, 10, 4, 12, 2})]);
-    return timeout + timeout / 10 + std::chrono::milliseconds(chance_.choose(1000));
   }
 
   // The group `away` loses its majority if `staying` can keep its own. Otherwise their leaders lose

@@ -1,7 +1,9 @@
 // The parts of the one storm: shapes, workloads, operators and episodes. START HERE.
 //
 // A seed draws each part by itself, so any two meet unless one weakens a guarantee that the other
-// needs. A new part is one row of part_table.cc, and the function that the row names.
+// needs. That takes a reason which is true of real clusters: a check that would be confused gives
+// up only the demand that cannot hold. A new part is one row of part_table.cc, and the function
+// that the row names.
 #pragma once
 
 #include <cstdint>
@@ -26,17 +28,18 @@ enum Guarantee : std::uint32_t {
   kFixedShards = 1 << 4,   // No operator moves a shard.
   kNewVersions = 1 << 5,   // No node is older than release 0.8.0.
   kOpenServices = 1 << 6,  // A request succeeds without a key of the workload's own.
-  kOpenAdmin = 1 << 7,     // The admin API asks for no token.
+  kAllFeatures = 1 << 7,   // No node is older than release 0.5.0, so no setting is refused.
   kTrueDate = 1 << 8,      // Most wall clocks are wrong by minutes at most.
   kRunningClocks = 1 << 9,
   kLargeChunks = 1 << 10,     // An object of some kilobytes is one value.
-  kFreeListeners = 1 << 11,   // No listener reaches its limit of connections.
+  kLostValues = 1 << 11,      // No node is older than release 0.7.0, which can give up a value.
   kFaultBudget = 1 << 12,     // No part has used up the damage that a group survives.
   kReadableValues = 1 << 13,  // Every row has a good copy.
   kOneEpoch = 1 << 14,        // No recovery begins a new log while workloads run.
   kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
-  kCloseClocks = 1 << 16,     // A node knows the date even before it has heard a peer.
+  kToldMarks = 1 << 16,       // No node is older than 0.9.0, so all tell their clocks and marks.
   kNewestVersion = 1 << 17,   // All nodes are of this release.
+  kKeptMajority = 1 << 18,    // No group loses most of its machines for good.
 };
 
 // This says how likely a part is. With kAlways, the part is required.

@@ -54,15 +54,20 @@ void add_mixed_versions(StormDraft& draft) {
   draft.options.versions_change = !draft.has("shard_moves");
 }
 
+// An upload must end within the collector's grace, and those of slow clients take 3 s.
+Duration longest_upload(const StormDraft& draft) {
+  return std::chrono::seconds(draft.has("crowds") ? 10 : 0);
+}
+
 // Bodies of some hundred bytes lie in several chunks, and unused ones are collected within the run.
 void add_small_chunks(StormDraft& draft) {
-  draft.configure([](NodeConfig& config) {
+  draft.configure([&draft](NodeConfig& config) {
     config.s3_inline_bytes_max = 16;
-    config.s3_chunk_bytes = 64;
+    config.s3_chunk_bytes = draft.has("crowds") ? 4 << 10 : 64;  // A crowd sends a megabyte.
     config.s3_worker_bytes_least = 32;
     config.s3_part_bytes_min = 32;
     config.s3_collect_interval = std::chrono::milliseconds(300);
-    config.s3_collect_grace = config.request_timeout;
+    config.s3_collect_grace = longest_upload(draft) + config.request_timeout;
   });
 }
 
@@ -129,8 +134,12 @@ WorkloadDemands of_bucket(std::string no_end) {
 template <typename Clients>
 auto table_clients(const char* no_end) {
   return [no_end](StormDraft& draft) {
-    add_clients<Clients>(draft, {"dynamodb", "a healthy cluster made no table", no_end},
-                         StagedOptions());
+    draft.add_workload({"dynamodb", "a healthy cluster made no table", no_end}, [&draft](Storm&) {
+      auto clients =
+          std::make_unique<Clients>(draft.context.world, StagedOptions(), draft.context.report);
+      if (draft.has("passing_days")) clients->expect_passing_days();
+      return clients;
+    });
   };
 }
 
@@ -159,9 +168,17 @@ void prefer_to_split_bucket(StormDraft& draft, const char* bucket) {
 
 // A workload that lets days pass must be the only one that counts them.
 bool lets_days_pass(const StormDraft& draft) {
-  constexpr std::string_view kCounting[] = {"s3_permissions", "s3_locks", "s3_expiry", "streams"};
-  return draft.has("passing_days") &&
-         std::ranges::count_if(kCounting, std::bind_front(&StormDraft::has, &draft)) == 1;
+  return draft.has("passing_days") && count_calendars(draft) == 1;
+}
+
+// A calendar sets a clock wrong only if the others can outvote it.
+template <typename Clients, typename... Arguments>
+std::unique_ptr<Clients> make_calendar_clients(StormDraft& draft, const Arguments&... arguments) {
+  auto clients = std::make_unique<Clients>(draft.context.world, draft.context.report, arguments...);
+  const auto has_few_voters = [](const StormPart* part) { return part->weakens & kThreeVoters; };
+  if (std::ranges::any_of(draft.parts, has_few_voters)) clients->calendar().keep_clocks_right();
+  if (draft.has("wrong_clocks")) clients->calendar().expect_wrong_clocks();
+  return clients;
 }
 
 void report_clocks_often(StormDraft& draft) {
@@ -184,7 +201,9 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
                         .root = draft.access.keys,
                         .admin_token = storm.config().admin_token,
                         .has_small_parts = true,
-                        .do_shards_move = storm.options().shards.has_value()};
+                        .do_shards_move = storm.options().shards.has_value(),
+                        .has_outvoted_clocks = draft.has("wrong_clocks"),
+                        .do_days_pass = draft.has("passing_days")};
     if (draft.access.uses_shared_port) options.shared_port = kSharedPort;
     return std::make_unique<Clients>(draft.context.world, draft.context.report, options);
   });
@@ -192,6 +211,7 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
 
 template <SqsKind kind>
 void add_queue_clients(StormDraft& draft) {
+  prefer_shard_key(draft, kv::spread(kind == SqsKind::fifo ? "orders.fifo" : "orders"), 8);
   const auto clock = std::make_shared<LogClock>();
   draft.follow_logs(std::bind_front(&LogClock::on_applied, clock));
   add_clients<SqsWorkload>(
@@ -202,12 +222,10 @@ void add_queue_clients(StormDraft& draft) {
 void add_routine(std::unique_ptr<Routine> (*make)(const RoutineGround&), const char* service,
                  StormDraft& draft) {
   draft.shard_keys.push_back(kv::spread(service));
-  // An upload must end within the collector's grace, and those of slow clients take 3 s.
-  const Duration longest_upload = std::chrono::seconds(draft.has("crowds") ? 10 : 0);
-  draft.configure([longest_upload](NodeConfig& config) {
+  draft.configure([&draft](NodeConfig& config) {
     config.request_timeout = std::max<Duration>(config.request_timeout, milliseconds(800));
     config.s3_collect_interval = milliseconds(500);
-    config.s3_collect_grace = longest_upload + 2 * config.request_timeout;
+    config.s3_collect_grace = longest_upload(draft) + 2 * config.request_timeout;
     config.dynamodb_upkeep_interval = milliseconds(250);
     config.dynamodb_sweep_interval =
         std::min<Duration>(config.dynamodb_sweep_interval, milliseconds(1000));
@@ -215,12 +233,13 @@ void add_routine(std::unique_ptr<Routine> (*make)(const RoutineGround&), const c
   // This is rare, because the sweep of queues comes only once a minute.
   const bool lets_expire = draft.stream("fading messages").chance(20'000);
   // Each step of a routine has its own, shorter bound.
-  draft.add_workload({service, "a healthy cluster did not set up a client", "an audit did not end",
-                      std::chrono::seconds(200), /*outlasts_loss=*/true},
-                     [&draft, make, lets_expire](Storm& storm) {
-                       return make({draft.context.world, draft.context.report, draft.loss,
-                                    storm.cluster().size(), lets_expire});
-                     });
+  draft.add_workload(
+      {service, "a healthy cluster did not set up a client", "an audit did not end",
+       std::chrono::seconds(200), /*outlasts_loss=*/true},
+      [&draft, make, lets_expire](Storm& storm) {
+        return make({draft.context.world, draft.context.report, draft.loss, storm.cluster().size(),
+                     lets_expire, draft.has("passing_days")});
+      });
 }
 
 void add_keys(StormDraft& draft) {
@@ -263,32 +282,29 @@ void add_s3_versions(StormDraft& draft) {
 void add_s3_locks(StormDraft& draft) {
   report_clocks_often(draft);
   draft.add_workload(of_bucket("not all locks were read"), [&draft](Storm&) {
-    return std::make_unique<S3LocksWorkload>(draft.context.world, draft.context.report,
-                                             lets_days_pass(draft));
+    return make_calendar_clients<S3LocksWorkload>(draft, lets_days_pass(draft));
   });
 }
 
 void add_s3_expiry(StormDraft& draft) {
   report_clocks_often(draft);
   draft.add_workload(of_bucket("what was due did not go"), [&draft](Storm& storm) {
-    return std::make_unique<S3ExpiryWorkload>(draft.context.world, draft.context.report,
-                                              storm.holds(), lets_days_pass(draft));
+    return make_calendar_clients<S3ExpiryWorkload>(draft, storm.holds(), lets_days_pass(draft));
   });
 }
 
-// A node remembers a user for half a second of its monotonic clock, so that clock has to run.
 void add_s3_permissions(StormDraft& draft) {
   report_clocks_often(draft);
   prefer_to_split_bucket(draft, "shared");
   if (!draft.has("keys")) add_keys(draft);
-  // Other clients do not sign again when a day has passed during their request.
-  const bool days_pass = lets_days_pass(draft) && !draft.needs(kOpenServices);
-  if (days_pass) draft.access.keys.reset();
-  draft.add_workload(of_bucket("no new session worked"), [days_pass](Storm& storm) {
-    return std::make_unique<S3RightsWorkload>(
-        storm.context().world, storm.context().report,
-        root_keys(storm.config().credentials).value_or(S3Keys()), days_pass,
+  // The workload notices the long stops of a clock that episodes cause, but not the short ones.
+  draft.options.profile.set(FaultKind::freeze_clock, 0);
+  draft.add_workload(of_bucket("no new session worked"), [&draft](Storm& storm) {
+    auto clients = make_calendar_clients<S3RightsWorkload>(
+        draft, root_keys(storm.config().credentials).value_or(S3Keys()), lets_days_pass(draft),
         storm.config().admin_token);
+    if (draft.has("late_replies") || draft.has("replaced_leader")) clients->watch_stopped_clocks();
+    return clients;
   });
 }
 
@@ -339,11 +355,13 @@ void add_admin(StormDraft& draft) {
   draft.configure([](NodeConfig& config) { config.admin_keys = admin_operators(); });
   draft.add_workload({"admin", "a healthy cluster let no client make a bucket",
                       "the audit and the ended sessions were not looked at"},
-                     [](Storm& storm) {
-                       return std::make_unique<AdminWorkload>(
+                     [&draft](Storm& storm) {
+                       auto clients = std::make_unique<AdminWorkload>(
                            storm.context().world, storm.cluster(), storm.claim(),
                            storm.nemesis().disturbances(), storm.context().report,
                            storm.config().admin_token);
+                       if (draft.has("passing_days")) clients->expect_passing_days();
+                       return clients;
                      });
 }
 
@@ -375,17 +393,12 @@ void add_topic_jobs(StormDraft& draft) {
 // --- the table ---
 
 // No workload needs kKeptWrites: it ends before a loss, or knows what was given up.
-// These workloads compare with the logs, or count deliveries, which a recovery may repeat.
-constexpr std::uint32_t kWholeLogs = kOneEpoch;
-constexpr std::uint32_t kPlainClients = kOpenServices;
-constexpr std::uint32_t kJobs = kOpenServices | kNewVersions | kTrueDate;
-// Days pass in these workloads, and a majority of the clocks outvotes one that is wrong.
-constexpr std::uint32_t kCalendar = kJobs | kThreeVoters | kFixedMembers;
-// These episodes follow one row on every replica, so that row must stay where it is.
-constexpr std::uint32_t kStableReplicas = kFixedMembers | kNoPlanner | kFixedShards | kNewVersions;
+constexpr std::uint32_t kJobs = kOpenServices | kAllFeatures;
+// Each acknowledged message must arrive, and a queue rightly deletes it after some days.
+constexpr std::uint32_t kMessages = kOpenServices | kTrueDate;
 // Two founders are lost. The oracle takes each other founder for a voter with a whole copy.
-constexpr std::uint32_t kBeforeLoss = kFaultBudget | kThreeVoters | kFixedMembers | kNewVersions;
-constexpr std::uint32_t kLoss = kFaultBudget | kKeptWrites;
+constexpr std::uint32_t kBeforeLoss = kFaultBudget | kThreeVoters | kFixedMembers | kAllFeatures;
+constexpr std::uint32_t kLoss = kFaultBudget | kKeptWrites | kKeptMajority;
 
 std::vector<Odds> with_jobs(std::vector<Odds> odds) {
   for (const char* const part : {"object_jobs", "expiry_jobs", "item_jobs", "table_jobs",
@@ -401,12 +414,11 @@ std::vector<StormPart> episode_rows() {
     // name, meaning, function, runs in 1,000, needs, weakens, brings
     // Only a majority can outvote a row.
     {"wrong_row", "One replica has a wrong row under right checksums",
-     add_wrong_row, 15, kStableReplicas | kThreeVoters},
+     add_wrong_row, 15, kAllFeatures | kThreeVoters},
     {"tight_disk", "The disk of that wrong row has no room for two states",
      nullptr, 10, 0, 0, {{"wrong_row"}}},
-    // An operator with a token could cut the logs, which have the last good copy.
     {"fresh_damage", "A new value is damaged on every disk, and is good only in memory",
-     add_fresh_damage, 15, kStableReplicas | kOpenAdmin, 0, {{"one_voter", 400}}},
+     add_fresh_damage, 15, kLostValues, 0, {{"one_voter", 400}}},
     {"damaged_values", "Stored values are damaged, on any number of disks",
      nullptr, 50, 0, 0, {{"damage"}, {"damaged_pages", 200}}},
     {"damaged_pages", "Pages of the state are damaged, on any number of disks",
@@ -416,18 +428,17 @@ std::vector<StormPart> episode_rows() {
     {"damaged_files", "Whole files are damaged, on any number of disks",
      nullptr, 20, 0, kOneEpoch, {{"damage"}}},
     {"passing_errors", "Disks give errors that pass", nullptr, 20, 0, 0, {{"damage"}}},
-    // It spends all that a group can lose. Earlier releases repair less.
+    // It spends all that a group can lose.
     {"damage", "Disks are damaged at any moment, in the ways that other parts choose",
-     add_damage, 0, kFaultBudget | kJobs | kNewestVersion, kFaultBudget | kReadableValues,
+     add_damage, 0, kFaultBudget | kJobs | kLostValues, kFaultBudget | kReadableValues,
      {{"one_voter", 150}}},
     // With fewer voters, the machine is no minority.
     {"wiped_machine", "A machine returns with an empty disk", add_wiped_machine, 30, kThreeVoters},
-    // The operator of members would admit or remove the same machine.
-    {"joining_machine", "A new machine joins",
-     add_joining_machine, 30, kFixedMembers | kNewVersions},
+    {"joining_machine", "A new machine joins", add_joining_machine, 30, kAllFeatures},
+    // An earlier release takes a file with two secrets for one secret.
     {"new_peer_secret", "The peers' secret is replaced", add_new_peer_secret, 30, kNewVersions},
     {"lost_keys", "A machine starts without its credentials",
-     add_lost_keys, 30, kNewVersions, 0, {{"keys"}}},
+     add_lost_keys, 30, kAllFeatures, 0, {{"keys"}}},
     {"replaced_leader", "The leader is replaced without knowing it, and is probed",
      add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
@@ -440,46 +451,42 @@ std::vector<StormPart> episode_rows() {
      {{"placement", 350}, {"three_groups", 900}, {"cycle", 750}, {"appends", 250}}},
     {"drain", "An operator stops a node in an orderly way",
      add_drain, 30, 0, 0, {{"two_cores", 300}}},
-    // It demands that all are served soon, and a megabyte in tiny chunks takes longer.
-    {"crowds", "Large and slow requests use up the memory",
-     add_crowds, 60, kPlainClients | kLargeChunks | kFreeListeners},
-    {"full_listener", "Idle clients use up the connections of a listener",
-     add_full_listener, 30, 0, kFreeListeners},
+    {"crowds", "Large and slow requests use up the memory", add_crowds, 60, kOpenServices},
+    {"full_listener", "Idle clients use up the connections of a listener", add_full_listener, 30},
     {"recovery", "Machines are lost for good, and the operator forces a recovery",
      add_disaster, 55, kBeforeLoss, kLoss, with_jobs({{"placement", 500}, {"three_groups", 700}})},
     {"restore", "Machines are lost for good, and the operator restores a backup",
      add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
     {"partial_restore", "Machines are lost for good, and the operator restores a partial backup",
      add_disaster, 10, kBeforeLoss, kLoss, with_jobs({{"placement"}})},
-    // It counts as a lost disk. Only peers of this release notice it, if they have been members.
+    // It counts as a lost disk. Only peers that tell marks notice it, if they have been members.
     {"restored_image", "A machine starts from an old image of its disks",
      add_restored_image, 120,
-     kFaultBudget | kThreeVoters | kFixedMembers | kNewestVersion, kFaultBudget},
+     kFaultBudget | kThreeVoters | kFixedMembers | kToldMarks, kFaultBudget},
     // The newest image must have every group. The recovery leaves one voter at first.
     {"cluster_images", "All machines start from images that were taken one after the other",
      add_cluster_images, 30,
-     kFaultBudget | kFixedMembers | kNewestVersion | kNoPlanner,
+     kFaultBudget | kFixedMembers | kToldMarks | kNoPlanner,
      kFaultBudget | kFixedMembers | kOneEpoch | kThreeVoters, {{"two_voters", 200}}},
     // A copy whose files are damaged may not know that its addresses have changed.
     {"copied_machine", "A copy of a machine starts beside the cluster, and is recovered",
      add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}},
     // The wrong clocks must stay a minority, also after a loss. Earlier releases hide theirs.
     {"wrong_clocks", "The clocks of a minority step by hours or years",
-     add_wrong_clocks, 120,
-     kTrueDate | kThreeVoters | kFixedMembers | kNewestVersion | kKeptWrites, kCloseClocks,
+     add_wrong_clocks, 120, kThreeVoters | kToldMarks | kKeptMajority, 0,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
-    // Its oracle demands three voters, and a recovery begins with one.
+    // Its oracle demands three voters, and a recovery begins with one. It also unpins the groups,
+    // and the planner then undoes the changes of members.
     {"growth_orders", "An operator changes zones and replicas, pins groups and undoes moves",
-     add_growth_orders, 20, kFaultBudget, 0, {{"placement"}}},
+     add_growth_orders, 20, kOneEpoch | kKeptMajority | kFixedMembers, 0, {{"placement"}}},
   };
 }
 
 std::vector<StormPart> shape_rows() {
   using enum StormOptions::Spread;
   return {
-    // The planner would undo the changes.
     {"member_changes", "An operator adds and removes members",
-     add_member_changes, 120, kNoPlanner, kFixedMembers, {{"few_voters", 400}}},
+     add_member_changes, 120, 0, kFixedMembers, {{"few_voters", 400}}},
     {"few_voters", "Those changes of members go down to one voter",
      add_few_voters, 0, 0, kThreeVoters, {{"member_changes"}}},
     {"transfers", "An operator hands leadership over", add_transfers, 120},
@@ -487,9 +494,11 @@ std::vector<StormPart> shape_rows() {
      add_shard_moves, 200, 0, kFixedShards, {{"three_groups", 800}, {"bulk", 100}}},
     // A cluster has one shape.
     {"placement", "A planner places the groups on five machines",
-     add_spread<placement>, 50, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
+     add_spread<placement>, 50, kUsualShape | kAllFeatures, kUsualShape | kNoPlanner},
+    // Siblings join and leave through the planner, which keeps two of them out of one group.
     {"two_cores", "Three machines run two nodes each, with a planner",
-     add_spread<two_cores>, 40, kUsualShape | kNewVersions, kUsualShape | kNoPlanner},
+     add_spread<two_cores>, 40, kUsualShape | kAllFeatures | kFixedMembers,
+     kUsualShape | kNoPlanner},
     {"one_voter", "The cluster has one voter",
      add_voters<1>, 80, kUsualShape, kUsualShape | kThreeVoters},
     {"two_voters", "The cluster has two voters",
@@ -502,9 +511,9 @@ std::vector<StormPart> shape_rows() {
     {"shared_port", "Clients use and probe the one port of --listen", add_shared_port, 200},
     {"mixed_versions", "Some nodes speak older peer protocols",
      add_mixed_versions, 40, 0, kNewestVersion},
-    // It keeps out the parts whose features are newer than the oldest protocol.
+    // They go back as far as the features of the other parts allow.
     {"old_versions", "Some nodes speak a peer protocol from before 0.8.0",
-     nullptr, 90, 0, kNewVersions, {{"mixed_versions"}}},
+     nullptr, 90, 0, kNewVersions | kToldMarks, {{"mixed_versions"}}},
     {"failed_batches", "The store fails some batches, before or after they take effect",
      add_failed_batches, 100},
     {"lost_answers", "Faults are aimed at forwarded writes and their answers",
@@ -521,64 +530,49 @@ std::vector<StormPart> shape_rows() {
 std::vector<StormPart> workload_rows() {
   const std::vector<Odds> chunks = {{"small_chunks"}};
   const std::vector<Odds> days = {{"passing_days", 800}, {"small_chunks", 900}};
-  // These clients sign by their own clocks, and open a connection to each listener.
-  constexpr std::uint32_t kAllServices = kCloseClocks | kOpenServices | kTrueDate | kFreeListeners;
-  constexpr std::uint32_t kAnyDay = (kCalendar & ~kTrueDate) | kCloseClocks;
   return {
     {"tours", "Clients follow scripts through the operations of all services",
-     add_tours, 80, kAllServices | kWholeLogs, kOpenAdmin, {{"keys", 500}, {"small_chunks", 500}}},
+     add_tours, 80, kOpenServices, 0, {{"keys", 500}, {"small_chunks", 500}}},
     {"requests", "Clients draw requests to all services, and a model checks the answers",
-     add_requests, 150, kAllServices | kWholeLogs | kNewVersions, 0,
-     {{"keys", 600}, {"small_chunks", 500}}},
-    // A node with a wrong clock refuses signatures until it has heard a peer.
-    {"keys", "The cluster has a root key, with which clients sign",
-     add_keys, 200, kOpenServices | kTrueDate | kCloseClocks},
-    // A node whose clock stands still remembers a revoked user.
+     add_requests, 150, kJobs, 0, {{"keys", 600}, {"small_chunks", 500}}},
+    {"keys", "The cluster has a root key, with which clients sign", add_keys, 200, kOpenServices},
     {"s3_permissions", "Clients test the permissions of S3",
-     add_s3_permissions, 30, (kAnyDay & ~kOpenServices) | kRunningClocks, 0, days},
-    {"s3_locks", "Clients test the object locks of S3", add_s3_locks, 30, kAnyDay, 0, days},
-    {"s3_expiry", "Clients test the expiry of S3 objects", add_s3_expiry, 30, kAnyDay, 0, days},
+     add_s3_permissions, 30, kAllFeatures, 0, days},
+    {"s3_locks", "Clients test the object locks of S3", add_s3_locks, 30, kJobs, 0, days},
+    {"s3_expiry", "Clients test the expiry of S3 objects", add_s3_expiry, 30, kJobs, 0, days},
     {"streams", "Clients test the streams of DynamoDB",
-     add_streams, 30, kWholeLogs | (kJobs & ~kTrueDate), 0, {{"passing_days", 800}}},
-    // Other clients' signatures, tokens and messages would expire.
-    {"passing_days", "All clocks leap by days under a workload that waits for dates",
-     nullptr, 0, 0, kTrueDate},
+     add_streams, 30, kJobs, 0, {{"passing_days", 800}}},
+    {"passing_days", "All clocks leap by days", add_passing_days, 0, 0, kTrueDate},
     {"s3_versions", "Clients test the versions of S3 objects",
-     add_s3_versions, 50, kPlainClients | kJobs, 0, chunks},
+     add_s3_versions, 50, kJobs, 0, chunks},
     {"s3_full", "Clients test many operations of S3 on objects of several chunks",
-     add_s3_full, 60, kPlainClients | kTrueDate, 0, chunks},
+     add_s3_full, 60, kOpenServices, 0, chunks},
     {"s3_events", "Clients test the event notifications of S3",
-     add_s3_events, 50, kWholeLogs | kJobs},
+     add_s3_events, 50, kJobs | kMessages},
     {"cycle", "Transactions of the store must keep a cycle of keys whole",
      add_transactions<CycleWorkload, CycleOptions>, 50},
     {"appends", "Transactions of the store append to lists",
      add_transactions<AppendWorkload, AppendOptions>, 50},
     {"bulk", "A moving shard has many rows", add_bulk, 0},
     {"dynamodb_item", "Clients test single items of DynamoDB",
-     table_clients<DynamoDbItemWorkload>("no item was read"), 50, kPlainClients | kTrueDate},
+     table_clients<DynamoDbItemWorkload>("no item was read"), 50, kOpenServices},
     {"dynamodb_bank", "Transactions of DynamoDB move money between accounts",
      table_clients<DynamoDbBankWorkload>("the accounts were not read"),
-     50, kPlainClients | kTrueDate},
+     50, kOpenServices},
     {"dynamodb_append", "Transactions of DynamoDB append to lists",
      table_clients<DynamoDbAppendWorkload>("no transaction over all lists came through"),
-     40, kPlainClients | kTrueDate},
+     40, kOpenServices},
     {"dynamodb_index", "Clients test the indexes of DynamoDB",
      table_clients<DynamoDbIndexWorkload>("the index did not have what its table has"),
-     40, kPlainClients},
+     40, kOpenServices},
     {"dynamodb_expiry", "Clients test the expiry of DynamoDB items",
-     add_dynamodb_expiry, 40, kPlainClients | kTrueDate},
-    // Their oracle takes its time from the log of one group.
+     add_dynamodb_expiry, 40, kOpenServices},
     {"sqs_standard", "Clients test a standard queue of SQS",
-     add_queue_clients<SqsKind::standard>, 50,
-     kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
+     add_queue_clients<SqsKind::standard>, 50, kMessages},
     {"sqs_fifo", "Clients test a FIFO queue of SQS",
-     add_queue_clients<SqsKind::fifo>, 50, kWholeLogs | kOpenServices | kTrueDate | kFixedShards},
-    {"topics", "Clients test the topics of SNS", add_topics, 40, kWholeLogs | kJobs},
-    // Its sessions go by the date, and it asks every founder on connections of its own.
-    {"admin", "Clients test the admin API",
-     add_admin, 40,
-     kCloseClocks | kWholeLogs | kTrueDate | kFixedMembers | kFreeListeners,
-     kOpenAdmin},
+     add_queue_clients<SqsKind::fifo>, 50, kMessages},
+    {"topics", "Clients test the topics of SNS", add_topics, 40, kJobs | kMessages},
+    {"admin", "Clients test the admin API", add_admin, 40},
   };
 }
 
@@ -586,25 +580,25 @@ std::vector<StormPart> job_and_final_rows() {
   const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
   return {
     {"object_jobs", "Clients start background jobs on objects",
-     add_object_jobs, 40, kJobs, 0, jobs},
+     add_object_jobs, 40, kJobs | kMessages, 0, jobs},
     {"expiry_jobs", "Clients start background jobs of expiry",
      std::bind_front(add_routine, expiry_routine, "s3"), 30, kJobs, 0, jobs},
     {"item_jobs", "Clients start background jobs on items",
      std::bind_front(add_routine, item_routine, "dynamodb"), 40, kJobs, 0, jobs},
     {"table_jobs", "Clients start background jobs on tables",
      std::bind_front(add_routine, table_routine, "dynamodb"), 30, kJobs, 0, jobs},
-    {"topic_jobs", "Clients start background jobs on topics", add_topic_jobs, 30, kJobs, 0, jobs},
+    {"topic_jobs", "Clients start background jobs on topics",
+     add_topic_jobs, 30, kJobs | kMessages, 0, jobs},
     {"redrive_jobs", "Clients start background jobs that redrive messages",
-     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kJobs, 0, jobs},
+     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kJobs | kMessages, 0, jobs},
     {"small_chunks", "Objects lie in chunks of 64 bytes", add_small_chunks, 50, 0, kLargeChunks},
-    // The rows of a lost value stay on purpose.
     {"stored_rows", "At the end, the disks must show that every background job has finished",
-     add_stored_rows, 200, kReadableValues | kNewVersions | kTrueDate},
+     add_stored_rows, 200, kAllFeatures},
     // Each leaves no cluster, so it comes last.
     {"lost_logs", "At the end, all machines lose the logs that have the latest overwrites",
-     add_lost_logs, 30, kOpenServices | kNewestVersion, kKeptWrites},
+     add_lost_logs, 30, kOpenServices | kLostValues, kKeptWrites},
     {"ruin", "At the end, the power fails in a checkpoint, and last copies are damaged",
-     add_ruin, 40, kOpenServices | kNewestVersion, kKeptWrites},
+     add_ruin, 40, kOpenServices | kLostValues, kKeptWrites},
   };
 }
 // clang-format on

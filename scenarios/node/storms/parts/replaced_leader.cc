@@ -49,7 +49,8 @@ bool probe_when_replaced(ClusterScript& s, std::size_t leader, sim::TrueTime lim
 sim::TrueTime replace_unawares(ClusterScript& s, std::size_t leader) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime end =
-      s.now() + timeout * static_cast<std::int64_t>(3 + s.choices().choose(2));
+      s.now() + timeout +
+      s.vary_span(timeout * static_cast<std::int64_t>(2 + s.choices().choose(2)));
   // The links come back after the leader does, with it, or before it.
   const sim::TrueTime cut_end =
       end + timeout / 2 * (1 - static_cast<std::int64_t>(s.choices().choose(3)));
@@ -59,8 +60,8 @@ sim::TrueTime replace_unawares(ClusterScript& s, std::size_t leader) {
   s.sleep_up_to(std::chrono::milliseconds(2));
   s.strike(FaultKind::cut_sends, {leader}, cut_end - s.now());
   const bool has_no_lease = s.config().lease == Duration::zero();
-  const bool stops_clock = s.choices().chance(600'000) && !s.needs(kRunningClocks) &&
-                           (has_no_lease || s.storm().options().broken_clocks);
+  const bool stops_clock =
+      s.choices().chance(600'000) && (has_no_lease || s.storm().options().broken_clocks);
   strike_machine(s, stops_clock ? FaultKind::freeze_clock : FaultKind::pause, leader, end);
   probe_when_replaced(s, leader, end);
   return end;
@@ -71,7 +72,8 @@ sim::TrueTime replace_unawares(ClusterScript& s, std::size_t leader) {
 sim::TrueTime replace_with_late_replies(ClusterScript& s, std::size_t leader) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime release =
-      s.now() + timeout * static_cast<std::int64_t>(8 + s.choices().choose(6)) / 4;
+      s.now() + timeout +
+      s.vary_span(timeout * static_cast<std::int64_t>(4 + s.choices().choose(6)) / 4);
   const sim::TrueTime end = release + timeout / 4;
   strike_machine(s, FaultKind::freeze_clock, leader, end);
   s.strike(FaultKind::cut_receives, {leader}, release - s.now());
@@ -116,7 +118,7 @@ class FalseRefusals : public DrawnEpisode {
       for (std::size_t node = 1; node <= cluster_.size(); ++node) {
         if (node != leader && !chance_.chance(200'000)) followers.push_back(node);
       }
-      refuse(leader, followers, timeout_ * sim::pick(chance_, {4, 1, 2, 8}) / 4);
+      refuse(leader, followers, vary_span(timeout_ * sim::pick(chance_, {4, 1, 2, 8}) / 4));
     }
   }
 

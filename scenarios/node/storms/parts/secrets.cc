@@ -24,7 +24,7 @@ class NewPeerSecret : public DrawnEpisode {
     for (int step = 1; step <= 3; ++step) {
       const std::size_t first = chance_.choose(steps_.size());
       for (std::size_t turn = 0; turn < steps_.size(); ++turn) {
-        sleep_up_to(milliseconds(pick<int>(chance_, {0, 50, 800})));
+        sleep_up_to(vary_span(milliseconds(pick<int>(chance_, {0, 50, 800}))));
         const std::size_t machine = (first + turn) % steps_.size();
         steps_[machine] = step;
         for (const std::size_t node : with_siblings(machine)) reload(node);
@@ -94,7 +94,7 @@ class LostKeys : public DrawnEpisode {
     are_lost_ = true;
     restart(victim_ + 1);
     client_.start([this](Env& env) { ask_unsigned(env); });
-    sleep(milliseconds(1000));
+    sleep(draw_span());
     end_process(client_);
     are_lost_ = false;
     restart(victim_ + 1);

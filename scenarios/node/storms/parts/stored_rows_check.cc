@@ -27,7 +27,10 @@ class StoredRowsCheck : public DrawnEpisode {
   void at_rest() override {
     storm_.probes().stop();
     stored_.forgotten_before = latest_;
-    for (const auto& machine : context_.world.machines()) machine->clock().step_wall(1'800'000);
+    // A wrong clock beside an earlier release may have taken the log far ahead.
+    const std::int64_t ahead_ms = kv::ms_of(latest_) - client_.clock().wall_ms();
+    const std::int64_t leap_ms = 1'800'000 + (ahead_ms > kFarOffMs ? ahead_ms : 0);
+    for (const auto& machine : context_.world.machines()) machine->clock().step_wall(leap_ms);
     const sim::TrueTime limit =
         now() + std::chrono::seconds(80);  // Queues are swept once a minute.
     std::optional<StrayRow> stray;
@@ -47,7 +50,7 @@ class StoredRowsCheck : public DrawnEpisode {
       const auto read = [this, group](Node& node, Deadline) {
         if (!node.raft().has_group(group) || !node.coordinator().client().leads(group))
           return false;
-        auto rows = node.state().scan(group, {}, {}, SIZE_MAX);
+        auto rows = node.state().scan_with_lost(group, {}, {}, SIZE_MAX);
         if (!rows) return false;
         stored_.groups[group] = *std::move(rows);
         stored_.cluster = node.cluster();

@@ -1,24 +1,33 @@
-// The clocks of a minority of the machines step by hours or years, in both directions. The
-// workloads are not told, so they check expiry by the true time.
+// The parts in which wall clocks step by hours or more.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "core/kv/command.h"
+#include "scenarios/base/faults/calendar.h"
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
+// The clocks of a minority of the machines step by hours or years, in both directions. The
+// workloads check expiry by the true time.
 class WrongClocks : public DrawnEpisode {
  public:
-  explicit WrongClocks(StormDraft& draft) : DrawnEpisode(draft, "watchmaker") {}
+  explicit WrongClocks(StormDraft& draft) : DrawnEpisode(draft, "watchmaker") {
+    // Two of three machines may never learn the date, and then refuse signatures and sessions.
+    const bool needs_date = draft.access.keys || has("admin") || has("passing_days") ||
+                            has("tours") || has("requests") || count_calendars(draft) > 0;
+    if (needs_date) storm_.keep_all_nodes();
+  }
 
   // The steps fall into the other episodes. The last error stays until the run ends.
   void before_faults() override {
     const std::size_t machines = storm_.config().peers.size();
-    const std::size_t minority = storm_.options().places_groups ? 1 : (machines - 1) / 2;
+    const bool may_have_three = storm_.options().places_groups || has("member_changes");
+    const std::size_t minority = may_have_three ? 1 : (machines - 1) / 2;
     const std::size_t first = chance_.choose(machines);
     sim::TrueTime at = now();
     for (std::uint64_t steps = 2 + chance_.choose(6); steps > 0; --steps) {
@@ -30,9 +39,12 @@ class WrongClocks : public DrawnEpisode {
     }
   }
 
+  // After the last damage, a machine with a wrong clock may be the only one that runs.
+  void at_rest() override { has_majority_ = !has("lost_logs") && !has("ruin"); }
+
   // Retention, visibility, deduplication and streams all go by the stamps of the log.
   void on_applied(GroupId group, const raft::Entry& entry) override {
-    if (entry.kind != raft::EntryKind::command) return;
+    if (!has_majority_ || entry.kind != raft::EntryKind::command) return;
     const auto stamped = kv::decode_command(entry.data);
     if (!stamped) return;
     // Other faults move every clock by minutes.
@@ -57,12 +69,59 @@ class WrongClocks : public DrawnEpisode {
   }
 
   std::map<std::size_t, Duration> errors_;  // By machine.
+  bool has_majority_ = true;
+};
+
+// All clocks leap together. A workload that waits for dates chooses the leaps itself.
+class PassingDays : public Episode {
+ public:
+  explicit PassingDays(StormDraft& draft) : draft_(draft) {}
+
+  // A calendar has set the clocks to noon, but not those of the clients that were added after it.
+  void before_faults() override {
+    const std::int64_t noon = world_.machine("n1").clock().wall_ms();
+    for (const auto& machine : world_.machines()) {
+      const std::int64_t error = machine->clock().wall_ms() - noon;
+      if (std::abs(error) > 60'000) machine->clock().step_wall(-error);
+    }
+  }
+
+  void play() override {
+    if (count_calendars(draft_) > 0) return;
+    sim::ChoiceStream& chance = draft_.stream("days");
+    for (auto leaps = 1 + chance.choose(3); leaps > 0; --leaps) {
+      const std::chrono::milliseconds delay(chance.choose(2500));
+      const std::int64_t ms = pick<int>(chance, {1, 2, 20}) * Calendar::kMsPerDay;
+      world_.at(world_.now() + delay, [this, ms] {
+        if (!draft_.made_storm->is_raging()) return;
+        for (const auto& machine : world_.machines()) machine->clock().step_wall(ms);
+      });
+    }
+  }
+
+ private:
+  StormDraft& draft_;
+  sim::World& world_ = draft_.context.world;
 };
 
 }  // namespace
 
 void add_wrong_clocks(StormDraft& draft) {
   draft.add_episode<WrongClocks>();
+}
+
+void add_passing_days(StormDraft& draft) {
+  // A retry is recognized for ten minutes, and these clients count on writes that act once.
+  for (const char* const part : {"dynamodb_item", "dynamodb_bank", "dynamodb_append",
+                                 "dynamodb_expiry", "item_jobs", "damage"}) {
+    if (draft.has(part)) draft.access.may_retry = false;
+  }
+  draft.add_episode<PassingDays>();
+}
+
+std::size_t count_calendars(const StormDraft& draft) {
+  constexpr std::string_view kCounting[] = {"s3_permissions", "s3_locks", "s3_expiry", "streams"};
+  return std::ranges::count_if(kCounting, std::bind_front(&StormDraft::has, &draft));
 }
 
 }  // namespace keelson::scenarios

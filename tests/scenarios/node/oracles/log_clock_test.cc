@@ -69,5 +69,15 @@ TEST(LogClockTest, TheTimeFollowsAQueueWhoseShardMoves) {
   }
 }
 
+TEST(LogClockTest, AQueueThatAMoveHasCutHasTheTimesOfAllGroups) {
+  LogClock clock;
+  clock.look_for("orders", "the mark");
+  clock.on_applied(GroupId(1), entry(1, 100, "the mark"));
+  clock.on_applied(GroupId(1), entry_of(2, 200, kv::FenceRange{1, {"keys", "z"}}));
+  clock.on_applied(GroupId(2), entry_of(1, 900, kv::OwnRange{1}));
+  EXPECT_EQ(clock.earliest_ms("orders"), 200);
+  EXPECT_EQ(clock.now_ms("orders"), 900);
+}
+
 }  // namespace
 }  // namespace keelson::scenarios
