@@ -67,6 +67,19 @@ std::string version_text(const ObjectName& name) {
   return name.version ? name.version->text() : std::string();
 }
 
+// A lost object is healed by a write. So a write is authorized without the object's record, unless
+// a policy asks for its tags.
+Outcome<BucketRules> read_for_write(const Context& context, const access::Identity& who,
+                                    const Call& call, const ObjectName& name) {
+  auto rules = BucketRules::read(context, call.deadline(), name);
+  if (rules || name.key.empty() || rules.error().error.code != error::internal_error.code) {
+    return rules;
+  }
+  const auto of_bucket = BucketRules::read(context, call.deadline(), {name.bucket, {}});
+  if (!of_bucket || of_bucket->ask_for_tags(who)) return rules;
+  return of_bucket->without_object();
+}
+
 }  // namespace
 
 Outcome<BucketRules> BucketRules::read(const Context& context, Deadline deadline,
@@ -261,14 +274,15 @@ Outcome<void> BucketRules::check_source(const access::Identity& who, const Call&
 
 Outcome<BucketRules> judge(const Context& context, const access::Identity& who, const Call& call,
                            access::Facts known, RuleCache* cache) {
-  const auto read = [&](const ObjectName& name) {
-    auto rules = BucketRules::read(context, call.deadline(), name);
+  const auto read = [&](const ObjectName& name, bool is_written) {
+    auto rules = is_written ? read_for_write(context, who, call, name)
+                            : BucketRules::read(context, call.deadline(), name);
     if (rules && cache != nullptr) cache->remember(name.bucket, *rules);
     return rules;
   };
   const Request& request = call.request;
   TRY(const auto version, asked_version(request));
-  auto found = read({request.bucket, request.key, version});
+  auto found = read({request.bucket, request.key, version}, is_write(request.operation));
   // No policy keeps root from replacing it, so neither does one that is lost.
   const bool replaces_policy = request.operation == Operation::put_bucket_policy ||
                                request.operation == Operation::delete_bucket_policy;
@@ -277,7 +291,7 @@ Outcome<BucketRules> judge(const Context& context, const access::Identity& who, 
   TRY(rules.check_call(context, who, call, std::move(known)));
   if (is_copy(request.operation)) {
     TRY(const ObjectName source, source_of_copy(call.http.headers));
-    TRY(const BucketRules of_source, read(source));
+    TRY(const BucketRules of_source, read(source, /*is_written=*/false));
     TRY(of_source.check_source(who, call, source));
   }
   return rules;
@@ -294,7 +308,7 @@ Outcome<void> authorize_copy_source(const Context& context, const Call& call,
   TRY(of_source.check(*call.who, call, {action, name.bucket, name.key, version_text(name)}));
   const Request& target = call.request;
   TRY(const BucketRules of_target,
-      BucketRules::read(context, call.deadline(), {target.bucket, target.key}));
+      read_for_write(context, *call.who, call, {target.bucket, target.key}));
   return of_target.check(*call.who, call, {"s3:PutObjectTagging", target.bucket, target.key});
 }
 

@@ -117,6 +117,14 @@ TEST_F(DamageTest, ALostObjectIsNamedUntilItIsOverwritten) {
   EXPECT_THAT(overview(), Not(HasSubstr("damage")));
 }
 
+// A large body cannot be read twice, so the request is authorized before it.
+TEST_F(DamageTest, ALostObjectIsOverwrittenByALargeOne) {
+  cluster_.put("cat", 1500);
+  lose(cluster_.objects().at("cat"));
+  cluster_.put("cat", 300'000);
+  EXPECT_TRUE(cluster_.read_all({"cat"}, kLost).empty());
+}
+
 TEST_F(DamageTest, TheLogInMemoryIsACopyToo) {
   cluster_.put("cat", 1500);
   world_.run_for(1s);
