@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/coordinator/coordinator.h"
 #include "core/coordinator/token_rows.h"
+#include "core/kv/frees_space.h"
 #include "core/kv/full_disk.h"
 #include "core/kv/tokens.h"
 
@@ -46,8 +47,15 @@ Result<BatchOutcome> Coordinator::execute_bare(Batch batch, Deadline deadline) {
   Work work(std::move(batch));
   TRY(BatchOutcome outcome, route(work, deadline));
   if (outcome.applied) return outcome;
-  Work trial(Batch{.token = own_token(new_identifier()),
-                   .conditions = std::move(std::get<Batch>(work).conditions)});
+  Batch conditions{.token = own_token(new_identifier()),
+                   .conditions = std::move(std::get<Batch>(work).conditions)};
+  // A full disk takes a delete, so it must take its trial. No row has this key.
+  SpaceBalance balance;
+  balance.add(outcome.mutations);
+  if (balance.frees_space()) {
+    conditions.mutations = {{conditions.conditions.front().key + '\0' + conditions.token, {}}};
+  }
+  Work trial(std::move(conditions));
   const auto tried = route(trial, deadline);
   if (!tried) return Error{ErrorCode::unavailable, tried.error().message};
   outcome.failed_condition = tried->failed_condition;

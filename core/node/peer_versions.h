@@ -19,6 +19,7 @@ class PeerVersions {
   PeerVersions(const raft::RaftNode& raft, const raft::Transport& transport, NodeId self)
       : raft_(raft), transport_(transport), self_(self) {
     for (const NodeId member : members()) note(member);
+    for (const auto& [peer, cluster] : transport.clusters_heard()) note(peer);
   }
 
   // The node calls this whenever a peer has connected.
@@ -32,7 +33,10 @@ class PeerVersions {
 
   // True if a member is known to be older. Every write asks this, so the usual answer is quick.
   bool is_any_before(std::uint32_t version) const {
-    return lowest_ < version && std::ranges::any_of(members(), [&](NodeId id) {
+    if (lowest_ >= version) return false;
+    const std::vector<NodeId> all = members();
+    // A node that is not admitted yet does not know the members, so every peer counts.
+    return std::ranges::count(all, self_) == 0 || std::ranges::any_of(all, [&](NodeId id) {
              return versions_.contains(id) && versions_.at(id) < version;
            });
   }

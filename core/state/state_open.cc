@@ -97,7 +97,9 @@ Result<void> StateStore::Parts::load_group(GroupId id, const GroupRow& row) {
     return for_each_row(walk.bind(1, row.store).bind(2, first).bind(3, end), [&] {
       is_a_ring = is_a_ring && walk.integer(0) == tokens.next();
       if (!is_a_ring) return;
-      tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next(), time_of_outcome(walk.bytes(2)));
+      const Timestamp applied_at = time_of_outcome(walk.bytes(2));
+      tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next(), applied_at);
+      if (applied_at != Timestamp()) tokens.note_applied(TokenParts::of(walk.bytes(1)).form);
     });
   };
   const std::uint64_t oldest = row.tokens % options.tokens_remembered;

@@ -108,9 +108,7 @@ class StateStore::Application {
       // nodes forget the same one.
       const std::uint64_t number = group.tokens.next();
       group.tokens.add(hash, number, stamp.at);
-      if (result.outcome->applied && TokenParts::of(batch.token).form == TokenParts::Form::bare) {
-        group.tokens.keep_hash_of_newest();
-      }
+      if (result.outcome->applied) group.tokens.note_applied(TokenParts::of(batch.token).form);
       parts_.applied.unsaved.put_token(
           group.store,
           {number, std::move(batch.token), encode(BatchResult{.outcome = *result.outcome})});

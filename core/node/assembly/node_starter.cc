@@ -20,6 +20,7 @@
 #include "core/placement/placement.h"
 #include "core/runtime/address.h"
 #include "core/runtime/knob.h"
+#include "core/state/state_tokens.h"
 
 namespace keelson {
 
@@ -38,6 +39,23 @@ constexpr Knob<Duration> kVersionsKept{"coordinator.versions_kept", kv::Timestam
 constexpr Knob<Duration> kKeptAfterReader{"coordinator.kept_after_reader",
                                           kv::TimestampsOptions().kept_after_reader,
                                           std::chrono::milliseconds(500)};
+
+// A member that has been down since this node started has not said its version. The rings show what
+// the cluster last knew: only older nodes, and calls beside them, write bare tokens.
+bool has_older_member(PeerVersions& versions, const raft::RaftNode& raft,
+                      const kv::StateStore& state) {
+  const bool are_all_new = versions.all_speak(raft::kVersionOfDatedBatches);
+  if (versions.is_any_before(raft::kVersionOfDatedBatches)) return true;
+  if (are_all_new) return false;
+  const auto last_applied = [&](kv::TokenParts::Form form) {
+    kv::Timestamp last;
+    for (const GroupId group : raft.groups()) {
+      last = std::max(last, state.token_index(group).last_applied(form));
+    }
+    return last;
+  };
+  return last_applied(kv::TokenParts::Form::bare) > last_applied(kv::TokenParts::Form::tagged);
+}
 
 }  // namespace
 
@@ -176,7 +194,7 @@ void Node::build_groups() {
     return transport_->version_of(peer).value_or(UINT32_MAX) < raft::kVersionOfDatedBatches;
   };
   coordinator_options.has_older_member = [this] {
-    return services_ && services_->peer_versions.is_any_before(raft::kVersionOfDatedBatches);
+    return services_ && has_older_member(services_->peer_versions, *raft_, directory_->state());
   };
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {

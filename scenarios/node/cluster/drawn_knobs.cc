@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/dynamodb/store/receipts.h"
+#include "core/kv/tokens.h"
 #include "sim/machine.h"
 
 namespace keelson::scenarios {
@@ -20,6 +22,9 @@ bool DrawnKnobs::is_small(std::string_view knob) {
   if (machine == nullptr && !is_shared) return false;
   if (!costly_.refusals && knob.starts_with("refusal.")) return false;
   if (!costly_.losses && knob.starts_with("loss.")) return false;
+  const bool limits_retries =
+      knob == kv::kTokensRemembered.name || knob == api::dynamodb::kAnswersBudget.name;
+  if (!costly_.forgotten_retries && limits_retries) return false;
   const bool is_own = differ_ && !is_shared;
   const Start process = is_own ? Start(machine->index(), machine->incarnation()) : Start();
   const auto [drawn, is_new] = drawn_[process].try_emplace(knob);

@@ -14,6 +14,8 @@ namespace keelson::scenarios {
 struct CostlyKnobs {
   bool refusals = false;  // Beyond a knob "refusal.*", a healthy node refuses requests.
   bool losses = false;    // Beyond a knob "loss.*", a recovery also gives up readable rows.
+  // A client's retry may act again, or lose its answer. Only the built-in clients know when.
+  bool forgotten_retries = true;
 };
 
 class DrawnKnobs : private KnobSource {

@@ -143,6 +143,25 @@ TEST_F(TokenRowsTest, CallsBesideAnOlderMemberAreKnownAfterItsUpgrade) {
   }
 }
 
+TEST_F(TokenRowsTest, AMemberThatIsDownCountsAsOlderAfterARestartOnlyIfItWas) {
+  for (const bool is_older : {true, false}) {
+    restart_with_version(raft::kVersionOfDatedBatches - (is_older ? 1 : 0));
+    place("11");
+    execute(put(is_older ? "a call beside an older member" : "a call after its upgrade"));
+    nodes_.world().network().isolate(nodes_.cluster().machine(3));
+    nodes_.cluster().machine(1).kill();
+    nodes_.cluster().start();
+    nodes_.run_for(5s);
+    const Bytes call = "a call after the restart " + std::to_string(int{is_older});
+    execute(put(call));
+    nodes_.run_for(1s);
+    const auto ring =
+        nodes_.on(1, [](Node& node) { return *node.state().tokens(GroupId(1), 0, 99); });
+    EXPECT_EQ(ring.back().token == call, is_older);
+    nodes_.world().network().heal_all();
+  }
+}
+
 TEST_F(TokenRowsTest, AShardTakesOnlyTheTokensOfItsOwnCallsAndLeavesNoneBehind) {
   place("11");
   execute(put("call"));

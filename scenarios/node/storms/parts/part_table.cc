@@ -95,7 +95,9 @@ class SmallKnobs : public Episode {
  public:
   explicit SmallKnobs(StormDraft& draft)
       : knobs_(draft.context, draft.has("changing_settings"),
-               {.refusals = draft.options.draws_refusals, .losses = !draft.has("damage")}) {}
+               {.refusals = draft.options.draws_refusals,
+                .losses = !draft.has("damage"),
+                .forgotten_retries = draft.options.draws_refusals}) {}
 
  private:
   DrawnKnobs knobs_;
