@@ -38,16 +38,16 @@ class RetriesTest : public DynamoDbFixture {
 };
 
 TEST_F(RetriesTest, EachSdkNamesItsCallAndItsAttempt) {
-  const std::pair<HttpField, std::uint32_t> cases[] = {
-      {{"amz-sdk-request", "attempt=1; max=3"}, 1},
-      {{"Amz-Sdk-Request", "ttl=20270102T000000Z;attempt=12;max=20"}, 12},
-      {{"aws-sdk-retry", "0/0"}, 1},
-      {{"amz-sdk-retry", "2/50/490"}, 3},
-      {{"amz-sdk-request", "attempt=x"}, 0},
-      {{"amz-sdk-request", "attempt=99999999999"}, 0},
-      {{"aws-sdk-retry", "-1"}, 0}};
-  for (const auto& [header, attempt] : cases)
-    EXPECT_EQ(attempt_of(request_for("PutItem", "{}", {header})), attempt) << header.value;
+  const std::tuple<std::string, std::string, std::uint32_t> cases[] = {
+      {"amz-sdk-request", "attempt=1; max=3", 1},
+      {"Amz-Sdk-Request", "ttl=20270102T000000Z;attempt=12;max=20", 12},
+      {"aws-sdk-retry", "0/0", 1},
+      {"amz-sdk-retry", "2/50/490", 3},
+      {"amz-sdk-request", "attempt=x", 0},
+      {"amz-sdk-request", "attempt=99999999999", 0},
+      {"aws-sdk-retry", "-1", 0}};
+  for (const auto& [name, value, attempt] : cases)
+    EXPECT_EQ(attempt_of(request_for("PutItem", "{}", {{name, value}})), attempt) << value;
   for (const char* const name : {"amz-sdk-invocation-id", "aws-sdk-invocation-id"})
     for (int i = 0; i < 2; ++i) add_one({{name, name}});
   EXPECT_EQ(number(), 2);

@@ -309,18 +309,18 @@ TEST_F(BucketPoliciesTest, AnUploadOfADeletedBucketGivesNoFacts) {
 }
 
 TEST_F(BucketPoliciesTest, ARepeatedCompletionHasTheFactsOfTheFirst) {
-  const std::pair<HttpField, std::string> cases[] = {
-      {{"x-amz-storage-class", "STANDARD_IA"}, "'s3:x-amz-storage-class':'STANDARD_IA'"},
-      {{"x-amz-tagging", "team=a"}, "'s3:RequestObjectTag/team':'a'"}};
+  const std::pair<HttpHeaders, std::string> cases[] = {
+      {{{"x-amz-storage-class", "STANDARD_IA"}}, "'s3:x-amz-storage-class':'STANDARD_IA'"},
+      {{{"x-amz-tagging", "team=a"}}, "'s3:RequestObjectTag/team':'a'"}};
   for (const auto& [header, fact] : cases) {
     ask("DELETE", "/bucket?policy");
-    const auto begun = ask("POST", "/bucket/new?uploads", {header});
+    const auto begun = ask("POST", "/bucket/new?uploads", header);
     const std::string id = "?uploadId=" + std::string(parse_xml(begun.body)->get("UploadId"));
     const auto part = ask("PUT", "/bucket/new" + id + "&partNumber=1", {}, "x");
     const Probe completion{
         .line = "POST /bucket/new" + id,
         .body = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" +
-                *part.header("ETag") + "</ETag></Part></CompleteMultipartUpload>"};
+                *part.headers.find("ETag") + "</ETag></Part></CompleteMultipartUpload>"};
     const Probe of_other_key{.line = "POST /bucket/other" + id, .body = completion.body};
     const std::string rule = deny("'s3:PutObject'", "'StringNotEquals':{" + fact + "}");
     expect_to_work({{"the first time", rule, completion, of_other_key}});

@@ -46,6 +46,10 @@ def clients_of(node):
 
 
 class StoredData(RealTest):
+    def setUp(self):
+        super().setUp()
+        self.children = self.enterContext(Children())  # The archives have folders of the same names.
+
     def expect_objects(self, node, names):
         for name in names:
             answer = node.request("s3", "GET", f"/stored/{name}")
