@@ -132,10 +132,13 @@ TEST_F(RepairJobTest, ANodeThatHasJustStartedTrustsAHealthyCatalogue) {
                                                        Deadline::never());
   }));
   // The mark of a table whose deletion its group has missed.
-  const api::dynamodb::Table deleted{.name = "t", .id = Bytes(16, 't'), .partitions = 8};
+  api::dynamodb::Table deleted{.name = "t", .id = Bytes(16, 't'), .partitions = 8};
+  deleted.key.partition = "p";
+  deleted.attributes["p"] = {};
   std::uint32_t partition = 0;
   while (map.group_of(mark_key(deleted, partition)) == catalogue) ++partition;
-  write({{mark_key(deleted, partition), Bytes()}});
+  write({{mark_key(deleted, partition), Bytes()},
+         {record_copy_key(deleted, partition), deleted.encode()}});
   std::set<GroupId> lost{GroupId(0), GroupId(1), GroupId(2)};
   for (const GroupId group : std::set{GroupId(0), catalogue}) {
     lost.erase(group);

@@ -31,12 +31,18 @@ class StoredRowsCheck : public DrawnEpisode {
     const std::int64_t ahead_ms = kv::ms_of(latest_) - client_.clock().wall_ms();
     const std::int64_t leap_ms = 1'800'000 + (ahead_ms > kFarOffMs ? ahead_ms : 0);
     for (const auto& machine : context_.world.machines()) machine->clock().step_wall(leap_ms);
-    const sim::TrueTime limit =
-        now() + std::chrono::seconds(80);  // Queues are swept once a minute.
+    // Queues are swept once a minute. Small pages take longer, so the time counts from the last
+    // removal of a row.
+    sim::TrueTime limit;
+    std::size_t fewest_rows = SIZE_MAX;
     std::optional<StrayRow> stray;
     do {
       sleep(std::chrono::milliseconds(500));
       read_rows();
+      std::size_t rows = 0;
+      for (const auto& [group, its] : stored_.groups) rows += its.size();
+      if (rows < fewest_rows) limit = now() + std::chrono::seconds(80);
+      fewest_rows = std::min(fewest_rows, rows);
       stray = find_stray_row(stored_);
     } while (stray && now() < limit);
     if (!stray) return reached("all protocols: no stray row was stored");
