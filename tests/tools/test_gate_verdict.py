@@ -54,7 +54,7 @@ def test_a_run_counts_the_probes_of_stale_leaders_too(programs):
 def short_gate(programs, tmp_path_factory):
     """The folder, the text and the report of a gate of all scenarios."""
     folder = tmp_path_factory.mktemp("short")
-    text = run(programs / "keelson-gate", "gate", "--seeds", "37", "--regressions", f"{ROOT}/tests/regressions",
+    text = run(programs / "keelson-gate", "gate", "--seeds", "43", "--regressions", f"{ROOT}/tests/regressions",
                *sized([], ["--search", "1s"]), cwd=folder).stdout
     return folder, text, (folder / "out/gate/keelson-seed-report-0.json").read_text()
 

@@ -30,17 +30,17 @@ std::vector<TimeShare> shares_of_gate() {
       // They bring damage to the services' rows, amid other faults.
       {2, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
       // Each has a promise about the leader probe, so no gate should end without it.
-      {2,
+      {3,
        early,
        {"stale_leader", "leader_probe", "probe_bounds", "default_group", "broken_clocks",
-        "clock_drift", "transfer", "rolling_restart", "shared_port"}},
+        "clock_drift", "transfer", "rolling_restart", "shared_port", "watched_cluster"}},
       // It checks each decision of a repair, and costs a tenth of a storm.
       {8, early, {"repair_walk"}},
       // Only these runs demand every answer during an operation, and try all that it has revoked.
       {4, early, {"planned_operations"}},
       // Only these check what the runbooks promise. A seed of the first tells one of six stories.
       {3, early, {"restored_cluster"}},
-      {2, early, {"lost_settings", "watched_cluster"}},
+      {1, early, {"lost_settings"}},
       // Its first seed checks every documented answer, and further ones add little.
       {1, early, {"calm_tours"}},
       // The others seldom find a bug that `storm` misses, so a minute runs only a few of them.
