@@ -85,7 +85,7 @@ struct Call {
   std::string trace = {};  // The header X-Amzn-Trace-Id.
   // Null for the console, whose operators have roles of their own.
   const access::Requester* requester = nullptr;
-  std::string right = {};  // The right that the action needs, for example "sqs:SendMessage".
+  std::string right = {};     // The right that the action needs, for example "sqs:SendMessage".
   std::uint32_t attempt = 0;  // See SdkCall.
 };
 

@@ -31,9 +31,9 @@ std::string error_type_of(const Bytes& body) {
 
 // These writes are recognized only while their group's ring has their token.
 bool may_be_forgotten(std::string_view operation) {
-  constexpr std::string_view kByRing[] = {"PutItem",          "DeleteItem",  "BatchWriteItem",
-                                          "ExecuteStatement", "SendMessage", "SendMessageBatch",
-                                          "BatchExecuteStatement"};
+  constexpr std::string_view kByRing[] = {
+      "PutItem",     "DeleteItem",       "BatchWriteItem",       "ExecuteStatement",
+      "SendMessage", "SendMessageBatch", "BatchExecuteStatement"};
   return std::ranges::count(kByRing, operation) > 0 &&
          KnobSource::wants_small(kv::kTokensRemembered.name);
 }
