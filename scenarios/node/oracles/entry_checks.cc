@@ -72,15 +72,15 @@ bool EntryChecks::on_result(GroupId id, const raft::Entry& entry, BytesView resu
   return false;
 }
 
-// A repeated batch gets its first outcome, whatever the rows say now.
+// A leader answers a repeated batch itself, so a token has one outcome in the log.
 void EntryChecks::take(const kv::Batch& batch, const kv::BatchResult& result) {
   if (!result.outcome) return;
   const kv::BatchOutcome& outcome = *result.outcome;
   const bool is_new = batch.token.empty() || group_->tokens.insert(batch.token).second;
-  if (!is_new && outcome.version != stamp_.value) return;
   // Only a client brings a bare token again, and may do so after the ring has forgotten it.
   demand(is_new || kv::TokenParts::of(batch.token).form == kv::TokenParts::Form::bare,
          "a batch is applied although it already had an outcome");
+  if (!is_new && outcome.version != stamp_.value) return;
   check_conditions(batch.conditions, outcome.applied ? SIZE_MAX : outcome.failed_condition);
   if (!outcome.applied) return;
   for (const kv::Mutation& one : batch.mutations) check_access(keys_of(one), /*writes=*/true);
