@@ -25,6 +25,9 @@ constexpr Duration kLockPatienceMax = std::chrono::milliseconds(50);
 // The last lock is not resolved, so with 1 a transaction would never get past its own earlier try.
 constexpr Knob<int> kLocksMetByPrepare{"coordinator.group_leader.locks_met_by_prepare", 4, 2};
 
+// It stands for the hash of a token that no other batch has.
+constexpr std::uint64_t kNoCall = 0;
+
 using Room = raft::RaftNode::Room;
 
 template <typename Work>
@@ -139,6 +142,7 @@ Result<std::optional<BatchOutcome>> GroupLeader::find_outcome(GroupId group, con
 // shards. So the state then shows all earlier batches of the call, until this fiber suspends.
 Result<Stamp> GroupLeader::stamp_in_turn(GroupId group, std::uint64_t call, Timestamp at_least,
                                          Deadline deadline) {
+  if (call == kNoCall) return draw_stamp(group, at_least, deadline);
   while (true) {
     Result<Stamp> stamp = draw_stamp(group, at_least, deadline);
     const std::optional<raft::LogIndex> earlier = proposals_.find(group, call);
@@ -155,11 +159,11 @@ Result<Stamp> GroupLeader::stamp_in_turn(GroupId group, std::uint64_t call, Time
 
 Result<Bytes> GroupLeader::propose_batch(GroupId group, const Batch& batch, std::uint64_t call,
                                          const Stamp& stamp, Deadline deadline) {
-  CHECK(!proposals_.find(group, call));
   Bytes entry = encode_command(batch);
   set_stamp(entry, stamp);
-  OpenProposals::Entry open;
-  if (!batch.token.empty()) open = proposals_.add(group, call);
+  if (call == kNoCall) return raft_.propose(group, std::move(entry), deadline, room_of(batch));
+  CHECK(!proposals_.find(group, call));
+  const OpenProposals::Entry open = proposals_.add(group, call);
   Result<Bytes> result = raft_.propose(group, std::move(entry), deadline, room_of(batch));
   if (result || !may_have_happened(result.error().code)) proposals_.remove(group, call, open);
   return result;
@@ -167,24 +171,31 @@ Result<Bytes> GroupLeader::propose_batch(GroupId group, const Batch& batch, std:
 
 Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline deadline,
                                     Timestamp first_sent) {
-  const std::uint64_t call = TokenIndex::hash_of(batch.token);
+  // No leader of this term has seen an undated batch of the node's own, or will see it again.
+  const bool is_unique =
+      batch.token.empty() || (batch.token.size() == kOwnTokenBytes && first_sent == Timestamp());
+  const std::uint64_t call = is_unique ? kNoCall : TokenIndex::hash_of(batch.token);
   const auto is_forgotten = [&] {
     return may_be_forgotten(state_.token_index(group), batch, first_sent);
   };
   // A search suspends. It counts only until the call gets another token, or a shard arrives.
-  for (std::optional<std::pair<std::optional<std::uint64_t>, std::uint64_t>> searched;;) {
-    TRY(const Stamp stamp, stamp_in_turn(group, call, first_sent, deadline));
-    CHECK(stamp.at > first_sent);
+  std::optional<std::pair<std::optional<std::uint64_t>, std::uint64_t>> searched;
+  const auto needs_search = [&] {
     const GroupMemory& memory = state_.memory(group);
     const std::pair now(state_.token_index(group).newest(call), memory.ownership.newest_move());
     const bool may_be_known = now.first || may_have_token_row(memory, batch.token);
-    if (may_be_known && !batch.token.empty() && std::exchange(searched, now) != now) {
+    return may_be_known && std::exchange(searched, now) != now;
+  };
+  while (true) {
+    TRY(const Stamp stamp, stamp_in_turn(group, call, first_sent, deadline));
+    CHECK(stamp.at > first_sent);
+    if (!is_unique && needs_search()) {
       TRY(std::optional<BatchOutcome> known, find_outcome(group, batch, deadline));
       // A row does not say whether it comes from this very batch, which only the ring could.
       if (!known || (known->source != BatchOutcome::Source::this_batch && is_forgotten())) continue;
       return Answer(*std::move(known));
     }
-    if (is_forgotten()) {
+    if (!is_unique && is_forgotten()) {
       SOMETIMES(env_.marks, "kv: the ring of tokens did not reach back to a batch");
       return Error{kTokenIsForgotten, to_string(group) + " has forgotten the writes of that time"};
     }

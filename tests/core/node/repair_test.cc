@@ -132,7 +132,8 @@ TEST_F(RepairJobTest, ANodeThatHasJustStartedTrustsAHealthyCatalogue) {
                                                        Deadline::never());
   }));
   // The mark of a table whose deletion its group has missed.
-  api::dynamodb::Table deleted{.name = "t", .id = Bytes(16, 't'), .partitions = 8};
+  api::dynamodb::Table deleted{.name = "gone", .id = Bytes(16, 't'), .partitions = 8};
+  deleted.is_on_demand = true;
   deleted.key.partition = "p";
   deleted.attributes["p"] = {};
   std::uint32_t partition = 0;
