@@ -229,7 +229,7 @@ std::string predict_redrive(Prediction& must, const std::string& source,
   for (const auto& [name, other] : account.queues)
     origin += when(dead_letter_queue_of(other.attributes) == source, name);
   if (must.refuse_if(origin.empty(), kInvalidValue)) return "";
-  const std::string target = either(destination, origin);
+  std::string target = either(destination, origin);
   open_queue(must, target, "SendMessage", kMissing);
   open_queue(must, source, "ReceiveMessage");
   open_queue(must, source, "DeleteMessage");
