@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 TEST(BatchSendingsTest, TheNextSendingFollowsFromTheEarlierOnes) {
   using Leader = kv::BatchSendings::Leader;
-  using enum Leader;
+  using enum kv::BatchSendings::Leader;
   constexpr auto kLost = ErrorCode::connection_lost;
   constexpr auto kTooOld = kv::kTokenIsForgotten;
   const struct {
