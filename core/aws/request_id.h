@@ -33,8 +33,8 @@ class RequestIds {
 
 // Returns the SDK's name for the call, which is empty if the request has none.
 std::string_view invocation_of(const HttpRequest& request);
-// What tells a request that an SDK sends again from others: that name, and all that it asks for.
-// Empty where it has none.
+// Returns a hash of that name and of all that the request asks for, by which a retry is recognized.
+// It is empty if the request has no such name.
 Bytes token_of_invocation(const HttpRequest& request);
 // Returns which attempt of its call the request is, from 1, or 0 if it does not say.
 std::uint32_t attempt_of(const HttpRequest& request);

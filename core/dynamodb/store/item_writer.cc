@@ -421,7 +421,7 @@ class ItemWriter {
                                  std::min(deadline_, Deadline::in(context_.clock, kTrimTime)));
   }
 
-  // Nothing if the receipt has changed meanwhile.
+  // Returns nothing if the receipt has changed meanwhile.
   Outcome<std::optional<WriteOutcome>> repeat(Receipt receipt) {
     if (receipt.fingerprint != request_.fingerprint) {
       return Refusal{ErrorType::idempotent_parameter_mismatch,

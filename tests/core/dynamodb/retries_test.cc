@@ -1,4 +1,4 @@
-// What a retry, and another call with the same id, do to items.
+// A retry acts once on an item, and another call with the same id acts again.
 #include "core/aws/request_id.h"
 #include "core/kv/frees_space.h"
 #include "tests/core/dynamodb/dynamodb_fixture.h"
