@@ -158,6 +158,7 @@ constexpr StreamRow kRows[] = {
     {.kind = no_damage, .name = "given/control without damage"},
     {.kind = former_rules, .name = "given/rules of 0.5"},
     {.kind = rules_of_0_8, .name = "given/rules of 0.8"},
+    {.kind = rules_of_0_10, .name = "given/rules of 0.10"},
     {.kind = script_cut, .name = "given/without last line"},
     {.kind = skipped_line, .name = "given/without line/"},
     {.kind = own, .name = "", .traits = 0, .need = kOwnChoices},

@@ -76,6 +76,7 @@ enum class StreamKind : std::uint8_t {
   no_damage,
   former_rules,
   rules_of_0_8,
+  rules_of_0_10,
   script_cut,
   skipped_line,
   // Any other name is a scenario's own.

@@ -67,6 +67,7 @@ class ClusterScript {
   // Returns the positions, from 0, of the nodes on the machine of the node at this position.
   std::vector<std::size_t> with_siblings(std::size_t position) const;
   bool has(std::string_view part) const { return draft_.has(part); }
+  bool has_rules_of_0_10() const { return draft_.has_rules_of_0_10; }
   bool needs(Guarantee guarantee) const { return draft_.needs(guarantee); }
   sim::ChoiceStream& choices() const { return draft_.stream(name_); }
   sim::ChoiceStream& stream(std::string_view name) const { return context().choices.stream(name); }

@@ -1,5 +1,7 @@
 #include "tools/simulate/runs/run_source.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 #include "sim/stream_table.h"
@@ -10,6 +12,21 @@
 #include "tools/simulate/workers/inputs.h"
 
 namespace keelson::simulate {
+
+namespace {
+
+bool is_storm_up_to_0_10(const sim::Repro& repro, const ScenarioSpec& scenario) {
+  const auto is_of_storm = [](const auto& stream) {
+    return sim::row_of_stream(stream.first).kind == sim::StreamKind::node_storm;
+  };
+  if (scenario.source != kStorm && std::ranges::none_of(repro.choices, is_of_storm)) return false;
+  for (int minor = 1; minor <= 10; ++minor) {
+    if (repro.build_id.starts_with("keelson 0." + std::to_string(minor) + ".")) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named) {
   TRY(const std::string text, files::read(path));
@@ -38,6 +55,8 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
   }
   if (is_up_to_0_8 && located.is_described())
     repro->choices[stream_name(sim::StreamKind::rules_of_0_8)] = {{.nth = 0, .value = 1}};
+  if (is_storm_up_to_0_10(*repro, located))
+    repro->choices[stream_name(sim::StreamKind::rules_of_0_10)] = {{.nth = 0, .value = 1}};
   return repro;
 }
 

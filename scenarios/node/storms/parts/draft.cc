@@ -6,9 +6,12 @@
 #include <algorithm>
 
 #include "core/node/peer_versions.h"
+#include "scenarios/base/controls.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/test_events.h"
+#include "scenarios/node/storms/parts/rules_of_0_10.h"
 #include "scenarios/node/storms/script.h"
+#include "sim/stream_table.h"
 
 namespace keelson::scenarios {
 
@@ -69,12 +72,18 @@ void append_call(std::function<void(Arguments...)>& calls, std::function<void(Ar
 }  // namespace
 
 StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWishes& wishes)
-    : context(its_context), options(std::move(base)) {
-  auto selected = select_parts(context.choices, wishes);
+    : context(its_context),
+      has_rules_of_0_10(
+          given_choice(context.choices, stream_name(sim::StreamKind::rules_of_0_10), 2) != 0),
+      options(std::move(base)) {
+  PartWishes of_release = wishes;
+  of_release.has_rules_of_0_10 = has_rules_of_0_10;
+  auto selected = select_parts(context.choices, of_release);
   if (!selected) misuse(selected.error().message);
   parts = *std::move(selected);
   for (const StormPart* const part : parts) {
     if (part->add != nullptr) part->add(*this);
+    if (has_rules_of_0_10 && rules_of_0_10::needs_fault_budget(part->name)) spare_durable_data();
   }
   // Random faults and shapes must keep the guarantees, too.
   if (const auto oldest = oldest_version_for(*this)) {

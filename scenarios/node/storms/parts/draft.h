@@ -48,6 +48,8 @@ struct StormDraft {
   void spare_durable_data();
 
   RunContext& context;
+  // The run comes from a file of 0.10.0 or before, whose choices must keep their meaning.
+  const bool has_rules_of_0_10;
   StormOptions options;
   std::vector<const StormPart*> parts;
   ClientAccess access;

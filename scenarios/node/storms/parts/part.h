@@ -72,6 +72,7 @@ struct PartWishes {
   bool draws_others = false;
   std::uint32_t needs = 0;  // Only a part with Odds::kAlways may weaken these guarantees.
   bool is_dealt = false;    // The seed may name parts of storm_deck().
+  bool has_rules_of_0_10 = false;  // Parts also exclude each other as in that release.
 };
 
 // Returns parts that fit each other, in the order of the table. Each part has its own stream of

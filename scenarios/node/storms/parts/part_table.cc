@@ -170,6 +170,8 @@ void prefer_to_split_bucket(StormDraft& draft, const char* bucket) {
 
 // A workload that lets days pass must be the only one that counts them.
 bool lets_days_pass(const StormDraft& draft) {
+  if (draft.has_rules_of_0_10 && draft.has("s3_permissions") && draft.needs(kOpenServices))
+    return false;
   return draft.has("passing_days") && count_calendars(draft) == 1;
 }
 

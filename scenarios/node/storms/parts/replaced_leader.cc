@@ -60,8 +60,9 @@ sim::TrueTime replace_unawares(ClusterScript& s, std::size_t leader) {
   s.sleep_up_to(std::chrono::milliseconds(2));
   s.strike(FaultKind::cut_sends, {leader}, cut_end - s.now());
   const bool has_no_lease = s.config().lease == Duration::zero();
-  const bool stops_clock =
-      s.choices().chance(600'000) && (has_no_lease || s.storm().options().broken_clocks);
+  const bool spares_clock = s.has_rules_of_0_10() && s.has("s3_permissions");
+  const bool stops_clock = s.choices().chance(600'000) && !spares_clock &&
+                           (has_no_lease || s.storm().options().broken_clocks);
   strike_machine(s, stops_clock ? FaultKind::freeze_clock : FaultKind::pause, leader, end);
   probe_when_replaced(s, leader, end);
   return end;

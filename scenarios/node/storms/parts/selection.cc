@@ -10,6 +10,7 @@
 #include "core/http/http.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/base/words.h"
+#include "scenarios/node/storms/parts/rules_of_0_10.h"
 
 namespace keelson::scenarios {
 
@@ -38,8 +39,7 @@ struct Selection {
     }
     if ((part.weakens & needs) != 0) return refusal("weakens what the caller needs");
     for (const StormPart* const other : parts) {
-      if (((part.needs & other->weakens) | (part.weakens & other->needs)) == 0) continue;
-      return refusal(fmt::format("does not fit '{}'", other->name));
+      if (conflict(part, *other)) return refusal(fmt::format("does not fit '{}'", other->name));
     }
     parts.push_back(&part);
     for (const Odds& odds : part.brings) {
@@ -49,7 +49,12 @@ struct Selection {
     return {};
   }
   bool has(const StormPart& part) const { return std::ranges::count(parts, &part) > 0; }
+  bool conflict(const StormPart& one, const StormPart& other) const {
+    return ((one.needs & other.weakens) | (one.weakens & other.needs)) != 0 ||
+           (has_rules_of_0_10 && rules_of_0_10::exclude_each_other(one.name, other.name));
+  }
 
+  bool has_rules_of_0_10 = false;
   std::uint32_t needs = 0;
   std::map<std::string_view, std::uint32_t> wished = {};
   std::map<std::string_view, std::uint32_t> raised = {};
@@ -109,6 +114,7 @@ Result<std::vector<const StormPart*>> select_parts(sim::Choices& choices,
     if (odds.per_thousand == Odds::kAlways) TRY(selection.add(**find_part(odds.part)));
   }
   selection.needs = wishes.needs;
+  selection.has_rules_of_0_10 = wishes.has_rules_of_0_10;
   const Selection dealt = dealt_by(wishes.is_dealt ? choices.seed().value_or(0) : 0);
   for (const StormPart& part : storm_parts()) {
     std::uint32_t odds = part.per_thousand;

@@ -20,7 +20,7 @@ class WrongClocks : public DrawnEpisode {
     // Two of three machines may never learn the date, and then refuse signatures and sessions.
     const bool needs_date = draft.access.keys || has("admin") || has("passing_days") ||
                             has("tours") || has("requests") || count_calendars(draft) > 0;
-    if (needs_date) storm_.keep_all_nodes();
+    if (needs_date && !has_rules_of_0_10()) storm_.keep_all_nodes();
   }
 
   // The steps fall into the other episodes. The last error stays until the run ends.
@@ -87,7 +87,7 @@ class PassingDays : public Episode {
   }
 
   void play() override {
-    if (count_calendars(draft_) > 0) return;
+    if (count_calendars(draft_) > 0 || draft_.has_rules_of_0_10) return;
     sim::ChoiceStream& chance = draft_.stream("days");
     for (auto leaps = 1 + chance.choose(3); leaps > 0; --leaps) {
       const std::chrono::milliseconds delay(chance.choose(2500));
