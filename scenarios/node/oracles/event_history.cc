@@ -21,7 +21,7 @@ class EventReplay {
   Judgement run() {
     for (const EventHistory::Event& event : history_.events) TRY(match(event));
     for (const EventHistory::Change& change : left_) {
-      if (change.outcome != Outcome::ok) continue;
+      if (change.outcome != Outcome::ok || change.may_have_expired) continue;
       if (change.name == kDelete && explains({"", change.span})) continue;
       return Complaint{"missing",
                        "the acknowledged " + change.name + " " + change.id + " has no event"};
@@ -35,6 +35,7 @@ class EventReplay {
   }
 
  private:
+  static constexpr std::string_view kPut = "ObjectCreated:Put";
   static constexpr std::string_view kDelete = "ObjectRemoved:Delete";
 
   struct Step {
@@ -47,19 +48,20 @@ class EventReplay {
     if (steps_.contains(event.sequencer)) {
       return Complaint{"twice", words + " repeats the sequencer of another message"};
     }
+    // Of the changes without an id, the older ones stay, because their events may have expired.
     const auto find = [&](const std::string& id) {
-      return std::find_if(left_.begin(), left_.end(), [&](const EventHistory::Change& change) {
+      return std::find_if(left_.rbegin(), left_.rend(), [&](const EventHistory::Change& change) {
         return change.name == event.name && change.id == id && change.outcome != Outcome::fail;
       });
     };
     auto change = find(event.id);
-    if (change == left_.end()) change = find("");
-    if (change == left_.end()) return Complaint{"surplus", words + " belongs to no change"};
+    if (change == left_.rend()) change = find("");
+    if (change == left_.rend()) return Complaint{"surplus", words + " belongs to no change"};
     EventHistory::Span span{.from = change->id.empty() ? 0 : change->span.from,
                             .to = event.received};
     if (change->outcome == Outcome::ok) span.to = std::min(span.to, change->span.to);
     steps_.emplace(event.sequencer, Step{event, span});
-    left_.erase(change);
+    left_.erase(std::next(change).base());
     return {};
   }
 
@@ -71,9 +73,13 @@ class EventReplay {
       if (step.span.to < latest_call) {
         return Complaint{"order", words + " sorts after a change that began later"};
       }
+      const auto has_put_it = [&event = step.event](const EventHistory::Change& change) {
+        return change.name == kPut && (event.name == kDelete || change.id == event.etag);
+      };
       const bool tags_another =
           step.event.name.starts_with("ObjectTagging") && step.event.etag != etag;
-      if (tags_another || (step.event.name == kDelete && etag.empty())) {
+      const bool lacks_object = tags_another || (step.event.name == kDelete && etag.empty());
+      if (lacks_object && !may_follow_expired(step.span, has_put_it)) {
         return Complaint{"replay", words + " concerns an object that did not exist"};
       }
       latest_call = std::max(latest_call, step.span.from);
@@ -90,7 +96,24 @@ class EventReplay {
       if (step.span.to < read.span.from) is_explained = false;
       is_explained = is_explained || step.event.etag == read.etag;
     }
-    return is_explained;
+    return is_explained || may_follow_expired(read.span, [&](const EventHistory::Change& change) {
+             return read.etag.empty() ? change.name.starts_with(kDelete) : change.id == read.etag;
+           });
+  }
+
+  // True if a fitting change, whose event has expired, may be the last write before this span.
+  template <typename Fits>
+  bool may_follow_expired(EventHistory::Span span, const Fits& fits) const {
+    return std::ranges::any_of(left_, [&](const EventHistory::Change& change) {
+      const auto overwrites = [&](const EventHistory::Change& later) {
+        return later.outcome == Outcome::ok && !fits(later) &&
+               !later.name.starts_with("ObjectTagging") && later.span.from > change.span.to &&
+               later.span.to < span.from;
+      };
+      if (!change.may_have_expired || change.outcome == Outcome::fail) return false;
+      return fits(change) && change.span.from < span.to &&
+             (change.outcome != Outcome::ok || std::ranges::none_of(history_.changes, overwrites));
+    });
   }
 
   const EventHistory& history_;

@@ -29,6 +29,7 @@ struct EventHistory {
     std::string id;
     Outcome outcome = Outcome::unknown;
     Span span = {};
+    bool may_have_expired = false;  // The queue may have deleted its event as too old.
   };
   struct Read {
     std::string etag;  // Empty if there was no object.

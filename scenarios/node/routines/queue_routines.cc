@@ -106,8 +106,9 @@ class RedriveRoutine : public Routine {
     // A task moves ten messages at once.
     const std::size_t batches = 1 + choose(4) / 3;
     DeliveryLedger ledger;
+    const sim::TrueTime begun = now();
     const bool is_sent = send(work, ledger) && (batches == 1 || send(work, ledger));
-    if (is_sent && !redrive(work, batches * kBatch, ledger)) return;
+    if (is_sent && !redrive(work, batches * kBatch, begun, ledger)) return;
     // These messages are the janitor's to remove.
     send(done, ledger);
     if (choose(2) == 1) sqs("PurgeQueue", done);
@@ -127,11 +128,12 @@ class RedriveRoutine : public Routine {
     return reply.elements("/Successful").size() == kBatch;
   }
 
-  bool redrive(const std::string& work, std::size_t count, DeliveryLedger& ledger) {
+  bool redrive(const std::string& work, std::size_t count, sim::TrueTime sent,
+               DeliveryLedger& ledger) {
     const std::string dead = work + "-dead";
     const auto are_dead = [&] {
       for (int i = 0; i < 2; ++i) sqs("ReceiveMessage", work, R"("MaxNumberOfMessages":10)");
-      return count_messages(dead) == count;
+      return count_messages(dead) == count || (may_have_expired(sent) && count_messages(work) == 0);
     };
     const auto is_completed = [&] {
       const std::optional<std::string> status = task_status(dead);

@@ -138,12 +138,19 @@ std::optional<std::size_t> Routine::count_messages(const std::string& queue) {
   return *visible + *hidden;
 }
 
+bool Routine::may_have_expired(sim::TrueTime sent) const {
+  return ground_.ages != nullptr &&
+         ground_.ages->may_have_expired(sent, machine_.clock().wall_ms());
+}
+
 bool Routine::drain(const std::string& queue, DeliveryLedger& ledger, std::string_view what,
                     const std::function<std::string(const std::string&)>& name_of, Duration bound) {
   const auto is_drained = [&] {
     consume(queue, ledger, name_of);
     if (count_messages(queue) != 0) return false;
-    const auto missing = ledger.missing();
+    DeliveryLedger owed = ledger;  // Even an old message must not arrive twice.
+    owed.excuse([this](TimeSpan send) { return may_have_expired(send.begin); });
+    const auto missing = owed.missing();
     if (missing) note_detail(fmt::format("{} never got {}", queue, *missing));
     return !missing;
   };

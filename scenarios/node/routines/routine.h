@@ -13,6 +13,7 @@
 
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/clients/json_clients.h"
+#include "scenarios/node/oracles/message_ages.h"
 #include "scenarios/node/oracles/register_history.h"
 #include "scenarios/node/workloads/workload.h"
 #include "sim/choices.h"
@@ -27,6 +28,7 @@ struct RoutineGround {
   std::size_t nodes;
   bool leaves_messages_to_expire;
   bool do_days_pass = false;
+  const MessageAges* ages = nullptr;  // If it is null, no message may expire.
 };
 
 class Routine : public Workload {
@@ -76,6 +78,7 @@ class Routine : public Workload {
   bool drain(const std::string& queue, DeliveryLedger& ledger, std::string_view what,
              const std::function<std::string(const std::string&)>& name_of = std::identity(),
              Duration bound = kJobBound);
+  bool may_have_expired(sim::TrueTime sent) const;
   // Returns the number of messages in the queue, hidden ones included.
   std::optional<std::size_t> count_messages(const std::string& queue);
 

@@ -30,6 +30,19 @@ std::vector<NodeId> members_where(const raft::Configuration& configuration, bool
   return found;
 }
 
+// The planner admits siblings to the default group, where they stay learners.
+bool is_left_to_planner(GroupId group, NodeId id) {
+  return group == GroupId(0) && core_of(id) > 0;
+}
+
+// Returns the members that the operator may change.
+raft::Configuration own_members(Node& leader, GroupId group) {
+  raft::Configuration present = leader.raft().core(group).configuration();
+  std::erase_if(present.members,
+                [=](const auto& each) { return is_left_to_planner(group, each.first); });
+  return present;
+}
+
 // What the change is called in reports and marks.
 std::string_view name_of(const raft::ConfigurationChange& change) {
   constexpr std::string_view kNames[] = {"operator: learner added", "operator: learner promoted",
@@ -83,7 +96,7 @@ std::optional<raft::ConfigurationChange> step_to_role(const raft::Configuration&
   if (member == present.members.end()) {
     if (role == MemberRole::none) return std::nullopt;
     return raft::AddLearner{
-        id, address.empty() ? Cluster::address(id.value, kRaftPort) : address, {}};
+        id, address.empty() ? Cluster::address(machine_of(id).value, kRaftPort) : address, {}};
   }
   if (role == MemberRole::none) return raft::Remove{id};
   if (member->second.is_voter == (role == MemberRole::voter)) return std::nullopt;
@@ -130,7 +143,7 @@ void Operator::act() {
   if (leader == nullptr || is_resting_) return;
   if (chance_.chance(options_.transfers_per_thousand * 1000)) return transfer(*leader, group);
   if (!options_.changes_membership) return;
-  const auto change = draw_change(leader->raft().core(group).configuration());
+  const auto change = draw_change(group, own_members(*leader, group));
   if (change) carry_out(*leader, group, *change);
 }
 
@@ -144,7 +157,7 @@ void Operator::order_change() {
   // Most kinds of change do not fit the present members.
   for (int attempt = 0; attempt < 8 && leader != nullptr; ++attempt) {
     chance_.begin_item();
-    const auto change = draw_change(leader->raft().core(GroupId(0)).configuration());
+    const auto change = draw_change(GroupId(0), own_members(*leader, GroupId(0)));
     if (change) return carry_out(*leader, GroupId(0), *change);
   }
 }
@@ -191,12 +204,14 @@ void Operator::transfer(Node& leader, GroupId group) {
   });
 }
 
-std::optional<Operator::Change> Operator::draw_change(const raft::Configuration& present) {
+std::optional<Operator::Change> Operator::draw_change(GroupId group,
+                                                      const raft::Configuration& present) {
   const auto voters = members_where(present, true);
   const auto learners = members_where(present, false);
   std::vector<NodeId> others;
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
-    if (!present.members.contains(NodeId(number))) others.push_back(NodeId(number));
+    const NodeId id = cluster_.id_of(number);
+    if (!present.members.contains(id) && !is_left_to_planner(group, id)) others.push_back(id);
   }
   const bool may_lose_voter = voters.size() > options_.voters_least;
   switch (chance_.choose(5)) {
@@ -268,7 +283,7 @@ Operator::Reign Operator::reign_of(Node& leader, GroupId group) {
 
 void Operator::confirm(Node& leader, GroupId group) {
   const Reign reign = reign_of(leader, group);
-  cluster_.machine(reign.first.value)
+  cluster_.machine(cluster_.number_of(reign.first))
       .spawn("operator", [this, &leader, group, reign, order = orders_](Env& env) {
         if (leader.raft().confirm_leadership(group, Deadline::in(env.clock, kPatience))) {
           confirmed_[group] = reign;
@@ -293,7 +308,7 @@ bool Operator::is_settled() const {
     Node* const leader = confirmed_leader_of(GroupId(number));
     if (leader == nullptr) return false;
     const raft::Raft& core = leader->raft().core(GroupId(number));
-    const raft::Configuration& present = core.configuration();
+    const raft::Configuration present = own_members(*leader, GroupId(number));
     if (present.is_joint() || present.index > core.commit_index()) return false;
     if (members_where(present, true) != wanted || !members_where(present, false).empty()) {
       return false;
@@ -313,7 +328,7 @@ void Operator::settle_more() {
       continue;
     }
     if (wanted.empty()) continue;
-    const auto step = step_towards(wanted, leader->raft().core(group).configuration());
+    const auto step = step_towards(wanted, own_members(*leader, group));
     if (step) carry_out(*leader, group, *step);
   }
 }
@@ -324,6 +339,11 @@ std::optional<Operator::Change> Operator::step_towards(const std::vector<NodeId>
     const auto member = present.members.find(id);
     // A member that has lost its disk gets its vote without being asked.
     if (member != present.members.end() && member->second.regains_vote) continue;
+    // A machine has one vote, so a learner takes it over from its sibling.
+    for (const NodeId voter : members_where(present, true)) {
+      if (member != present.members.end() && voter != id && machine_of(voter) == id)
+        return raft::Replace{.voter = voter, .learner = id};
+    }
     if (auto step = step_to_role(present, id, MemberRole::voter)) return step;
   }
   for (const auto& [id, member] : present.members) {

@@ -88,7 +88,7 @@ class Operator {
   static Reign reign_of(Node& leader, GroupId group);
   void confirm(Node& leader, GroupId group);
   void transfer(Node& leader, GroupId group);
-  std::optional<Change> draw_change(const raft::Configuration& present);
+  std::optional<Change> draw_change(GroupId group, const raft::Configuration& present);
   // One step from `present` towards these voters and no learners.
   static std::optional<Change> step_towards(const std::vector<NodeId>& wanted,
                                             const raft::Configuration& present);

@@ -102,6 +102,7 @@ void S3EventsWorkload::change(Client& client, const std::string& path, const std
   changes.push_back({.name = name,
                      .id = name == kPutEvent ? bare_etag(request.body) : "",
                      .span = {.from = ++moments_}});
+  changes_begun_[moments_] = world_.now();
   const S3Told told = ask(client, request);
   EventHistory::Change& noted = changes[index];
   noted.span.to = ++moments_;
@@ -167,11 +168,19 @@ bool S3EventsWorkload::drain(Client& client) {
   return is_empty;
 }
 
+void S3EventsWorkload::note_expiry(std::int64_t today_ms) {
+  for (auto& [path, history] : histories_) {
+    for (EventHistory::Change& each : history.changes)
+      each.may_have_expired = ages_->may_have_expired(changes_begun_.at(each.span.from), today_ms);
+  }
+}
+
 // The objects are read after the queues are drained, which exposes an event without a change. The
 // queues are then drained again, until every change that was read has its event.
 bool S3EventsWorkload::look_at_all(Client& client) {
   client.env.scheduler.sleep_for(std::chrono::milliseconds(200));
   if (!drain(client)) return false;
+  if (ages_ != nullptr) note_expiry(client.env.clock.wall_ms());
   if (drained_at_) return !complaint() || world_.now() > *drained_at_ + kDeliveryBound;
   for (const auto& [path, history] : histories_) {
     if (!read(client, path)) return false;
@@ -190,13 +199,20 @@ std::optional<EventHistory::Complaint> S3EventsWorkload::complaint() const {
 // The second queue must get exactly those puts of the first that pass the filter.
 std::optional<EventHistory::Complaint> S3EventsWorkload::complaint_about_images() const {
   std::set<std::string> expected;
+  std::set<std::string> expired;  // Either queue may have deleted these.
   for (const auto& [path, history] : histories_) {
     for (const EventHistory::Event& event : history.events) {
       if (event.name == kPutEvent && path.ends_with(kKeys[0])) expected.insert(path + event.etag);
     }
+    for (const EventHistory::Change& put : history.changes) {
+      if (!put.may_have_expired || put.outcome == Outcome::fail || !path.ends_with(kKeys[0]))
+        continue;
+      expected.erase(path + put.id);
+      expired.insert(path + put.id);
+    }
   }
   for (const ImageEvent& image : images_) {
-    if (expected.erase(image.path + image.etag) == 0) {
+    if (expected.erase(image.path + image.etag) + expired.erase(image.path + image.etag) == 0) {
       return {{"surplus", image.path + ": the filtered queue got one event too many"}};
     }
     const auto replaced = replaced_at_.find(image.rule);
@@ -217,6 +233,7 @@ void S3EventsWorkload::check() {
     std::set<std::string> ids;
     for (const EventHistory::Event& event : history.events) ids.insert(event.id);
     for (const EventHistory::Change& each : history.changes) {
+      if (each.may_have_expired) continue;
       if (each.outcome == Outcome::ok && !ids.contains(each.id)) {
         report_.reached("s3 events: deleting nothing had no event");
       } else if (each.outcome == Outcome::unknown && each.name == kPutEvent) {

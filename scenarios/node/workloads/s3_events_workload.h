@@ -11,6 +11,7 @@
 #include "scenarios/node/clients/json_clients.h"
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/oracles/event_history.h"
+#include "scenarios/node/oracles/message_ages.h"
 #include "scenarios/node/workloads/staged_workload.h"
 
 namespace keelson::scenarios {
@@ -33,6 +34,9 @@ class S3EventsWorkload : public StagedWorkload<EventClients> {
 
   // Adds client machines e1, e2, ... to the world. The references outlive this object.
   S3EventsWorkload(sim::World& world, Report& report);
+
+  // Messages may then expire. `ages` outlives this object.
+  void expect_passing_days(const MessageAges& ages) { ages_ = &ages; }
 
   void check() override;
 
@@ -58,10 +62,13 @@ class S3EventsWorkload : public StagedWorkload<EventClients> {
   bool consume(Client& client, const std::string& queue);
   void note_message(const std::string& queue, const std::string& body);
   bool drain(Client& client);
+  void note_expiry(std::int64_t today_ms);
   std::optional<EventHistory::Complaint> complaint() const;
   std::optional<EventHistory::Complaint> complaint_about_images() const;
 
+  const MessageAges* ages_ = nullptr;  // It is null unless days pass.
   std::uint64_t moments_ = 0;
+  std::map<std::uint64_t, sim::TrueTime> changes_begun_;  // By moment.
   std::map<std::string, EventHistory> histories_;  // By "/bucket/key".
   std::map<std::string, std::string> bodies_;      // By message id.
   std::vector<ImageEvent> images_;

@@ -9,6 +9,7 @@
 #include "scenarios/base/checker/messages/message_rules.h"
 #include "scenarios/base/words.h"
 #include "scenarios/node/clients/json_text.h"
+#include "scenarios/node/oracles/message_ages.h"
 
 namespace keelson::scenarios {
 
@@ -42,6 +43,11 @@ SqsWorkload::SqsWorkload(sim::World& world, SqsKind kind, LogClock& clock, Repor
       dead_letters_(is_fifo_ ? "dead.fifo" : "dead"),
       clock_(clock) {
   history_.queues[queue_] = {.dead_letters = dead_letters_, .receives_max = kReceivesMax};
+}
+
+void SqsWorkload::expect_passing_days() {
+  history_.retention_ms = kDefaultRetentionMs;
+  repeats_messages_ = false;
 }
 
 bool SqsWorkload::set_up(Client& client) {
@@ -88,7 +94,7 @@ void SqsWorkload::work(Client& client) {
   if (races_.one_in(5)) return hide(client);
   if (kind < 13) return remove(client, client.chance.chance(kBatchesPerMillion) ? 3 : 1);
   if (kind == 13) return hide(client);
-  if (kind == 14 && is_fifo_) return send_again(client);
+  if (kind == 14 && repeats_messages_) return send_again(client);
   if (kind == 16) return send_with_invalid_entry(client);
   if (!held_[client.number].empty()) held_[client.number].pop_back();  // As one who dies.
 }
@@ -105,7 +111,7 @@ void SqsWorkload::send(Client& client) {
     if (is_fifo_ || !client.chance.chance(kDelaysPerMillion)) continue;
     messages.back().delay_seconds = 1 + static_cast<std::int64_t>(client.chance.choose(2));
   }
-  if (is_fifo_ && races_.one_in(4)) {
+  if (repeats_messages_ && races_.one_in(4)) {
     race_with(client, [this, twin = messages.back()](Client& rival) {
       (void)send_to(rival, queue_, {twin});
     });
@@ -338,7 +344,7 @@ bool SqsWorkload::is_empty(Client& client, const std::string& queue) {
 void SqsWorkload::check() {
   // Clocks that are stepped take the log's time along: what is sent again after the window is
   // another message, and of the same value.
-  if (is_fifo_ && clock_.now_ms(queue_) - began_ms_ >= kWindowMs) {
+  if (repeats_messages_ && clock_.now_ms(queue_) - began_ms_ >= kWindowMs) {
     return report_.count("sqs histories longer than the deduplication window");
   }
   const checker::MessageVerdict verdict = check_messages(history_);

@@ -28,6 +28,9 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   // Adds client machines q1, q2, ... to the world. References outlive it.
   SqsWorkload(sim::World& world, SqsKind kind, LogClock& clock, Report& report);
 
+  // Messages may then expire. None is sent twice, because a leap would end its deduplication.
+  void expect_passing_days();
+
   void check() override;
 
  private:
@@ -76,6 +79,7 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   const std::string queue_;
   const std::string dead_letters_;
   LogClock& clock_;
+  bool repeats_messages_ = is_fifo_;
   std::map<std::uint32_t, std::vector<Held>> held_;  // By client.
   std::size_t drained_ = 0;                          // Queues, in the order in which messages move.
 

@@ -77,12 +77,13 @@ void TopicsWorkload::work(Client& client) {
   if (changes_node) client.protocol.node = 1 + client.chance.choose(options_.nodes);
   const bool is_fifo = client.chance.chance(500'000);
   const std::uint64_t draw = client.chance.choose(10);
+  const bool may_repeat = ages_ == nullptr;  // A leap of days would end the deduplication.
   if (draw == 9) {
     // This outdates the queue that the nodes have cached.
     ask_sqs(client, "TagQueue",
             fmt::format(R"({{"QueueUrl":"{}","Tags":{{"at":"{}"}}}})",
                         name_with_kind("left", is_fifo), publications_.size()));
-  } else if (draw >= 6 && !publications_.empty() && publications_.back().is_fifo) {
+  } else if (draw >= 6 && may_repeat && !publications_.empty() && publications_.back().is_fifo) {
     report_.reached("topics: a FIFO message was published again");
     publish(client, publications_.size() - 1);
   } else {
@@ -107,6 +108,10 @@ bool TopicsWorkload::look_at_all(Client& client) {
   // Publishes that their clients have given up end within the nodes' request timeout.
   client.env.scheduler.sleep_for(std::chrono::seconds(2));
   for (const char* const queue : {"left", "right", "left.fifo", "right.fifo"}) drain(client, queue);
+  for (Publication& each : publications_) {
+    each.may_have_expired =
+        ages_ != nullptr && ages_->may_have_expired(each.begun, client.env.clock.wall_ms());
+  }
   return true;
 }
 
@@ -138,7 +143,11 @@ void TopicsWorkload::drain(Client& client, const std::string& queue) {
 
 void TopicsWorkload::check() {
   for (std::size_t number = 0; number < publications_.size(); ++number) check_copies(number);
-  check_order("left.fifo");
+  for (const char* const queue : {"left.fifo", "right.fifo"}) {
+    check_order(queue);
+    std::erase_if(received_[queue],
+                  [this](std::size_t number) { return publications_[number].may_have_expired; });
+  }
   if (received_["left.fifo"] != received_["right.fifo"]) {
     fail(kTopicsOracle, "orders differ", "the FIFO queues of one topic have different orders");
   }
@@ -153,11 +162,14 @@ void TopicsWorkload::check_copies(std::size_t number) {
   const std::size_t left = copies_in("left");
   const std::size_t right = copies_in("right");
   const bool is_acknowledged = publication.acknowledged != sim::TrueTime::end();
-  if (left != right || left > publication.copies_max || (is_acknowledged && left == 0)) {
+  const bool is_missing = left != right || (is_acknowledged && left == 0);
+  if (std::max(left, right) > publication.copies_max ||
+      (is_missing && !publication.may_have_expired)) {
     fail(kTopicsOracle, "copies",
          fmt::format("message {} was {}acknowledged, and its queues have {} and {} copies", number,
                      is_acknowledged ? "" : "not ", left, right));
   }
+  if (is_missing) return report_.reached("topics: a message outlived its retention");
   if (is_acknowledged) report_.reached("topics: a message reached both queues");
   if (!is_acknowledged && left > 0) report_.reached("topics: a publish of unknown outcome arrived");
 }

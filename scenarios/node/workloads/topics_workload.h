@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "scenarios/base/history.h"
+#include "scenarios/node/oracles/message_ages.h"
 #include "scenarios/node/workloads/staged_workload.h"
 #include "scenarios/programs/protocols/http/http_client.h"
 
@@ -29,6 +30,9 @@ class TopicsWorkload : public StagedWorkload<TopicClients> {
   // Adds client machines t1, t2, ... to the world. The references outlive this object.
   TopicsWorkload(sim::World& world, Report& report);
 
+  // Messages may then expire. `ages` outlives this object.
+  void expect_passing_days(const MessageAges& ages) { ages_ = &ages; }
+
   void check() override;
 
  private:
@@ -37,6 +41,7 @@ class TopicsWorkload : public StagedWorkload<TopicClients> {
     sim::TrueTime begun;
     sim::TrueTime acknowledged = sim::TrueTime::end();
     std::size_t copies_max = 0;  // In each queue. It stays 0 if every attempt was refused.
+    bool may_have_expired = false;
   };
 
   bool set_up(Client& client) override;
@@ -51,6 +56,7 @@ class TopicsWorkload : public StagedWorkload<TopicClients> {
   void check_copies(std::size_t number);
   void check_order(const std::string& queue);
 
+  const MessageAges* ages_ = nullptr;      // It is null unless days pass.
   std::vector<Publication> publications_;  // A message's body is its position here.
   // By queue: the bodies in the order of their first receive, and the ids of the messages.
   std::map<std::string, std::vector<std::size_t>> received_;

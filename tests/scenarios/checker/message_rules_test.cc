@@ -18,6 +18,10 @@ class Story {
     text_ += text + "\n";
     return *this;
   }
+  Story& retain_for(int ms) {
+    retention_ms_ = ms;
+    return *this;
+  }
   Story& pass(int ms) {
     now_ += ms;
     return *this;
@@ -64,7 +68,8 @@ class Story {
   }
 
   MessageVerdict judged() const {
-    const auto history = read_messages(text_, 0, "story");
+    auto history = read_messages(text_, 0, "story");
+    if (history) history->retention_ms = retention_ms_;
     EXPECT_TRUE(history) << history.error().message << "\n" << text_;
     return history ? check_messages(*history) : MessageVerdict();
   }
@@ -80,6 +85,7 @@ class Story {
 
   std::string text_;
   int now_ = 0;
+  int retention_ms_ = 0;
 };
 
 TEST(MessageRulesTest, ALifeAsItShouldBeIsCounted) {
@@ -100,6 +106,15 @@ TEST(MessageRulesTest, ALifeAsItShouldBeIsCounted) {
   EXPECT_EQ(verdict.figures.kept_from_others, 1u);
   EXPECT_EQ(verdict.figures.late_deletions, 1u);
   EXPECT_EQ(verdict.figures.deleted, 1u);
+}
+
+TEST(MessageRulesTest, AMessageMayVanishOnlyAfterItsRetention) {
+  const auto aged = [](int ms) { return Story().retain_for(5000).send("a", "g").pass(ms); };
+  EXPECT_EQ(aged(4000).find_empty().broken(), "lost");
+  EXPECT_EQ(aged(5000).find_empty().broken(), "");
+  EXPECT_EQ(aged(5000).send("b", "g").find_empty().broken(), "lost");
+  EXPECT_EQ(aged(4000).send("b", "g").receive("b", "r1").broken(), "group");
+  EXPECT_EQ(aged(5000).send("b", "g").receive("b", "r1").broken(), "");
 }
 
 TEST(MessageRulesTest, WhatNobodySentIsNotReceived) {

@@ -73,6 +73,7 @@ struct QueueTraits {
 struct MessageHistory {
   std::map<std::string, QueueTraits> queues;  // Those that have any.
   std::vector<MessageOperation> operations;   // In the order of their calls.
+  std::int64_t retention_ms = 0;  // A queue deletes a message of this age. 0 stands for never.
 };
 
 // "process w1 received \"a\", \"b\" from orders (lines 7 to 9)".

@@ -189,13 +189,19 @@ class MessageJudge {
     if (dead_from != kNever) ++verdict_.figures.dead;
   }
 
-  // Whether a look at the dead letters, after the one at the queue, found nothing either.
-  bool are_none_dead(const std::string& queue, std::uint64_t after) const {
-    return std::any_of(history_.operations.begin(), history_.operations.end(),
-                       [&](const MessageOperation& look) {
-                         return look.act == MessageAct::find_empty && look.queue == queue &&
-                                look.outcome == Outcome::ok && look.called > after;
-                       });
+  // Returns the next look at this queue that found nothing, or null.
+  const MessageOperation* next_empty_look(const std::string& queue, std::uint64_t after) const {
+    const auto found = std::ranges::find_if(history_.operations, [&](const MessageOperation& look) {
+      return look.act == MessageAct::find_empty && look.queue == queue &&
+             look.outcome == Outcome::ok && look.called > after;
+    });
+    return found == history_.operations.end() ? nullptr : &*found;
+  }
+
+  // REQUIRES: the message was sent.
+  bool may_have_expired(const Life& life, const MessageOperation& look) const {
+    return history_.retention_ms > 0 &&
+           op(life.sends.front()).called_ms + history_.retention_ms <= look.returned_ms;
   }
 
   void check_losses() {
@@ -203,13 +209,15 @@ class MessageJudge {
       const MessageOperation& empty = op(look);
       if (empty.act != MessageAct::find_empty || empty.outcome != Outcome::ok) continue;
       const QueueTraits* const traits = lives_.traits_of(empty.queue);
-      const bool none_dead = traits == nullptr || traits->dead_letters.empty() ||
-                             are_none_dead(traits->dead_letters, empty.returned);
+      const MessageOperation* const none_dead =
+          traits == nullptr ? nullptr : next_empty_look(traits->dead_letters, empty.returned);
       for (const auto& [value, life] : lives_.all()) {
         if (life.queue != empty.queue || life.sent_by >= empty.called) continue;
         // A look at the dead letters may have been long after: then so may a deletion.
         const bool may_have_moved = lives_.may_be_dead(life, empty.returned);
-        if (may_have_moved && !none_dead) continue;
+        if (may_have_moved && (none_dead == nullptr || may_have_expired(life, *none_dead)))
+          continue;
+        if (may_have_expired(life, empty)) continue;
         if (lives_.may_be_deleted(life, may_have_moved ? kNever : empty.returned)) continue;
         fail("lost",
              fmt::format("{} was acknowledged, no client can have deleted it, and it is gone",
@@ -256,6 +264,7 @@ class MessageJudge {
                  lives_.op_of(later).called > receive.returned;
         });
         if (!has_stayed && lives_.may_be_dead(*ahead.life, receive.returned)) continue;
+        if (!has_stayed && may_have_expired(*ahead.life, receive)) continue;
         fail("group",
              fmt::format("{} was received while {}, which was sent before it, was there",
                          member.value, ahead.value),

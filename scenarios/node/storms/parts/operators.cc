@@ -100,13 +100,14 @@ void pin_groups(ClusterScript& s, bool are_pinned) {
 }
 
 void add_member_changes(StormDraft& draft) {
-  if (draft.has("placement")) draft.add_episode<PinnedGroups>();
+  if (draft.has("placement") || draft.has("two_cores")) draft.add_episode<PinnedGroups>();
   draft.options.operations = {.interval = milliseconds(120), .transfers_per_thousand = 0};
   draft.options.joiners = 1 + draft.stream("joiners").choose(2);
 }
 
 void add_few_voters(StormDraft& draft) {
-  if (draft.has("placement")) draft.spare_durable_data();  // Its budget counts on three voters.
+  // The fault budget of these shapes counts on three voters.
+  if (draft.has("placement") || draft.has("two_cores")) draft.spare_durable_data();
   if (auto& operations = draft.options.operations) operations->voters_least = 1;
 }
 

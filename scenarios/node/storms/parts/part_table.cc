@@ -5,6 +5,7 @@
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/oracles/log_clock.h"
+#include "scenarios/node/oracles/message_ages.h"
 #include "scenarios/node/requests/request_workload.h"
 #include "scenarios/node/routines/routine.h"
 #include "scenarios/node/storms/parts/adders.h"
@@ -213,14 +214,37 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
   });
 }
 
+// Returns null unless days pass.
+std::shared_ptr<const MessageAges> follow_message_ages(StormDraft& draft) {
+  if (!draft.has("passing_days")) return nullptr;
+  auto ages = std::make_shared<MessageAges>();
+  draft.follow_logs([&draft, ages](GroupId group, const raft::Entry& entry) {
+    ages->on_applied(group, entry, draft.context.world.now());
+  });
+  return ages;
+}
+
+template <typename Clients>
+void add_subscribers(StormDraft& draft, WorkloadDemands demands) {
+  draft.add_workload(std::move(demands), [&draft, ages = follow_message_ages(draft)](Storm&) {
+    auto clients = std::make_unique<Clients>(draft.context.world, draft.context.report);
+    if (ages) clients->expect_passing_days(*ages);
+    return clients;
+  });
+}
+
 template <SqsKind kind>
 void add_queue_clients(StormDraft& draft) {
   prefer_shard_key(draft, kv::spread(kind == SqsKind::fifo ? "orders.fifo" : "orders"), 8);
   const auto clock = std::make_shared<LogClock>();
   draft.follow_logs(std::bind_front(&LogClock::on_applied, clock));
-  add_clients<SqsWorkload>(
-      draft, {"sqs", "a healthy cluster made no queue", "the queues were not emptied"}, kind,
-      std::ref(*clock));
+  draft.add_workload({"sqs", "a healthy cluster made no queue", "the queues were not emptied"},
+                     [&draft, clock](Storm&) {
+                       auto clients = std::make_unique<SqsWorkload>(draft.context.world, kind,
+                                                                    *clock, draft.context.report);
+                       if (draft.has("passing_days")) clients->expect_passing_days();
+                       return clients;
+                     });
 }
 
 void add_routine(std::unique_ptr<Routine> (*make)(const RoutineGround&), const char* service,
@@ -240,9 +264,9 @@ void add_routine(std::unique_ptr<Routine> (*make)(const RoutineGround&), const c
   draft.add_workload(
       {service, "a healthy cluster did not set up a client", "an audit did not end",
        std::chrono::seconds(200), /*outlasts_loss=*/true},
-      [&draft, make, lets_expire](Storm& storm) {
+      [&draft, make, lets_expire, ages = follow_message_ages(draft)](Storm& storm) {
         return make({draft.context.world, draft.context.report, draft.loss, storm.cluster().size(),
-                     lets_expire, draft.has("passing_days")});
+                     lets_expire, draft.has("passing_days"), ages.get()});
       });
 }
 
@@ -319,8 +343,8 @@ void add_s3_events(StormDraft& draft) {
     const api::s3::Outbox outbox{bucket, {.name = S3EventsWorkload::kQueues[1]}};
     draft.shard_keys.push_back(outbox.rows().from);
   }
-  add_clients<S3EventsWorkload>(draft, {"s3", "a healthy cluster took no notification rules",
-                                        "the queues of events were not emptied"});
+  add_subscribers<S3EventsWorkload>(draft, {"s3", "a healthy cluster took no notification rules",
+                                            "the queues of events were not emptied"});
 }
 
 // --- DynamoDB ---
@@ -350,8 +374,8 @@ void add_streams(StormDraft& draft) {
 // --- SQS, SNS and the admin API ---
 
 void add_topics(StormDraft& draft) {
-  add_clients<TopicsWorkload>(draft, {"sns", "a healthy cluster made no topic",
-                                      "the queues of the topics were not emptied"});
+  add_subscribers<TopicsWorkload>(draft, {"sns", "a healthy cluster made no topic",
+                                          "the queues of the topics were not emptied"});
 }
 
 void add_admin(StormDraft& draft) {
@@ -398,8 +422,6 @@ void add_topic_jobs(StormDraft& draft) {
 
 // No workload needs kKeptWrites: it ends before a loss, or knows what was given up.
 constexpr std::uint32_t kJobs = kOpenServices | kAllFeatures;
-// Each acknowledged message must arrive, and a queue rightly deletes it after some days.
-constexpr std::uint32_t kMessages = kOpenServices | kTrueDate;
 // Two founders are lost. The oracle takes each other founder for a voter with a whole copy.
 constexpr std::uint32_t kBeforeLoss = kFaultBudget | kThreeVoters | kFixedMembers | kAllFeatures;
 constexpr std::uint32_t kLoss = kFaultBudget | kKeptWrites | kKeptMajority;
@@ -499,10 +521,8 @@ std::vector<StormPart> shape_rows() {
     // A cluster has one shape.
     {"placement", "A planner places the groups on five machines",
      add_spread<placement>, 50, kUsualShape | kAllFeatures, kUsualShape | kNoPlanner},
-    // Siblings join and leave through the planner, which keeps two of them out of one group.
     {"two_cores", "Three machines run two nodes each, with a planner",
-     add_spread<two_cores>, 40, kUsualShape | kAllFeatures | kFixedMembers,
-     kUsualShape | kNoPlanner},
+     add_spread<two_cores>, 40, kUsualShape | kAllFeatures, kUsualShape | kNoPlanner},
     {"one_voter", "The cluster has one voter",
      add_voters<1>, 80, kUsualShape, kUsualShape | kThreeVoters},
     {"two_voters", "The cluster has two voters",
@@ -551,8 +571,7 @@ std::vector<StormPart> workload_rows() {
      add_s3_versions, 50, kJobs, 0, chunks},
     {"s3_full", "Clients test many operations of S3 on objects of several chunks",
      add_s3_full, 60, kOpenServices, 0, chunks},
-    {"s3_events", "Clients test the event notifications of S3",
-     add_s3_events, 50, kJobs | kMessages},
+    {"s3_events", "Clients test the event notifications of S3", add_s3_events, 50, kJobs},
     {"cycle", "Transactions of the store must keep a cycle of keys whole",
      add_transactions<CycleWorkload, CycleOptions>, 50},
     {"appends", "Transactions of the store append to lists",
@@ -572,10 +591,10 @@ std::vector<StormPart> workload_rows() {
     {"dynamodb_expiry", "Clients test the expiry of DynamoDB items",
      add_dynamodb_expiry, 40, kOpenServices},
     {"sqs_standard", "Clients test a standard queue of SQS",
-     add_queue_clients<SqsKind::standard>, 50, kMessages},
+     add_queue_clients<SqsKind::standard>, 50, kOpenServices},
     {"sqs_fifo", "Clients test a FIFO queue of SQS",
-     add_queue_clients<SqsKind::fifo>, 50, kMessages},
-    {"topics", "Clients test the topics of SNS", add_topics, 40, kJobs | kMessages},
+     add_queue_clients<SqsKind::fifo>, 50, kOpenServices},
+    {"topics", "Clients test the topics of SNS", add_topics, 40, kJobs},
     {"admin", "Clients test the admin API", add_admin, 40},
   };
 }
@@ -584,17 +603,16 @@ std::vector<StormPart> job_and_final_rows() {
   const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
   return {
     {"object_jobs", "Clients start background jobs on objects",
-     add_object_jobs, 40, kJobs | kMessages, 0, jobs},
+     add_object_jobs, 40, kJobs, 0, jobs},
     {"expiry_jobs", "Clients start background jobs of expiry",
      std::bind_front(add_routine, expiry_routine, "s3"), 30, kJobs, 0, jobs},
     {"item_jobs", "Clients start background jobs on items",
      std::bind_front(add_routine, item_routine, "dynamodb"), 40, kJobs, 0, jobs},
     {"table_jobs", "Clients start background jobs on tables",
      std::bind_front(add_routine, table_routine, "dynamodb"), 30, kJobs, 0, jobs},
-    {"topic_jobs", "Clients start background jobs on topics",
-     add_topic_jobs, 30, kJobs | kMessages, 0, jobs},
+    {"topic_jobs", "Clients start background jobs on topics", add_topic_jobs, 30, kJobs, 0, jobs},
     {"redrive_jobs", "Clients start background jobs that redrive messages",
-     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kJobs | kMessages, 0, jobs},
+     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kJobs, 0, jobs},
     {"small_chunks", "Objects lie in chunks of 64 bytes", add_small_chunks, 50, 0, kLargeChunks},
     {"stored_rows", "At the end, the disks must show that every background job has finished",
      add_stored_rows, 200, kAllFeatures},

@@ -111,9 +111,10 @@ void add_wrong_clocks(StormDraft& draft) {
 }
 
 void add_passing_days(StormDraft& draft) {
-  // A retry is recognized for ten minutes, and these clients count on writes that act once.
-  for (const char* const part : {"dynamodb_item", "dynamodb_bank", "dynamodb_append",
-                                 "dynamodb_expiry", "item_jobs", "damage"}) {
+  // A retry is recognized for minutes only, and these clients count on writes that act once.
+  for (const char* const part :
+       {"dynamodb_item", "dynamodb_bank", "dynamodb_append", "dynamodb_expiry", "item_jobs",
+        "damage", "sqs_standard", "sqs_fifo", "topic_jobs", "redrive_jobs"}) {
     if (draft.has(part)) draft.access.may_retry = false;
   }
   draft.add_episode<PassingDays>();

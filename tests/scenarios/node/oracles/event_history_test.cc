@@ -45,5 +45,19 @@ TEST(EventHistoryTest, EachKindOfFaultIsNamed) {
   }
 }
 
+TEST(EventHistoryTest, AnExpiredEventExcusesOnlyItsOwnChange) {
+  EventHistory history = sound_event_history();
+  const auto kind = [&] { return history.check().value_or(EventHistory::Complaint()).kind; };
+  history.changes[0].may_have_expired = true;
+  history.events.erase(history.events.begin());
+  history.reads.push_back({"a", {2, 3}});
+  EXPECT_EQ(kind(), "");
+  history.reads.back().span = {5, 6};
+  EXPECT_EQ(kind(), "replay");
+  history.changes[3].outcome = Outcome::ok;
+  history.events.pop_back();
+  EXPECT_EQ(kind(), "missing");
+}
+
 }  // namespace
 }  // namespace keelson::scenarios
