@@ -64,9 +64,13 @@ bool Dealer::deal_next() {
   const std::uint64_t plain = plain_seed_(seeds_.size());
   const std::int64_t usual_size = std::ssize(deck_.parts_of_seed(plain));
   const bool counts_pairs = turns_[overdue.front().first][overdue.front().first] > 0;
+  // The pairs take hundreds of hands. A short gate would then never see the odds of plain seeds,
+  // which favour the important parts, and whose runs are cheaper. So half of the seeds stay plain.
+  const bool stays_plain = hash64("plain", plain) % 2 == 0;
+  const int for_pairs = stays_plain ? 0 : kCandidatesForPairs;
   std::pair<std::int64_t, std::int64_t> best(INT64_MIN, 0);
-  std::uint64_t& chosen = seeds_.emplace_back();
-  for (int i = 0; i < (counts_pairs ? kCandidatesForPairs : kCandidatesForParts); ++i) {
+  std::uint64_t& chosen = seeds_.emplace_back(plain);
+  for (int i = 0; i < (counts_pairs ? for_pairs : kCandidatesForParts); ++i) {
     const std::uint64_t random = hash64(std::to_string(i), plain);
     const PartPair wanted = overdue[random / kSeedsOfPair % overdue.size()];
     const std::vector<std::size_t> hand = deck_.parts_of_seed(seed_with(wanted, random));

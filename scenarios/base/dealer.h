@@ -42,7 +42,7 @@ class Dealer {
   Dealer(const Deck& deck, std::function<std::uint64_t(std::uint64_t position)> plain_seed);
 
   // It depends only on the arguments of the constructor, so shards can share out the positions.
-  // When all pairs have met, it returns the plain seeds, whose odds favour the important parts.
+  // Half of the seeds are plain once all parts have run, and all of them once all pairs have met.
   std::uint64_t seed_at(std::uint64_t position);
 
  private:

@@ -33,7 +33,9 @@ TEST(DealerTest, AllPairsMeetInHandsOfTheUsualSizeAndPlainSeedsFollow) {
   std::set<PartPair> met;
   std::int64_t surplus = 0;
   std::int64_t position = 0;
-  for (; dealt_parts(dealer.seed_at(position)); ++position) {
+  std::int64_t plain = 0;
+  for (; met.size() < deck.pairs.size() && position < std::ssize(deck.pairs); ++position) {
+    if (!dealt_parts(dealer.seed_at(position))) ++plain;
     const std::vector<std::size_t> hand = deck.parts_of_seed(dealer.seed_at(position));
     surplus += std::ssize(hand) - std::ssize(deck.parts_of_seed(position));
     for (auto one = hand.begin(); one != hand.end(); ++one) {
@@ -41,7 +43,8 @@ TEST(DealerTest, AllPairsMeetInHandsOfTheUsualSizeAndPlainSeedsFollow) {
     }
   }
   EXPECT_EQ(met, std::set(deck.pairs.begin(), deck.pairs.end()));
-  EXPECT_LT(position, std::ssize(deck.pairs) / 3);
+  EXPECT_GT(plain, position / 3);
+  EXPECT_LT(position - plain, std::ssize(deck.pairs) / 3);
   EXPECT_LT(std::abs(surplus), position);
   EXPECT_EQ(dealer.seed_at(5000), 5000u);
   EXPECT_EQ(dealer_from(0).seed_at(30), dealer.seed_at(30));

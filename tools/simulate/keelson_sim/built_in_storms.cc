@@ -20,26 +20,26 @@ std::vector<TimeShare> shares_of_gate() {
   using enum TimeShare::Start;
   return {
       // It has every workload and fault, and finds the widest range of bugs.
-      {55, first, {"storm"}},
+      {58, first, {"storm"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
-      {7, first, {"replaced_leader", "late_replies"}},
+      {6, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
       {4, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
-      {15, early, {"calm_requests"}},
+      {11, early, {"calm_requests"}},
       // They bring damage to the services' rows, amid other faults.
       {2, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
       // Each has a promise about the leader probe, so no gate should end without it.
-      {3,
+      {2,
        early,
        {"stale_leader", "leader_probe", "probe_bounds", "default_group", "broken_clocks",
         "clock_drift", "transfer", "rolling_restart", "shared_port", "watched_cluster"}},
       // It checks each decision of a repair, and costs a tenth of a storm.
-      {8, early, {"repair_walk"}},
+      {7, early, {"repair_walk"}},
       // Only these runs demand every answer during an operation, and try all that it has revoked.
       {4, early, {"planned_operations"}},
       // Only these check what the runbooks promise. A seed of the first tells one of six stories.
-      {3, early, {"restored_cluster"}},
+      {2, early, {"restored_cluster"}},
       {1, early, {"lost_settings"}},
       // Its first seed checks every documented answer, and further ones add little.
       {1, early, {"calm_tours"}},

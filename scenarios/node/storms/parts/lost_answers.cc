@@ -2,6 +2,8 @@
 // arrives late. The node then sends it again, after other clients have gone on writing.
 #include <algorithm>
 
+#include "core/kv/spread.h"
+#include "core/kv/tokens.h"
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
@@ -20,23 +22,45 @@ class LostAnswers {
         std::ranges::find(machines, s_.world().running()) - machines.begin() + 1;
     if (node > machines.size() || s_.cluster().node(node) == nullptr) return;
     const kv::Coordinator& store = s_.cluster().node(node)->coordinator();
-    const auto leader = store.client().leader_of(store.group_of(batch.mutations.front().key));
+    const GroupId group = store.group_of(batch.mutations.front().key);
+    const auto leader = store.client().leader_of(group);
     if (!leader || leader->value == node || leader->value > machines.size()) return;
-    if (s_.choices().chance(500'000)) aim(node, leader->value);
+    if (s_.choices().chance(500'000)) aim(node, leader->value, group);
   }
 
  private:
-  void aim(std::size_t node, std::size_t leader) {
+  void aim(std::size_t node, std::size_t leader, GroupId group) {
     // The node repeats the write only while its client still waits.
     const auto tenths = static_cast<int>(8 - s_.choices().choose(6));
     const Duration span = std::min<Duration>(s_.config().request_timeout, kLongest) * tenths / 10;
     const bool is_late = s_.choices().chance(200'000);
     next_ = s_.now() + span * 3 / 2;
     s_.reached("lost answers: a fault was aimed at a forwarded write");
+    if (KnobSource::wants_small(kv::kTokensRemembered.name) &&
+        s_.stream("storm/ring turns").chance(700'000))
+      s_.after(span / 4, [=, this] { turn_ring(leader, group, span); });
     if (is_late) return s_.strike(FaultKind::hold_and_release, {node, leader}, 2 * span);
     s_.strike(FaultKind::cut_one_way, {leader, node}, span + std::chrono::milliseconds(1));
     // Otherwise the answer would arrive when the cut ends.
     s_.after(span, [this, node] { s_.strike(FaultKind::reset_connections, {node}, {}); });
+  }
+
+  // Few workloads write fast enough to make even a small ring forget the token in time.
+  void turn_ring(std::size_t leader, GroupId group, Duration span) {
+    constexpr int kNamesTried = 64;
+    if (!s_.storm().is_raging()) return;
+    s_.cluster().spawn_client(leader, [=](Env& env, Node& node) {
+      const Deadline end = Deadline::in(env.clock, span);
+      for (int number = 0; number < kNamesTried; ++number) {
+        const std::string name = "unused-" + std::to_string(number);
+        const kv::Mutation deletion{kv::spread(name) + name, std::nullopt};
+        if (node.coordinator().group_of(deletion.key) != group) continue;
+        for (std::uint64_t left = kv::kTokensRemembered(); left > 0; --left) {
+          if (!node.coordinator().execute({.mutations = {deletion}}, end)) break;
+        }
+        return;
+      }
+    });
   }
 
   static constexpr Duration kLongest = std::chrono::seconds(1);
