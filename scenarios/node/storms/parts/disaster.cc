@@ -156,7 +156,7 @@ class Disaster : public DrawnEpisode {
       laggard = nodes_of(laggard_);
     }
     for (sim::Machine* const node : laggard) node->kill();
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(600 + chance_.choose(600)) : draw_span());
     // A partial backup needs one group, and the planner may have moved all votes meanwhile.
     if (has("partial_restore") && !does_any_group_survive()) lost_.erase(lost_.begin());
     context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
@@ -166,7 +166,7 @@ class Disaster : public DrawnEpisode {
       for (sim::Machine* const node : nodes_of(machine)) node->kill();
     }
     for (sim::Machine* const node : laggard) node->restart();
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(100 + chance_.choose(400)) : draw_span());
   }
 
   // A machine that is started again for the loss may not answer in time for a backup.
@@ -213,7 +213,7 @@ class Disaster : public DrawnEpisode {
     lose_machines(2 + (founders_ == 5 ? chance_.choose(2) : 0));
     recover_lost_groups();
     loss_.note_recovery(now());
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());
     const bool are_wiped = chance_.choose(3) == 2;
     if (are_wiped) reached("all protocols: lost machines returned empty");
     for (const std::size_t machine : std::exchange(lost_, {})) {
