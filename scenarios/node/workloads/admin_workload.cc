@@ -56,12 +56,13 @@ AdminRequest harmless_write() {
 }
 
 // A node that was removed, or has not joined yet, hears of no ended session. Its records are not
-// in the audit of the members.
+// in the audit of the members. A sibling joins later than its machine.
 bool is_outside(Cluster& cluster, std::size_t node) {
   const auto leader = cluster.leader_of(GroupId(0));
   if (!leader) return false;
-  const raft::Raft& core = cluster.node(*leader)->raft().core(GroupId(0));
-  return core.configuration().find(machine_of(cluster.id_of(node))) == nullptr;
+  const auto& members = cluster.node(*leader)->raft().core(GroupId(0)).configuration();
+  const NodeId id = cluster.id_of(node);
+  return members.find(id) == nullptr || members.find(machine_of(id)) == nullptr;
 }
 
 }  // namespace
