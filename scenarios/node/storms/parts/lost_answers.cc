@@ -56,7 +56,9 @@ class LostAnswers {
         const kv::Mutation deletion{kv::spread(name) + name, std::nullopt};
         if (node.coordinator().group_of(deletion.key) != group) continue;
         for (std::uint64_t left = kv::kTokensRemembered(); left > 0; --left) {
-          if (!node.coordinator().execute({.mutations = {deletion}}, end)) break;
+          kv::Batch batch{.mutations = {deletion}};
+          batch.token = kv::own_token(env.random.identifier());
+          if (!node.coordinator().execute(std::move(batch), end)) break;
         }
         return;
       }
