@@ -10,9 +10,9 @@
 #include "core/base/version.h"
 #include "core/node/key_requirement.h"
 #include "core/node/secret_watch.h"
-#include "core/node/state_replacement.h"
-#include "core/node/value_repair.h"
 #include "core/placement/placement.h"
+#include "core/repair/state_replacement.h"
+#include "core/repair/value_repair.h"
 #include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
 

@@ -6,7 +6,7 @@
 #include "admin/operations/owner_names.h"
 #include "core/node/key_requirement.h"
 #include "core/node/siblings.h"
-#include "core/node/value_repair.h"
+#include "core/repair/value_repair.h"
 #include "core/runtime/address.h"
 
 namespace keelson {

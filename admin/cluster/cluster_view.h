@@ -83,8 +83,8 @@ struct NodeStatus {
   std::vector<std::string> job_stalls = {};      // See core/aws/job_health.h.
   // The other nodes whose addresses this node has, members or not.
   std::vector<NodeId> known_peers = {};
-  std::vector<std::string> damaged_values = {};  // See core/node/value_repair.h.
-  std::string state_damage = {};                 // See core/node/state_replacement.h.
+  std::vector<std::string> damaged_values = {};  // See core/repair/value_repair.h.
+  std::string state_damage = {};                 // See core/repair/state_replacement.h.
   std::string key_problem = {};                  // See core/node/key_requirement.h.
   std::vector<std::string> disk_problems = {};   // See core/node/node.h.
   std::optional<std::int64_t> rolled_back_ms = {};  // See core/node/rollback.h.

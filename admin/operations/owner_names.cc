@@ -10,7 +10,7 @@
 #include "core/dynamodb/store/table.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/http/http.h"
-#include "core/node/row_kinds.h"
+#include "core/repair/row_kinds.h"
 #include "core/s3/store/bucket_keys.h"
 #include "core/s3/store/records.h"
 #include "core/sqs/store/queue_keys.h"

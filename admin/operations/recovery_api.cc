@@ -13,7 +13,6 @@
 #include "admin/requests/key_text.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/kv/spread.h"
-#include "core/recovery/advice.h"
 #include "core/recovery/doubts.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/records.h"
@@ -162,19 +161,40 @@ json::array open_transactions(const recovery::Survey& survey) {
 }
 
 const char* name_of_loss(recovery::Loss loss) {
-  constexpr const char* kNames[] = {"nothing", "damaged_rows", "latest_writes", "since_backup",
-                                    "whole_group"};
+  constexpr const char* kNames[] = {"nothing", "damaged_rows", "latest_writes", "whole_group"};
   return kNames[static_cast<std::size_t>(loss)];
 }
 
-json::array ways_json(const recovery::Survey& survey) {
-  constexpr const char* kActions[] = {"start_nodes", "recover", "restore"};
+// They are not ranked, because no node knows how old the last backup is, or how many writes only
+// the missing replicas had.
+json::array ways_json(const recovery::Plan& plan) {
   json::array ways;
-  for (const recovery::Way& way : advise(survey).ways) {
-    ways.push_back(json::object{{"action", kActions[static_cast<std::size_t>(way.action)]},
-                                {"loses", name_of_loss(way.loss)}});
-  }
+  if (plan.groups.empty()) return ways;
+  if (plan.may_return) ways.push_back({{"action", "start_nodes"}, {"loses", "nothing"}});
+  ways.push_back({{"action", "recover"}, {"loses", name_of_loss(plan.loss())}});
+  ways.push_back({{"action", "restore"}, {"loses", "since_backup"}});
   return ways;
+}
+
+json::array rooms_json(const recovery::Plan& plan) {
+  json::array rooms;
+  for (const auto& [node, room] : plan.rooms) {
+    if (room.needed_bytes == 0 && room.free_bytes == 0) continue;  // It runs an earlier release.
+    rooms.push_back({{"node", to_string(node)},
+                     {"needed_bytes", room.needed_bytes},
+                     {"free_bytes", room.free_bytes},
+                     {"restarts", plan.restarts.contains(node)}});
+  }
+  return rooms;
+}
+
+// A range with all keys of the services is no measure of a loss.
+json::value measure_json(const std::vector<kv::KeyRange>& ranges) {
+  if (!ranges.empty() && ranges.back().to.empty() && ranges.back().from <= kv::first_user_key({}))
+    return nullptr;
+  const auto rows = std::ranges::count_if(
+      ranges, [](const kv::KeyRange& one) { return one == recovery::range_of_key(one.from); });
+  return json::object{{"rows", rows}, {"ranges", std::ssize(ranges) - rows}};
 }
 
 json::object replica_json(const recovery::Replica& replica, const recovery::Survey& survey) {
@@ -183,24 +203,27 @@ json::object replica_json(const recovery::Replica& replica, const recovery::Surv
                      {"index", replica.last_index.value},
                      {"is_damaged", replica.is_damaged || replica.lacks_entries},
                      {"unreadable_entries", replica.unreadable_entries}};
-  if (!replica.is_damaged) return facts;
-  json::value& state = facts["unreadable_state"];
-  const std::vector<kv::KeyRange> ranges = survey.unreadable(replica.group);
-  // A range with all keys of the services is no measure of a loss.
-  if (!ranges.empty() && ranges.back().to.empty() && ranges.back().from <= kv::first_user_key({})) {
-    return facts;
-  }
-  const auto rows = std::ranges::count_if(
-      ranges, [](const kv::KeyRange& one) { return one == recovery::range_of_key(one.from); });
-  state = json::object{{"rows", rows}, {"ranges", std::ssize(ranges) - rows}};
+  if (replica.is_damaged)
+    facts["unreadable_state"] = measure_json(survey.unreadable(replica.group));
   return facts;
 }
 
-json::object lost_group_json(GroupId group, const recovery::Survey& survey,
+json::object lost_group_json(const recovery::GroupPlan& plan, const recovery::Survey& survey,
                              const kv::ShardMap& map) {
+  const GroupId group = plan.group;
   json::object lost{{"id", to_string(group)},
                     {"has_keys", std::ranges::count(map.shards(), group, &kv::Shard::group) > 0},
-                    {"replica", nullptr}};
+                    {"replica", nullptr},
+                    {"founder", to_string(plan.founder)},
+                    {"new_voters", json::array()},
+                    {"need_snapshots", json::array()},
+                    {"greatest_loss", measure_json(plan.greatest_loss)}};
+  for (const NodeId id : plan.members.nodes()) {
+    if (!plan.members.is_voter(id)) continue;
+    lost["new_voters"].as_array().emplace_back(to_string(id));
+    if (id != plan.founder && !plan.in_place.contains(id))
+      lost["need_snapshots"].as_array().emplace_back(to_string(id));
+  }
   json::array voters;
   if (const recovery::Replica* const best = survey.best_replica(group)) {
     for (const NodeId id : best->configuration.nodes()) {
@@ -208,7 +231,7 @@ json::object lost_group_json(GroupId group, const recovery::Survey& survey,
     }
     lost["replica"] = replica_json(*best, survey);
   }
-  lost["loses"] = name_of_loss(loss_of_recovery(survey, group));
+  lost["loses"] = name_of_loss(plan.loss);
   lost["voters"] = std::move(voters);
   return lost;
 }
@@ -254,30 +277,37 @@ json::object repair_json(recovery::Recovery& recovery, const recovery::Survey& s
 Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline deadline) {
   recovery::Survey survey = recovery.survey(deadline);
   // An examination reads all rows in the background, so it is only asked for if it matters.
-  if (!advise(survey).groups.empty()) survey = recovery.survey(deadline, /*examines=*/true);
+  if (!recovery::plan(survey).groups.empty()) survey = recovery.survey(deadline, /*examines=*/true);
   json::array answered;
   json::array silent;
   json::array without_leader;
-  std::set<GroupId> lost;
+  const recovery::Plan plan = recovery::plan(survey);
   for (const auto& [node, report] : survey.reports()) answered.emplace_back(to_string(node));
   for (const GroupId group : survey.groups()) {
-    if (survey.is_lost(group)) lost.insert(group);
-    if (survey.leader(group) == nullptr) without_leader.emplace_back(to_string(group));
+    // The first leader of an epoch serves only when a majority has its state.
+    const recovery::Replica* const leader = survey.leader(group);
+    const bool waits = leader != nullptr && leader->applied == leader->log_start.index &&
+                       leader->log_start.term == raft::first_term_of(raft::epoch_of(leader->term));
+    if (leader == nullptr || waits) without_leader.emplace_back(to_string(group));
   }
-  for (const NodeId node : survey.silent_for(lost)) silent.emplace_back(to_string(node));
+  for (const NodeId node : plan.silent) silent.emplace_back(to_string(node));
   json::object body{{"answered", std::move(answered)},
                     {"silent", std::move(silent)},
                     {"without_leader", std::move(without_leader)},
                     {"transactions", open_transactions(survey)},
                     {"lost", json::array()},
-                    {"ways", ways_json(survey)},
+                    {"ways", ways_json(plan)},
+                    {"rooms", rooms_json(plan)},
+                    {"obstacle", nullptr},
                     {"affected", nullptr},
                     {"repair", repair_json(recovery, survey, deadline)}};
-  if (lost.empty()) return body;
+  if (plan.groups.empty()) return body;
+  if (plan.obstacle) body["obstacle"] = plan.obstacle->message;
   TRY(recovery::check_is_complete(survey));
   TRY(const kv::ShardMap map, recovery.shard_map(survey, deadline));
-  for (const GroupId id : lost) body["lost"].as_array().push_back(lost_group_json(id, survey, map));
-  TRY(body["affected"], affected_by(lost, recovery, survey, map, deadline));
+  for (const recovery::GroupPlan& one : plan.groups)
+    body["lost"].as_array().push_back(lost_group_json(one, survey, map));
+  TRY(body["affected"], affected_by(plan.ids(), recovery, survey, map, deadline));
   return body;
 }
 

@@ -2,8 +2,11 @@
 //
 //   GET   {answered:[node], silent:[node], without_leader:[group], transactions:[id],
 //          lost:[{id, has_keys, loses, voters:[node], replica: null | {node, term, index,
-//                 is_damaged, unreadable_entries, unreadable_state?: null | {rows, ranges}}}],
-//          ways:[{action, loses}], not ranked, with the names of core/recovery/advice.h,
+//                 is_damaged, unreadable_entries, unreadable_state?: null | {rows, ranges}},
+//                 founder, new_voters:[node], need_snapshots:[node],
+//                 greatest_loss: null | {rows, ranges}}],
+//          rooms:[{node, needed_bytes, free_bytes, restarts}], obstacle: null | text,
+//          ways:[{action: "start_nodes" | "recover" | "restore", loses}], not ranked,
 //          affected: see below, or null if no group is lost,
 //          repair: {state: "none" | "due" | "done" | "unknown", waits_for_acceptance,
 //                   findings:[{kind, name, what, item, text, is_loss}]}}
@@ -13,6 +16,8 @@
 //   POST  {accept_data_loss:[group], lost?:[machine]} needs the role "full", and answers
 //         {recovered:[{id, node, index}], transactions:[id]}. The index is 0 for an empty group.
 //
+// core/recovery/plan.h explains the fields and the values of `loses`; a restore loses
+// "since_backup". `greatest_loss` is null if damage may cost any row.
 // A damaged state has `unreadable_state`, which is null if no row is known to be readable.
 // `transactions` are the unfinished ones that involve a lost or recovered group. 409 means that
 // nothing has changed. After 503, send the request again.

@@ -35,8 +35,8 @@ Room room_of(const Work& work) {
   return frees_space(work) ? Room::reserve : Room::free;
 }
 
-// A leader with a damaged page hands over if it can (core/node/state_replacement.h), so the reader
-// should try again.
+// A leader with a damaged page hands over if it can (core/repair/state_replacement.h), so the
+// reader should try again.
 Error failed_read(raft::RaftNode& raft, GroupId group, const Error& error) {
   if (error.code == ErrorCode::io_error) {
     return {ErrorCode::unavailable, "the stored data cannot be read now: " + error.message};

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "core/dynamodb/store/call.h"
-#include "core/node/repair_job.h"
+#include "core/repair/repair_job.h"
 #include "core/s3/store/call.h"
 #include "core/sqs/store/call.h"
 

@@ -2,7 +2,7 @@
 #include "core/node/key_owner.h"
 
 #include "core/dynamodb/store/table_keys.h"
-#include "core/node/row_kinds.h"
+#include "core/repair/row_kinds.h"
 #include "core/s3/store/bucket_keys.h"
 #include "core/sqs/store/queue_keys.h"
 

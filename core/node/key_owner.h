@@ -22,7 +22,7 @@ KeyOwner owner_of(BytesView key);
 // item's key, for take_key_value() of core/dynamodb/store/table_keys.h. Empty for all other keys.
 BytesView known_part(BytesView key);
 
-// True for the rows that clients read and can write again (core/node/row_kinds.h).
+// True for the rows that clients read and can write again (core/repair/row_kinds.h).
 bool holds_client_data(BytesView key);
 // True for those rows, and for older versions of objects. A client would notice their absence.
 bool is_read_by_name(BytesView key);

@@ -63,11 +63,6 @@ Scrub::Scrub(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::State
       first_pass_(env.clock.now() + std::min(config.scrub_interval, kFirstPassAfter)),
       fiber_(env.scheduler) {}
 
-std::string advice_on_unreadable(const std::string& error) {
-  return fmt::format("A file cannot be used now ({}). Check its owner, its mode and the disk.",
-                     error);
-}
-
 std::string Scrub::problem() const {
   for (const auto& [group, progress] : progress_) {
     if (!progress.problem.empty()) return progress.problem;

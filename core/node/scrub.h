@@ -15,12 +15,10 @@
 #include "core/coordinator/group_client.h"
 #include "core/http/metrics.h"
 #include "core/node/node_config.h"
+#include "core/repair/value_repair.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson {
-
-// Tells an operator what to do about a disk's error that is no damage.
-std::string advice_on_unreadable(const std::string& error);
 
 class Scrub {
  public:

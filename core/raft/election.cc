@@ -170,6 +170,7 @@ void Raft::become_candidate(Instant now) {
 }
 
 void Raft::stand(Instant now, bool leadership_transfer) {
+  CHECK(!is_replaced());  // This is the rule of epoch.h.
   wait_.end_restart();
   persistent_ = {.current_term = persistent_.current_term.next(), .voted_for = options_.id};
   role_ = Role::candidate;

@@ -66,6 +66,20 @@ void Raft::enter_epoch(Epoch epoch, Instant now) {
   after_input(now);
 }
 
+bool Raft::extend_sealed_log(const AppendEntries& tail, Instant now) {
+  const auto is_old = [this](const Entry& entry) {
+    return epoch_of(entry.term) == epoch_of(log_.last_term());
+  };
+  if (!is_sealed() || leader_ || needs_snapshot_ || !std::ranges::all_of(tail.entries, is_old) ||
+      tail.prev_log_index != log_.last_index() || tail.prev_log_term != log_.last_term()) {
+    return false;
+  }
+  append_after_conflicts(tail.entries);
+  CHECK(is_replaced());
+  after_input(now);
+  return true;
+}
+
 void Raft::commit_whole_log(Instant now) {
   CHECK(is_replaced() && promises_are_durable());
   commit_index_ = log_.last_index();
@@ -74,6 +88,7 @@ void Raft::commit_whole_log(Instant now) {
 
 void Raft::begin_epoch(const StateLabel& label, Instant now) {
   CHECK(role_ == Role::follower && label.index > log_.last_index());
+  CHECK(is_replaced());
   const LogStart start{.index = label.index, .term = label.term};
   log_.restart(start);
   restart_to_write_ = start;
@@ -81,7 +96,10 @@ void Raft::begin_epoch(const StateLabel& label, Instant now) {
   base_configuration_ = label.configuration;
   commit_index_ = handed_out_index_ = label.index;
   needs_snapshot_ = is_removed_ = false;
-  election_deadline_ = now;
+  // No lease of this epoch can exist yet. But equal replicas begin together, and must not all stand
+  // at once.
+  const Duration spread = (election_timeout_drawn_ - options_.election_timeout) / 4;
+  if (!leader_) election_deadline_ = configuration().voters_count() > 1 ? now + spread : now;
   after_input(now);
 }
 
@@ -109,6 +127,12 @@ Result<void> RaftNode::seal(GroupId id, Deadline deadline) {
   return {};
 }
 
+bool RaftNode::extend_sealed_log(GroupId id, const AppendEntries& tail) {
+  Group& group = find(id);
+  wake(group);
+  return group.core.extend_sealed_log(tail, env_.clock.now());
+}
+
 // The applier does this, so that a snapshot of the old leader is installed before, or never.
 void RaftNode::commit_log(Group& group) {
   if (!group.core.is_sealed()) return;
@@ -121,6 +145,7 @@ Result<void> RaftNode::refound(GroupId id, Epoch epoch, std::map<NodeId, Member>
   Group& group = find(id);
   const Configuration first{first_index_of(epoch), std::move(members), {}};
   BeginEpoch work;
+  if (!group.core.needs_snapshot()) work.after = group.last_applied;
   work.entries.push_back(
       {id, {first_term_of(epoch), first.index, EntryKind::configuration, encode(first)}});
   for (Bytes& command : commands) {
@@ -138,12 +163,40 @@ Result<void> RaftNode::refound(GroupId id, Epoch epoch, std::map<NodeId, Member>
   return {};
 }
 
+// Until a second member has the new epoch, the one with the highest id keeps its old replica. Every
+// leader and every group chooses alike, so a restart changes nothing, and no two groups block each
+// other. A member only waits if another one can take a snapshot meanwhile.
+bool RaftNode::must_keep_replica(GroupId id, NodeId member) const {
+  const Group& group = find(id);
+  const Raft& core = group.core;
+  const Epoch epoch = epoch_of(core.current_term());
+  const bool has_committed = core.log().term_at(core.commit_index()) > first_term_of(epoch);
+  if (epoch == Epoch() || (has_committed && core.configuration().voters_count() > 1)) return false;
+  bool has_other = false;
+  for (const auto& [other, copied] : core.match_indexes()) {
+    if (other == member || other == group.options.id) continue;
+    if (copied >= first_index_of(epoch)) return false;
+    const bool takes_part = core.configuration().is_voter(other) ||
+                            (has_committed && sender_.version_of(other).has_value());
+    if (!takes_part || group.strangers.contains(other)) continue;
+    if (other > member && !group.empty_logs.contains(other)) return false;
+    has_other = true;
+  }
+  return has_other;
+}
+
 // The state comes first. A restart that finds it beside the old log discards that log, as it does
 // after a snapshot.
 void RaftNode::begin_epoch(Group& group, const BeginEpoch& work) {
   Raft& core = group.core;
   const Term term = work.entries.front().entry.term;
+  // This node may just have voted for an equal replica that was quicker.
+  while (!core.promises_are_durable() && !disk_is_full_)
+    (void)group.stable_changed.wait(Deadline::in(env_.clock, kNoSpaceRetry));
   if (!core.may_begin_epoch(epoch_of(term), group.last_applied)) return;
+  if (work.after && (core.needs_snapshot() || group.last_applied != *work.after)) return;
+  if (observer_ != nullptr)
+    observer_->on_appointed(group.id, *decode_configuration(work.entries.front().entry.data));
   const auto until_there_is_space = [this](const auto& step) {
     for (auto done = step(); !done; done = step()) {
       if (done.error().code != ErrorCode::no_space) end_with_damaged_state(done.error());

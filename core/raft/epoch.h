@@ -1,9 +1,9 @@
 // Epochs: how a group continues after it has lost its majority for good.
 //
-// A recovery ends the group's epoch and begins a later one from a single replica. The term and the
-// log index both jump to the first number of the new epoch, far beyond any of the old one. Raft's
-// own rules then do most of the work: the higher term deposes every old leader, and no old log
-// matches the new one, so every old replica is overwritten by a snapshot. One rule is added:
+// A recovery ends the group's epoch and begins a later one from one state. The term and the log
+// index both jump to the first number of the new epoch, far beyond any of the old one. Raft's own
+// rules then do most of the work: the higher term deposes every old leader, and no old log matches
+// the new one, so a snapshot overwrites each replica that did not begin it. One rule is added:
 //
 //   A replica whose log is of an earlier epoch than its term never stands for election.
 //

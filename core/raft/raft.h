@@ -203,6 +203,9 @@ class Raft {
   bool is_replaced() const;
   // True if it is replaced, and a restart would find that.
   bool is_sealed() const;
+  // Appends the next entries of another sealed log. Returns false unless this log is sealed, has
+  // no leader, and ends right before them.
+  bool extend_sealed_log(const AppendEntries& tail, Instant now);
   // Treats every entry as committed. REQUIRES: is_sealed().
   void commit_whole_log(Instant now);
   // True if it is sealed for this very epoch, and its state, if any, reaches last_applicable().

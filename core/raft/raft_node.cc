@@ -410,6 +410,11 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   const auto* const appended = std::get_if<AppendEntriesReply>(&message);
   const bool is_refusal = appended != nullptr && !appended->success && !appended->needs_snapshot;
   const LogIndex matched = is_refusal ? group.core.match_indexes()[from] : LogIndex();
+  if (appended != nullptr && !appended->success) {
+    group.strangers.erase(from);
+    group.empty_logs.erase(from);
+    if (appended->match_index == LogIndex()) group.empty_logs.insert(from);
+  }
   const auto* const append = std::get_if<AppendEntries>(&message);
   const Term term = group.core.current_term();
   if (append != nullptr && disk_is_full_ && !append->entries.empty()) {

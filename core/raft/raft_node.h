@@ -77,6 +77,8 @@ class RaftObserver {
   virtual void on_installed(GroupId group, const StateLabel& label) = 0;
   // The node starts a group that it founded with these members.
   virtual void on_founded(GroupId /*group*/, const Configuration& /*founders*/) {}
+  // The node is about to begin an epoch with these members. No log will show them.
+  virtual void on_appointed(GroupId /*group*/, const Configuration& /*members*/) {}
   // The node does not belong to the group any more, and its state was removed.
   virtual void on_removed(GroupId group) { (void)group; }
   // The state has changed by entries or a snapshot.
@@ -221,11 +223,16 @@ class RaftNode {
   // Waits until the epoch that was entered is durable, and applies the whole log, committed or not.
   // Errors: timed_out.
   Result<void> seal(GroupId group, Deadline deadline);
+  // See Raft::extend_sealed_log(). Call seal() afterwards.
+  bool extend_sealed_log(GroupId group, const AppendEntries& tail);
   // Begins the epoch from this node's state, which may be empty, with these members. The commands
-  // are applied in the same atomic step. REQUIRES: seal() has succeeded in this epoch, and no other
-  // node begins it. Errors: timed_out (it may yet happen).
+  // are applied in the same atomic step. REQUIRES: seal() has succeeded in this epoch, and all that
+  // begin it have equal states and arguments. Errors: timed_out (it may yet happen).
   Result<void> refound(GroupId group, Epoch epoch, std::map<NodeId, Member> members,
                        std::vector<Bytes> commands, Deadline deadline);
+  // True if the member must not delete its old replica to make room for a snapshot yet, because
+  // this leader would then have the only copy.
+  bool must_keep_replica(GroupId group, NodeId member) const;
 
   // Suspends until this node's view of who leads the group may have changed (true) or the deadline.
   bool wait_for_leader_change(GroupId group, Deadline deadline);
@@ -305,6 +312,7 @@ class RaftNode {
   struct CommitLog {};
   struct BeginEpoch {
     std::vector<Committed> entries;
+    std::optional<LogIndex> after;  // The state must still be this one, unless the core has none.
   };
   struct ToApply {
     Group* group;

@@ -39,8 +39,8 @@ void Raft::on_install_snapshot(NodeId from, const InstallSnapshot& request, Inst
   chunks_.push_back(received);
 }
 
-// The snapshot's last entry was committed without this log. So a majority of other nodes has all
-// that this state has.
+// The leader allows this only when it has read its own copy, and a second one is safe
+// (RaftNode::must_keep_replica()).
 bool Raft::forget_state_for(const InstallSnapshot& snapshot, LogIndex applied) {
   if (role_ != Role::follower || snapshot.term != persistent_.current_term) return false;
   if (needs_snapshot_ || log_.contains(snapshot.id.index, snapshot.id.term)) return false;

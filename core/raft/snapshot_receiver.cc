@@ -83,7 +83,8 @@ bool RaftNode::SnapshotReceiver::reclaim_space() {
 // True if the rest of the snapshot is known to be readable, and fits only without the state.
 bool RaftNode::SnapshotReceiver::must_drop_state(bool ran_out) {
   const auto free_on_disk = env_.disk.free_bytes();
-  if (!free_on_disk || group_.core.needs_snapshot()) return false;
+  // The core does not know of the rows that a recovery has salvaged.
+  if (!free_on_disk || (group_.core.needs_snapshot() && !group_.core.is_replaced())) return false;
   const auto stored = state_machine_.stored_bytes(group_.id);
   if (!had_space(stored) || *stored == 0) return false;
   const std::uint64_t free = *free_on_disk + state_machine_.reusable_bytes();
@@ -97,7 +98,9 @@ bool RaftNode::SnapshotReceiver::must_drop_state(bool ran_out) {
 // A crash may leave the cut log or the empty state alone. A restart can go on from either.
 bool RaftNode::SnapshotReceiver::drop_state() {
   CHECK(received_.message.checked_bytes > 0);
-  if (!group_.core.forget_state_for(received_.message, group_.last_applied)) return false;
+  Raft& core = group_.core;
+  const bool is_salvaged = core.needs_snapshot() && received_.message.term == core.current_term();
+  if (!is_salvaged && !core.forget_state_for(received_.message, group_.last_applied)) return false;
   SOMETIMES(env_.marks, "raft: state dropped to make room for a snapshot");
   env_.log.event("raft",
                  fmt::format("{}: the disk cannot hold two copies, so the outdated one is removed",

@@ -90,6 +90,10 @@ bool RaftNode::CatchUp::send_chunks(Snapshot& snapshot, const StateLabel& label)
 // The follower would have to drop its state, which may turn out to be the last copy.
 bool RaftNode::CatchUp::check_rest(Snapshot& snapshot, std::uint64_t room_bytes) {
   CHECK(room_bytes > 0 && checked_bytes_ == 0);
+  if (node_.must_keep_replica(group_.id, follower_)) {
+    SOMETIMES(node_.env_.marks, "raft: a replica was kept as the second copy");
+    return give_up_snapshot("its disk cannot hold two copies, and its old one is still needed");
+  }
   const auto needed = snapshot.check_rest(room_bytes);
   if (!needed) return give_up_snapshot(needed.error().message);
   if (*needed > room_bytes) {

@@ -123,6 +123,7 @@ void Doubts::follow(const kv::StampedCommand& stamped, BytesView result) {
   if (const auto* const batch = std::get_if<kv::Batch>(&command)) {
     if (tokens_.contains(batch->token) || depends_on_doubt(batch->conditions, batch->mutations))
       return add_writes_of(command);
+    if (result.empty()) return;
     // A repeated batch gets the version of its first time, and writes nothing.
     const kv::BatchResult done = kv::decode_batch_result(result);
     if (!done.outcome || done.outcome->version != stamped.stamp.at.value) return;
@@ -131,6 +132,7 @@ void Doubts::follow(const kv::StampedCommand& stamped, BytesView result) {
     if (is_doubtful(prepare->transaction) ||
         depends_on_doubt(prepare->conditions, prepare->mutations))
       return add_writes_of(command);
+    if (result.empty()) return note_applied(command);
     const auto done = kv::decode_command_result(result);
     if (done->status == kv::CommandResult::Status::done) note_prepared(*prepare, done->at);
   } else if (const Bytes* const id = ended_by(command)) {
@@ -145,14 +147,16 @@ void Doubts::follow(const kv::StampedCommand& stamped, BytesView result) {
 void Doubts::follow_end(const kv::StampedCommand& stamped, const Bytes& id, BytesView result) {
   const auto* const finish = std::get_if<kv::Finish>(&stamped.command);
   // A Decide that finds a record does nothing, but an open transaction has none.
+  const bool is_open = locks_.contains(id) && !result.empty();
   const bool may_differ =
-      finish == nullptr && !locks_.contains(id) && intersects(row_under(kv::kRecordRows, id));
+      finish == nullptr && !is_open && intersects(row_under(kv::kRecordRows, id));
   if (may_differ || intersects(row_under(kv::kPreparedRows, id))) {
     add_writes_of(stamped.command);
     if (surely_ended_by(stamped.command) == nullptr) return;
     locks_.erase(id);
     return remove(row_under(kv::kPreparedRows, id));
   }
+  if (result.empty()) return note_applied(stamped.command);
   using Status = kv::CommandResult::Status;
   const auto done = kv::decode_command_result(result);
   if (done->status != Status::done && done->status != Status::aborted) return;
@@ -190,6 +194,8 @@ void Doubts::add_writes_of(const kv::Command& command) {
     }
     if constexpr (requires { one.move; }) add(row_under(kv::kOwnershipRow));
     if constexpr (std::is_same_v<Command, kv::ChangeShards>) add(row_under(kv::kShardMapRow));
+    if constexpr (std::is_same_v<Command, kv::Forget>)
+      add(row_under(kv::kRecordRows, one.transaction));
     if constexpr (std::is_same_v<Command, kv::Prepare>) {
       note_prepared(one, kv::Timestamp());
       add(row_under(kv::kPreparedRows, one.transaction));

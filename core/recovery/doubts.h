@@ -58,7 +58,8 @@ class Doubts {
   // Takes a command that the state includes. The row of an open transaction may be lost, and
   // nothing else says which keys it locks.
   void note_applied(const kv::Command& command);
-  // Takes the next command of the log, with the result that this replica got.
+  // Takes the next command of the log, with the result that this replica got. A forecast has no
+  // result, and ends with all the doubts that any results could leave.
   void follow(const kv::StampedCommand& stamped, BytesView result);
   // Puts every key in doubt that the command may write.
   void add_writes_of(const kv::Command& command);

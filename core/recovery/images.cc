@@ -7,52 +7,12 @@
 #include <algorithm>
 
 #include "core/kv/rows.h"
-#include "core/raft/quorum.h"
 #include "core/recovery/messages.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::recovery {
 
 namespace {
-
-Error obstacle_at(NodeId node, std::string_view what) {
-  return {ErrorCode::conflict, fmt::format("{} {}", to_string(node), what)};
-}
-
-// A node may still lose its votes when it meets a peer for the first time.
-Result<void> check_has_met_all(const Survey& survey, const NodeReport& voter,
-                               const raft::Configuration& members) {
-  for (const NodeId other : members.nodes()) {
-    if (other == voter.id || !survey.reports().contains(other)) continue;
-    if (std::ranges::count(voter.connected, other) > 0) continue;
-    return obstacle_at(voter.id, "does not reach " + to_string(other));
-  }
-  return {};
-}
-
-// Returns the voters that a rollback has cost their votes. The others are no majority.
-Result<std::set<NodeId>> rolled_back_voters(const Survey& survey, const Replica& best) {
-  const raft::Configuration& members = best.configuration;
-  std::set<NodeId> counting;
-  std::set<NodeId> rolled_back;
-  for (const NodeId id : members.nodes()) {
-    const raft::Member& member = *members.find(id);
-    if (!members.is_voter(id) && !member.regains_vote) continue;
-    if (!survey.reports().contains(id)) return obstacle_at(id, "does not answer");
-    const NodeReport& report = survey.reports().at(id);
-    if (!members.is_voter(id)) continue;
-    if (member.incarnation == report.incarnation) {
-      counting.insert(id);
-    } else if (report.is_of_image) {
-      rolled_back.insert(id);
-    } else {
-      return obstacle_at(id, "has lost its disk, or the end of its log");
-    }
-    TRY(check_has_met_all(survey, report, members));
-  }
-  if (!raft::is_quorum(members, counting)) return rolled_back;
-  return Error{ErrorCode::conflict, to_string(best.group) + " has a majority, but no leader"};
-}
 
 kv::Timestamp last_stamp_of(const NodeReport& report) {
   kv::Timestamp last;
@@ -63,24 +23,6 @@ kv::Timestamp last_stamp_of(const NodeReport& report) {
 bool has_lost_its_place(const Survey& survey, const Replica& replica) {
   const raft::Member* const member = replica.configuration.find(replica.node);
   return member != nullptr && member->incarnation != survey.reports().at(replica.node).incarnation;
-}
-
-// Two timelines may have entries of the same index and term, so only their stamps tell them apart.
-Result<bool> continues(const Survey& survey, const Replica& best, const Replica& other,
-                       const AskNode& ask) {
-  const LastCommand& last = other.last_command;
-  if (last.stamp == best.last_command.stamp) return true;
-  if (last.at.index > best.log_start.index) {
-    TRY(const Reply reply, ask(best.node, {EntryRequest{best.group, last.at, other.node}}));
-    if (reply.answer.kind == raft::EntryAnswer::Kind::has_entry) {
-      const auto command = kv::decode_command(reply.entry);
-      return command && command->stamp.at == last.stamp;
-    }
-  }
-  // The command has left the best log, or a later leader has replaced it. Both happen only if the
-  // other image is the older one.
-  if (has_lost_its_place(survey, best) && !has_lost_its_place(survey, other)) return false;
-  return last.stamp <= last_stamp_of(survey.reports().at(best.node));
 }
 
 const Replica* current_replica(const Survey& survey, GroupId group) {
@@ -148,40 +90,26 @@ LastCommand last_command_of(const raft::Raft& core, const kv::GroupMemory& memor
   return {{}, memory.clock.last};
 }
 
-Result<ResumePlan> plan_resuming(const Survey& survey) {
-  ResumePlan plan{.groups = survey.groups(), .runner = {}, .present = {}, .absent = {}};
-  std::erase_if(plan.groups, [&](GroupId group) { return !survey.is_lost(group); });
-  if (plan.groups.empty()) return plan;
-  TRY(check_is_complete(survey));
-  for (const auto& [node, report] : survey.reports()) {
-    if (!report.can_resume) return obstacle_at(node, "runs an earlier release");
-    plan.present.insert(node);
-  }
-  plan.absent = survey.silent_for(plan.groups);
-  std::set<NodeId> rolled_back;
-  for (const GroupId group : plan.groups) {
-    for (const Replica* const replica : survey.replicas_of(group)) {
-      if (replica->is_damaged || replica->lacks_entries)
-        return obstacle_at(replica->node, "has damaged data");
+// Two timelines may have entries of the same index and term, so only their stamps tell them apart.
+Result<bool> continues(const Survey& survey, const Replica& best, const Replica& other,
+                       const AskNode& ask) {
+  const LastCommand& last = other.last_command;
+  if (last.stamp == best.last_command.stamp) return true;
+  if (last.at.index > best.log_start.index) {
+    TRY(const Reply reply, ask(best.node, {EntryRequest{best.group, last.at, other.node}}));
+    if (reply.answer.kind == raft::EntryAnswer::Kind::has_entry) {
+      const auto command = kv::decode_command(reply.entry);
+      return command && command->stamp.at == last.stamp;
     }
-    const Replica* const best = survey.best_replica(group);
-    // A group may be younger than the images of its voters. Only a silent node may know them.
-    if (best == nullptr && !plan.absent.empty())
-      return obstacle_at(*plan.absent.begin(), "does not answer");
-    if (best == nullptr) continue;
-    TRY(std::set<NodeId> voters, rolled_back_voters(survey, *best));
-    rolled_back.merge(voters);
   }
-  if (rolled_back.empty()) {
-    return Error{ErrorCode::conflict, "no node has the data of " + to_string(*plan.groups.begin())};
-  }
-  plan.runner = *rolled_back.begin();
-  return plan;
+  // The command has left the best log, or a later leader has replaced it. Both happen only if the
+  // other image is the older one.
+  if (has_lost_its_place(survey, best) && !has_lost_its_place(survey, other)) return false;
+  return last.stamp <= last_stamp_of(survey.reports().at(best.node));
 }
 
 Result<void> check_logs_agree(const Survey& survey, const std::set<GroupId>& lost,
                               const AskNode& ask) {
-  TRY(plan_resuming(survey));
   for (const GroupId group : lost) {
     const Replica* const best = survey.best_replica(group);
     for (const Replica* const other : survey.replicas_of(group)) {

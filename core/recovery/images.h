@@ -3,8 +3,8 @@
 //
 // An operator has nothing to decide about it if every voter answers, and the best replica of each
 // group has all that the others have. The first condition also keeps the claim: every voter leaves
-// the old epoch before the new one begins. These functions check both. The message of an error
-// tells an operator what stands in the way.
+// the old epoch before the new one begins. plan.h checks it, and these functions check the second.
+// The message of an error tells an operator what stands in the way.
 #pragma once
 
 #include <functional>
@@ -27,22 +27,14 @@ struct ResumePoint {
   kv::Timestamp last_stamp = {};  // The newest command of any group, on any node that took part.
 };
 
-struct ResumePlan {
-  std::set<GroupId> groups;  // It is empty if there is nothing to do.
-  NodeId runner;             // Only this node begins, so that no two recoveries compete.
-  std::set<NodeId> present;  // These nodes answer.
-  std::set<NodeId> absent;   // These members do not answer, and have no vote in those groups.
-
-  bool operator==(const ResumePlan&) const = default;
-};
-
 LastCommand last_command_of(const raft::Raft& core, const kv::GroupMemory& memory);
 
-// Errors: conflict (a group lacks its majority for another reason than rollbacks).
-Result<ResumePlan> plan_resuming(const Survey& survey);
+// True if the best replica has all that the other one has. Errors: those of `ask`.
+Result<bool> continues(const Survey& survey, const Replica& best, const Replica& other,
+                       const AskNode& ask);
 
-// Checks the plan again, and that the best log of each group continues all others. Errors: corrupt
-// (it does not), those of plan_resuming() and `ask`.
+// Checks that the best log of each group continues all others. Errors: corrupt (it does not), those
+// of `ask`.
 Result<void> check_logs_agree(const Survey& survey, const std::set<GroupId>& lost,
                               const AskNode& ask);
 

@@ -194,6 +194,8 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
     } else {
       TRY(rows, find_remains(key, remains_of));
     }
+    // No reader may get the old bytes of a row in doubt.
+    CHECK((!rows.empty() && rows.front().is_lost) != gaps.intersects(range_of_key(key)));
     TRY(state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key), rows));
   }
   is_finished_ = true;

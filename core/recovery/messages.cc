@@ -41,7 +41,9 @@ constexpr auto wire_form(Of<Replica>) {
       field(17, &Replica::log_start, &raft::LogStart::index),
       field(18, &Replica::log_start, &raft::LogStart::term), field(19, &Replica::damaged_keys),
       field(20, &Replica::snapshots_owed), field(21, &Replica::last_command),
-      field(22, &Replica::unreadable_entries));
+      field(22, &Replica::unreadable_entries), field(23, &Replica::digest),
+      field(24, &Replica::is_forecast), field(25, &Replica::forecast),
+      field(26, &Replica::merge_loss));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(
@@ -49,7 +51,9 @@ constexpr auto wire_form(Of<NodeReport>) {
       encoded<kv::decode_shard_map>(4, &NodeReport::shards), field(5, &NodeReport::replicas),
       field(6, &NodeReport::can_merge), field(7, &NodeReport::can_resume),
       field(8, &NodeReport::is_of_image), field(9, &NodeReport::has_namesake),
-      field(10, &NodeReport::connected), field(11, &NodeReport::lost_versions));
+      field(10, &NodeReport::connected), field(11, &NodeReport::lost_versions),
+      field(12, &NodeReport::keeps_voters), field(13, &NodeReport::bytes_to_salvage),
+      field(14, &NodeReport::free_bytes), field(15, &NodeReport::reserve_bytes));
 }
 constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));
@@ -70,7 +74,17 @@ constexpr auto wire_form(Of<RowsRequest>) {
 constexpr auto wire_form(Of<RefoundRequest>) {
   return std::tuple(field(1, &RefoundRequest::epoch), field(2, &RefoundRequest::group),
                     encoded<kv::decode_shard_map>(3, &RefoundRequest::shards),
-                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors));
+                    field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors),
+                    encoded<raft::decode_configuration>(6, &RefoundRequest::members),
+                    field(7, &RefoundRequest::digest));
+}
+constexpr auto wire_form(Of<TailRequest>) {
+  return std::tuple(field(1, &TailRequest::group),
+                    field(2, &TailRequest::after, &raft::LogStart::index),
+                    field(3, &TailRequest::after, &raft::LogStart::term));
+}
+constexpr auto wire_form(Of<CatchUpRequest>) {
+  return std::tuple(field(1, &CatchUpRequest::group), field(2, &CatchUpRequest::source));
 }
 constexpr auto wire_form(Of<RestartRequest>) {
   return std::tuple(field(1, &RestartRequest::unused));

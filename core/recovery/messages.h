@@ -36,6 +36,21 @@ struct RefoundRequest {
   kv::ShardMap shards = {};
   kv::Timestamp at = {};
   std::vector<NodeId> donors = {};  // A salvaged replica takes missing rows from these.
+  // Releases up to 0.10.0 neither send nor heed these. The node then begins as the only voter.
+  raft::Configuration members = {};
+  std::uint64_t digest = 0;  // If it is set, others begin too, so the replica must have this one.
+};
+
+// Asks for some entries that follow this one in the node's log. They come in Reply::chunk.
+struct TailRequest {
+  GroupId group;
+  raft::LogStart after = {};
+};
+
+// Asks a sealed replica to append and apply the entries that another sealed log has beyond its own.
+struct CatchUpRequest {
+  GroupId group;
+  NodeId source = {};
 };
 
 // Asks the node to set its damaged state aside, and to end.
@@ -76,7 +91,7 @@ struct Ping {
 
 struct Request {
   std::variant<Ping, ReportRequest, RowsRequest, RefoundRequest, RestartRequest, EntryRequest,
-               DoubtsRequest, MergeRequest, ChunkRequest>
+               DoubtsRequest, MergeRequest, ChunkRequest, TailRequest, CatchUpRequest>
       what;
 };
 
@@ -90,7 +105,7 @@ struct Reply {
   std::vector<kv::KeyRange> missing = {};
   // Releases up to 0.8.0 leave these empty.
   raft::EntryAnswer answer = {};  // Its data travels in `entry`.
-  Bytes chunk = {};               // It is an encoded raft::InstallSnapshot.
+  Bytes chunk = {};               // It is an encoded raft::InstallSnapshot or AppendEntries.
 };
 
 Bytes encode(const Request& request);

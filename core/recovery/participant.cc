@@ -3,7 +3,9 @@
 #include <utility>
 
 #include "core/recovery/recovery.h"
+#include "core/recovery/replica_state.h"
 #include "core/recovery/unapplied.h"
+#include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
 #include "core/state/state_damage.h"
 
@@ -28,21 +30,6 @@ std::vector<NodeId> snapshots_owed_by(const raft::Raft& core) {
   return members;
 }
 
-// Keeps the other members as learners, so that a machine which returns, or takes the name of a lost
-// one, gets its data and its vote by itself. The default group also has their addresses.
-std::map<NodeId, raft::Member> first_members(const Replica& own, const Options& options) {
-  std::map<NodeId, raft::Member> members;
-  if (own.has_data || own.group == GroupId(0)) members = own.configuration.members;
-  for (auto& [id, member] : members) {
-    const bool had_vote = member.is_voter || member.regains_vote;
-    member.regains_vote = had_vote && !share_machine(id, options.self);
-    member.is_voter = false;
-  }
-  members[options.self].incarnation = options.incarnation;
-  members[options.self].is_voter = true;
-  return members;
-}
-
 }  // namespace
 
 Bytes Recovery::serve(BytesView request) {
@@ -62,12 +49,15 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
   if (!request.seal.empty()) options_.note_seal(request.epoch);
   for (const GroupId group : request.seal) epochs_.enter(group, request.epoch);
   for (const GroupId group : request.seal) {
-    if (raft_.has_group(group)) TRY(raft_.seal(group, deadline));
+    if (!raft_.has_group(group)) continue;
+    TRY(raft_.seal(group, deadline));
+    // The new epoch begins only when every survivor has answered this.
+    CHECK(raft::epoch_of(raft_.core(group).current_term()) >= request.epoch);
   }
   if (request.point.epoch != raft::Epoch()) TRY(options_.store_point(request.point));
   if (!request.check.empty()) TRY(salvage_.check_pages(request.check, deadline));
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
-  report.can_merge = true;
+  report.can_merge = report.keeps_voters = true;
   report.can_resume = options_.store_point != nullptr;
   report.is_of_image = is_of_image();
   report.has_namesake = options_.has_namesake();
@@ -76,6 +66,12 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     TRY(Replica replica, report_on(group, request, deadline));
     if (replica.is_set_aside) report.shards = coordinator_.shards();
     report.replicas.push_back(std::move(replica));
+  }
+  if (std::ranges::any_of(report.replicas, &Replica::is_damaged)) {
+    const auto free = env_.disk.free_bytes();
+    report.free_bytes = free ? *free : UINT64_MAX;
+    report.bytes_to_salvage = state_.set_aside_state().bytes_to_salvage();
+    report.reserve_bytes = options_.disk_reserve_bytes;
   }
   losses_.add_to(report);
   return Reply{.report = std::move(report)};
@@ -87,19 +83,25 @@ Result<Replica> Recovery::report_on(GroupId group, const ReportRequest& request,
   std::optional<std::vector<kv::KeyRange>> missing(std::in_place);
   if (is_set_aside && std::ranges::count(request.seal, group) > 0) {
     TRY(missing, salvage_.run(group, deadline));
-  } else if (request.examines && (is_set_aside || !state_.damage().groups().empty())) {
-    missing = salvage_.examine(group);
   }
   // A mere survey must also work on a damaged state.
   const auto doubts = stored_doubts(group, raft_.core(group), state_);
-  if (!doubts && !request.seal.empty()) return doubts.error();
+  if (!doubts && request.epoch != raft::Epoch()) return doubts.error();
+  const bool has_doubts = doubts && !doubts->empty() && !is_set_aside;
   Replica replica = describe(group);
-  if (doubts && !doubts->empty() && !is_set_aside) {
-    missing = *doubts;
-    replica.lacks_entries = true;
+  replica.lacks_entries = replica.lacks_entries || has_doubts;
+  if (request.examines &&
+      (is_set_aside || replica.lacks_entries || !state_.damage().groups().empty())) {
+    missing = salvage_.examine(group);
+    if (missing) salvage_.add_forecast(replica);
   }
+  if (has_doubts) missing = *doubts;
   replica.is_examined = request.examines && missing;
   if (missing) replica.missing = *std::move(missing);
+  // The digest covers the entries, and not what an earlier attempt has salvaged.
+  if (doubts && may_take(replica, Step::catch_up) && !state_.set_aside_state().is_kept() &&
+      !is_set_aside)
+    replica.digest = state_.digest(group);
   if (!is_set_aside) return replica;
   replica.has_data = replica.is_damaged = replica.is_set_aside = true;
   if (const auto labels = state_.set_aside_state().labels(); labels && labels->contains(group)) {
@@ -172,25 +174,69 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   }
   // After a restart since the seal, the node has yet to apply its whole log again.
   if (raft_.core(request.group).is_replaced()) TRY(raft_.seal(request.group, deadline));
-  TRY(const auto doubts, stored_doubts(request.group, raft_.core(request.group), state_));
-  Replica own = describe(request.group);
+  TRY(Replica own, report_on(request.group, {.epoch = request.epoch}, deadline));
+  own.node = options_.self;
+  ReplicaState state = state_of(own);
+  if (state == ReplicaState::damaged || (request.digest != 0 && own.digest != request.digest)) {
+    return Error{ErrorCode::conflict, "its replica of " + to_string(own.group) + " has changed"};
+  }
   Reply reply;
-  if (own.lacks_entries || !doubts.empty() || salvage_.is_needed(request.group)) {
+  if (may_take(own, Step::merge)) {
+    CHECK(request.digest == 0);
     if (raft::epoch_of(own.term) > request.epoch) {
       return Error{ErrorCode::conflict, "a later recovery has sealed " + to_string(request.group)};
     }
-    own.has_data = true;
     const auto finish = [this, donors = request.donors](Merge& merge) {
       return merge.finish(donors, options_.holds_data, options_.remains_of);
     };
     TRY(reply.missing, salvage_.run(request.group, finish, deadline));
     state_.set_aside_state().end_salvage(request.group);
+    state = take(state, Step::merge);
   }
+  CHECK(take(state, Step::begin) == ReplicaState::whole);
   const kv::Command reset = kv::ResetGroup{request.group, encode(request.shards), request.at};
-  TRY(raft_.refound(request.group, request.epoch, first_members(own, options_),
-                    {kv::encode_command(reset)}, deadline));
+  raft::Configuration first = request.members;
+  if (first.members.empty()) first = first_members(own, {{own.node, options_.incarnation}});
+  TRY(raft_.refound(request.group, request.epoch, first.members, {kv::encode_command(reset)},
+                    deadline));
+  CHECK(raft::epoch_of(raft_.core(request.group).last_log_term()) >= request.epoch);
+  if (request.digest != 0) SOMETIMES(env_.marks, "recovery: equal replicas began an epoch");
   losses_.watch();
   return reply;
+}
+
+Result<Reply> Recovery::carry_out(const TailRequest& request, Deadline) {
+  static constexpr Knob<std::size_t> kTailBytes{"recovery.participant.tail_bytes", 1 << 20, 1};
+  Reply reply;
+  if (!raft_.has_group(request.group)) return reply;
+  const raft::Raft& core = raft_.core(request.group);
+  const raft::Log& log = core.log();
+  const auto [index, term] = request.after;
+  if (index < log.start().index || index >= log.last_index() || !log.contains(index, term) ||
+      log.damaged().upper_bound(index) != log.damaged().end()) {
+    return reply;
+  }
+  const auto entries = log.slice(index.next(), log.last_index(), kTailBytes());
+  raft::encode(raft::AppendEntries{core.current_term(), index, term, entries, {}, {}}, reply.chunk);
+  return reply;
+}
+
+// A replica that cannot catch up is no error: its digest differs, and it will get a snapshot.
+Result<Reply> Recovery::carry_out(const CatchUpRequest& request, Deadline deadline) {
+  if (!raft_.has_group(request.group)) return Reply();
+  while (true) {
+    TRY(raft_.seal(request.group, deadline));
+    TRY(const Replica own, report_on(request.group, {}, deadline));
+    const TailRequest next{own.group, {own.last_index, own.last_term}};
+    TRY(const Reply reply, call(request.source, {next}, deadline));
+    const auto message = raft::decode(reply.chunk);
+    const auto* const tail = message ? std::get_if<raft::AppendEntries>(&*message) : nullptr;
+    // The log, the -wal file and the database each take the bytes.
+    const auto free = env_.disk.free_bytes();
+    const bool fits = !free || *free > 3 * reply.chunk.size() + options_.disk_reserve_bytes / 4;
+    if (tail == nullptr || own.digest == 0 || !fits || !raft_.extend_sealed_log(own.group, *tail))
+      return Reply{.report = {.id = options_.self, .replicas = {own}}};
+  }
 }
 
 Result<Reply> Recovery::carry_out(const EntryRequest& request, Deadline) {

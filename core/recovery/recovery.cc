@@ -9,6 +9,7 @@
 
 #include "core/kv/spread.h"
 #include "core/recovery/map_repair.h"
+#include "core/recovery/replica_state.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::recovery {
@@ -16,26 +17,6 @@ namespace keelson::recovery {
 namespace {
 
 constexpr GroupId kGroupOfMap(0);
-
-// Returns those of the named groups that are still to be recovered.
-Result<std::set<GroupId>> groups_to_recover(const Survey& survey, const std::set<GroupId>& named) {
-  TRY(check_is_complete(survey));
-  std::set<GroupId> lost;
-  for (const GroupId group : named) {
-    if (survey.replicas_of(group).empty()) {
-      return Error{ErrorCode::invalid_argument, "there is no " + to_string(group)};
-    }
-    if (survey.is_lost(group)) {
-      lost.insert(group);
-    } else if (survey.epoch_of(group) == raft::Epoch()) {
-      return Error{ErrorCode::conflict, to_string(group) + " has a majority: it needs no recovery"};
-    }
-  }
-  if (!lost.empty() && survey.is_lost(kGroupOfMap) && !lost.contains(kGroupOfMap)) {
-    return Error{ErrorCode::conflict, "g0 has lost its majority, too: name it with the others"};
-  }
-  return lost;
-}
 
 raft::Epoch next_epoch(const Survey& survey, const std::set<GroupId>& groups, NodeId self) {
   raft::Term term;
@@ -56,57 +37,6 @@ std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node)
     if (replica->node != node && replica->last_index.value > 0) donors.push_back(replica->node);
   }
   return donors;
-}
-
-// Earlier releases apply the log to a state that lacks rows, and do not say what that has changed.
-Result<void> check_all_can_merge(const Survey& survey, const std::set<GroupId>& lost) {
-  for (const GroupId group : lost) {
-    const std::vector<const Replica*> replicas = survey.replicas_of(group);
-    const auto is_whole = [](const Replica* one) {
-      return !one->is_damaged && !one->lacks_entries;
-    };
-    if (std::ranges::all_of(replicas, is_whole)) continue;
-    for (const Replica* const replica : replicas) {
-      if (!replica->has_data || survey.reports().at(replica->node).can_merge) continue;
-      return Error{ErrorCode::conflict,
-                   to_string(replica->node) +
-                       " runs an earlier release, which cannot merge damaged replicas: upgrade it"};
-    }
-  }
-  return {};
-}
-
-// The new epoch would overwrite the cluster of the original as soon as the copy gets a session.
-Result<void> check_no_copy(const Survey& survey) {
-  for (const auto& [node, report] : survey.reports()) {
-    if (!report.has_namesake) continue;
-    return Error{ErrorCode::conflict,
-                 fmt::format("{0} is refused by its peers, because another {0} is running. If this "
-                             "is a copy, give it only new addresses in --peers",
-                             to_string(node))};
-  }
-  return {};
-}
-
-Result<void> check_nothing_is_lost(const Survey& sealed, const std::set<GroupId>& groups) {
-  for (const GroupId group : groups) {
-    const Replica* const best = sealed.best_replica(group);
-    if (sealed.has_whole_log(group) && best->missing.empty() && best->applied >= best->last_index)
-      continue;
-    return Error{ErrorCode::corrupt, "some data of " + to_string(group) + " has no good copy"};
-  }
-  return {};
-}
-
-// An empty group begins on the node that holds the fewest groups.
-Recovered choose_founder(const Survey& survey, GroupId group) {
-  if (const Replica* const best = survey.best_replica(group)) {
-    return {group, best->node, best->last_index, best->missing};
-  }
-  const auto held_by = [&survey](const Replica* replica) {
-    return std::ranges::count_if(survey.reports().at(replica->node).replicas, &Replica::has_data);
-  };
-  return {group, std::ranges::min(survey.replicas_of(group), {}, held_by)->node, {}};
 }
 
 }  // namespace
@@ -148,25 +78,7 @@ Survey Recovery::survey(Deadline deadline, bool examines) {
   return found;
 }
 
-Result<std::vector<Recovered>> Recovery::recover(const std::set<GroupId>& groups,
-                                                 const std::set<NodeId>& lost_machines,
-                                                 Deadline deadline) {
-  return run(groups, lost_machines, Cause::order, deadline);
-}
-
-Result<std::vector<Recovered>> Recovery::recover_without_loss(const std::set<GroupId>& groups,
-                                                              Deadline deadline) {
-  return run(groups, {}, Cause::damage, deadline);
-}
-
-Result<std::vector<Recovered>> Recovery::resume(const std::set<GroupId>& groups,
-                                                const std::set<NodeId>& absent, Deadline deadline) {
-  return run(groups, absent, Cause::images, deadline);
-}
-
-Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
-                                             const std::set<NodeId>& lost_machines, Cause cause,
-                                             Deadline deadline) {
+Result<std::vector<Recovered>> Recovery::run(const Order& order, Deadline deadline) {
   // Two recoveries of one node could choose the same epoch.
   if (std::exchange(is_recovering_, true)) {
     return Error{ErrorCode::unavailable, "this node is running another recovery"};
@@ -176,55 +88,101 @@ Result<std::vector<Recovered>> Recovery::run(const std::set<GroupId>& groups,
     bool& is_taken;
   } const turn{is_recovering_};
 
-  const Survey before = survey(deadline);
-  TRY(const std::set<GroupId> lost, groups_to_recover(before, groups));
-  std::vector<Recovered> recovered;
-  if (lost.empty()) return recovered;
-  for (const NodeId node : before.silent_for(lost)) {
-    if (lost_machines.contains(node) || lost_machines.contains(machine_of(node))) continue;
-    return Error{ErrorCode::conflict,
-                 to_string(node) + " does not answer: start it, or name it as lost"};
+  const Survey before = survey(deadline, /*examines=*/true);
+  const Plan planned = plan(before, order);
+  if (planned.obstacle) return *planned.obstacle;
+  const std::set<GroupId> lost = planned.ids();
+  if (lost.empty()) return std::vector<Recovered>();
+  for (const GroupId group : lost) {
+    // After damage, only an operator goes back before an epoch that may have begun.
+    CHECK(!order.is_unasked || planned.is_of_images || !before.may_lack_founder(group));
   }
-  TRY(check_no_copy(before));
-  const AskNode ask = [&](NodeId node, const Request& asked) {
-    return call(node, asked, deadline);
-  };
-  if (cause == Cause::images) TRY(check_logs_agree(before, lost, ask));
-  TRY(check_all_can_merge(before, lost));
-  TRY(restart_damaged(before, lost, deadline));
+  if (planned.is_of_images) TRY(check_logs_agree(before, lost, asker(deadline)));
+  TRY(restart_damaged(planned, deadline));
   const raft::Epoch epoch = next_epoch(before, lost, options_.self);
   TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
-  if (cause == Cause::damage) TRY(check_nothing_is_lost(sealed, lost));
-  TRY(check_founders(sealed, lost, deadline));
+  TRY(check_loss_is_planned(planned, order, sealed));
+  return begin_epoch(planned, sealed, epoch, deadline);
+}
+
+Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const Survey& sealed,
+                                                     raft::Epoch epoch, Deadline deadline) {
+  const std::set<GroupId> lost = planned.ids();
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
-  if (cause == Cause::images) {
-    TRY(check_shards_agree(sealed, map, ask));
-    TRY(store_point(sealed, lost, epoch, deadline));
+  if (planned.is_of_images) TRY(check_shards_agree(sealed, map, asker(deadline)));
+  std::vector<Beginning> beginnings;
+  for (const GroupId group : lost) {
+    TRY(Beginning beginning, catch_up(sealed, group, deadline));
+    beginnings.push_back(std::move(beginning));
   }
+  TRY(check_founders(sealed, beginnings, deadline));
+  if (planned.is_of_images) TRY(store_point(sealed, lost, epoch, deadline));
   if (lost.contains(kGroupOfMap)) {
     // Nodes keep the map with the highest version, and one that returns may have seen later ones.
     map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
   }
   TRY(remove_mirrors(sealed, map, lost, deadline));
+  std::vector<Recovered> recovered;
   // The default group comes first, so that a second attempt finds the same map.
-  for (const GroupId group : lost) {
-    Recovered founder = choose_founder(sealed, group);
-    const RefoundRequest request{epoch, group, map, sealed.latest_time(),
-                                 donors_for(sealed, group, founder.node)};
-    TRY(Reply founded, call(founder.node, {request}, deadline));
-    founder.lost = std::move(founded.missing);
-    recovered.push_back(founder);
+  for (const Beginning& beginning : beginnings) {
+    const GroupPlan& one = beginning.plan;
+    const RefoundRequest request{epoch,
+                                 one.group,
+                                 map,
+                                 sealed.latest_time(),
+                                 donors_for(sealed, one.group, one.founder),
+                                 one.members,
+                                 beginning.digest};
+    TRY(Reply founded, refound(beginning, request, deadline));
+    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
   }
   return recovered;
 }
 
-// The donors' rows are void in the new epoch, so damage must be found before it begins.
-Result<void> Recovery::check_founders(const Survey& sealed, const std::set<GroupId>& lost,
-                                      Deadline deadline) {
+// The logs may have grown before the seal, so the group is planned again.
+Result<Recovery::Beginning> Recovery::catch_up(const Survey& sealed, GroupId group,
+                                               Deadline deadline) {
+  Beginning beginning{plan_group(sealed, group), {}};
+  beginning.nodes.push_back(beginning.plan.founder);
+  const Replica* const best = sealed.best_replica(group);
+  for (const Replica* const replica : sealed.replicas_of(group)) {
+    if (!beginning.plan.in_place.contains(replica->node)) continue;
+    CHECK(best != nullptr && may_take(*best, Step::catch_up) && may_take(*replica, Step::catch_up));
+    TRY(const bool is_continued, continues(sealed, *best, *replica, asker(deadline)));
+    if (!is_continued) continue;
+    TRY(const Reply reply, call(replica->node, {CatchUpRequest{group, best->node}}, deadline));
+    if (std::ranges::count(reply.report.replicas, best->digest, &Replica::digest) == 0) continue;
+    beginning.nodes.push_back(replica->node);
+    beginning.digest = best->digest;
+  }
+  return beginning;
+}
+
+// All begin at once, because the first would soon send the others snapshots. That also serves an
+// equal replica which fails here.
+Result<Reply> Recovery::refound(const Beginning& beginning, const RefoundRequest& request,
+                                Deadline deadline) {
+  // Only equal replicas begin the same epoch.
+  CHECK(beginning.nodes.size() == 1 || request.digest != 0);
+  Result<Reply> founded = Reply();
+  TaskGroup calls(env_.scheduler);
+  for (const NodeId node : beginning.nodes) {
+    calls.spawn("refounding", [&, node] {
+      auto reply = call(node, {request}, deadline);
+      if (node == beginning.plan.founder) founded = std::move(reply);
+    });
+  }
+  (void)calls.join(Deadline::never());
+  return founded;
+}
+
+// The rows of a donor that is not equal are void in the new epoch, so damage must be found first.
+Result<void> Recovery::check_founders(const Survey& sealed,
+                                      const std::vector<Beginning>& beginnings, Deadline deadline) {
   std::map<NodeId, ReportRequest> requests;
-  for (const GroupId group : lost) {
-    const NodeId node = choose_founder(sealed, group).node;
-    if (!donors_for(sealed, group, node).empty()) requests[node].check.push_back(group);
+  for (const auto& [one, nodes, digest] : beginnings) {
+    if (donors_for(sealed, one.group, one.founder).size() >= nodes.size())
+      requests[one.founder].check.push_back(one.group);
   }
   // A large group needs the other half to begin its epoch.
   const Deadline half = Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 2);
@@ -257,16 +215,9 @@ Result<void> Recovery::store_point(const Survey& sealed, const std::set<GroupId>
 }
 
 // Rows are saved into a new database, which a node makes only when it starts.
-Result<void> Recovery::restart_damaged(const Survey& survey, const std::set<GroupId>& lost,
-                                       Deadline deadline) {
-  std::set<NodeId> nodes;
-  for (const GroupId group : lost) {
-    for (const Replica* const replica : survey.replicas_of(group)) {
-      if (replica->is_damaged && !replica->is_set_aside) nodes.insert(replica->node);
-    }
-  }
-  if (nodes.empty()) return {};
-  for (const NodeId node : nodes) TRY(call(node, {RestartRequest{}}, deadline));
+Result<void> Recovery::restart_damaged(const Plan& planned, Deadline deadline) {
+  if (planned.restarts.empty()) return {};
+  for (const NodeId node : planned.restarts) TRY(call(node, {RestartRequest{}}, deadline));
   return Error{ErrorCode::unavailable,
                "the damaged nodes now set their states aside and end: wait until they run again"};
 }
@@ -294,7 +245,7 @@ Result<Survey> Recovery::seal_and_merge(const Survey& before, const ReportReques
     std::vector<NodeId> damaged;
     for (const Replica* const replica : sealed.replicas_of(group)) {
       stops.insert({replica->applied, replica->last_index});
-      if (replica->is_set_aside || replica->lacks_entries) damaged.push_back(replica->node);
+      if (may_take(*replica, Step::merge)) damaged.push_back(replica->node);
     }
     // The first round brings all replicas to the stop. In the second, each finds the others there.
     for (const raft::LogIndex stop : stops) {
@@ -384,6 +335,11 @@ Result<void> Recovery::visit_pages(NodeId node, RowsRequest request,
     if (reply.rows.size() < kRowsAtOnce()) return {};
     request.range.from = reply.rows.back().key + '\0';
   }
+}
+
+AskNode Recovery::asker(Deadline deadline) {
+  return
+      [this, deadline](NodeId node, const Request& asked) { return call(node, asked, deadline); };
 }
 
 CallPeer Recovery::caller(Duration patience) {

@@ -1,15 +1,18 @@
 // Recovery: rebuilds groups that have lost their majority, while the other groups keep serving.
 // Any node can run it. It needs no leader, only the nodes that answer.
 //
-//   1. Survey   Every node reports its replicas. A group is lost if none could win an election.
+//   1. Plan     Every node reports its replicas (survey.h), and plan.h decides from that alone.
+//               Nothing has changed if it finds an obstacle.
 //   2. Seal     Every node that answered enters a new epoch of the lost groups (core/raft/epoch.h),
 //               durably. From then on it never helps the old group. It applies its whole log, since
 //               the lost nodes may have committed any entry of it. A replica whose state was set
 //               aside saves its readable rows, and merges them with its peers' first (salvage.h).
-//   3. Refound  The replica with the best log begins the epoch as the only voter. In the same step
-//               it is made to agree with the shard map. The former voters become learners that
-//               vote again once they have its snapshot. Without any replica the group begins empty.
-//   4. Repair   The leader of the default group makes the services' rows agree again (repairs.h).
+//   3. Catch up The replica with the best log is the founder. The whole replicas take the entries
+//               that they lack from it, so that they become equal to it.
+//   4. Refound  The founder and its equals begin the epoch, and are made to agree with the shard
+//               map in the same step. Every surviving voter keeps its vote, so the group commits
+//               nothing before a majority of those has the state. The others get it by snapshots.
+//   5. Repair   The leader of the default group makes the services' rows agree again (repairs.h).
 //
 // A recovery that fails halfway leaves some groups sealed and down. Running it again finishes them.
 //
@@ -28,6 +31,7 @@
 #include "core/recovery/losses.h"
 #include "core/recovery/messages.h"
 #include "core/recovery/peer_snapshots.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/repairs.h"
 #include "core/recovery/salvage.h"
 
@@ -46,12 +50,13 @@ struct Options {
   std::function<void(raft::Epoch)> note_seal = [](raft::Epoch) {};
   std::function<Result<void>(const ResumePoint&)> store_point = {};
   RemainsOf remains_of = {};
+  std::uint64_t disk_reserve_bytes = 0;
 };
 
 // This is the outcome for one group.
 struct Recovered {
   GroupId group;
-  NodeId node;                // Its only voter at first.
+  NodeId node;                // The founder.
   raft::LogIndex last_index;  // The end of the surviving log, or 0 if the group began empty.
   std::vector<kv::KeyRange> lost = {};  // No replica could read the latest rows in these ranges.
 };
@@ -89,21 +94,23 @@ class Recovery {
                                    const std::function<void(const kv::Row&)>& visit,
                                    Deadline deadline);
 
-  // Recovers these groups. One that an earlier call has recovered is skipped. Every member that is
-  // not on one of the lost machines must answer, so that a short outage costs no replica. Errors:
-  // conflict or invalid_argument (nothing has changed), unavailable (run it again).
+  // Plans the order, and carries the plan out. Errors: the plan's obstacle (nothing has changed),
+  // corrupt (an unasked one would lose data, and the groups may stay sealed), unavailable or
+  // timed_out (run it again).
+  Result<std::vector<Recovered>> run(const Order& order, Deadline deadline);
   Result<std::vector<Recovered>> recover(const std::set<GroupId>& groups,
-                                         const std::set<NodeId>& lost_machines, Deadline deadline);
-
-  // Does the same, but only if every member answers and no write is lost. Errors: corrupt (some
-  // would be, and the groups stay sealed), those above.
+                                         const std::set<NodeId>& lost_machines, Deadline deadline) {
+    return run({groups, lost_machines}, deadline);
+  }
+  // These two only do what the nodes may do unasked.
   Result<std::vector<Recovered>> recover_without_loss(const std::set<GroupId>& groups,
-                                                      Deadline deadline);
-  // Does the same for groups that only rollbacks keep from a majority, if no node loses anything
-  // (images.h). The absent nodes have no vote in them. Errors: corrupt (the images do not fit
-  // together), those of recover().
+                                                      Deadline deadline) {
+    return resume(groups, {}, deadline);
+  }
   Result<std::vector<Recovered>> resume(const std::set<GroupId>& groups,
-                                        const std::set<NodeId>& absent, Deadline deadline);
+                                        const std::set<NodeId>& absent, Deadline deadline) {
+    return run({groups, absent, /*is_unasked=*/true}, deadline);
+  }
   // Lets readers pass every loss that a node knows of. See Losses::accept().
   Result<std::vector<std::string>> accept_losses(Deadline deadline) {
     return losses_.accept(survey(deadline), deadline);
@@ -116,20 +123,27 @@ class Recovery {
   Bytes serve(BytesView request);
 
  private:
-  enum class Cause : std::uint8_t { order, damage, images };
+  // These nodes begin the epoch of a group. The first is the founder.
+  struct Beginning {
+    GroupPlan plan;
+    std::vector<NodeId> nodes;
+    std::uint64_t digest = 0;  // It is set if there are several.
+  };
 
   // recovery.cc: the node that runs the recovery.
-  Result<std::vector<Recovered>> run(const std::set<GroupId>& groups,
-                                     const std::set<NodeId>& lost_machines, Cause cause,
-                                     Deadline deadline);
+  Result<std::vector<Recovered>> begin_epoch(const Plan& planned, const Survey& sealed,
+                                             raft::Epoch epoch, Deadline deadline);
+  Result<Beginning> catch_up(const Survey& sealed, GroupId group, Deadline deadline);
+  Result<Reply> refound(const Beginning& beginning, const RefoundRequest& request,
+                        Deadline deadline);
+  AskNode asker(Deadline deadline);
   Result<void> store_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
                            Deadline deadline);
-  Result<void> check_founders(const Survey& sealed, const std::set<GroupId>& lost,
+  Result<void> check_founders(const Survey& sealed, const std::vector<Beginning>& beginnings,
                               Deadline deadline);
   Result<Survey> seal_and_merge(const Survey& before, const ReportRequest& request,
                                 Deadline deadline);
-  Result<void> restart_damaged(const Survey& survey, const std::set<GroupId>& lost,
-                               Deadline deadline);
+  Result<void> restart_damaged(const Plan& planned, Deadline deadline);
   Result<Survey> seal(const Survey& before, const ReportRequest& request, Deadline deadline);
   Result<void> remove_mirrors(const Survey& survey, const kv::ShardMap& map,
                               const std::set<GroupId>& lost, Deadline deadline);
@@ -147,6 +161,8 @@ class Recovery {
   Result<Reply> carry_out(const DoubtsRequest& request, Deadline deadline);
   Result<Reply> carry_out(const MergeRequest& request, Deadline deadline);
   Result<Reply> carry_out(const ChunkRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const TailRequest& request, Deadline deadline);
+  Result<Reply> carry_out(const CatchUpRequest& request, Deadline deadline);
   Result<Replica> report_on(GroupId group, const ReportRequest& request, Deadline deadline);
   Replica describe(GroupId group) const;
 

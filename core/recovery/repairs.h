@@ -1,4 +1,4 @@
-// Repairs: whether a repair pass (core/node/repair_job.h) is due, and what the last one found.
+// Repairs: whether a repair pass (core/repair/repair_job.h) is due, and what the last one found.
 //
 // A pass is due if a group is in a later epoch than the last pass knew of, or if it was asked for.
 // Every node hears of an epoch before it gets an answer from the recovered group (epochs.h). So no
@@ -80,6 +80,10 @@ class Repairs {
   void release_collectors(const RepairOrder& order) { released_ = order; }
   bool are_collectors_released(const RepairOrder& order) const {
     return released_ == order && order.epochs == epochs();
+  }
+  // True if the rows that collectors read were repaired after the last recovery that is known.
+  bool has_repaired_epochs() const {
+    return is_clear() || (released_ && released_->epochs == epochs());
   }
   // Does nothing if another pass was asked for meanwhile.
   Result<void> finish(const RepairOrder& order, Deadline deadline);

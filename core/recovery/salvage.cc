@@ -102,7 +102,9 @@ std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
   last.repeat_at = Deadline::never().at;
   examinations_.spawn("examination", [this, group, begun, &last] {
     const auto missing = find_missing(group);
+    const auto lost = missing ? make_forecast(group, Doubts(*missing)) : missing;
     last.missing = missing ? std::optional(*missing) : std::nullopt;
+    last.forecast = lost ? *lost : std::vector<kv::KeyRange>(1);
     last.repeat_at = env_.clock.now() + std::chrono::seconds(5) + 10 * (env_.clock.now() - begun);
   });
   return last.missing;
@@ -112,6 +114,7 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
   // The log alone makes this state anew.
   if (raft_.core(group).log_start().index == raft::LogIndex()) return std::vector<kv::KeyRange>();
   if (!is_needed(group)) {
+    if (state_.damage().groups().empty()) return std::vector<kv::KeyRange>();
     TRY(const auto missing, state_.damage().examine(group));
     return Doubts(missing).ranges();
   }
@@ -123,6 +126,42 @@ Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
   for (const auto& [key, version] : unsure->versions) doubts.remove(range_of_key(key));
   for (const Bytes& key : unsure->removed) doubts.remove(range_of_key(key));
   return doubts.ranges();
+}
+
+void Salvage::add_forecast(Replica& replica) const {
+  replica.is_forecast = true;
+  replica.forecast = examined_.at(replica.group).forecast;
+  const auto merge = merges_.find(replica.group);
+  if (merge != merges_.end() && merge->second.is_current())
+    replica.merge_loss = merge->second.lost();
+}
+
+// A merge applies the log to the saved rows, and a write that depends on a doubt spreads it.
+Result<std::vector<kv::KeyRange>> Salvage::make_forecast(GroupId group, Doubts doubts) {
+  const std::vector<kv::KeyRange> everything(1);
+  const raft::Log& log = raft_.core(group).log();
+  raft::LogIndex saved = state_.set_aside_state().saved_in_use(group);
+  if (is_needed(group)) {
+    TRY(const auto unsure, unsure_rows(group));
+    TRY(auto labels, state_.set_aside_state().labels());
+    saved = labels[group].index;
+    if (!unsure || saved < log.start().index) return everything;
+    for (const auto& [key, version] : unsure->versions) doubts.add(range_of_key(key));
+  }
+  TRY(const std::vector<kv::KeyRange> earlier, stored_doubts(group, raft_.core(group), state_));
+  for (const kv::KeyRange& range : earlier) doubts.add(range);
+  for (auto index = log.start().index.next(); index <= log.last_index(); index = index.next()) {
+    if (log.at(index).kind != raft::EntryKind::command) continue;
+    const auto stamped = kv::decode_command(log.at(index).data);
+    if (index <= saved) {
+      if (stamped) doubts.note_applied(stamped->command);
+    } else if (!stamped) {
+      return everything;
+    } else {
+      log.has_intact(index) ? doubts.follow(*stamped, {}) : doubts.add_writes_of(stamped->command);
+    }
+  }
+  return doubts.has_unknown_writes() ? everything : doubts.ranges();
 }
 
 // Large groups take longer than one attempt of a recovery, so a long check also serves the next
@@ -138,6 +177,7 @@ Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline d
   }
   if (env_.clock.now() >= check_expires_ || !std::ranges::includes(checked_, logs)) {
     checked_.clear();
+    check_result_ = {};
     checks_.spawn("page check", [=, this, begun = env_.clock.now()] {
       // A snapshot has its own cache, and notes the damage that it meets. Large values are left
       // out, because their checksums find a copy in any epoch.
@@ -145,10 +185,10 @@ Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline d
         const auto snapshot = state_.open_snapshot(group);
         const auto read = snapshot ? (*snapshot)->check_rest(0) : snapshot.error();
         if (read) continue;
-        env_.log.event("recovery",
-                       "cannot check " + to_string(group) + ": " + read.error().message);
+        check_result_ = Error{ErrorCode::unavailable,
+                              "it cannot check " + to_string(group) + ": " + read.error().message};
       }
-      if (env_.clock.now() - begun >= kLongCheck) checked_ = logs;
+      if (check_result_ && env_.clock.now() - begun >= kLongCheck) checked_ = logs;
       check_expires_ = env_.clock.now() + kLifeOfCheck;
     });
     if (!checks_.join(deadline)) return busy;
@@ -157,14 +197,14 @@ Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline d
   for (const GroupId group : groups) {
     if (state_.damage().is_corrupt(group)) return refuse_for_damage(group);
   }
-  return {};
+  return check_result_;
 }
 
 Error Salvage::refuse_for_damage(GroupId group) {
   // The next attempt restarts only the nodes that have not set the group aside yet.
   if (is_needed(group)) restart_soon();
-  return Error{ErrorCode::unavailable,
-               "it has found damage in " + to_string(group) + ": repeat the recovery"};
+  return Error{ErrorCode::unavailable, "it has found damage in " + to_string(group) +
+                                           ": look at the plan again, and repeat the recovery"};
 }
 
 void Salvage::restart_soon() {

@@ -2,7 +2,7 @@
 //
 // The replica gets the readable rows of that state, and then merges them with its peers' (merge.h).
 // It may differ from them afterwards, which is why only a recovery does this: the group is sealed,
-// and will go on from one replica alone. A replica with a damaged entry takes the same way.
+// and will go on from one state. A replica with a damaged entry takes the same way.
 #pragma once
 
 #include <map>
@@ -44,9 +44,11 @@ class Salvage {
   // Returns the ranges in which run() would lack rows, and changes nothing. The result is missing
   // until a read in the background has ended.
   std::optional<std::vector<kv::KeyRange>> examine(GroupId group);
+  // Adds to the report what a merge would lose. REQUIRES: examine() has just given a result.
+  void add_forecast(Replica& replica) const;
 
   // Reads the pages of the groups' rows from the disk. The work goes on after the deadline, and a
-  // later call gets its result. Errors: timed_out, unavailable (the state in use is damaged).
+  // later call gets its result. Errors: timed_out, unavailable (they cannot be read).
   Result<void> check_pages(const std::vector<GroupId>& groups, Deadline deadline);
 
   // Only simulations set it. It sees each merge after each of its steps, and may suspend.
@@ -60,12 +62,14 @@ class Salvage {
   struct Examination {
     std::optional<std::vector<kv::KeyRange>> missing;
     Instant repeat_at;
+    std::vector<kv::KeyRange> forecast = {};
   };
 
   Error refuse_for_damage(GroupId group);
   Result<void> begin_merge(GroupId group);
   Result<std::optional<kv::UnsureRows>> unsure_rows(GroupId group);
   Result<std::vector<kv::KeyRange>> find_missing(GroupId group);
+  Result<std::vector<kv::KeyRange>> make_forecast(GroupId group, Doubts doubts);
 
   Env& env_;
   raft::RaftNode& raft_;
@@ -76,6 +80,7 @@ class Salvage {
   std::map<GroupId, Examination> examined_;
   std::map<GroupId, raft::Term> checked_;  // It has the last terms of the logs at a long check.
   Instant check_expires_;
+  Result<void> check_result_;
   std::uint64_t runs_ = 0;
   Result<std::vector<kv::KeyRange>> result_{std::in_place};  // The last run has left it.
   TaskGroup fibers_;

@@ -17,11 +17,11 @@ std::pair<raft::Term, raft::LogIndex> end_of_log(const Replica& replica) {
 }
 
 // A damaged replica that may lack any row comes last.
-auto rank_of(const Replica& replica) {
+auto rank_of(const Survey& survey, const Replica& replica) {
   const bool follows_log = replica.missing != std::vector{kv::KeyRange()};
   const auto reach = replica.lacks_entries ? replica.applied : replica.last_index;
   return std::tuple(follows_log, end_of_log(replica), reach, !replica.is_damaged,
-                    replica.missing.empty());
+                    replica.missing.empty(), survey.reports().at(replica.node).keeps_voters);
 }
 
 // Nodes add a new group one by one, as they read of it in g0. Until all have, its voters may only
@@ -129,7 +129,7 @@ const Replica* Survey::best_replica(GroupId group) const {
   const Replica* best = nullptr;
   for (const Replica* const replica : replicas_of(group)) {
     if (!replica->has_data) continue;
-    if (best == nullptr || rank_of(*replica) > rank_of(*best)) best = replica;
+    if (best == nullptr || rank_of(*this, *replica) > rank_of(*this, *best)) best = replica;
   }
   return best;
 }
@@ -137,7 +137,7 @@ const Replica* Survey::best_replica(GroupId group) const {
 bool Survey::has_whole_log(GroupId group) const {
   const Replica* const best = best_replica(group);
   if (best == nullptr) return false;
-  // The founder of an epoch commits alone, so a majority of the earlier voters proves nothing.
+  // A later epoch has its own voters, so a majority of the earlier voters proves nothing.
   for (const Replica* const replica : replicas_of(group)) {
     if (raft::epoch_of(replica->last_term) > raft::epoch_of(best->last_term)) return false;
   }

@@ -44,6 +44,11 @@ struct Replica {
   std::vector<NodeId> snapshots_owed = {};  // It leads, and its log cannot help these members.
   LastCommand last_command = {};
   std::uint64_t unreadable_entries = 0;  // It counts those that its state does not include.
+  // Releases up to 0.10.0 leave these empty.
+  std::uint64_t digest = 0;  // Replicas with the same one, other than 0, have equal states.
+  bool is_forecast = false;  // It was examined, and `forecast` is set.
+  std::vector<kv::KeyRange> forecast = {};  // Without any donor, it would lose at most these rows.
+  std::vector<kv::KeyRange> merge_loss = {};  // The merge of an earlier attempt has left these.
 };
 
 struct NodeReport {
@@ -59,6 +64,11 @@ struct NodeReport {
   bool has_namesake = false;  // Its peers say that another node with its id is running.
   std::vector<NodeId> connected = {};
   Bytes lost_versions = {};  // It is an encoded kv::LostVersions.
+  // Releases up to 0.10.0 leave these empty. Only a damaged node tells its bytes.
+  bool keeps_voters = false;  // It heeds RefoundRequest::members.
+  std::uint64_t bytes_to_salvage = 0;
+  std::uint64_t free_bytes = 0;
+  std::uint64_t reserve_bytes = 0;
 };
 
 class Survey {

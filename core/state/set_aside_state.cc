@@ -138,6 +138,23 @@ Result<std::vector<KeyRange>> StateStore::SetAside::examine_in_use(GroupId group
   return examine_files(group, "");
 }
 
+raft::LogIndex StateStore::SetAside::saved_in_use(GroupId group) const {
+  const auto& saved = parts_.writer.committed();
+  return saved.contains(group) ? saved.at(group).label.index : raft::LogIndex();
+}
+
+// Large values stay where they are. An eighth more is for the -wal file.
+std::uint64_t StateStore::SetAside::bytes_to_salvage() {
+  const std::uint64_t in_use = (parts_.pages - parts_.free_pages) * SqliteFiles::kPageSize;
+  const auto file = parts_.env.disk.open(parts_.options.folder + "/state.db.damaged",
+                                         OpenMode::existing, Deadline::never());
+  const auto size = file ? (*file)->size() : file.error();
+  const std::uint64_t old = size ? *size : 0;
+  // A released state makes way for the next one, and an earlier attempt has saved some rows.
+  const auto [wanted, present] = is_kept_ ? std::pair(old, in_use) : std::pair(in_use, old);
+  return (wanted - std::min(wanted, present)) * 9 / 8;
+}
+
 // One pass serves all groups, and each result is used once.
 Result<std::vector<KeyRange>> StateStore::SetAside::examine_files(GroupId group,
                                                                   const std::string& suffix) {

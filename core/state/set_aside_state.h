@@ -63,6 +63,10 @@ class StateStore::SetAside {
   Result<std::vector<KeyRange>> examine(GroupId group);
   // Does the same for the state that is in use, as if it were set aside now.
   Result<std::vector<KeyRange>> examine_in_use(GroupId group);
+  // Returns the index up to which the files of the state in use have the group. Never suspends.
+  raft::LogIndex saved_in_use(GroupId group) const;
+  // Estimates how much more of the disk the salvaged rows of all groups take.
+  std::uint64_t bytes_to_salvage();
   // No row of the group is older than this index. Returns nothing if that is not known.
   Result<std::optional<raft::LogIndex>> oldest(GroupId group);
   // Makes the group's readable rows its state. If they may be older than its label, all count as

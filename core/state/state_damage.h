@@ -2,9 +2,9 @@
 //
 // Harm stays in proportion to the damage. A large value has its checksum in its row, so any copy
 // with that checksum can take its place. A page of the database differs between replicas, so only a
-// new state repairs it (core/node/state_replacement.h). Finding damage does not end the node.
+// new state repairs it (core/repair/state_replacement.h). Finding damage does not end the node.
 //
-// The lists are in memory. After a restart, core/node/value_repair.h finds the damage again.
+// The lists are in memory. After a restart, core/repair/value_repair.h finds the damage again.
 #pragma once
 
 #include <map>

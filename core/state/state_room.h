@@ -15,7 +15,7 @@ namespace keelson::kv {
 // A page and its head in the -wal file.
 inline constexpr std::uint64_t kWalFrameBytes = SqliteFiles::kPageSize + 24;
 
-// Of so many rows, those that one transaction may write; at least one, if any. Each row may lie in
+// Returns how many of these rows one transaction may write: at least one. Each row may lie in
 // a page of its own, and change others: all of these are written into the -wal file, and then into
 // the database file, while others take of the same space. A transaction that is too large for what
 // is left fails again and again, and with it everything that would free space.

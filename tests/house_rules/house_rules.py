@@ -38,7 +38,7 @@ STORE = ["core/kv/store.h", "core/kv/full_disk.h", "core/kv/hlc.h", "core/kv/key
 ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
 CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator",
                   "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
-                  "core/sns", "core/events", "core/placement", "core/recovery", "core/node"]
+                  "core/sns", "core/events", "core/placement", "core/recovery", "core/repair", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
 # Each may include those before it.
 KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "code", "core", "descriptors", "files", "network",
@@ -63,6 +63,8 @@ MAY_INCLUDE = {
     "core/kv": RUNTIME + ["core/raft/types.h"],
     "core/state": RUNTIME + ["core/storage", "core/raft", "core/kv"],
     "core/coordinator": RUNTIME + ["core/raft", "core/kv", "core/state"],
+    "core/repair": ADAPTER + ["core/storage", "core/raft", "core/kv", "core/state", "core/coordinator", "core/placement",
+                              "core/recovery", "core/s3", "core/dynamodb", "core/sqs", "core/sns"],
     "core/recovery": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
     "core/placement": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
     "core/http": RUNTIME,

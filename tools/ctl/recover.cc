@@ -30,8 +30,14 @@ void print_names(const char* label, const std::vector<std::string>& names) {
   if (!names.empty()) fmt::print("{}: {}\n", label, fmt::join(names, ", "));
 }
 
-// A node of an earlier release has measured nothing.
-void print_damage(const json::object& replica) {
+// A node of an earlier release does not know how far the damage spreads.
+bool is_unmeasured(const json::object& group) {
+  const json::object* const replica = group.at("replica").if_object();
+  return replica != nullptr && admin::flag_in(*replica, "is_damaged") &&
+         !(group.contains("greatest_loss") && group.at("greatest_loss").is_object());
+}
+
+void print_damage(const json::object& group, const json::object& replica) {
   const std::uint64_t entries = admin::number_in(replica, "unreadable_entries");
   if (entries > 0) fmt::print("  It cannot read {} entries of its log\n", entries);
   const json::value* const state = replica.if_contains("unreadable_state");
@@ -39,21 +45,18 @@ void print_damage(const json::object& replica) {
     fmt::print("  Its state is damaged. No replica can read {} single rows and {} ranges of rows\n",
                admin::number_in(state->get_object(), "rows"),
                admin::number_in(state->get_object(), "ranges"));
-  } else if (state != nullptr || (entries == 0 && admin::flag_in(replica, "is_damaged"))) {
+  }
+  if (is_unmeasured(group)) {
     fmt::print(
         "  It is damaged, and ALL ITS DATA MAY BE LOST. Repeat this command: the nodes may yet "
         "find out how much they can read\n");
+  } else if (admin::flag_in(replica, "is_damaged")) {
+    const json::object& loss = group.at("greatest_loss").as_object();
+    const std::uint64_t ranges = admin::number_in(loss, "ranges");
+    fmt::print("  With the writes that depend on it, the damage costs at most {} rows{}\n",
+               admin::number_in(loss, "rows"),
+               ranges == 0 ? "" : fmt::format(", and in {} ranges ALL ROWS MAY BE LOST", ranges));
   }
-}
-
-bool has_unmeasured_state(const std::string& body) {
-  const auto losses = admin::parse_object(body);
-  if (!losses || !losses->contains("lost")) return false;
-  return std::ranges::any_of(losses->at("lost").as_array(), [](const json::value& group) {
-    const json::object* const replica = group.at("replica").if_object();
-    return replica != nullptr && replica->contains("unreadable_state") &&
-           replica->at("unreadable_state").is_null();
-  });
 }
 
 void print_lost_group(const json::object& group) {
@@ -71,7 +74,38 @@ void print_lost_group(const json::object& group) {
              fmt::join(names_in(group, "voters"), ", "), admin::text_in(*replica, "node"),
              admin::number_in(*replica, "index"),
              has_keys ? ". Any later writes are lost" : ". It has no keys");
-  print_damage(*replica);
+  print_damage(group, *replica);
+}
+
+void print_plan(const json::object& plan, const std::vector<std::string>& groups) {
+  for (const json::value& value : plan.at("lost").as_array()) {
+    const json::object& group = value.as_object();
+    if (std::ranges::count(groups, admin::text_in(group, "id")) == 0) continue;
+    print_lost_group(group);
+    print_names("  Its voters would be", names_in(group, "new_voters"));
+    print_names("  These need a snapshot before they count", names_in(group, "need_snapshots"));
+  }
+  if (!plan.contains("rooms")) return;
+  for (const json::value& value : plan.at("rooms").as_array()) {
+    const json::object& room = value.as_object();
+    fmt::print("{} needs {} MiB to save its rows, and has {} MiB free{}\n",
+               admin::text_in(room, "node"), (admin::number_in(room, "needed_bytes") >> 20) + 1,
+               admin::number_in(room, "free_bytes") >> 20,
+               admin::flag_in(room, "restarts") ? ". It must restart first" : "");
+  }
+}
+
+// The first question makes the nodes examine their damaged states.
+Result<AdminAnswer> fetch_plan(AdminClient& client, const std::function<void()>& pause) {
+  const auto must_wait = [](const json::value& group) { return is_unmeasured(group.as_object()); };
+  for (int round = 0;; ++round, pause()) {
+    auto answer = client.get("recovery");
+    const auto plan = answer ? admin::parse_object(answer->body) : std::nullopt;
+    if (round == 3 || !plan || !plan->contains("lost") ||
+        std::ranges::none_of(plan->at("lost").as_array(), must_wait)) {
+      return answer;
+    }
+  }
 }
 
 // A machine's name covers its siblings.
@@ -134,9 +168,9 @@ void print_losses(const json::object& losses) {
   }
   std::vector<std::string> groups;
   for (const json::value& group : losses.at("lost").as_array()) {
-    print_lost_group(group.as_object());
     groups.push_back(admin::text_in(group.as_object(), "id"));
   }
+  print_plan(losses, groups);
   const json::object& affected = losses.at("affected").as_object();
   print_names("affected buckets", names_in(affected, "buckets"));
   print_names("affected tables", names_in(affected, "tables"));
@@ -145,6 +179,8 @@ void print_losses(const json::object& losses) {
   print_names("no replica is left to name the affected", names_in(affected, "unknown"));
   print_names("not searched for copies that share lost bytes", names_in(affected, "unsearched"));
   print_ways(losses);
+  if (const std::string obstacle = admin::text_in(losses, "obstacle"); !obstacle.empty())
+    fmt::print("The recovery cannot begin yet: {}.\n", obstacle);
   const std::string lost = lost_flag(names_in(losses, "silent"));
   fmt::print(
       "Nothing was changed. To recover, {}run:\n    keelsonctl recover {}--accept-data-loss {}\n",
@@ -185,12 +221,7 @@ std::vector<std::string> common(const std::vector<std::string>& all,
 }  // namespace
 
 int Operator::show_losses() {
-  auto answer = client_.get("recovery");
-  // The first question makes the nodes examine their damaged states.
-  for (int round = 0; round < 3 && answer && has_unmeasured_state(answer->body); ++round) {
-    pause();
-    answer = client_.get("recovery");
-  }
+  const auto answer = fetch_plan(client_, [this] { pause(); });
   if (!answer || answer->status != 200) return explain("recover", answer);
   const auto losses = admin::parse_object(answer->body);
   if (options_.json || !losses || !losses->contains("lost")) {
@@ -203,6 +234,9 @@ int Operator::show_losses() {
 
 int Operator::recover(const std::vector<std::string>& groups,
                       const std::vector<std::string>& machines) {
+  const auto asked = fetch_plan(client_, [this] { pause(); });
+  const auto plan = asked ? admin::parse_object(asked->body) : std::nullopt;
+  if (plan && plan->contains("lost") && !options_.json) print_plan(*plan, groups);
   const json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
                              {"lost", json::array(machines.begin(), machines.end())}};
   auto answer = client_.post("recovery", json::serialize(request));
@@ -248,7 +282,8 @@ int Operator::wait_until_recovered(const std::vector<std::string>& groups,
     const bool is_all_up = names_in(state, "without_leader").empty();
     const std::size_t open = common(transactions, names_in(state, "transactions")).size();
     if (!waiting.empty()) {
-      progress(fmt::format("waiting for a leader of {}", fmt::join(waiting, ", ")));
+      progress(fmt::format("waiting for a leader of {}, and for a majority to have its state",
+                           fmt::join(waiting, ", ")));
     } else if (open > 0 && is_all_up) {
       progress(fmt::format("waiting for {} transactions to be settled", open));
     } else {

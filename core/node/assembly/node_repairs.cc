@@ -2,11 +2,24 @@
 #include "core/node/assembly/node_repairs.h"
 
 #include "core/node/key_owner.h"
-#include "core/node/row_kinds.h"
+#include "core/node/scrub.h"
+#include "core/repair/row_kinds.h"
 
 namespace keelson {
 
 namespace {
+
+RepairOptions options_of_repairs(const NodeConfig& config) {
+  return {.node_id = config.node_id,
+          .election_timeout = config.election_timeout,
+          .heartbeat_interval = config.heartbeat_interval,
+          .scrub_interval = config.scrub_interval,
+          .first_scrub_after = Scrub::kFirstPassAfter,
+          .scrub_bytes_per_second = config.scrub_bytes_per_second,
+          .disk_reserve_bytes = config.disk_reserve_bytes,
+          .snapshot_chunk_bytes = config.snapshot_chunk_bytes,
+          .body_bytes_least = config.body_bytes_least};
+}
 
 recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& directory) {
   recovery::Options options{
@@ -14,6 +27,7 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
   for (const auto& [id, address] : config.peers) options.peers.insert(id);
   options.holds_data = holds_client_data;
   options.remains_of = remains_of_row;
+  options.disk_reserve_bytes = config.disk_reserve_bytes;
   Timeline& timeline = directory.timeline();
   options.is_of_image = std::bind_front(&Timeline::is_of_image, &timeline);
   options.store_point = std::bind_front(&Timeline::store_point, &timeline);
@@ -31,14 +45,14 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
 NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& directory,
                          raft::RaftNode& raft, raft::Transport& transport,
                          kv::Coordinator& coordinator, NodeCalls& calls)
-    : values(env, config, raft, directory.state(), directory.wal(), calls.caller(CallKind::value)),
-      state(env, config, raft, directory.state(), coordinator.client(),
+    : values(env, options_of_repairs(config), raft, directory.state(), directory.wal(),
+             calls.caller(CallKind::value)),
+      state(env, options_of_repairs(config), raft, directory.state(), coordinator.client(),
             calls.caller(CallKind::replacement)),
       groups(env, options_of_recovery(config, directory), raft, transport, directory.state(),
              coordinator, calls.caller(CallKind::recovery)),
-      self_recovery(env, config.node_id, config.election_timeout, groups, directory.state()),
-      image_recovery(env, config.node_id, config.election_timeout, groups),
-      log(env, config, raft, directory.state(), directory.wal(), groups) {
+      watcher(env, config.node_id, config.election_timeout, groups, raft, directory.state()),
+      log(env, options_of_repairs(config), raft, directory.state(), directory.wal(), groups) {
   values.learn_versions_from(transport);
   calls.route_to(CallKind::value, values);
   calls.route_to(CallKind::replacement, state);
@@ -53,8 +67,7 @@ void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transpo
   for (const NodeId id : epochs.peers()) {
     if (transport.is_connected(id)) epochs.on_connected(id);
   }
-  self_recovery.start();
-  image_recovery.start();
+  watcher.start();
   log.start();
   groups.losses().watch();
 }
@@ -65,13 +78,12 @@ void NodeRepairs::stop() {
   state.stop();
   log.stop();
   groups.losses().stop();
-  self_recovery.stop();
-  image_recovery.stop();
+  watcher.stop();
 }
 
 void NodeRepairs::renew_incarnation(Incarnation incarnation) {
   groups.renew_incarnation(incarnation);
-  image_recovery.on_rolled_back();
+  watcher.on_rolled_back();
 }
 
 }  // namespace keelson

@@ -3,12 +3,11 @@
 
 #include "core/node/assembly/node_calls.h"
 #include "core/node/assembly/node_directory.h"
-#include "core/node/log_repair.h"
-#include "core/node/state_replacement.h"
-#include "core/node/value_repair.h"
-#include "core/recovery/image_recovery.h"
 #include "core/recovery/recovery.h"
-#include "core/recovery/self_recovery.h"
+#include "core/recovery/watcher.h"
+#include "core/repair/log_repair.h"
+#include "core/repair/state_replacement.h"
+#include "core/repair/value_repair.h"
 
 namespace keelson {
 
@@ -24,8 +23,7 @@ struct NodeRepairs {
   ValueRepair values;
   StateReplacement state;
   recovery::Recovery groups;
-  recovery::SelfRecovery self_recovery;
-  recovery::ImageRecovery image_recovery;
+  recovery::Watcher watcher;
   LogRepair log;
 };
 

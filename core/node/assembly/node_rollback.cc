@@ -93,7 +93,7 @@ std::vector<GroupId> Node::groups_before_rollback() const {
 }
 
 std::string Node::obstacle_to_resuming() const {
-  return repairs_->image_recovery.obstacle();
+  return repairs_->watcher.obstacle();
 }
 
 // The point is stored before the recovery ends, and a later recovery makes it obsolete.

@@ -30,6 +30,9 @@ class Cluster::Observer : public raft::RaftObserver, public raft::ReplicaObserve
   void on_installed(GroupId group, const raft::StateLabel& label) override {
     if (told_ != nullptr) told_->on_installed(machine_, group, label);
   }
+  void on_appointed(GroupId group, const raft::Configuration& members) override {
+    if (told_ != nullptr) told_->on_appointed(machine_, group, members);
+  }
   void on_founded(GroupId group, const raft::Configuration& founders) override {
     if (told_ != nullptr) told_->on_founded(machine_, group, founders);
   }

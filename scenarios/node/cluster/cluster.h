@@ -48,6 +48,8 @@ class ApplyObserver {
   virtual void on_result(GroupId /*group*/, const raft::Entry& /*entry*/, BytesView /*result*/) {}
   virtual void on_installed(const sim::Machine& machine, GroupId group,
                             const raft::StateLabel& label) = 0;
+  virtual void on_appointed(const sim::Machine& /*machine*/, GroupId /*group*/,
+                            const raft::Configuration& /*members*/) {}
   virtual void on_founded(const sim::Machine& /*machine*/, GroupId /*group*/,
                           const raft::Configuration& /*founders*/) {}
   virtual void on_removed(const sim::Machine& machine, GroupId group) {

@@ -16,7 +16,7 @@ std::string entry_name(raft::LogIndex index, raft::Term term) {
   return fmt::format("entry {} of term {}", index.value, term.value);
 }
 
-// No node is elected in this term. A recovery puts its entries into one replica's state.
+// No node is elected in this term. A recovery puts its entries into the replicas' states.
 bool is_of_recovery(raft::Term term) {
   return term.value != 0 && term == raft::first_term_of(raft::epoch_of(term));
 }
@@ -212,10 +212,11 @@ void RaftChecks::on_durable_start(NodeId node, GroupId id, const raft::LogStart&
   ++seen_.durable_records;
   Group& group = groups_[id];
   if (is_restoring_) group.restored_until = std::max(group.restored_until, start.index);
-  // The first log of an epoch is that of its only voter.
+  // Unless the members of the epoch were appointed, its first log is that of its only voter.
   if (is_of_recovery(start.term) &&
       group.founded.try_emplace(raft::epoch_of(start.term), node).second) {
-    quorums_.on_appointed(id, {start.index, {{node, raft::Member()}}, {}});
+    const raft::LogIndex first = raft::first_index_of(raft::epoch_of(start.term));
+    quorums_.on_appointed(id, {first, {{node, raft::Member()}}, {}});
     report_.reached("oracles: a log was followed into a new epoch");
   }
   check_was_applied(node, id, start, is_restart ? "begins its log after" : "forgets its log up to",

@@ -91,6 +91,10 @@ class ApplyBroadcast : public ApplyObserver {
                     const raft::StateLabel& label) override {
     for (ApplyObserver* const each : observers_) each->on_installed(machine, group, label);
   }
+  void on_appointed(const sim::Machine& machine, GroupId group,
+                    const raft::Configuration& members) override {
+    for (ApplyObserver* const each : observers_) each->on_appointed(machine, group, members);
+  }
   void on_founded(const sim::Machine& machine, GroupId group,
                   const raft::Configuration& founders) override {
     for (ApplyObserver* const each : observers_) each->on_founded(machine, group, founders);

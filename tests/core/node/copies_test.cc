@@ -8,7 +8,7 @@
 #include "core/base/protobuf_record.h"
 #include "core/node/readiness.h"
 #include "core/placement/checked_file.h"
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "sim/choices.h"
@@ -146,8 +146,8 @@ class Site {
   }
   bool follow_advice(std::size_t number) {
     return on(number, [](Node& at, Deadline deadline) {
-      const recovery::Advice advice = advise(at.recovery().survey(deadline));
-      return at.recovery().recover(advice.groups, advice.silent, deadline).has_value();
+      const recovery::Plan advice = recovery::plan(at.recovery().survey(deadline));
+      return at.recovery().recover(advice.ids(), advice.silent, deadline).has_value();
     });
   }
   bool are_ready(const Ids& numbers) {

@@ -6,9 +6,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/node/state_replacement.h"
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
+#include "core/repair/state_replacement.h"
 #include "core/s3/store/bucket_keys.h"
 #include "tests/core/node/damaged_cluster.h"
 #include "tests/core/node/good_copies.h"
@@ -103,9 +103,10 @@ class DamageBench {
   }
   // Runs the recovery that `keelsonctl recover` prints, if any. Returns true if there was one.
   bool follow_advice() {
-    recovery::Advice advice;
-    cluster.on(
-        1, [&](Env&, Node& node) { advice = advise(node.recovery().survey(Deadline::never())); });
+    recovery::Plan advice;
+    cluster.on(1, [&](Env&, Node& node) {
+      advice = recovery::plan(node.recovery().survey(Deadline::never()));
+    });
     if (!advice.groups.empty()) cluster.recover(1, advice.silent, listed);
     return !advice.groups.empty();
   }

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
 
 namespace keelson::scenarios {
@@ -167,7 +167,7 @@ bool DamagedCluster::recover(std::size_t node, const std::set<NodeId>& lost_mach
   bool has_recovered = false;
   on(node, [&](Env& env, Node& its_node) {
     const Deadline deadline = Deadline::in(env.clock, kDamageStepTime / 2);
-    const std::set<GroupId> groups = advise(its_node.recovery().survey(deadline)).groups;
+    const std::set<GroupId> groups = recovery::plan(its_node.recovery().survey(deadline)).ids();
     const auto recovered = its_node.recovery().recover(groups, lost_machines, deadline);
     if (!recovered) return;
     for (const recovery::Recovered& group : *recovered) {

@@ -4,7 +4,7 @@
 #include "core/access/users.h"
 #include "core/kv/spread.h"
 #include "core/node/key_owner.h"
-#include "core/node/row_kinds.h"
+#include "core/repair/row_kinds.h"
 #include "core/sqs/store/queue.h"
 #include "scenarios/node/storms/harm/overwrites.h"
 #include "tests/core/node/damage_fixture.h"

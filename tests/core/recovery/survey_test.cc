@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 
 namespace keelson::recovery {
 namespace {
@@ -94,21 +94,21 @@ TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
   Survey survey = survey_of(reports);
   survey.add_unreachable(NodeId(4));
   for (NodeReport& report : reports) {
-    EXPECT_TRUE(advise(survey).silent.empty());
+    EXPECT_TRUE(recovery::plan(survey).silent.empty());
     report.replicas.push_back({.group = GroupId(1)});
     survey.add(report);
   }
-  EXPECT_EQ(advise(survey).silent, std::set{NodeId(4)});
-  EXPECT_EQ(advise(survey).ways.at(0).action, Way::Action::start_nodes);
+  EXPECT_EQ(recovery::plan(survey).silent, std::set{NodeId(4)});
+  EXPECT_EQ(recovery::plan(survey).ways.at(0).action, Way::Action::start_nodes);
   EXPECT_TRUE(survey.silent_for({kG0}).empty());
 }
 
 TEST(SurveyTest, AMachineThatThisNodeDoesNotKnowMayHaveAGroupThatNoOtherNodeHas) {
   std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
   for (NodeReport& report : reports) report.replicas.push_back({.group = GroupId(1)});
-  EXPECT_EQ(advise(survey_of(reports)).ways.at(0).action, Way::Action::start_nodes);
+  EXPECT_EQ(recovery::plan(survey_of(reports)).ways.at(0).action, Way::Action::start_nodes);
   reports.back().connected = {NodeId(1), NodeId(4)};
-  EXPECT_EQ(advise(survey_of(reports)).silent, std::set{NodeId(4)});
+  EXPECT_EQ(recovery::plan(survey_of(reports)).silent, std::set{NodeId(4)});
 }
 
 TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {

@@ -203,6 +203,11 @@ void ClusterOracles::on_installed(const sim::Machine& machine, GroupId group,
   if (raft::epoch_of(label.term) != raft::Epoch()) note_members(group, label.configuration);
 }
 
+void ClusterOracles::on_appointed(const sim::Machine& /*machine*/, GroupId group,
+                                  const raft::Configuration& members) {
+  if (!logs_->have_ended) logs_->raft.on_appointed(group, members);
+}
+
 void ClusterOracles::on_founded(const sim::Machine& /*machine*/, GroupId group,
                                 const raft::Configuration& founders) {
   if (group.value < config_.group_count) return;

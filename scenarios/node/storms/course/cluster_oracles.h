@@ -82,6 +82,8 @@ class ClusterOracles : public ApplyObserver {
   void on_result(GroupId group, const raft::Entry& entry, BytesView result) override;
   void on_installed(const sim::Machine& machine, GroupId group,
                     const raft::StateLabel& label) override;
+  void on_appointed(const sim::Machine& machine, GroupId group,
+                    const raft::Configuration& members) override;
   void on_founded(const sim::Machine& machine, GroupId group,
                   const raft::Configuration& founders) override;
   void on_removed(const sim::Machine& machine, GroupId group) override;

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "core/node/state_replacement.h"
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
+#include "core/repair/state_replacement.h"
 #include "core/state/state_damage.h"
 #include "sim/disk/sim_disk.h"
 
@@ -122,10 +122,10 @@ void RepairOperator::follow_advice() {
 }
 
 void RepairOperator::recover_at(Node& node, Deadline deadline) {
-  const recovery::Advice advice = recovery::advise(node.recovery().survey(deadline, true));
+  const recovery::Plan advice = recovery::plan(node.recovery().survey(deadline, true));
   // No machine is lost, so a silent one is about to start.
   if (advice.groups.empty() || !advice.silent.empty()) return;
-  const auto recovered = node.recovery().recover(advice.groups, {}, deadline);
+  const auto recovered = node.recovery().recover(advice.ids(), {}, deadline);
   if (!recovered) return;
   for (const recovery::Recovered& group : *recovered) {
     listed_.insert(listed_.end(), group.lost.begin(), group.lost.end());

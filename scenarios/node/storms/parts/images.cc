@@ -6,7 +6,7 @@
 
 #include "admin/run_node.h"
 #include "core/node/readiness.h"
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
 #include "core/runtime/address.h"
 #include "scenarios/node/storms/parts/adders.h"
@@ -332,8 +332,8 @@ class CopiedMachine : public ImageEpisode {
     for (bool is_done = false; !is_done;) {
       env.scheduler.sleep_for(timeout_ / 2);
       const Deadline deadline = Deadline::in(env.clock, 8 * timeout_);
-      const recovery::Advice advice = advise(node.recovery().survey(deadline));
-      is_done = node.recovery().recover(advice.groups, advice.silent, deadline).has_value();
+      const recovery::Plan advice = recovery::plan(node.recovery().survey(deadline));
+      is_done = node.recovery().recover(advice.ids(), advice.silent, deadline).has_value();
     }
   }
 

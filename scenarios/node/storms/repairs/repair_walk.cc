@@ -6,9 +6,9 @@
 #include <algorithm>
 #include <numeric>
 
-#include "core/node/value_repair.h"
-#include "core/recovery/advice.h"
+#include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
+#include "core/repair/value_repair.h"
 #include "core/state/state_damage.h"
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/routines/vault.h"
@@ -334,19 +334,19 @@ class RepairWalk {
 
   void follow_advice(std::size_t asked, bool gives_up) {
     on(asked, 5s, [&](Node& node, Deadline deadline) {
-      const recovery::Advice advice = recovery::advise(node.recovery().survey(deadline));
+      const recovery::Plan advice = recovery::plan(node.recovery().survey(deadline));
       if (advice.groups.empty()) return;
       std::set<NodeId> lost;
       for (const std::size_t absent : gives_up ? held_ : std::set<std::size_t>()) {
         lost.emplace(absent);
         checks_.holder(absent).is_given_up = true;
       }
-      if (advice.loss != recovery::Loss::nothing) checks_.set_consent(true);
+      if (advice.loss() != recovery::Loss::nothing) checks_.set_consent(true);
       if (draws_.chance(150'000)) crash_soon();
-      const auto recovered = node.recovery().recover(advice.groups, lost, deadline);
+      const auto recovered = node.recovery().recover(advice.ids(), lost, deadline);
       if (!recovered) context_.world.trace().remark("recover: " + recovered.error().message);
       // A group that begins empty has one member, and leaves nothing to check.
-      if (recovered && advice.loss == recovery::Loss::whole_group) is_over_ = true;
+      if (recovered && advice.loss() == recovery::Loss::whole_group) is_over_ = true;
     });
   }
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "core/node/node_config.h"
 #include "core/raft/raft_node.h"
 #include "core/recovery/recovery.h"
+#include "core/repair/repair_options.h"
 #include "core/state/state_store.h"
 #include "core/storage/wal.h"
 
@@ -21,10 +21,10 @@ namespace keelson {
 class LogRepair {
  public:
   // The references outlive this object.
-  LogRepair(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::StateStore& state,
+  LogRepair(Env& env, const RepairOptions& options, raft::RaftNode& raft, kv::StateStore& state,
             storage::Wal& wal, recovery::Recovery& recovery)
       : env_(env),
-        config_(config),
+        options_(options),
         raft_(raft),
         state_(state),
         wal_(wal),
@@ -48,7 +48,7 @@ class LogRepair {
   Result<void> rewrite_large_entries(GroupId group);
 
   Env& env_;
-  const NodeConfig& config_;
+  const RepairOptions options_;
   raft::RaftNode& raft_;
   kv::StateStore& state_;
   storage::Wal& wal_;

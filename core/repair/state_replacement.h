@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "core/coordinator/group_client.h"
-#include "core/node/node_config.h"
+#include "core/repair/repair_options.h"
 #include "core/runtime/task_group.h"
 
 namespace keelson {
@@ -26,8 +26,8 @@ namespace keelson {
 class StateReplacement {
  public:
   // The references outlive this object.
-  StateReplacement(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::StateStore& state,
-                   kv::GroupClient& client, kv::PeerCaller& peers);
+  StateReplacement(Env& env, const RepairOptions& options, raft::RaftNode& raft,
+                   kv::StateStore& state, kv::GroupClient& client, kv::PeerCaller& peers);
 
   void start();
   void stop() { fibers_.stop(); }
@@ -61,7 +61,7 @@ class StateReplacement {
   std::optional<Report> ask(NodeId peer, GroupId group, bool wants_check);
 
   Env& env_;
-  const NodeConfig& config_;
+  const RepairOptions options_;
   raft::RaftNode& raft_;
   kv::StateStore& state_;
   kv::GroupClient& client_;

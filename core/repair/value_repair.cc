@@ -1,5 +1,5 @@
 // Tested by tests/core/node/damage_test.cc and the scenario damaged_values.
-#include "core/node/value_repair.h"
+#include "core/repair/value_repair.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,7 +8,6 @@
 #include "core/base/packed.h"
 #include "core/kv/command.h"
 #include "core/kv/lost_value.h"
-#include "core/node/scrub.h"
 #include "core/placement/checked_file.h"
 #include "core/raft/protocol_version.h"
 
@@ -66,10 +65,15 @@ std::optional<Bytes> find_in_log(const raft::Raft& core, const kv::DamagedValue&
 
 }  // namespace
 
-ValueRepair::ValueRepair(Env& env, const NodeConfig& config, raft::RaftNode& raft,
+std::string advice_on_unreadable(const std::string& error) {
+  return fmt::format("A file cannot be used now ({}). Check its owner, its mode and the disk.",
+                     error);
+}
+
+ValueRepair::ValueRepair(Env& env, const RepairOptions& options, raft::RaftNode& raft,
                          kv::StateStore& state, storage::Wal& wal, kv::PeerCaller& peers)
     : env_(env),
-      config_(config),
+      options_(options),
       raft_(raft),
       state_(state),
       wal_(wal),
@@ -93,8 +97,9 @@ Result<Bytes> ValueRepair::fetch(GroupId group, const kv::DamagedValue& value) {
   const raft::Configuration members = raft_.core(group).configuration();
   const Bytes request = packed(group, value.version, value.body.checksum, sized(value.key));
   for (const NodeId peer : members.nodes()) {
-    if (peer == config_.node_id) continue;
-    auto reply = peers_.call(peer, request, Deadline::in(env_.clock, 4 * config_.election_timeout));
+    if (peer == options_.node_id) continue;
+    auto reply =
+        peers_.call(peer, request, Deadline::in(env_.clock, 4 * options_.election_timeout));
     if (reply && *reply == kHasNoCopy) continue;
     if (reply && reply->starts_with(kHasCopy)) {
       bytes_fetched_ += reply->erase(0, 1).size();
@@ -126,7 +131,7 @@ Bytes ValueRepair::serve(BytesView request) {
   using State = kv::ValueCopy::State;
   const kv::ValueCopy copy = state_.damage().look_for(group, wanted);
   if (copy.state == State::good) return kHasCopy + copy.value;
-  wanted.body.size = static_cast<std::uint32_t>(config_.body_bytes_least);
+  wanted.body.size = static_cast<std::uint32_t>(options_.body_bytes_least);
   if (const auto logged = find_in_log(core, wanted)) return kHasCopy + *logged;
   if (const auto* const lock =
           state_.memory(group).locks.writer_of(wanted.key, kv::Timestamp(wanted.version))) {
@@ -166,7 +171,7 @@ void ValueRepair::run() {
     for (const GroupId group : name_unrepaired(tried)) find_all_lost(group);
     store_damage();
     const Instant now = env_.clock.now();
-    if (retries) retry_at = now + 2 * config_.election_timeout + 10 * (now - begun);
+    if (retries) retry_at = now + 2 * options_.election_timeout + 10 * (now - begun);
     const auto is_known = [this](const auto& each) {
       return unrepaired_.contains(each.second.key);
     };
@@ -188,7 +193,7 @@ void ValueRepair::wait_for_recoveries() {
            raft_.core(group).is_sealed() && !raft_.core(group).leader();
   };
   while (std::ranges::any_of(state_.damage().values(), is_being_marked)) {
-    env_.scheduler.sleep_for(config_.election_timeout);
+    env_.scheduler.sleep_for(options_.election_timeout);
   }
 }
 
@@ -259,12 +264,12 @@ void ValueRepair::hand_over_to_older_peer(GroupId group) {
   const raft::Configuration members = raft_.core(group).configuration();
   for (const NodeId peer : members.nodes()) {
     if (raft_.core(group).role() != raft::Role::leader) return;
-    if (peer == config_.node_id || !members.is_voter(peer)) continue;
+    if (peer == options_.node_id || !members.is_voter(peer)) continue;
     const auto version = transport_->version_of(peer);
     if (!version || *version >= raft::kVersionOfLostValues) continue;
     if (!raft_.is_fit_to_lead(group, peer)) continue;
     (void)raft_.transfer_leadership(group, peer,
-                                    Deadline::in(env_.clock, 2 * config_.election_timeout));
+                                    Deadline::in(env_.clock, 2 * options_.election_timeout));
   }
 }
 

@@ -1,5 +1,5 @@
 // Tested by tests/core/node/repair_test.cc and tests/real/operations/test_recovery.py.
-#include "core/node/repair_job.h"
+#include "core/repair/repair_job.h"
 
 #include <fmt/format.h>
 
@@ -199,6 +199,7 @@ auto CollectorStore::unless_repair_is_due(Deadline deadline, const Call& call) -
     TRY(const recovery::RepairOrder order, repairs_.read_order(deadline));
     if (!repairs_.is_clear() && !repairs_.are_collectors_released(order)) return repair_is_due();
   }
+  CHECK(repairs_.has_repaired_epochs());
   const auto epochs = repairs_.epochs();
   auto result = call();
   if (epochs == repairs_.epochs()) return result;

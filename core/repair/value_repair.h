@@ -16,16 +16,20 @@
 
 #include "core/coordinator/group_client.h"
 #include "core/http/metrics.h"
-#include "core/node/node_config.h"
+#include "core/repair/repair_options.h"
 #include "core/runtime/task_group.h"
 #include "core/state/state_damage.h"
+#include "core/storage/wal.h"
 
 namespace keelson {
+
+// Tells an operator what to do about a disk's error that is no damage.
+std::string advice_on_unreadable(const std::string& error);
 
 class ValueRepair : private kv::ValueSource {
  public:
   // The references outlive this object.
-  ValueRepair(Env& env, const NodeConfig& config, raft::RaftNode& raft, kv::StateStore& state,
+  ValueRepair(Env& env, const RepairOptions& options, raft::RaftNode& raft, kv::StateStore& state,
               storage::Wal& wal, kv::PeerCaller& peers);
   ~ValueRepair() override;
   ValueRepair(const ValueRepair&) = delete;
@@ -61,7 +65,7 @@ class ValueRepair : private kv::ValueSource {
   void hand_over_to_older_peer(GroupId group);
 
   Env& env_;
-  const NodeConfig& config_;
+  const RepairOptions options_;
   raft::RaftNode& raft_;
   kv::StateStore& state_;
   storage::Wal& wal_;

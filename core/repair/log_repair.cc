@@ -1,19 +1,20 @@
 // Tested by tests/core/node/damage_table_test.cc and damage_merge_test.cc.
-#include "core/node/log_repair.h"
+#include "core/repair/log_repair.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "core/node/scrub.h"
+#include "core/repair/value_repair.h"
 #include "core/state/state_damage.h"
 #include "core/storage/kept_segments.h"
 
 namespace keelson {
 
 void LogRepair::start() {
-  if (config_.scrub_interval > Duration::zero()) {
-    scrub_at_ = Deadline::in(env_.clock, std::min(config_.scrub_interval, Scrub::kFirstPassAfter));
+  if (options_.scrub_interval > Duration::zero()) {
+    scrub_at_ =
+        Deadline::in(env_.clock, std::min(options_.scrub_interval, options_.first_scrub_after));
   }
   fiber_.spawn("log repair", [this] { run(); });
 }
@@ -35,7 +36,7 @@ std::string LogRepair::problem() const {
 }
 
 void LogRepair::run() {
-  Duration pause = config_.heartbeat_interval;
+  Duration pause = options_.heartbeat_interval;
   while (true) {
     // The damage to a large value may reach beyond it.
     wal_.note_damage(state_.damage().newest_damaged_segment());
@@ -43,7 +44,7 @@ void LogRepair::run() {
     const auto is_stuck = [this](GroupId group) { return wanted_in(group).has_value(); };
     if (!is_damaged && env_.clock.now() >= scrub_at_.at) scrub_slice();
     if (wal_.damaged_segments().empty() && std::ranges::none_of(raft_.groups(), is_stuck)) {
-      pause = config_.heartbeat_interval;
+      pause = options_.heartbeat_interval;
       state_.damage().wait(scrub_at_);
       continue;
     }
@@ -51,7 +52,7 @@ void LogRepair::run() {
     const auto rewrite = [this](GroupId group) { return rewrite_large_entries(group).has_value(); };
     if (is_time_to_cut() && std::ranges::all_of(raft_.groups(), rewrite)) (void)raft_.compact_now();
     env_.scheduler.sleep_for(pause);
-    pause = std::min(pause * 5 / 4, 5 * config_.election_timeout);
+    pause = std::min(pause * 5 / 4, 5 * options_.election_timeout);
   }
 }
 
@@ -59,11 +60,11 @@ void LogRepair::scrub_slice() {
   constexpr std::uint64_t kLogSliceCostMin = 16 << 10;
   const auto next = wal_.scrub(scrubbed_);
   read_error_ = next ? "" : next.error().message;
-  Duration pause = next ? config_.scrub_interval : config_.election_timeout;
+  Duration pause = next ? options_.scrub_interval : options_.election_timeout;
   if (next && next->segment != 0) {
     const std::uint64_t bytes = next->position - std::min(next->position, scrubbed_.position);
     pause = std::chrono::microseconds(std::max(bytes, kLogSliceCostMin) * 1'000'000 /
-                                      config_.scrub_bytes_per_second);
+                                      options_.scrub_bytes_per_second);
   }
   if (next) scrubbed_ = *next;
   scrub_at_ = Deadline::in(env_.clock, pause);
@@ -77,7 +78,7 @@ void LogRepair::ask_peers(GroupId group) {
     if (std::exchange(asked, wanted) == wanted) return;
     for (const NodeId donor : raft_.conclude(group, collect_answers(group, *wanted, peers))) {
       const auto fetched = recovery_.snapshots().fetch(
-          recovery_.caller(10 * config_.election_timeout), donor, group);
+          recovery_.caller(10 * options_.election_timeout), donor, group);
       if (fetched) break;
       env_.log.event("raft", fmt::format("{}: gets no snapshot from {}: {}", to_string(group),
                                          to_string(donor), fetched.error().message));
@@ -92,10 +93,10 @@ std::optional<raft::LogStart> LogRepair::wanted_in(GroupId group) const {
 // Removes the peers that do not answer, because one that hangs must not hold up every entry.
 raft::EntryRepair LogRepair::collect_answers(GroupId group, const raft::LogStart& entry,
                                              std::set<NodeId>& peers) {
-  const recovery::CallPeer call = recovery_.caller(2 * config_.election_timeout);
+  const recovery::CallPeer call = recovery_.caller(2 * options_.election_timeout);
   raft::EntryRepair repair(entry);
   for (const NodeId peer : std::set(peers)) {
-    auto reply = call(peer, {recovery::EntryRequest{group, entry, config_.node_id}});
+    auto reply = call(peer, {recovery::EntryRequest{group, entry, options_.node_id}});
     if (!reply) {
       peers.erase(peer);
     } else if (reply->at == entry) {

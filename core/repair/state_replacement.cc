@@ -1,5 +1,5 @@
 // Tested by tests/core/node/scrub_test.cc, damage_test.cc and the scenario damaged_pages.
-#include "core/node/state_replacement.h"
+#include "core/repair/state_replacement.h"
 
 #include <algorithm>
 
@@ -24,11 +24,11 @@ auto fields_of_report(auto& report) {
 
 }  // namespace
 
-StateReplacement::StateReplacement(Env& env, const NodeConfig& config, raft::RaftNode& raft,
+StateReplacement::StateReplacement(Env& env, const RepairOptions& options, raft::RaftNode& raft,
                                    kv::StateStore& state, kv::GroupClient& client,
                                    kv::PeerCaller& peers)
     : env_(env),
-      config_(config),
+      options_(options),
       raft_(raft),
       state_(state),
       client_(client),
@@ -54,7 +54,7 @@ void StateReplacement::run() {
       checked_.clear();
       state_.damage().wait(Deadline::never());
     } else {
-      env_.scheduler.sleep_for(2 * config_.heartbeat_interval);
+      env_.scheduler.sleep_for(2 * options_.heartbeat_interval);
     }
   }
 }
@@ -93,7 +93,7 @@ void StateReplacement::hand_over(GroupId group) {
     const auto report = ask(peer, group, /*wants_check=*/false);
     if (!report || report->is_damaged) continue;
     (void)raft_.transfer_leadership(group, peer,
-                                    Deadline::in(env_.clock, 2 * config_.election_timeout));
+                                    Deadline::in(env_.clock, 2 * options_.election_timeout));
   }
 }
 
@@ -124,7 +124,7 @@ void StateReplacement::release_old_state() {
     const auto report = leader ? ask(*leader, group, /*wants_check=*/false) : std::nullopt;
     if (leader && (!report || !report->leads)) {
       client_.correct(group, *leader, report ? ErrorCode::not_leader : ErrorCode::timed_out,
-                      Deadline::in(env_.clock, config_.election_timeout));
+                      Deadline::in(env_.clock, options_.election_timeout));
     }
     if (!report || !report->leads || report->has_caller) missing.push_back(group);
   }
@@ -140,8 +140,8 @@ bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& mis
   if (!free) return false;
   // Snapshots that have arrived in part take some of the space that they need.
   free_bytes_max_ = std::max(free_bytes_max_, *free);
-  const std::uint64_t reserve = config_.disk_reserve_bytes;
-  if (*free > 4 * (reserve + config_.snapshot_chunk_bytes) || !are_checked(missing)) return false;
+  const std::uint64_t reserve = options_.disk_reserve_bytes;
+  if (*free > 4 * (reserve + options_.snapshot_chunk_bytes) || !are_checked(missing)) return false;
   const auto old_bytes = state_.set_aside_state().disk_bytes();
   // A database that cannot be opened is no copy.
   if (!old_bytes) return old_bytes.error().code == ErrorCode::corrupt;
@@ -158,9 +158,9 @@ bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& mis
 // A peer of an earlier release gives an empty report, so it may lead but never counts as checked.
 std::optional<StateReplacement::Report> StateReplacement::ask(NodeId peer, GroupId group,
                                                               bool wants_check) {
-  if (peer == config_.node_id) return std::nullopt;
+  if (peer == options_.node_id) return std::nullopt;
   const auto reply = peers_.call(peer, packed(group, wants_check),
-                                 Deadline::in(env_.clock, config_.election_timeout));
+                                 Deadline::in(env_.clock, options_.election_timeout));
   if (!reply) return std::nullopt;
   Report report;
   return unpack(*reply, fields_of_report(report)) ? report : Report();
@@ -177,12 +177,12 @@ Bytes StateReplacement::serve(NodeId from, BytesView request) {
                 .leads = client_.leads(group),
                 .has_caller = core.configuration().find(from) != nullptr ||
                               core.committed_configuration().find(from) != nullptr};
-  if (wants_check && report.leads && !report.is_damaged) {
+  if (wants_check && report.leads && !report.is_damaged && !raft_.must_keep_replica(group, from)) {
     const auto [check, is_new] = checks_.try_emplace({from, group});
     if (is_new) fibers_.spawn("state check", [this, from, group] { check_for(from, group); });
     if (check->second) {
       // A caller that waits for the result asks often.
-      report.is_checked = env_.clock.now() - check->second->at < 10 * config_.election_timeout;
+      report.is_checked = env_.clock.now() - check->second->at < 10 * options_.election_timeout;
       report.bytes = check->second->bytes;
       checks_.erase(check);
     }
@@ -197,7 +197,7 @@ void StateReplacement::check_for(NodeId caller, GroupId group) {
     return snapshot->check_rest(UINT64_MAX);
   };
   if (const auto bytes = read_all()) {
-    checks_[{caller, group}] = Check{config_.node_id, env_.clock.now(), *bytes};
+    checks_[{caller, group}] = Check{options_.node_id, env_.clock.now(), *bytes};
     return;
   }
   env_.scheduler.sleep_for(env_.clock.now() - begun);  // Failing checks must not fill the day.

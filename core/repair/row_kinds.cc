@@ -1,5 +1,5 @@
 // Tested by tests/core/node/doubtful_rows_test.cc and the storm's part lost_logs.
-#include "core/node/row_kinds.h"
+#include "core/repair/row_kinds.h"
 
 #include <algorithm>
 

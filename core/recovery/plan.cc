@@ -1,0 +1,214 @@
+// Tested by tests/core/recovery/plan_test.cc.
+#include "core/recovery/plan.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/kv/rows.h"
+#include "core/recovery/replica_state.h"
+#include "core/recovery/salvage.h"
+#include "core/recovery/unasked.h"
+
+namespace keelson::recovery {
+
+namespace {
+
+Loss loss_of(const Survey& survey, GroupId group) {
+  const Replica* const best = survey.best_replica(group);
+  const bool has_keys =
+      std::ranges::count(survey.newest_map().shards(), group, &kv::Shard::group) > 0;
+  if (best == nullptr) return has_keys || group == GroupId(0) ? Loss::whole_group : Loss::nothing;
+  if (!survey.has_whole_log(group) || survey.may_lack_founder(group)) return Loss::latest_writes;
+  return state_of(*best) == ReplicaState::whole ? Loss::nothing : Loss::damaged_rows;
+}
+
+// A donor with a shorter log often helps too, but only the merge shows how much.
+std::vector<kv::KeyRange> greatest_loss_of(const Survey& survey, const Replica& best) {
+  std::vector<kv::KeyRange> forecast(1);
+  Doubts lost(best.merge_loss);
+  for (const Replica* const one : survey.replicas_of(best.group)) {
+    const bool is_as_far =
+        one->last_term == best.last_term &&
+        (one->last_index == best.last_index || (one->last_command.at.index > best.log_start.index &&
+                                                one->last_command.at == best.last_command.at));
+    if (!one->has_data || !is_as_far) continue;
+    if (one->is_forecast || state_of(*one) == ReplicaState::whole)
+      forecast = common_ranges(forecast, one->forecast);
+    // After its merge, any of them may be the best.
+    for (const kv::KeyRange& range : one->merge_loss) {
+      if (range != kv::KeyRange()) lost.add(range);
+    }
+  }
+  for (const kv::KeyRange& range : forecast) lost.add(range);
+  lost.remove({{}, kv::first_user_key({})});
+  return lost.ranges();
+}
+
+// An empty group begins on a voter that holds few groups.
+const Replica& founder_of(const Survey& survey, GroupId group) {
+  if (const Replica* const best = survey.best_replica(group)) return *best;
+  return *std::ranges::min(survey.replicas_of(group), {}, [&survey](const Replica* one) {
+    const auto& held = survey.reports().at(one->node).replicas;
+    return std::pair(!one->configuration.is_voter(one->node),
+                     std::ranges::count_if(held, &Replica::has_data));
+  });
+}
+
+Result<void> check_order(const Survey& survey, const Order& order, const Plan& planned) {
+  for (const GroupId group : order.groups.value_or(std::set<GroupId>())) {
+    if (survey.replicas_of(group).empty())
+      return Error{ErrorCode::invalid_argument, "there is no " + to_string(group)};
+    if (!survey.is_lost(group) && survey.epoch_of(group) == raft::Epoch())
+      return Error{ErrorCode::conflict, to_string(group) + " has a majority: it needs no recovery"};
+  }
+  if (planned.groups.empty()) return {};
+  if (survey.is_lost(GroupId(0)) && !planned.ids().contains(GroupId(0)))
+    return Error{ErrorCode::conflict, "g0 has lost its majority, too: name it with the others"};
+  const std::set<NodeId> named = order.lost_machines.value_or(planned.silent);
+  for (const NodeId node : planned.silent) {
+    if (!named.contains(node) && !named.contains(machine_of(node)))
+      return obstacle_at(node, "does not answer: start it, or name it as lost");
+  }
+  return {};
+}
+
+// Earlier releases apply the log to a state that lacks rows, and do not say what that has changed.
+Result<void> check_all_can_merge(const Survey& survey, GroupId group) {
+  const std::vector<const Replica*> replicas = survey.replicas_of(group);
+  const auto needs_no_merge = [](const Replica* one) { return may_take(*one, Step::begin); };
+  if (std::ranges::all_of(replicas, needs_no_merge)) return {};
+  for (const Replica* const one : replicas) {
+    if (!one->has_data || survey.reports().at(one->node).can_merge) continue;
+    return obstacle_at(one->node,
+                       "runs an earlier release, which cannot merge damaged replicas: upgrade it");
+  }
+  return {};
+}
+
+Result<void> find_obstacle(const Survey& survey, const Order& order, Plan& planned) {
+  TRY(check_is_complete(survey));
+  TRY(check_order(survey, order, planned));
+  if (planned.groups.empty()) return {};
+  for (const auto& [node, report] : survey.reports()) {
+    // The new epoch would overwrite the cluster of the original as soon as the copy gets a session.
+    if (!report.has_namesake) continue;
+    return obstacle_at(node, "is refused by its peers, because another " + to_string(node) +
+                                 " is running. If this is a copy, give it only new addresses in "
+                                 "--peers");
+  }
+  for (const GroupPlan& one : planned.groups) TRY(check_all_can_merge(survey, one.group));
+  for (const auto& [node, room] : planned.rooms) {
+    if (room.needed_bytes <= room.free_bytes) continue;
+    return obstacle_at(node, fmt::format("has no room to save its rows: it needs {} bytes of free "
+                                         "disk space, and has {}",
+                                         room.needed_bytes, room.free_bytes));
+  }
+  return order.is_unasked ? plan_unasked(survey, planned) : Result<void>();
+}
+
+}  // namespace
+
+Loss Plan::loss() const {
+  return groups.empty() ? Loss::nothing : std::ranges::max(groups, {}, &GroupPlan::loss).loss;
+}
+
+std::set<GroupId> Plan::ids() const {
+  std::set<GroupId> all;
+  for (const GroupPlan& one : groups) all.insert(one.group);
+  return all;
+}
+
+// The other members stay as learners, so that a machine which returns, or takes the name of a lost
+// one, gets its data and its vote by itself. The default group also has their addresses.
+raft::Configuration first_members(const Replica& founder,
+                                  const std::map<NodeId, Incarnation>& survivors) {
+  const raft::Configuration& old = founder.configuration;
+  raft::Configuration first;
+  std::set<NodeId> voting_machines{machine_of(founder.node)};
+  for (const NodeId id : old.nodes()) {
+    raft::Member member = *old.find(id);
+    const bool had_vote = old.is_voter(id) || member.regains_vote;
+    const bool may_vote = had_vote && voting_machines.insert(machine_of(id)).second;
+    member.is_voter = may_vote && survivors.contains(id);
+    member.regains_vote = may_vote && !member.is_voter;
+    if (member.is_voter) member.incarnation = survivors.at(id);
+    // A replica without data may not know who has left.
+    const bool stays = old.members.contains(id) && (founder.has_data || founder.group.value == 0);
+    if (member.is_voter || stays) first.members[id] = member;
+  }
+  first.members[founder.node].incarnation = survivors.at(founder.node);
+  first.members[founder.node].is_voter = true;
+  return first;
+}
+
+GroupPlan plan_group(const Survey& survey, GroupId group) {
+  const Replica& founder = founder_of(survey, group);
+  std::map<NodeId, Incarnation> survivors;
+  for (const Replica* const one : survey.replicas_of(group)) {
+    if (one == &founder || survey.reports().at(founder.node).keeps_voters)
+      survivors[one->node] = survey.reports().at(one->node).incarnation;
+  }
+  GroupPlan planned{.group = group,
+                    .founder = founder.node,
+                    .members = first_members(founder, survivors),
+                    .loss = loss_of(survey, group)};
+  CHECK(planned.members.is_voter(planned.founder) && !planned.members.is_joint());
+  if (planned.loss == Loss::whole_group) planned.greatest_loss.emplace_back();
+  if (!founder.has_data) return planned;
+  planned.last_index = founder.last_index;
+  planned.greatest_loss = greatest_loss_of(survey, founder);
+  const auto may_be_equal = [](const Replica& one) {
+    return one.digest != 0 && may_take(one, Step::catch_up);
+  };
+  for (const Replica* const one : survey.replicas_of(group)) {
+    if (one == &founder || planned.members.find(one->node) == nullptr) continue;
+    if (may_be_equal(founder) && may_be_equal(*one) && !survey.is_outdated(*one))
+      planned.in_place.insert(one->node);
+  }
+  return planned;
+}
+
+Plan plan(const Survey& survey, const Order& order) {
+  Plan planned;
+  for (const GroupId group : survey.groups()) {
+    if (survey.is_lost(group) && (!order.groups || order.groups->contains(group)))
+      planned.groups.push_back(plan_group(survey, group));
+  }
+  planned.silent = survey.silent_for(planned.ids());
+  for (const GroupPlan& one : planned.groups) {
+    // Without a replica, even a machine that no node knows may have the group.
+    const auto is_member = [&](NodeId node) { return one.members.find(node) != nullptr; };
+    planned.may_return = planned.may_return || survey.best_replica(one.group) == nullptr ||
+                         std::ranges::any_of(planned.silent, is_member);
+    for (const Replica* const replica : survey.replicas_of(one.group)) {
+      if (!replica->is_damaged) continue;
+      // Below its reserve a node takes no writes. Only an operator may choose that.
+      const NodeReport& node = survey.reports().at(replica->node);
+      planned.rooms[node.id] = {node.bytes_to_salvage + (order.is_unasked ? node.reserve_bytes : 0),
+                                node.free_bytes};
+      if (may_take(*replica, Step::restart)) planned.restarts.insert(node.id);
+    }
+  }
+  if (const auto found = find_obstacle(survey, order, planned); !found)
+    planned.obstacle = found.error();
+  return planned;
+}
+
+Result<void> check_loss_is_planned(const Plan& planned, const Order& order, const Survey& sealed) {
+  for (const GroupPlan& one : planned.groups) {
+    if (one.last_index == raft::LogIndex()) continue;
+    const Replica* const best = sealed.best_replica(one.group);
+    Doubts beyond(best != nullptr ? best->missing : std::vector<kv::KeyRange>(1));
+    for (const kv::KeyRange& range : one.greatest_loss) beyond.remove(range);
+    if (order.is_unasked && !has_lost_nothing(planned, sealed, one.group))
+      return Error{ErrorCode::corrupt,
+                   "some data of " + to_string(one.group) + " has no good copy"};
+    if (!beyond.intersects({kv::first_user_key({}), {}})) continue;
+    return Error{ErrorCode::unavailable,
+                 to_string(one.group) + " would lose more than planned: look at the plan again"};
+  }
+  return {};
+}
+
+}  // namespace keelson::recovery

@@ -1,0 +1,95 @@
+// Tested by tests/core/recovery/plan_test.cc and images_test.cc.
+#include "core/recovery/unasked.h"
+
+#include <algorithm>
+
+#include "core/raft/quorum.h"
+
+namespace keelson::recovery {
+
+namespace {
+
+// The voter with the newest image may have lost its state.
+bool has_longest_log(const Survey& survey, const Replica& best) {
+  return std::ranges::none_of(survey.replicas_of(best.group), [&](const Replica* one) {
+    return (one->has_data || best.configuration.is_voter(one->node)) &&
+           std::pair(one->last_term, one->last_index) > std::pair(best.last_term, best.last_index);
+  });
+}
+
+// Returns the voters whose rollbacks have cost the group its majority, if that is so.
+Result<std::set<NodeId>> rolled_back_voters(const Survey& survey,
+                                            const raft::Configuration& members) {
+  std::set<NodeId> counting;
+  std::set<NodeId> rolled_back;
+  for (const NodeId id : members.nodes()) {
+    if (!members.is_voter(id) && !members.find(id)->regains_vote) continue;
+    if (!survey.reports().contains(id)) return obstacle_at(id, "does not answer");
+    if (members.find(id)->incarnation == survey.reports().at(id).incarnation) counting.insert(id);
+  }
+  if (members.members.empty() || raft::is_quorum(members, counting)) return rolled_back;
+  for (const auto& [id, report] : survey.reports()) {
+    if (!report.can_resume) return obstacle_at(id, "runs an earlier release");
+    if (!members.is_voter(id)) continue;
+    if (!counting.contains(id)) rolled_back.insert(id);
+    if (!counting.contains(id) && !report.is_of_image)
+      return obstacle_at(id, "has lost its disk, or the end of its log");
+    // A node may still lose its votes when it meets a peer for the first time.
+    for (const NodeId other : members.nodes()) {
+      if (other == id || !survey.reports().contains(other)) continue;
+      if (std::ranges::count(report.connected, other) == 0)
+        return obstacle_at(id, "does not reach " + to_string(other));
+    }
+  }
+  return rolled_back;
+}
+
+Result<void> plan_merge(const Survey& survey, Plan& planned) {
+  if (!planned.silent.empty()) return obstacle_at(*planned.silent.begin(), "does not answer");
+  // The only node goes on serving what it can read: nothing may be there to start it again.
+  if (survey.reports().size() == 1 && !planned.restarts.empty())
+    return obstacle_at(*planned.restarts.begin(), "is the only node, and would have to restart");
+  planned.runner = planned.rooms.begin()->first;
+  // A node sets the state of all its groups aside, so the rows of all groups count.
+  for (const GroupId group : survey.groups()) {
+    if (survey.best_replica(group) == nullptr || survey.unreadable(group).empty()) continue;
+    return Error{ErrorCode::corrupt, "some rows of " + to_string(group) + " may have no good copy"};
+  }
+  return {};
+}
+
+}  // namespace
+
+// The runner is the one that 0.10.0 chooses, so that a mixed cluster has exactly one.
+Result<void> plan_unasked(const Survey& survey, Plan& planned) {
+  std::set<NodeId> rolled_back;
+  for (const GroupPlan& one : planned.groups) {
+    const Replica& founder = survey.reports().at(one.founder).replicas.at(one.group.value);
+    // A group may be younger than the images of its voters. Only a silent node may know them.
+    if (!founder.has_data && !planned.silent.empty())
+      return obstacle_at(*planned.silent.begin(), "does not answer");
+    auto voters = rolled_back_voters(survey, founder.configuration);
+    if (!voters && founder.has_data) return voters.error();
+    const bool is_of_images = founder.has_data && !voters->empty();
+    if (is_of_images ? !has_longest_log(survey, founder) : one.loss > Loss::damaged_rows)
+      return Error{ErrorCode::conflict, "no node has all the data of " + to_string(one.group)};
+    if (voters) rolled_back.merge(*voters);
+  }
+  planned.is_of_images = !rolled_back.empty();
+  const auto begins_empty = [](const GroupPlan& one) { return one.last_index.value == 0; };
+  if (!planned.is_of_images &&
+      (planned.rooms.empty() || std::ranges::any_of(planned.groups, begins_empty))) {
+    return Error{ErrorCode::conflict, "neither damage nor a rollback explains the lost groups"};
+  }
+  if (!planned.rooms.empty()) return plan_merge(survey, planned);
+  planned.runner = *rolled_back.begin();
+  return {};
+}
+
+bool has_lost_nothing(const Plan& planned, const Survey& sealed, GroupId group) {
+  const Replica* const best = sealed.best_replica(group);
+  if (best == nullptr || !best->missing.empty() || best->applied < best->last_index) return false;
+  return sealed.has_whole_log(group) || (planned.is_of_images && has_longest_log(sealed, *best));
+}
+
+}  // namespace keelson::recovery

@@ -1,0 +1,1 @@
+keelson_library(keelson_repair keelson_placement keelson_recovery keelson_s3 keelson_dynamodb keelson_sqs keelson_sns)
