@@ -99,8 +99,8 @@ keelson_script_test(house_rules house_rules/house_rules.py ${PROJECT_SOURCE_DIR}
 keelson_script_test(action_names core/access/action_names_test.py)
 keelson_script_test(house_rules_self_test house_rules/house_rules_test.py)
 set(hermetic_libraries)
-foreach(library base digest runtime storage raft transport kv state coordinator placement recovery http access aws probe s3 dynamodb sqs sns events node
-        admin aws_faults)
+foreach(library base digest runtime storage raft transport kv state coordinator placement recovery http access aws probe s3 dynamodb sqs sns events
+        repair node admin aws_faults)
   if(TARGET keelson_${library})
     list(APPEND hermetic_libraries $<TARGET_FILE:keelson_${library}>)
   endif()

@@ -43,6 +43,25 @@ TEST_F(EpochTest, AnOldLogGetsNoVoteAndNoFollowerInALaterEpoch) {
   EXPECT_FALSE(raft().leader());
 }
 
+TEST_F(EpochTest, OnlyASealedLogTakesTheEntriesThatFollowItsEnd) {
+  start(3, {1, 1});
+  const auto takes = [this](std::uint64_t after, Term of, Term term) {
+    const Entry next{term, LogIndex(after + 1), EntryKind::no_op, {}};
+    return raft().extend_sealed_log({Term(), LogIndex(after), of, {next}, {}, {}}, now_);
+  };
+  EXPECT_FALSE(takes(2, Term(1), Term(1)));
+  raft().enter_epoch(kLaterEpoch, now_);
+  pump();
+  EXPECT_FALSE(takes(1, Term(1), Term(2)));
+  EXPECT_FALSE(takes(2, Term(2), Term(2)));
+  EXPECT_FALSE(takes(2, Term(1), first_term_of(kLaterEpoch)));
+  EXPECT_TRUE(takes(2, Term(1), Term(2)));
+  pump();
+  restart(3);
+  EXPECT_EQ(raft().last_log_index(), LogIndex(3));
+  EXPECT_TRUE(raft().is_sealed());
+}
+
 TEST_F(EpochTest, ARemovalInTheOldEpochDeletesNothing) {
   start(3, {1, 1});
   raft().enter_epoch(kLaterEpoch, now_);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/recovery/messages.h"
+#include "core/recovery/plan.h"
 
 namespace keelson::recovery::images_test {
 
@@ -22,6 +23,7 @@ std::vector<NodeReport> three_images() {
     reports.push_back({.id = NodeId(id),
                        .incarnation = Incarnation(id == 3 ? id : 100 + id),
                        .replicas = {replica},
+                       .can_merge = true,
                        .can_resume = true,
                        .is_of_image = id != 3,
                        .connected = {NodeId(1), NodeId(2), NodeId(3)}});
@@ -37,27 +39,48 @@ Survey survey_of(const std::vector<NodeReport>& reports) {
 
 using Reports = std::vector<NodeReport>;
 
+Plan plan_unasked_for(const Reports& reports) {
+  return plan(survey_of(reports), {.is_unasked = true});
+}
+
 TEST(ResumePlanTest, OnlyRollbacksMayStandInTheWay) {
-  EXPECT_EQ(plan_resuming(survey_of(three_images()))->runner, NodeId(1));
+  EXPECT_EQ(plan_unasked_for(three_images()).runner, NodeId(1));
   const std::pair<const char*, void (*)(Reports&)> rows[] = {
       {"n3 does not answer", [](Reports& all) { all.pop_back(); }},
       {"n2 has lost its disk, or the end of its log",
        [](Reports& all) { all[1].is_of_image = false; }},
       {"n3 runs an earlier release", [](Reports& all) { all[2].can_resume = false; }},
-      {"n2 has damaged data", [](Reports& all) { all[1].replicas[0].is_damaged = true; }},
+      {"no node has all the data of g0", [](Reports& all) { all[2].replicas[0].has_data = false; }},
+      {"some rows of g0 may have no good copy",
+       [](Reports& all) { all[1].replicas[0].is_damaged = true; }},
       {"n3 does not reach n2", [](Reports& all) { all[2].connected = {NodeId(1)}; }}};
   for (const auto& [obstacle, change] : rows) {
     Reports reports = three_images();
     change(reports);
-    const auto plan = plan_resuming(survey_of(reports));
-    EXPECT_EQ(plan ? "" : plan.error().message, obstacle);
+    const std::optional<Error> found = plan_unasked_for(reports).obstacle;
+    EXPECT_EQ(found ? found->message : "", obstacle);
   }
 }
 
 TEST(ResumePlanTest, OneRestoredVoterOfThreeNeedsNoRecovery) {
   Reports reports = three_images();
   reports[1].incarnation = Incarnation(2);
-  EXPECT_TRUE(plan_resuming(survey_of(reports))->groups.empty());
+  EXPECT_TRUE(plan_unasked_for(reports).groups.empty());
+}
+
+TEST(ResumePlanTest, AnEmptyGroupThatStillNamesTheOldDirectoriesBeginsAnew) {
+  Reports reports = three_images();
+  for (NodeReport& report : reports) {
+    report.keeps_voters = true;
+    report.replicas.push_back(
+        {.group = GroupId(1), .configuration = report.replicas[0].configuration});
+    for (const NodeReport& each : reports)
+      report.replicas[0].configuration.members[each.id].incarnation = each.incarnation;
+  }
+  const Plan planned = plan_unasked_for(reports);
+  EXPECT_FALSE(planned.obstacle);
+  ASSERT_EQ(planned.ids(), std::set{GroupId(1)});
+  EXPECT_EQ(planned.groups[0].members.voters_count(), 3U);
 }
 
 TEST(ResumePlanTest, TheBestLogMustContinueTheOthers) {

@@ -94,21 +94,21 @@ TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
   Survey survey = survey_of(reports);
   survey.add_unreachable(NodeId(4));
   for (NodeReport& report : reports) {
-    EXPECT_TRUE(recovery::plan(survey).silent.empty());
+    EXPECT_TRUE(plan(survey).silent.empty());
     report.replicas.push_back({.group = GroupId(1)});
     survey.add(report);
   }
-  EXPECT_EQ(recovery::plan(survey).silent, std::set{NodeId(4)});
-  EXPECT_EQ(recovery::plan(survey).ways.at(0).action, Way::Action::start_nodes);
+  EXPECT_EQ(plan(survey).silent, std::set{NodeId(4)});
+  EXPECT_TRUE(plan(survey).may_return);
   EXPECT_TRUE(survey.silent_for({kG0}).empty());
 }
 
 TEST(SurveyTest, AMachineThatThisNodeDoesNotKnowMayHaveAGroupThatNoOtherNodeHas) {
   std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
   for (NodeReport& report : reports) report.replicas.push_back({.group = GroupId(1)});
-  EXPECT_EQ(recovery::plan(survey_of(reports)).ways.at(0).action, Way::Action::start_nodes);
+  EXPECT_TRUE(plan(survey_of(reports)).may_return);
   reports.back().connected = {NodeId(1), NodeId(4)};
-  EXPECT_EQ(recovery::plan(survey_of(reports)).silent, std::set{NodeId(4)});
+  EXPECT_EQ(plan(survey_of(reports)).silent, std::set{NodeId(4)});
 }
 
 TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
@@ -119,7 +119,7 @@ TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
     return report;
   };
   const auto loss = [](const std::vector<NodeReport>& reports) {
-    return loss_of_recovery(survey_of(reports), kG0);
+    return plan_group(survey_of(reports), kG0).loss;
   };
   NodeReport founder =
       voter(1, raft::first_term_of(epoch).value, raft::first_index_of(epoch).value);
