@@ -72,6 +72,8 @@ NodeStatus NodeControl::node_status() const {
   status.obstacle_to_resuming = node_.obstacle_to_resuming();
   status.resumed_from_ms = node_.resumed_from_ms();
   status.parted_peers = node_.parted_peers();
+  status.successors = node_.successors();
+  status.withheld_addresses = node_.withheld_addresses();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},
       {"clients", node_.certificate()},

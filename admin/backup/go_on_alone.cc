@@ -210,6 +210,9 @@ Result<std::vector<Remains>> go_on_alone(Env& env, const std::string& new_cluste
     TRY(env.disk.sync_directory(storage::kCopiesFolder, Deadline::never()));
   }
   TRY(placement::GroupFile(env.disk).remove(Deadline::never()));
+  // The new cluster must serve even if the old one was superseded (core/node/timeline.h).
+  if (env.disk.remove("TIMELINE", Deadline::never()))
+    TRY(env.disk.sync_directory("", Deadline::never()));
   survivor.identity.cluster_id = new_cluster_id;
   survivor.identity.founders = {{survivor.identity.node_id, survivor.identity.incarnation}};
   TRY(storage::write_identity(env.disk, survivor.identity, Deadline::never()));

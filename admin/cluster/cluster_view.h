@@ -91,10 +91,12 @@ struct NodeStatus {
   std::vector<GroupId> groups_before_rollback = {};
   // These are about the peers, too. See core/node/secret_watch.h.
   std::multimap<NodeId, std::string> secret_problems = {};
-  // See core/node/node.h for these three.
+  // See core/node/node.h for the rest.
   std::string obstacle_to_resuming = {};
   std::optional<std::int64_t> resumed_from_ms = {};
   std::vector<NodeId> parted_peers = {};
+  std::set<NodeId> successors = {};
+  std::map<NodeId, std::string> withheld_addresses = {};
 };
 
 class ClusterView {

@@ -14,6 +14,8 @@
 //
 // Every node is asked at once; each says how it is and whom it reaches. Reasons, the worst first:
 //
+//   superseded    the asked node does not serve, because this node was recovered without it
+//   address       the asked node does not use the address that it has for this absent node
 //   no_leader     the group cannot be read or written: a majority of its voters does not answer or
 //                 has lost its data, or nobody has led it for 10 s (an election is no alarm)
 //   no_writes     the group cannot be written: only with full disks would there be a majority

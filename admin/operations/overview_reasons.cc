@@ -244,6 +244,30 @@ void judge_diverged(const NodeReports& reports, std::vector<Reason>& reasons) {
   }
 }
 
+// These are the asked node's own findings. They explain why the others do not answer it.
+void judge_absent(NodeId self, const NodeStatus& own, const NodeReports& reports,
+                  std::vector<Reason>& reasons) {
+  for (const NodeId node : own.successors) {
+    reasons.push_back({.code = "superseded",
+                       .text = fmt::format(
+                           "{0} fails its probes: {1} was recovered without it, and is in a later "
+                           "epoch. To go on with the data of {1}, stop and empty all machines that "
+                           "say this. To go on with theirs, empty {1} and start it again.",
+                           to_string(self), to_string(node)),
+                       .node = node});
+  }
+  for (const auto& [node, address] : own.withheld_addresses) {
+    if (!reports.contains(node)) continue;
+    reasons.push_back(
+        {.code = "address",
+         .text = fmt::format(
+             "{0} does not dial {1} at {2}: its settings have other addresses, so it may be a "
+             "copy. If it is none and {1} is still there, add {1}={2} to its --peers.",
+             to_string(self), to_string(node), address),
+         .node = node});
+  }
+}
+
 }  // namespace
 
 std::vector<NodeId> voters_of(const GroupStatus& group) {
@@ -462,7 +486,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   judge_redundancy(reports, reasons);
   judge_lag(reports, reasons);
   judge_clocks(reasons);
-  for (const auto& [node, text] : view_.node_status().secret_problems) {
+  const NodeStatus own = view_.node_status();
+  judge_absent(view_.status().node_id, own, reports, reasons);
+  for (const auto& [node, text] : own.secret_problems) {
     if (reports.contains(node)) reasons.push_back({.code = "secrets", .text = text, .node = node});
   }
   for (const auto& [node, report] : reports) {
@@ -477,9 +503,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "no_leader", "no_writes", "damage",    "rollback",    "diverged",   "foreign",
-      "keys",      "secrets",   "disk_full", "unreachable", "redundancy", "lagging",
-      "placement", "job",       "disk_low",  "clock",       "certificate"};
+      "superseded", "address", "no_leader", "no_writes", "damage",      "rollback",   "diverged",
+      "foreign",    "keys",    "secrets",   "disk_full", "unreachable", "redundancy", "lagging",
+      "placement",  "job",     "disk_low",  "clock",     "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -9,6 +9,7 @@
 
 #include "core/coordinator/batch_sendings.h"
 #include "core/coordinator/group_leader.h"
+#include "core/kv/tokens.h"
 #include "core/raft/epoch.h"
 #include "core/runtime/knob.h"
 
@@ -156,6 +157,11 @@ Result<Answer> GroupClient::send_batch(GroupId group, NodeId leader, const Work&
     if (leader != options_.self) {
       kind = options_.is_older_peer(leader) ? older_peer : peer;
       now = std::max(now, timestamps_.now());  // This node may have no current replica.
+    }
+    // The batch was made before that node went back, which would not recognize a retry by it.
+    if (kind == older_peer &&
+        TokenParts::of(std::get<Batch>(work).token).form == TokenParts::Form::tagged) {
+      return Error{ErrorCode::unavailable, to_string(leader) + " runs an earlier release now"};
     }
     const auto [only_asks, first_sent] = sendings.next(kind, now);
     if (only_asks) return ask_for_outcome(group, leader, std::get<Batch>(work).token, deadline);

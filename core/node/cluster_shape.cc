@@ -24,7 +24,9 @@ constexpr auto wire_form(protobuf::Of<Shape>) {
   return std::tuple(field(1, &Shape::cluster), field(2, &Shape::groups),
                     field(3, &Shape::addresses), field(4, &Shape::awaits_admission),
                     field(5, &Shape::bootstrapped_ms), field(6, &Shape::configured),
-                    field(7, &Shape::ignores_log), field(8, &Shape::join));
+                    field(7, &Shape::ignores_log), field(8, &Shape::join),
+                    field(9, &Shape::withheld), field(10, &Shape::asks_at_withheld),
+                    field(11, &Shape::lowest_version));
 }
 
 namespace {
@@ -58,6 +60,10 @@ ClusterShape::ClusterShape(Env& env, const NodeConfig& config, raft::Transport& 
       fibers_(env.scheduler) {
   follow_operator();
   for (const auto& [id, address] : shape_.addresses) transport_.set_fallback(id, address);
+  for (const auto& [id, address] : shape_.withheld) {
+    if (!shape_.asks_at_withheld) break;
+    transport_.set_fallback_if_known_at(id, address, configured_.at(config_.node_id));
+  }
   if (shape_.ignores_log) transport_.ignore_logged_addresses();
 }
 
@@ -73,14 +79,20 @@ void ClusterShape::follow_operator() {
       continue;
     }
     changed.insert(machine_of(id));
-    if (shape_.addresses.contains(id)) shape_.addresses[id] = address;
+    withhold(id);
+  }
+  if (stored_.configured.empty()) {
+    for (const auto& [id, address] : stored_.addresses) withhold(id);
+    shape_.asks_at_withheld = true;
+  } else if (!changed.empty()) {
+    shape_.asks_at_withheld = false;
   }
   shape_.configured = configured_;
   shape_.join = config_.join;
   // A machine that has only moved is still told to seek its cluster, whose members may be others
   // now.
   const bool has_only_moved = keeps_a_member && changed == std::set{machine_of(config_.node_id)};
-  if (!changed.empty() && !has_only_moved) forget_unnamed_machines();
+  if (!changed.empty() && !has_only_moved) withhold_unnamed_machines();
 }
 
 // An address that enters the log while this node leads comes from an operator, and not from the log
@@ -102,12 +114,31 @@ void ClusterShape::note_addresses_of_new_members(const raft::RaftNode& raft) {
   }
 }
 
-void ClusterShape::forget_unnamed_machines() {
-  env_.log.event("node", "was given other addresses, and forgets those of the unnamed machines");
+void ClusterShape::withhold(NodeId machine) {
+  const auto known = shape_.addresses.find(machine);
+  if (known == shape_.addresses.end() || std::ranges::count(configured_, *known) > 0) return;
+  shape_.withheld.insert(shape_.addresses.extract(known));
+  transport_.set_fallback(machine, {});
+}
+
+std::map<NodeId, Address> ClusterShape::withheld_addresses(
+    const raft::Configuration& members) const {
+  std::map<NodeId, Address> all = shape_.withheld;
+  for (const auto& [id, member] : members.members) {
+    const bool is_dialled =
+        !shape_.ignores_log || configured_.contains(id) || shape_.addresses.contains(id);
+    if (!is_dialled && core_of(id) == 0 && !member.address.empty()) all.emplace(id, member.address);
+  }
+  std::erase_if(all, [this](const auto& entry) {
+    return transport_.is_connected(entry.first) || std::ranges::count(configured_, entry) > 0;
+  });
+  return all;
+}
+
+void ClusterShape::withhold_unnamed_machines() {
+  env_.log.event("node", "was given other addresses, and withholds those of the unnamed machines");
   for (const auto& [id, address] : std::map(shape_.addresses)) {
-    if (configured_.contains(id)) continue;
-    transport_.set_fallback(id, {});
-    shape_.addresses.erase(id);
+    if (!configured_.contains(id)) withhold(id);
   }
   shape_.ignores_log = true;
   transport_.ignore_logged_addresses();
@@ -121,7 +152,7 @@ void ClusterShape::compare_with_log(const raft::Configuration& members) {
            !member->address.empty() && member->address != entry.second;
   };
   if (!shape_.ignores_log && std::ranges::any_of(configured_, has_changed)) {
-    forget_unnamed_machines();
+    withhold_unnamed_machines();
   }
 }
 
@@ -140,10 +171,15 @@ Result<void> ClusterShape::create(ClusterIdentity cluster, Deadline deadline) {
   shape_ = {.cluster = cluster,
             .groups = config_.group_count,
             .configured = configured_,
-            .join = config_.join};
+            .join = config_.join,
+            .lowest_version = config_.protocol_version_max};
   shape_.bootstrapped_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(1, env_.clock.wall_ms()));
-  for (const auto& [id, address] : configured_) note_address(id, address);
+  for (const auto& [id, address] : configured_) {
+    if (id == config_.node_id) continue;
+    note_address(id, address);
+    shape_.lowest_version = std::min(shape_.lowest_version, transport_.version_of(id).value_or(0));
+  }
   return store(deadline);
 }
 
@@ -158,6 +194,7 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
     has_answer = true;
     shape_.groups = theirs->groups;
     shape_.bootstrapped_ms = theirs->bootstrapped_ms;
+    shape_.lowest_version = theirs->lowest_version;
     shape_.ignores_log = theirs->ignores_log;
     if (shape_.ignores_log) transport_.ignore_logged_addresses();
     take_addresses(member, *theirs);
@@ -171,6 +208,8 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
 }
 
 void ClusterShape::start(const raft::RaftNode& raft) {
+  versions_ = std::make_unique<PeerVersions>(raft, transport_, config_.node_id);
+  versions_->recall(shape_.lowest_version);
   compare_with_log(raft.core(GroupId(0)).configuration());
   if (shape_.ignores_log)
     fibers_.spawn("new members", [this, &raft] { note_addresses_of_new_members(raft); });
@@ -181,15 +220,24 @@ void ClusterShape::start(const raft::RaftNode& raft) {
       compare_with_new_peers();
       forget_former_members(raft);
       warn_of_bootstrap(raft.core(GroupId(0)).configuration());
+      // A peer may not reach the older member. It asks this node in each new session.
+      if (versions_->lowest() < shape_.lowest_version) transport_.renew_sessions();
+      shape_.lowest_version = versions_->lowest();
       if (shape_ == stored_ || !store(Deadline::never())) continue;  // The next round tries again.
       (void)copy_small_file(env_.disk, "SHAPE", Deadline::never());
     }
   });
 }
 
+void ClusterShape::on_connected(NodeId peer) {
+  to_ask_.insert(peer);
+  if (versions_ != nullptr) versions_->note(peer);
+}
+
 void ClusterShape::note_address(NodeId machine, const Address& address) {
   if (address.empty() || core_of(machine) > 0 || share_machine(machine, config_.node_id)) return;
   shape_.addresses[machine] = address;
+  shape_.withheld.erase(machine);
   transport_.set_fallback(machine, address);
 }
 
@@ -198,10 +246,12 @@ Bytes ClusterShape::answer() const {
              .groups = shape_.groups != 0 ? shape_.groups : config_.group_count,
              .addresses = shape_.addresses,
              .bootstrapped_ms = shape_.bootstrapped_ms,
-             .ignores_log = shape_.ignores_log};
+             .ignores_log = shape_.ignores_log,
+             .lowest_version = shape_.lowest_version};
   told.addresses[machine_of(config_.node_id)] = configured_.at(config_.node_id);
   for (const auto& [id, address] : configured_) {
-    if (transport_.is_connected(id)) told.addresses.try_emplace(id, address);
+    if (transport_.is_connected(id) && !shape_.withheld.contains(id))
+      told.addresses.try_emplace(id, address);
   }
   return protobuf::encode_record(told);
 }
@@ -227,6 +277,7 @@ void ClusterShape::compare_with_new_peers() {
     if (!theirs && theirs.error().code == ErrorCode::timed_out) to_ask_.insert(peer);
     if (!theirs || theirs->cluster != shape_.cluster) continue;
     take_addresses(peer, *theirs);
+    versions_->recall(theirs->lowest_version);
     if (theirs->groups == config_.group_count) continue;
     env_.log.event("node", fmt::format("{} runs with --groups {}, and this node with {}: empty the "
                                        "data directory of the one that is wrong",
@@ -239,17 +290,18 @@ void ClusterShape::forget_former_members(const raft::RaftNode& raft) {
   const raft::Raft& first = raft.core(GroupId(0));
   if (!first.leader() || first.configuration().find(config_.node_id) == nullptr) return;
   const std::vector<GroupId> groups = raft.groups();
-  for (auto next = shape_.addresses.begin(); next != shape_.addresses.end();) {
-    const auto entry = next++;
+  const auto forgets = [&](const auto& entry) {
     const auto has_it = [&](GroupId group) {
       const raft::Raft& core = raft.core(group);
-      return !core.is_removed() && core.configuration().find(entry->first) != nullptr;
+      return !core.is_removed() && core.configuration().find(entry.first) != nullptr;
     };
     // A connected machine may be about to become a member.
-    if (transport_.is_connected(entry->first) || std::ranges::any_of(groups, has_it)) continue;
-    transport_.set_fallback(entry->first, {});
-    shape_.addresses.erase(entry);
-  }
+    if (transport_.is_connected(entry.first) || std::ranges::any_of(groups, has_it)) return false;
+    transport_.set_fallback(entry.first, {});
+    return true;
+  };
+  std::erase_if(shape_.addresses, forgets);
+  std::erase_if(shape_.withheld, forgets);
 }
 
 void ClusterShape::warn_of_bootstrap(const raft::Configuration& members) {

@@ -1,4 +1,5 @@
-// ClusterShape: how many groups the cluster was bootstrapped with, and where its machines are.
+// ClusterShape: how many groups the cluster was bootstrapped with, where its machines are, and
+// its lowest version (peer_versions.h).
 //
 // Raft's configurations have neither the number of groups nor the addresses of the first machines.
 // A node with a new data directory learns both from any member, and peers compare addresses
@@ -7,16 +8,22 @@
 //
 // The file also keeps the addresses that the operator gave. If one of them has changed, the
 // directory may be a copy, and all that it remembers may lead to its original. So the node dials
-// only the machines that the operator names, and those that it learns of from them.
+// only the machines that the operator names, and those that it learns of from them. It *withholds*
+// the other addresses: it keeps them, and the overview lists them.
+//
+// Releases up to 0.9.0 have not stored what the operator gave, so a change does not show. The node
+// then asks at each withheld address, and gets a session if that peer knows it at its present one.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <vector>
 
 #include "core/coordinator/group_client.h"
 #include "core/node/node_config.h"
+#include "core/node/peer_versions.h"
 #include "core/runtime/task_group.h"
 #include "core/transport/transport.h"
 
@@ -36,6 +43,9 @@ struct Shape {
   // because a peer may send such an entry at any time. A new directory takes it from its member.
   bool ignores_log = false;
   std::vector<Address> join = {};  // The operator gave these at the last start, too.
+  std::map<NodeId, Address> withheld = {};
+  bool asks_at_withheld = false;
+  std::uint32_t lowest_version = 0;  // Releases up to 0.10.0 do not store it.
 
   bool operator==(const Shape&) const = default;
 };
@@ -60,16 +70,21 @@ class ClusterShape {
   void start(const raft::RaftNode& raft);
   void stop() { fibers_.stop(); }
 
-  void on_connected(NodeId peer) { to_ask_.insert(peer); }
+  void on_connected(NodeId peer);
   void note_address(NodeId machine, const Address& address);
   void note_admission() { shape_.awaits_admission = false; }
   Bytes answer() const;
 
   const Shape& shape() const { return shape_; }
+  // REQUIRES: start() was called.
+  PeerVersions& versions() { return *versions_; }
+  // Returns what this node knows of absent members, and does not use.
+  std::map<NodeId, Address> withheld_addresses(const raft::Configuration& members) const;
 
  private:
   void follow_operator();
-  void forget_unnamed_machines();
+  void withhold(NodeId machine);
+  void withhold_unnamed_machines();
   void note_addresses_of_new_members(const raft::RaftNode& raft);
   void compare_with_log(const raft::Configuration& members);
   void ask_for_missing_addresses(const raft::Raft& first);
@@ -87,6 +102,7 @@ class ClusterShape {
   kv::PeerCaller& peers_;
   Shape shape_;
   Shape stored_;
+  std::unique_ptr<PeerVersions> versions_;
   std::set<NodeId> to_ask_;
   bool has_warned_ = false;
   TaskGroup fibers_;

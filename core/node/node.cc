@@ -111,6 +111,10 @@ const raft::PeerMarks& Node::marks() const {
   return directory_->marks();
 }
 
+std::map<NodeId, Address> Node::withheld_addresses() const {
+  return shape_->withheld_addresses(raft_->core(GroupId(0)).configuration());
+}
+
 std::vector<std::string> Node::disk_problems() const {
   if (repairs_ == nullptr) return {};
   std::vector<std::string> all{repairs_->log.problem(), repairs_->values.problem(),
@@ -170,15 +174,22 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
   if (repairs_ == nullptr) return;
   directory_->timeline().note_seal(raft::epoch_of(raft::term_of(message)), marks().own());
   repairs_->groups.epochs().on_message(group, message);
+  directory_->timeline().note_acceptance(from);
+  if (!successors().empty()) return;
+  const auto* const vote = std::get_if<raft::RequestVote>(&message);
+  if (vote != nullptr && vote->pre_vote && services_ != nullptr && services_->tokens.needs_time() &&
+      transport_->version_of(from) < raft::kVersionOfDatedBatches) {
+    return;
+  }
   raft_->receive(from, incarnation, group, message);
 }
 
 void Node::on_connected(NodeId peer) {
-  if (repairs_ != nullptr) repairs_->groups.epochs().on_connected(peer);
   shape_->on_connected(peer);
+  if (repairs_ != nullptr) repairs_->groups.epochs().on_connected(peer);
   key_requirement_->on_connected(peer);
   secret_watch_->on_connected(peer);
-  if (services_ != nullptr) services_->peer_versions.note(peer);
+  if (services_ != nullptr) services_->tokens.wake();
 }
 
 void Node::on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) {
@@ -186,6 +197,7 @@ void Node::on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases)
 }
 
 Bytes Node::on_call(NodeId from, Bytes request) {
+  directory_->timeline().note_acceptance(from);
   return calls_->answer(from, request);
 }
 

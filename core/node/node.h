@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -170,6 +171,10 @@ class Node : private raft::TransportHandler {
   std::optional<std::int64_t> resumed_from_ms() const;
   // Returns the peers that this node refuses because they are of another timeline (timeline.h).
   std::vector<NodeId> parted_peers() const;
+  // Returns the machines whose later epoch keeps this node from serving (timeline.h).
+  std::set<NodeId> successors() const;
+  // Returns the addresses of absent members that this node does not use (cluster_shape.h).
+  std::map<NodeId, Address> withheld_addresses() const;
   const raft::PeerMarks& marks() const;
   // What is still held, for leak checks after a drain.
   std::size_t connections() const;

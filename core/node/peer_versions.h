@@ -1,5 +1,8 @@
-// PeerVersions: the protocol version that each peer spoke when it was last connected. A feature
-// that all nodes must know stays available while one of them is down.
+// PeerVersions: the lowest protocol version of the cluster's members. A feature that all nodes must
+// know stays available while one of them is down.
+//
+// The version falls as soon as an older member connects, and rises only when this node has seen all
+// members since its start. ClusterShape stores it, and compares it with the peers.
 #pragma once
 
 #include <algorithm>
@@ -18,49 +21,46 @@ class PeerVersions {
   // The references outlive this object.
   PeerVersions(const raft::RaftNode& raft, const raft::Transport& transport, NodeId self)
       : raft_(raft), transport_(transport), self_(self) {
-    for (const NodeId member : members()) note(member);
+    for (const NodeId member : raft.core(GroupId(0)).configuration().nodes()) note(member);
     for (const auto& [peer, cluster] : transport.clusters_heard()) note(peer);
   }
 
   // The node calls this whenever a peer has connected.
   void note(NodeId peer) {
-    const auto version = transport_.version_of(peer);
-    if (!version) return;
-    versions_[peer] = *version;
-    lowest_ = UINT32_MAX;
-    for (const auto& [id, its] : versions_) lowest_ = std::min(lowest_, its);
+    if (const auto version = transport_.version_of(peer)) versions_[peer] = *version;
+  }
+  // Takes the lowest version that an earlier run or a peer has known. 0 means that it knew none.
+  void recall(std::uint32_t version) {
+    if (version == 0 || (lowest_ != 0 && version >= lowest_)) return;
+    lowest_ = version;
+    // An absent member may have gone back since this node saw it.
+    for (auto& [peer, its] : versions_)
+      its = transport_.version_of(peer).value_or(std::min(its, version));
   }
 
-  // True if a member is known to be older. Every write asks this, so the usual answer is quick.
-  bool is_any_before(std::uint32_t version) const {
-    if (lowest_ >= version) return false;
-    const std::vector<NodeId> all = members();
-    // A node that is not admitted yet does not know the members, so every peer counts.
-    return std::ranges::count(all, self_) == 0 || std::ranges::any_of(all, [&](NodeId id) {
-             return versions_.contains(id) && versions_.at(id) < version;
-           });
-  }
-
-  // False if a member is older, or has not been connected since this node started.
-  bool all_speak(std::uint32_t version) {
-    const auto speaks = [&](const auto& member) {
-      const NodeId id = member.first;
-      if (id == self_) return true;
-      if (!versions_.contains(id)) note(id);  // It may have connected before this object existed.
-      return versions_.contains(id) && versions_.at(id) >= version;
-    };
+  // Returns 0 if it is unknown.
+  std::uint32_t lowest() {
     const raft::Configuration& all = raft_.core(GroupId(0)).configuration();
-    return std::ranges::all_of(all.members, speaks) && std::ranges::all_of(all.outgoing, speaks);
+    std::uint32_t least = raft::kProtocolVersionMax;
+    const auto count = [&](const auto& node) {
+      if (node.first == self_) return;
+      const auto seen = versions_.find(node.first);
+      least = std::min(least, seen == versions_.end() ? lowest_ : seen->second);
+    };
+    std::ranges::for_each(all.members, count);
+    std::ranges::for_each(all.outgoing, count);
+    // A node that is not admitted yet does not know the members, so every peer counts.
+    if (!all.members.contains(self_)) std::ranges::for_each(versions_, count);
+    return lowest_ = least;
   }
+  bool all_speak(std::uint32_t version) { return lowest() >= version; }
 
  private:
-  std::vector<NodeId> members() const { return raft_.core(GroupId(0)).configuration().nodes(); }
-
   const raft::RaftNode& raft_;
   const raft::Transport& transport_;
   const NodeId self_;
   std::map<NodeId, std::uint32_t> versions_;
-  std::uint32_t lowest_ = UINT32_MAX;  // It also counts peers that have left.
+  std::uint32_t lowest_ = 0;  // It stands for the members that this run has not seen.
 };
 
 }  // namespace keelson

@@ -95,7 +95,7 @@ Bytes Siblings::serve(NodeId from, BytesView request) {
   }
   if (request != kVerifyLeader) return {};
   const auto verified = own_.verify_leader(Deadline::in(clock_, config_.probe_timeout));
-  return verified ? Bytes(kVerified) : Bytes();
+  return verified && !is_draining() ? Bytes(kVerified) : Bytes();
 }
 
 // The first core's series have no label `core`, so they are the same with any number of cores.

@@ -6,7 +6,9 @@
 // not remembered. Wrong knowledge of the leader costs a 503, never a false 200.
 #pragma once
 
+#include <functional>
 #include <optional>
+#include <utility>
 
 #include "core/coordinator/group_client.h"
 #include "core/http/metrics.h"
@@ -39,6 +41,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
 
   // Turns the probes red for good, so that balancers send their clients elsewhere.
   void withdraw() { is_withdrawn_ = true; }
+  void withdraw_while(std::function<bool()> condition) { is_withdrawn_now_ = std::move(condition); }
 
   // Answers a sibling's call. Suspends.
   Bytes serve(NodeId from, BytesView request);
@@ -48,7 +51,9 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   Result<void> verify_leader(Deadline deadline) override;
   std::optional<NodeId> leader_hint() const override { return own_.leader_hint(); }
   raft::Term term() const override { return own_.term(); }
-  bool is_draining() const override { return is_withdrawn_ || own_.is_draining(); }
+  bool is_draining() const override {
+    return is_withdrawn_ || is_withdrawn_now_() || own_.is_draining();
+  }
   bool is_ready() const override;
 
   // --- the metrics listener: /metrics has those of all cores, /metrics?core=2 those of one ---
@@ -69,6 +74,7 @@ class Siblings final : public kv::Leadership, public api::HttpHandler {
   const api::Metrics& metrics_;
   kv::PeerCaller& peers_;
   bool is_withdrawn_ = false;
+  std::function<bool()> is_withdrawn_now_ = [] { return false; };
 };
 
 }  // namespace keelson

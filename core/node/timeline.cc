@@ -2,6 +2,7 @@
 #include "core/node/timeline.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/packed.h"
 #include "core/base/protobuf_record.h"
@@ -9,17 +10,22 @@
 
 namespace keelson {
 
+constexpr auto wire_form(protobuf::Of<Successor>) {
+  using protobuf::field;
+  return std::tuple(field(1, &Successor::node), field(2, &Successor::directory),
+                    field(3, &Successor::of), field(4, &Successor::has_accepted));
+}
 constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
   using protobuf::field;
   using Point = recovery::ResumePoint;
-  return std::tuple(field(1, &StoredTimeline::of_image), field(2, &StoredTimeline::refused),
-                    field(3, &StoredTimeline::resumed, &Point::epoch),
-                    field(4, &StoredTimeline::resumed, &Point::last_write),
-                    field(5, &StoredTimeline::resumed, &Point::last_stamp),
-                    field(6, &StoredTimeline::sealed_in),
-                    field(7, &StoredTimeline::sealed_at, &raft::LogMark::run),
-                    field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced),
-                    field(9, &StoredTimeline::refused_by_any));
+  return std::tuple(
+      field(1, &StoredTimeline::of_image), field(2, &StoredTimeline::refused),
+      field(3, &StoredTimeline::resumed, &Point::epoch),
+      field(4, &StoredTimeline::resumed, &Point::last_write),
+      field(5, &StoredTimeline::resumed, &Point::last_stamp), field(6, &StoredTimeline::sealed_in),
+      field(7, &StoredTimeline::sealed_at, &raft::LogMark::run),
+      field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced),
+      field(9, &StoredTimeline::refused_by_any), field(10, &StoredTimeline::successors));
 }
 
 namespace {
@@ -173,9 +179,40 @@ bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own&
   return true;
 }
 
-bool Timeline::hear(BytesView news) {
+void Timeline::note_successor(const Successor& found) {
+  std::vector<Successor>& all = stored_.successors;
+  const auto known = std::ranges::find(all, found.directory, &Successor::directory);
+  if (known != all.end() && known->of >= found.of && !known->has_accepted) return;
+  env_.log.event("node", "does not serve while " + to_string(found.node) + " is in a later epoch");
+  (known == all.end() ? all.emplace_back() : *known) = found;
+  store_soon();
+}
+
+void Timeline::note_acceptance(NodeId peer) {
+  for (Successor& each : stored_.successors) {
+    if (share_machine(each.node, peer) && !std::exchange(each.has_accepted, true)) store_soon();
+  }
+}
+
+std::set<NodeId> Timeline::succeeding_machines(const std::function<Era()>& own) {
+  const auto is_over = [&](const Successor& each) { return !each.has_accepted && each.of < own(); };
+  if (std::erase_if(stored_.successors, is_over) > 0) store_soon();
+  std::set<NodeId> machines;
+  for (const Successor& each : stored_.successors) {
+    if (!each.has_accepted) machines.insert(machine_of(each.node));
+  }
+  return machines;
+}
+
+bool Timeline::hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand) {
   const auto told = protobuf::decode_record<StoredTimeline>(news, "timeline");
   if (!told) return false;
+  for (const Successor& each : told->successors) {
+    const bool is_known = std::ranges::any_of(stored_.successors, [&](const Successor& known) {
+      return known.directory == each.directory && known.of >= each.of;
+    });
+    if (!is_known && !each.has_accepted && !is_at_hand(each.node)) note_successor(each);
+  }
   bool has_changed = told->resumed.epoch > stored_.resumed.epoch;
   if (has_changed) stored_.resumed = told->resumed;
   for (const DiskPrint disk : told->refused_by_any) {
@@ -191,8 +228,11 @@ bool Timeline::hear(BytesView news) {
 }
 
 void Timeline::refresh_news() {
-  const bool is_empty = stored_.refused_by_any.empty() && stored_.resumed.epoch == raft::Epoch();
-  const StoredTimeline told{.resumed = stored_.resumed, .refused_by_any = stored_.refused_by_any};
+  const bool is_empty = stored_.refused_by_any.empty() && stored_.resumed.epoch == raft::Epoch() &&
+                        stored_.successors.empty();
+  const StoredTimeline told{.resumed = stored_.resumed,
+                            .refused_by_any = stored_.refused_by_any,
+                            .successors = stored_.successors};
   news_ = is_empty ? Bytes() : protobuf::encode_record(told);
 }
 

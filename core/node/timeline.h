@@ -10,12 +10,21 @@
 // cannot be a witness here, for example because this disk was replaced. So the nodes tell each
 // other whom they refuse and to which point they have recovered, and judge a stranger by that.
 //
+// A refused node never hears of the recovery in Raft, so an old majority could go on leading. But
+// it sees the other side's epochs in the handshake. A member that it has dialled and found in a
+// later era is its *successor*. A node with a successor fails its probes, ignores Raft's messages,
+// and tells its peers, which do the same. A caller is no successor, because it may be a copy.
+// That ends when the node enters a later era, or when that machine accepts it. The machine then
+// tells its epochs, unless it was emptied.
+//
 // The file TIMELINE keeps what a restart must not forget of this. Without it, the node relies on
 // the marks alone, and starts no recovery by itself.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/recovery/images.h"
@@ -29,6 +38,20 @@ namespace keelson {
 // incarnation, and only one of them may be refused. The log of that one stands still.
 using DiskPrint = StrongInt<struct DiskPrintTag>;
 
+// Orders nodes by the recoveries that they know. The default group counts first, because probes are
+// about it, and another group may have a greater epoch from an earlier recovery.
+using Era = StrongInt<struct EraTag>;
+constexpr Era era_of(raft::Term of_default_group, raft::Epoch latest) {
+  return Era(raft::first_term_of(raft::epoch_of(of_default_group)).value + latest.value);
+}
+
+struct Successor {
+  NodeId node;
+  Incarnation directory;
+  Era of;                     // It has superseded this era and all earlier ones.
+  bool has_accepted = false;  // The entry stays, so that a peer's old news cannot renew it.
+};
+
 // This is the content of the file.
 struct StoredTimeline {
   Incarnation of_image = {};            // The directory took this one for a witness.
@@ -38,6 +61,7 @@ struct StoredTimeline {
   raft::Epoch sealed_in = {};
   raft::LogMark sealed_at = {};
   std::vector<DiskPrint> refused_by_any = {};  // This node or a peer has refused these.
+  std::vector<Successor> successors = {};
 };
 
 class Timeline {
@@ -69,10 +93,16 @@ class Timeline {
   Result<void> check_stranger(const raft::Session& peer);
   // Returns what the peers must know of the refusals and the last recovery. It is mostly empty.
   const Bytes& news() const { return news_; }
-  // Returns true if strangers must be checked again. Never suspends.
-  bool hear(BytesView news);
+  // Returns true if strangers must be checked again. News of a machine that is at hand does not
+  // make it a successor, because that machine speaks for itself. Never suspends.
+  bool hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand);
   // Returns the peers that check() has refused lately.
   std::vector<NodeId> refused_peers() const;
+
+  // None of these suspends. `own` is called only if there may be a successor.
+  void note_successor(const Successor& found);
+  void note_acceptance(NodeId peer);
+  std::set<NodeId> succeeding_machines(const std::function<Era()>& own);
 
   // Errors of both: io_error, no_space.
   Result<void> store_image(Incarnation renewed);

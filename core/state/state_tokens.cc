@@ -42,9 +42,7 @@ void TokenIndex::begin_at(std::uint64_t number) {
 
 void TokenIndex::note_applied(TokenParts::Form form) {
   CHECK(count_ > 0);
-  Token& newest = tokens_[(next_ - 1) % limit_];
-  newest.is_hash_kept = form == TokenParts::Form::bare;
-  last_applied_[static_cast<std::size_t>(form)] = newest.time;
+  tokens_[(next_ - 1) % limit_].is_hash_kept = form == TokenParts::Form::bare;
 }
 
 void TokenIndex::forget(const Token& token, Timestamp now) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
@@ -35,10 +34,6 @@ class TokenIndex {
 
   // The newest token has this form, and its batch was applied.
   void note_applied(TokenParts::Form form);
-  // Returns the time of the newest such batch, or 0.
-  Timestamp last_applied(TokenParts::Form form) const {
-    return last_applied_[static_cast<std::size_t>(form)];
-  }
   // A node before 0.11.0 repeats a batch without a date, for up to 30 s. So the hash of a bare
   // token that was applied outlasts the ring by a minute, though not a restart.
   bool has_kept_hash(std::uint64_t hash) const {
@@ -76,7 +71,6 @@ class TokenIndex {
   std::uint64_t next_ = 0;
   std::uint64_t count_ = 0;
   Timestamp forgotten_until_;
-  std::array<Timestamp, 3> last_applied_ = {};  // By form.
   std::vector<Token> tokens_;  // By number modulo limit_; grows to that size.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> newest_;  // By hash.
   boost::unordered_flat_set<std::uint64_t> kept_hashes_, older_hashes_;

@@ -139,7 +139,8 @@ Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets
 
 Bytes encode(const Hello& hello) {
   return packed(members_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member,
-                hello.key_use, hello.may_use_leases, hello.run);
+                hello.key_use, hello.may_use_leases, hello.run) +
+         (hello.known_at.empty() ? Bytes() : packed(hello.known_at));
 }
 
 Result<Hello> decode_hello(BytesView body) {
@@ -150,7 +151,7 @@ Result<Hello> decode_hello(BytesView body) {
   }
   (void)(take_packed(body, hello.cluster) && take_packed(body, hello.bootstrapped_ms) &&
          take_packed(body, hello.calls_member) && take_packed(body, hello.key_use) &&
-         take_packed(body, hello.may_use_leases) && take_packed(body, hello.run));
+         take_packed(body, hello.may_use_leases) && take_packed(body, hello.run, hello.known_at));
   return hello;
 }
 

@@ -13,6 +13,7 @@
 //   hello := version_min:u32 version_max:u32 node_id:u64 incarnation:u64
 //            has_secret:u8 nonce:16 cluster_size:u32 cluster_id:bytes cluster:u64
 //            bootstrapped_ms:u64 calls_member:u8 key_use:u8 may_use_leases:u8 run:u64
+//            [known_at_size:u32 known_at:bytes]
 //            what later versions append is passed over; earlier ones end at or before `cluster`
 #pragma once
 
@@ -39,6 +40,9 @@ enum class KeyUse : std::uint8_t {
   lacks = 3,   // It has none although the cluster requires them, and serves nobody.
 };
 
+// The first version that heeds Hello::known_at.
+constexpr std::uint32_t kVersionOfKnownAt = 12;
+
 struct Hello {
   std::uint32_t version_min = kProtocolVersionMin;
   std::uint32_t version_max = kProtocolVersionMax;
@@ -57,6 +61,8 @@ struct Hello {
   KeyUse key_use = KeyUse::untold;
   bool may_use_leases = true;  // An earlier release does not say.
   RunId run = {};  // 0: the node takes no part in step 3.
+  // If this is not empty, the sender wants a session only if the peer has this address for it.
+  Address known_at = {};
 };
 
 Bytes encode(const Hello& hello);
@@ -93,6 +99,7 @@ struct Session {
   RunId run = {};
   LogMark recalled = {};                // This node's mark, as the peer recalls it.
   std::optional<Outlook> outlook = {};  // Releases up to 0.9.0 do not tell it.
+  bool was_dialled = false;             // This node has called the peer.
 };
 
 // Whether a node may be spoken to on this connection. Errors: invalid_argument, saying why not.

@@ -2,6 +2,7 @@
 // Tested by tests/core/transport/transport_test.cc.
 #include <fmt/format.h>
 
+#include "core/runtime/address.h"
 #include "core/transport/eager_connect.h"
 #include "core/transport/transport_peer.h"
 
@@ -50,6 +51,10 @@ Result<void> Transport::check_dialling_peer(const Hello& theirs) const {
   if (peer == nullptr && peers_.size() >= options_.peers_max) {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{} is no peer, and too many nodes are known", to_string(id))};
+  }
+  const Peer* const machine = find(machine_of(id));
+  if (!theirs.known_at.empty() && (machine == nullptr || machine->fallback != theirs.known_at)) {
+    return Error{ErrorCode::unavailable, to_string(id) + " is not known at " + theirs.known_at};
   }
   const bool is_same_life = peer != nullptr && peer->incarnation == theirs.incarnation &&
                             !are_two_processes(peer->run, theirs.run);
@@ -222,8 +227,16 @@ Result<Session> Transport::begin_dialled(const Address& address, std::optional<N
     return Error{ErrorCode::invalid_argument,
                  fmt::format("expected {}, found {}", to_string(*expected), to_string(found))};
   };
-  const Hello ours = make_hello(expected);
+  Hello ours = make_hello(expected);
+  const Peer* const machine = expected ? find(machine_of(*expected)) : nullptr;
+  if (machine != nullptr && split_core(address).address != configured_address(machine->id)) {
+    ours.known_at = machine->must_know_us_at;
+  }
   TRY(Session session, dial_with_secrets(std::move(connection), ours, secrets, check, deadline));
+  if (!ours.known_at.empty() && session.version < kVersionOfKnownAt) {
+    return Error{ErrorCode::unavailable, "it is of an earlier release, and must dial this node"};
+  }
+  session.was_dialled = true;
   TRY(recall_marks(session, ours, deadline));
   TRY(check_no_renewal_since(renewals));
   session.calls_member = false;  // The peer has not called, whatever an earlier release leaves out.

@@ -70,14 +70,15 @@ void Transport::dial(Peer& peer) {
   if (has_failed || peer.was_refused) peer.tries_fallback = !peer.tries_fallback;
 }
 
+Address Transport::configured_address(NodeId machine) const {
+  return options_.peers.contains(machine) ? options_.peers.at(machine) : Address();
+}
+
 // Returns an empty address if only the log has one, and that is ignored.
 Address Transport::address_to_dial(const Peer& peer) const {
   const auto address_of = [this, &peer](const Peer& machine) {
-    Address first = machine.address;
-    if (ignores_logged_addresses_) {
-      const auto configured = options_.peers.find(machine.id);
-      first = configured == options_.peers.end() ? Address() : configured->second;
-    }
+    const Address first =
+        ignores_logged_addresses_ ? configured_address(machine.id) : machine.address;
     const bool takes_fallback = first.empty() || (peer.tries_fallback && !machine.fallback.empty());
     return takes_fallback ? machine.fallback : first;
   };

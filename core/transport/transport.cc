@@ -161,10 +161,15 @@ void Transport::set_peer(NodeId id, const Address& address) {
 }
 
 void Transport::set_fallback(NodeId id, const Address& address) {
+  set_fallback_if_known_at(id, address, {});
+}
+
+void Transport::set_fallback_if_known_at(NodeId id, const Address& address, const Address& own) {
   if (id == options_.self) return;
   Peer& peer = find_or_add(id);
   const bool had_no_address = peer.address.empty() && peer.fallback.empty();
   peer.fallback = address;
+  peer.must_know_us_at = own;
   if (had_no_address) peer.changed.notify_all();
 }
 

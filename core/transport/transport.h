@@ -142,6 +142,9 @@ class Transport : public MessageSender {
   // Gives a peer a second address, which is dialled when the first is missing or fails. An empty
   // address removes it.
   void set_fallback(NodeId id, const Address& address);
+  // Does the same. But at any address other than its configured one, the peer then gets a session
+  // only if it knows this node at `own`. It would know a copy of this node at another address.
+  void set_fallback_if_known_at(NodeId id, const Address& address, const Address& own);
   // From now on no address of set_peer() is dialled, but only the configured ones and fallbacks.
   void ignore_logged_addresses() { ignores_logged_addresses_ = true; }
   // Returns the node that listens at this address, after a handshake. Errors: those of
@@ -179,6 +182,7 @@ class Transport : public MessageSender {
   void dial_loop(Peer& peer);
   void dial(Peer& peer);
   Address address_to_dial(const Peer& peer) const;
+  Address configured_address(NodeId machine) const;
   void greet(std::unique_ptr<Connection> connection);
   void run_session(Peer& peer, Session session);
   void read_loop(Peer& peer, Session& session);

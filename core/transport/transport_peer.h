@@ -18,6 +18,7 @@ struct Transport::Peer {
   const NodeId id;
   Address address;   // Empty while no configuration names it: it may dial, and is not dialled.
   Address fallback;  // Where other members say that it is; may be empty.
+  Address must_know_us_at;      // See Transport::set_fallback_if_known_at().
   bool tries_fallback = false;  // Changes with each attempt that fails.
   bool was_refused = false;     // One side has refused the other after the handshake.
   RunId namesake;               // The last process that was refused because this peer answered.

@@ -37,24 +37,22 @@ Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
   const auto founder = identity.founders.find(config_.node_id);
   const bool is_founder =
       founder != identity.founders.end() && founder->second == identity.incarnation;
-  Result<void> checked = timeline.check(peer, is_witness,
-                                        {.outlook = own,
-                                         .run = marks().own().run,
-                                         .committed = raft_->core(GroupId(0)).commit_index(),
-                                         .is_founder = is_founder,
-                                         .patience = 2 * config_.election_timeout});
-  // The older side may be the original of a copy, so it must go on. Then this side must not draw
-  // clients too.
-  const bool has_rival = !checked && peer.outlook && peer.outlook->epoch < own.epoch &&
-                         peer.outlook->leader != raft::RunId() &&
-                         peer.outlook->leader != own.leader;
-  if (has_rival && coordinator_ != nullptr && !coordinator_->is_draining()) {
-    env_.log.event("node", to_string(peer.peer) +
-                               " has a leader from before the recovery. This node fails its probes "
-                               "until it is restarted; first stop the side that you do not want");
-    coordinator_->begin_drain();
+  const Era era = era_of(raft_->core(GroupId(0)).current_term(), own.epoch);
+  if (peer.was_dialled && peer.outlook &&
+      era_of(peer.outlook->last_term, peer.outlook->epoch) > era) {
+    timeline.note_successor({peer.peer, peer.incarnation, era});
   }
-  return checked;
+  return timeline.check(peer, is_witness,
+                        {.outlook = own,
+                         .run = marks().own().run,
+                         .committed = raft_->core(GroupId(0)).commit_index(),
+                         .is_founder = is_founder,
+                         .patience = 2 * config_.election_timeout});
+}
+
+std::set<NodeId> Node::successors() const {
+  return directory_->timeline().succeeding_machines(
+      [this] { return era_of(raft_->core(GroupId(0)).current_term(), outlook().epoch); });
 }
 
 BytesView Node::timeline_news() const {
@@ -62,7 +60,10 @@ BytesView Node::timeline_news() const {
 }
 
 void Node::on_timeline_news(BytesView news) {
-  if (directory_->timeline().hear(news)) transport_->renew_sessions();
+  const auto is_at_hand = [this](NodeId node) {
+    return share_machine(node, config_.node_id) || transport_->is_connected(node);
+  };
+  if (directory_->timeline().hear(news, is_at_hand)) transport_->renew_sessions();
 }
 
 // A part that has not started yet will take the incarnation from the directory.

@@ -54,12 +54,14 @@ bool guards_scan_of_clients(BytesView key) {
 }  // namespace
 
 NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
-                           const raft::Transport& transport, kv::StateStore& state,
-                           kv::Store& store, kv::Coordinator& coordinator,
-                           recovery::Recovery& recovery, api::Metrics& to_show,
-                           api::RequestMemory& memory, const api::Credentials* credentials,
-                           const KeyRequirement& keys, const Clock& machine)
-    : peer_versions(raft, transport, config.node_id),
+                           PeerVersions& versions, kv::StateStore& state, kv::Store& store,
+                           kv::Coordinator& coordinator, recovery::Recovery& recovery,
+                           api::Metrics& to_show, api::RequestMemory& memory,
+                           const api::Credentials* credentials, const KeyRequirement& keys,
+                           const Clock& machine)
+    : peer_versions(versions),
+      tokens(env, raft, state, coordinator.client(), config.election_timeout,
+             [&versions] { return !versions.all_speak(raft::kVersionOfDatedBatches); }),
       guarded(store, recovery.losses(), guards_row_of_clients, guards_scan_of_clients),
       repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
       s3(env.clock, env.scheduler, env.random, guarded, credentials,
@@ -98,7 +100,6 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
       sqs_guard(env, config, keys, sqs),
       shared(s3_guard.front(), dynamodb_guard.front(), sqs_guard.front(), config.s3_domains),
       raft_(raft),
-      transport_(transport),
       self_(config.node_id) {
   s3.send_events_to(event_destinations);
   sqs.serve_topics(topics);
@@ -114,14 +115,6 @@ bool NodeServices::are_settings_heeded_by_all_nodes() const {
 
 bool NodeServices::may_cache_rules() const {
   return peer_versions.all_speak(raft::kVersionOfCachedRules);
-}
-
-bool NodeServices::is_a_node_older() const {
-  for (const std::uint64_t id : members()) {
-    const auto version = transport_.version_of(NodeId(id));
-    if (version && *version < raft::kVersionOfBucketSettings) return true;
-  }
-  return false;
 }
 
 std::vector<std::uint64_t> NodeServices::members() const {
@@ -171,6 +164,7 @@ std::vector<std::string> NodeServices::job_stalls(bool is_leader) const {
 }
 
 void NodeServices::start_jobs() {
+  tokens.start();
   repair.start();
   s3_collector.start();
   s3_clocks.start();
@@ -188,6 +182,7 @@ void NodeServices::stop_jobs() {
   s3_collector.stop();
   dynamodb_janitor.stop();
   sqs_janitor.stop();
+  tokens.stop();
 }
 
 }  // namespace keelson

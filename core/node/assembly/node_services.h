@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/coordinator/rare_rows.h"
+#include "core/coordinator/token_export.h"
 #include "core/dynamodb/dynamodb_adapter.h"
 #include "core/dynamodb/jobs/janitor.h"
 #include "core/events/destinations.h"
@@ -30,7 +31,7 @@ class NodeServices : public api::s3::BlobSharing {
   // Data goes through `store`, and the coordinator says who leads. The arguments outlive this
   // object.
   NodeServices(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
-               const raft::Transport& transport, kv::StateStore& state, kv::Store& store,
+               PeerVersions& versions, kv::StateStore& state, kv::Store& store,
                kv::Coordinator& coordinator, recovery::Recovery& recovery, api::Metrics& to_show,
                api::RequestMemory& memory, const api::Credentials* credentials,
                const KeyRequirement& keys, const Clock& machine);
@@ -42,11 +43,11 @@ class NodeServices : public api::s3::BlobSharing {
   bool is_known_to_all_nodes() const override;
   bool are_settings_heeded_by_all_nodes() const override;
   bool may_cache_rules() const override;
-  bool is_a_node_older() const override;
   std::uint64_t self() const override { return self_.value; }
   std::vector<std::uint64_t> members() const override;
 
-  mutable PeerVersions peer_versions;
+  PeerVersions& peer_versions;
+  kv::TokenExport tokens;
   recovery::GapGuard guarded;
   recovery::GapGuard repaired;  // The repair must get past a gap, but removes nothing for one.
   api::S3Adapter s3;
@@ -73,7 +74,6 @@ class NodeServices : public api::s3::BlobSharing {
   api::sqs::Options sqs_options(const NodeConfig& config);
 
   const raft::RaftNode& raft_;
-  const raft::Transport& transport_;
   const NodeId self_;
 };
 

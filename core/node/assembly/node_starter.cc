@@ -20,7 +20,6 @@
 #include "core/placement/placement.h"
 #include "core/runtime/address.h"
 #include "core/runtime/knob.h"
-#include "core/state/state_tokens.h"
 
 namespace keelson {
 
@@ -40,21 +39,12 @@ constexpr Knob<Duration> kKeptAfterReader{"coordinator.kept_after_reader",
                                           kv::TimestampsOptions().kept_after_reader,
                                           std::chrono::milliseconds(500)};
 
-// A member that has been down since this node started has not said its version. The rings show what
-// the cluster last knew: only older nodes, and calls beside them, write bare tokens.
-bool has_older_member(PeerVersions& versions, const raft::RaftNode& raft,
-                      const kv::StateStore& state) {
-  const bool are_all_new = versions.all_speak(raft::kVersionOfDatedBatches);
-  if (versions.is_any_before(raft::kVersionOfDatedBatches)) return true;
-  if (are_all_new) return false;
-  const auto last_applied = [&](kv::TokenParts::Form form) {
-    kv::Timestamp last;
-    for (const GroupId group : raft.groups()) {
-      last = std::max(last, state.token_index(group).last_applied(form));
-    }
-    return last;
-  };
-  return last_applied(kv::TokenParts::Form::bare) > last_applied(kv::TokenParts::Form::tagged);
+// Releases up to 0.10.0 do not store the cluster's version. Their marks show that it is not
+// ancient.
+bool have_all_told_marks(const raft::Configuration& all, const raft::PeerMarks& marks) {
+  return std::ranges::all_of(all.members, [&](const auto& member) {
+    return marks.recall(member.second.incarnation).synced > 0;
+  });
 }
 
 }  // namespace
@@ -194,7 +184,7 @@ void Node::build_groups() {
     return transport_->version_of(peer).value_or(UINT32_MAX) < raft::kVersionOfDatedBatches;
   };
   coordinator_options.has_older_member = [this] {
-    return services_ && has_older_member(services_->peer_versions, *raft_, directory_->state());
+    return services_ && !shape_->versions().all_speak(raft::kVersionOfDatedBatches);
   };
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
@@ -213,6 +203,7 @@ void Node::build_groups() {
                                   *coordinator_, *transport_, calls_->caller(CallKind::readiness));
   siblings_ = std::make_unique<Siblings>(env_.clock, config_, *coordinator_, *readiness_, *raft_,
                                          metrics_, calls_->caller(CallKind::sibling));
+  siblings_->withdraw_while([this] { return !successors().empty(); });
   scrub_ = std::make_unique<Scrub>(env_, config_, *raft_, directory_->state(),
                                    calls_->caller(CallKind::scrub), metrics_);
 }
@@ -239,6 +230,10 @@ void Node::start_groups() {
   repairs_->start(config_, *transport_);
   coordinator_->start();
   shape_->start(*raft_);
+  if (shape_->versions().lowest() == 0 &&
+      have_all_told_marks(raft_->core(GroupId(0)).configuration(), marks())) {
+    shape_->versions().recall(raft::kVersionOfMarks);
+  }
   joining_->seek_admission(coordinator_->client());
   readiness_->start();
   enforce_key_requirement();
@@ -277,7 +272,7 @@ void Node::start_placement() {
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   services_ = std::make_unique<NodeServices>(
-      env_, config_, *raft_, *transport_, directory_->state(), *heat_, *coordinator_,
+      env_, config_, *raft_, shape_->versions(), directory_->state(), *heat_, *coordinator_,
       repairs_->groups, metrics_, *request_memory_, secrets_->credentials(), *key_requirement_,
       clock_.machine());
   listeners_ = std::make_unique<Listeners>(

@@ -56,18 +56,7 @@ Outcome<access::Policy> parse_stored_policy(BytesView row) {
 
 Outcome<void> check_new_nodes(const Context& context) {
   const BlobSharing* const cluster = context.options.sharing;
-  if (cluster == nullptr) return {};
-  const Deadline deadline = Deadline::in(context.clock, std::chrono::seconds(5));
-  // Once all nodes were seen to be new, one that is down does not matter.
-  const Bytes mark = kv::spread("s3") + Bytes("s3/all-nodes-new");
-  TRY(const auto seen, context.store.get({mark}, deadline));
-  if (cluster->are_settings_heeded_by_all_nodes()) {
-    if (seen[0]) return {};
-    kv::Batch batch{.conditions = {is_absent(mark)}, .mutations = {{mark, Bytes()}}};
-    TRY(context.store.execute(std::move(batch), deadline));
-    return {};
-  }
-  if (seen[0] && !cluster->is_a_node_older()) return {};
+  if (cluster == nullptr || cluster->are_settings_heeded_by_all_nodes()) return {};
   return Refusal{error::service_unavailable,
                  "A node of an earlier release, which would not heed this, is in the cluster, or a "
                  "node has not been reached since the upgrade. Nothing was changed; try again when "

@@ -29,7 +29,7 @@ class BlobSharing {
   // not, they cannot be set: it would replace old versions, and its collector would take their
   // octets.
   virtual bool are_settings_heeded_by_all_nodes() const { return true; }
-  // Whether a node is connected that does not. Of one that is down nobody knows.
+  // The adapter no longer asks this. It stays for the classes that override it.
   virtual bool is_a_node_older() const { return false; }
   // True if every node gives a bucket's record a new version when it changes the policy.
   virtual bool may_cache_rules() const { return true; }

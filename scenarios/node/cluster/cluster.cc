@@ -63,29 +63,6 @@ class Cluster::Observer : public raft::RaftObserver, public raft::ReplicaObserve
   const ObserveReplica& observe_replica_;
 };
 
-// Takes a connection for "n1:7000/1" to the simulated machine of n1.1.
-class Cluster::CoreRoutes : public Network {
- public:
-  CoreRoutes(const Cluster& cluster, Network& network) : cluster_(cluster), network_(network) {}
-
-  Result<std::unique_ptr<Listener>> listen(const Address& asked) override {
-    return network_.listen(split_core(asked).address);
-  }
-  Result<std::unique_ptr<Connection>> connect(const Address& asked, Deadline deadline) override {
-    const auto [of_machine, core] = split_core(asked);
-    for (std::size_t first = 1; core && first <= cluster_.first_nodes(); ++first) {
-      if (of_machine != address(first, kRaftPort)) continue;
-      const std::size_t number = cluster_.number_of(node_on_core(NodeId(first), *core));
-      return network_.connect(address(number, kRaftPort), deadline);
-    }
-    return network_.connect(asked, deadline);
-  }
-
- private:
-  const Cluster& cluster_;
-  Network& network_;
-};
-
 // The nemesis and the report of a run find the cluster through this object.
 class Cluster::Hosted : public sim::HostedSystem, public ClusterNarrator {
  public:
@@ -98,7 +75,39 @@ class Cluster::Hosted : public sim::HostedSystem, public ClusterNarrator {
   }
 
   const Cluster& cluster;
+  std::function<Address(std::size_t from, const Address& asked)> reroute;
 };
+
+// Takes a connection for "n1:7000/1" to the simulated machine of n1.1.
+class Cluster::CoreRoutes : public Network {
+ public:
+  CoreRoutes(const Cluster& cluster, std::size_t from, Network& network)
+      : cluster_(cluster), from_(from), network_(network) {}
+
+  Result<std::unique_ptr<Listener>> listen(const Address& asked) override {
+    return network_.listen(split_core(asked).address);
+  }
+  Result<std::unique_ptr<Connection>> connect(const Address& dialled, Deadline deadline) override {
+    const auto& reroute = cluster_.hosted_->reroute;
+    const Address asked = reroute ? reroute(from_, dialled) : dialled;
+    const auto [of_machine, core] = split_core(asked);
+    for (std::size_t first = 1; core && first <= cluster_.first_nodes(); ++first) {
+      if (of_machine != address(first, kRaftPort)) continue;
+      const std::size_t number = cluster_.number_of(node_on_core(NodeId(first), *core));
+      return network_.connect(address(number, kRaftPort), deadline);
+    }
+    return network_.connect(asked, deadline);
+  }
+
+ private:
+  const Cluster& cluster_;
+  const std::size_t from_;
+  Network& network_;
+};
+
+void Cluster::reroute(std::function<Address(std::size_t from, const Address& asked)> reroute) {
+  hosted_->reroute = std::move(reroute);
+}
 
 ClientAccess Cluster::client_access(const sim::World& world) {
   const auto* const hosted = dynamic_cast<const Hosted*>(world.system());
@@ -171,7 +180,7 @@ void Cluster::start() {
     sim::Machine& started = machine(number);
     if (started.is_running()) continue;
     started.start([this, number](Env& own) {
-      CoreRoutes routes(*this, own.network);
+      CoreRoutes routes(*this, number, own.network);
       Env env{own.clock,   routes,      own.disk,           own.random, own.scheduler,
               own.workers, own.process, own.stop_requested, own.log,    own.marks};
       // However the incarnation ends, nobody finds its node any more.

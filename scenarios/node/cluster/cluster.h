@@ -130,6 +130,10 @@ class Cluster {
       sim::Machine& machine, const raft::StartedReplica& replica)>;
   void observe_replicas(ObserveReplica observe) { observe_replica_ = std::move(observe); }
 
+  // Another machine has taken an address. A node's connection goes where `reroute` says, which gets
+  // that node's number. An empty function ends this.
+  void reroute(std::function<Address(std::size_t from, const Address& asked)> reroute);
+
   static Address address(std::size_t node, int port);
 
   void set_client_access(ClientAccess access) { client_access_ = std::move(access); }

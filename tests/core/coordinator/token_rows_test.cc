@@ -162,6 +162,32 @@ TEST_F(TokenRowsTest, AMemberThatIsDownCountsAsOlderAfterARestartOnlyIfItWas) {
   }
 }
 
+// An older leader searches the rows for the bare token.
+TEST_F(TokenRowsTest, ACallGetsARowWhenAMemberGoesBackOrTheOnlyVoterStops) {
+  for (const std::size_t voters : {1, 2, 3}) {
+    SCOPED_TRACE(voters);
+    WorldOfNodes nodes(voters);
+    const std::size_t leader = nodes.elect();
+    sim::Machine& machine = nodes.cluster().machine(leader);
+    const kv::Batch call = put("a call before the rollback");
+    ASSERT_TRUE(nodes.on(leader, [&](Node& node) {
+      return node.coordinator().execute(call, Deadline::in(node.clock(), 5s));
+    }));
+    const auto rows = [first = kv::own_token_key(call.token)](Node& node) {
+      return node.state().scan(GroupId(0), first, kv::end_of(first), 9)->size();
+    };
+    nodes.run_for(1s);
+    EXPECT_EQ(nodes.on(leader, rows), 0U);
+    voters == 1 ? machine.request_stop() : machine.kill();
+    nodes.run_for(5s);
+    nodes.cluster().set_protocol_version(leader, raft::kVersionOfDatedBatches - 1);
+    nodes.cluster().start();
+    EXPECT_EQ(nodes.elect() == leader, voters == 1);
+    nodes.run_for(1s);
+    EXPECT_EQ(nodes.on(leader, rows), 1U);
+  }
+}
+
 TEST_F(TokenRowsTest, AShardTakesOnlyTheTokensOfItsOwnCallsAndLeavesNoneBehind) {
   place("11");
   execute(put("call"));

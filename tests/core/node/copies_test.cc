@@ -7,7 +7,9 @@
 #include "admin/run_node.h"
 #include "core/base/protobuf_record.h"
 #include "core/node/readiness.h"
+#include "core/node/siblings.h"
 #include "core/placement/checked_file.h"
+#include "core/probe/probe.h"
 #include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
 #include "scenarios/node/cluster/cluster.h"
@@ -155,12 +157,26 @@ class Site {
     return std::ranges::all_of(
         numbers, [this](std::size_t number) { return node(number).readiness().is_node_ready(); });
   }
+  // Counts the nodes that answer the leader probe with 200.
+  std::ptrdiff_t leaders_among(const Ids& numbers) {
+    return std::ranges::count_if(numbers, [this](std::size_t number) {
+      return on(number, [](Node& at, Deadline deadline) {
+        api::Probes probes(at.clock(), &at.siblings(), at.metrics(), {.listener = "test"});
+        api::HttpRequest request;
+        request.method = "GET";
+        request.raw_path = "/healthz/leader";
+        request.arrived = at.clock().now();
+        return probes.handle(request, deadline).status == 200;
+      });
+    });
+  }
   bool is_recovered(std::size_t number) {
     return !node(number).recovery().epochs().known().empty();
   }
 
   std::size_t calls_to_originals = 0;  // By copies.
   bool has_firewall = false;           // It stops those.
+  Ids cut_from_m1;                     // These cannot dial it.
 
  private:
   class Watched : public Network {
@@ -175,6 +191,9 @@ class Site {
       if (number_ > 10 && to.size() == address(1).size()) {
         ++site_.calls_to_originals;
         if (site_.has_firewall) return Error{ErrorCode::unavailable, "refused"};
+      }
+      if (to == address(1) && std::ranges::count(site_.cut_from_m1, number_) > 0) {
+        return Error{ErrorCode::unavailable, "refused"};
       }
       return network_.connect(to, deadline);
     }
@@ -204,12 +223,11 @@ TEST(CopiesTest, ACopyWithNewAddressesNeverDialsItsOriginal) {
   site.start({4});  // Only the log and SHAPE have its address.
   site.run_for(2s);
   for (const std::size_t id : {1, 3, 4}) {
-    for (const std::string kind : {"all new", "only itself", "of 0.9.0"}) {
+    for (const std::string kind : {"all new", "only itself"}) {
       SCOPED_TRACE(fmt::format("n{}, {}", id, kind));
       site.copy({id});
       NodeConfig config = site.flags(10 + id, 10);
       if (kind == "only itself") config.peers = {{NodeId(id), Site::address(10 + id)}};
-      if (kind == "of 0.9.0") site.make_shape_old(10 + id);
       for (int start = 0; start < 2; ++start) {
         site.start(10 + id, config);
         site.run_for(1s);
@@ -218,6 +236,49 @@ TEST(CopiesTest, ACopyWithNewAddressesNeverDialsItsOriginal) {
       EXPECT_EQ(std::exchange(site.calls_to_originals, 0), 0U);
     }
   }
+}
+
+TEST(CopiesTest, ACopyOfADirectoryWithoutStoredFlagsDoesNotReplaceAStoppedOriginal) {
+  Site site;
+  site.start({4});
+  site.run_for(2s);
+  for (const std::size_t id : {1, 3, 4}) {
+    for (const bool names_only_itself : {false, true}) {
+      SCOPED_TRACE(fmt::format("n{}, {}", id, names_only_itself));
+      site.stop({id});
+      site.copy({id});
+      site.make_shape_old(10 + id);
+      NodeConfig config = site.flags(10 + id, 10);
+      if (names_only_itself) config.peers = {{NodeId(id), Site::address(10 + id)}};
+      for (int start = 0; start < 2; ++start) {
+        site.start(10 + id, config);
+        site.run_for(2s);
+        EXPECT_EQ(site.node(10 + id).withheld_addresses().size(), 3U);
+      }
+      site.stop({10 + id});
+      site.start({id});
+      EXPECT_TRUE(site.are_ready({1, 2, 3, 4}));
+    }
+  }
+}
+
+TEST(CopiesTest, AMovedFounderKeepsTheAddressesAndNeedsOneOfThem) {
+  Site site(1);
+  site.start({2, 3});
+  site.run_for(2s);
+  site.stop({1});
+  site.copy({1});
+  NodeConfig config = site.flags(11);
+  for (int start = 0; start < 2; ++start) {
+    site.start(11, config);
+    site.run_for(2s);
+    EXPECT_EQ(site.node(11).withheld_addresses(),
+              (std::map<NodeId, Address>{{NodeId(2), "m2:7000"}, {NodeId(3), "m3:7000"}}));
+  }
+  config.peers[NodeId(2)] = "m2:7000";
+  site.start(11, config);
+  EXPECT_TRUE(site.are_ready({11, 2, 3}));
+  EXPECT_TRUE(site.node(11).withheld_addresses().empty());
 }
 
 TEST(CopiesTest, NodesThatGetTheLogFromACopyDoNotDialItsOriginalEither) {
@@ -243,9 +304,15 @@ TEST(CopiesTest, AnOutdatedButUnchangedPeersFlagStillWorks) {
     site.start(10 + id, site.flags(10 + id));
     site.run_for(2s);
   }
-  site.stop({11, 12, 13});
-  for (const std::size_t number : {11, 12, 13}) site.start(number, site.flags(number));
-  EXPECT_TRUE(site.are_ready({11, 12, 13}));
+  for (const bool is_upgrade : {false, true}) {
+    site.stop({11, 12, 13});
+    for (const std::size_t number : {11, 12, 13}) {
+      if (is_upgrade) site.make_shape_old(number);
+      site.start(number, site.flags(number));
+      site.run_for(1s);
+    }
+    EXPECT_TRUE(site.are_ready({11, 12, 13})) << is_upgrade;
+  }
 }
 
 TEST(CopiesTest, ACopyThatNamesTheOriginalsWaitsUntilItsOriginalIsGoneForGood) {
@@ -290,7 +357,101 @@ TEST(CopiesTest, ARecoveredCopyThatReachesTheOriginalsDoesNoHarm) {
     EXPECT_TRUE(site.are_ready({1, 2, 3}));
     EXPECT_TRUE(site.has(1, "later"));
     EXPECT_FALSE(site.is_recovered(2));
+    EXPECT_EQ(site.leaders_among({1, 2, 3}), 1);
   }
+}
+
+// n1 is recovered from an older image. The others return, and have a leader before they reach it.
+void supersede(Site& site, const Ids& others, bool is_one_follower) {
+  site.copy({1});
+  for (int count = 0; count < 20; ++count) ASSERT_TRUE(site.write(1, "before"));
+  site.run_for(1s);
+  site.stop(others);
+  site.restore({1});
+  site.start({1});
+  site.run_for(1s);
+  ASSERT_TRUE(site.follow_advice(1));
+  ASSERT_TRUE(site.write(1, "after"));
+  site.cut_from_m1 = others;
+  site.start(others);
+  site.run_for(3s);
+  ASSERT_EQ(site.leaders_among(others), 1);
+  const std::size_t follower = site.node(2).coordinator().is_leader() ? 3 : 2;
+  std::erase_if(site.cut_from_m1,
+                [&](std::size_t each) { return !is_one_follower || each == follower; });
+  site.run_for(2s);
+}
+
+TEST(SuccessorsTest, AnOldMajorityThatHasReachedALaterEpochServesNoMore) {
+  for (const Ids& others : {Ids{2, 3}, {2, 3, 4, 5}}) {
+    for (const bool is_one_follower : {false, true}) {
+      SCOPED_TRACE(fmt::format("{} others, {}", others.size(), is_one_follower));
+      Site site(others.size() + 1);
+      supersede(site, others, is_one_follower);
+      EXPECT_EQ(site.leaders_among({1}), 1);
+      for (int start = 0; start < 2; ++start) {
+        EXPECT_EQ(site.leaders_among(others), 0);
+        EXPECT_FALSE(site.write(2, "stale"));
+        EXPECT_FALSE(site.has(3, "before"));
+        EXPECT_EQ(site.node(others.back()).successors(), std::set{NodeId(1)});
+        site.stop({1});
+        site.start(others);
+        site.run_for(3s);
+      }
+    }
+  }
+}
+
+TEST(SuccessorsTest, TheOnlyVoterFailsItsProbeToo) {
+  Site site(1);
+  site.start({2});
+  site.run_for(2s);
+  site.copy({2});
+  for (int count = 0; count < 20; ++count) ASSERT_TRUE(site.write(1, "before"));
+  site.run_for(1s);
+  site.stop({1});
+  site.restore({2});
+  site.start({2});
+  site.run_for(1s);
+  ASSERT_TRUE(site.follow_advice(2));
+  site.start({1});
+  site.run_for(2s);
+  EXPECT_EQ(site.leaders_among({1}), 0);
+  EXPECT_EQ(site.leaders_among({2}), 1);
+}
+
+TEST(SuccessorsTest, AnOperatorChoosesEitherSide) {
+  for (const std::string way : {"empties the old", "empties n1", "recovers n2"}) {
+    SCOPED_TRACE(way);
+    Site site;
+    supersede(site, {2, 3}, /*is_one_follower=*/false);
+    const Ids emptied = way == "empties the old" ? Ids{2, 3}
+                        : way == "empties n1"    ? Ids{1}
+                                                 : Ids{1, 3};
+    site.stop(emptied);
+    if (way == "recovers n2") {
+      ASSERT_TRUE(site.follow_advice(2));
+      site.run_for(1s);
+      EXPECT_EQ(site.leaders_among({2}), 1);
+    }
+    for (const std::size_t number : emptied) site.replace_disk(number);
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
+    EXPECT_EQ(site.leaders_among({1, 2, 3}), 1);
+    EXPECT_EQ(site.has(3, "after"), way == "empties the old");
+    EXPECT_EQ(site.has(1, "before"), way != "empties the old");
+  }
+}
+
+TEST(SuccessorsTest, ANodeThatHasMissedTheChoiceStopsNoOther) {
+  Site site(5);
+  supersede(site, {2, 3, 4, 5}, /*is_one_follower=*/false);
+  site.stop({5});
+  site.replace_disk(1);
+  ASSERT_TRUE(site.are_ready({1, 2, 3, 4}));
+  site.stop({1});
+  site.start({5});
+  site.run_for(3s);
+  EXPECT_EQ(site.leaders_among({2, 3, 4}), 1);
 }
 
 TEST(ImagesTest, TheNodesGoOnFromTheNewestImageOnceEveryVoterAnswers) {

@@ -231,13 +231,11 @@ class KnownNodes : public BlobSharing {
  public:
   bool is_known_to_all_nodes() const override { return true; }
   bool are_settings_heeded_by_all_nodes() const override { return all_are_new; }
-  bool is_a_node_older() const override { return one_is_older; }
 
   bool all_are_new = false;
-  bool one_is_older = false;
 };
 
-TEST_F(S3VersionsTest, ANodeOfAnEarlierReleaseIsWaitedForAndOneThatIsDownIsNot) {
+TEST_F(S3VersionsTest, ANodeOfAnEarlierReleaseIsWaitedFor) {
   KnownNodes nodes;
   const auto s3 = make(nullptr, {.sharing = &nodes});
   const auto enable = [&](const std::string& bucket) {
@@ -250,9 +248,7 @@ TEST_F(S3VersionsTest, ANodeOfAnEarlierReleaseIsWaitedForAndOneThatIsDownIsNot) 
   nodes.all_are_new = true;
   EXPECT_EQ(enable("/one"), "200 ");
   nodes.all_are_new = false;
-  EXPECT_EQ(enable("/two"), "200 ") << "one is down";
-  nodes.one_is_older = true;
-  EXPECT_EQ(enable("/three"), "503 ServiceUnavailable");
+  EXPECT_EQ(enable("/two"), "503 ServiceUnavailable") << "one has gone back";
 }
 
 }  // namespace

@@ -216,21 +216,32 @@ class RoutedNetwork : public Network {
   const Route route_;
 };
 
+// Peers that have lost their marks, or have none, cannot tell a copy from its original.
+bool keeps_marks(const StormDraft& draft) {
+  return !draft.has("mixed_versions") && !draft.has("wiped_machine") &&
+         !draft.has("member_changes");
+}
+
 // An operator rehearses a restore: a copy of one machine starts beside the cluster, and is
 // recovered. The original then restarts. The cluster's oracles see whatever harm the copy does.
+//
+// Or the recovered copy takes the address of its original. The other machines are then an old
+// majority that returns to a recovered node. In the end the operator decides for their data.
 class CopiedMachine : public ImageEpisode {
  public:
-  explicit CopiedMachine(StormDraft& draft)
+  CopiedMachine(StormDraft& draft, bool takes_address)
       : ImageEpisode(draft, "rehearser"),
-        // Peers that have lost their marks, or have none, cannot tell a copy from its original.
-        names_originals_(chance_.chance(400'000) && !draft.has("mixed_versions") &&
-                         !draft.has("wiped_machine") && !draft.has("member_changes")) {
+        names_originals_(chance_.chance(400'000) && keeps_marks(draft)),
+        takes_address_(takes_address) {
     for (std::size_t core = 0; core < originals_.size(); ++core) {
       copies_.push_back(&context_.world.add_machine(fmt::format("copy{}", core + 1)));
     }
   }
 
+  Turn turn() const override { return takes_address_ ? Turn::last : Turn::together; }
+
   void play() override {
+    if (takes_address_) calm_down();
     sleep_up_to(2 * timeout_);
     if (!await_running(originals_)) return;
     std::vector<Age> ages;
@@ -240,19 +251,86 @@ class CopiedMachine : public ImageEpisode {
     }
     const auto is_ready = [&] {
       return recovered_cores_ == copies_.size() &&
-             (!names_originals_ || have_peers_seen_more(originals_, ages));
+             ((!names_originals_ && !takes_address_) || have_peers_seen_more(originals_, ages));
     };
-    if (holds_soon(is_ready)) meet_cluster();
-    for (sim::Machine* const copy : copies_) copy->kill();
+    if (holds_soon(is_ready)) takes_address_ ? meet_old_majority() : meet_cluster();
+    kill_copies();
   }
 
  private:
+  void kill_copies() {
+    for (sim::Machine* const copy : copies_) copy->kill();
+  }
+
+  void meet_old_majority() {
+    const auto start_original =
+        strike_until(FaultKind::kill, {originals_[0] + 1}, "while its copy has its address");
+    sleep_up_to(4 * timeout_);  // The others may or may not have a leader by then.
+    give_address_to_copy();
+    // The copy dials no original yet, so a node that it has refused has called it.
+    const auto was_reached = [this] {
+      return copies_[0]->is_running() && !first_copy_->parted_peers().empty();
+    };
+    if (holds_soon(was_reached)) {
+      reached("copy: an old majority reached a recovered node");
+      sleep(3 * timeout_);
+      probe_old_majority();
+      // The nodes must remember what they have found, whatever happens to them.
+      kill_copies();
+      storm_.rage_on(2 * timeout_);
+      for (const std::size_t node : old_majority()) {
+        if (chance_.chance(700'000)) strike(FaultKind::crash, {node}, timeout_ / 4);
+      }
+      sleep(4 * timeout_);
+      probe_old_majority();
+    }
+    cluster_.reroute({});
+    storm_.keep_all_nodes();
+    start_original();
+  }
+
+  // In half of the runs, only one node reaches it, which may be a follower or a sibling.
+  void give_address_to_copy() {
+    const std::vector<std::size_t> others = old_majority();
+    const bool has_one = !others.empty() && chance_.chance(500'000);
+    const std::size_t only = has_one ? others[chance_.choose(others.size())] : 0;
+    cluster_.reroute([this, only](std::size_t from, const Address& asked) {
+      const auto [address, core] = split_core(asked);
+      const bool is_taken = address == Cluster::address(originals_[0] + 1, kRaftPort);
+      return is_taken && (only == 0 || from == only) ? address_of_copy(core.value_or(0)) : asked;
+    });
+  }
+
+  // Returns the numbers of the nodes on the other founders' machines.
+  std::vector<std::size_t> old_majority() const {
+    std::vector<std::size_t> nodes;
+    for (std::size_t number = 1; number <= size(); ++number) {
+      const bool is_founder = config().peers.contains(machine_of(cluster_.id_of(number)));
+      if (is_founder && std::ranges::count(originals_, number - 1) == 0) nodes.push_back(number);
+    }
+    return nodes;
+  }
+
+  void probe_old_majority() {
+    constexpr std::pair<int, const char*> kProbes[] = {{kS3Port, "/healthz/leader"},
+                                                       {kDynamodbPort, "/healthz/leader"},
+                                                       {kSqsPort, "/sqs_leader_health"},
+                                                       {kAdminPort, "/admin/healthz/leader"}};
+    for (const std::size_t node : old_majority()) {
+      const auto& [port, target] = kProbes[chance_.choose(std::size(kProbes))];
+      require(ask(node, {.target = target}, port).status != 200, "copy", "old majority",
+              fmt::format("n{} answers {} with 200, although its side has reached a member "
+                          "in a later epoch",
+                          node, target));
+    }
+  }
+
   void meet_cluster() {
     reached("copy: a copy of a machine was recovered");
     reaches_originals_ = true;
     // A copy that starts again does not know that it has served.
     if (chance_.chance(500'000)) {
-      for (sim::Machine* const copy : copies_) copy->kill();
+      kill_copies();
       for (sim::Machine* const copy : copies_) copy->restart();
     }
     sleep_up_to(timeout_);
@@ -275,6 +353,7 @@ class CopiedMachine : public ImageEpisode {
               own.workers, own.process, own.stop_requested, own.log,    own.marks};
       TaskGroup rescuer(env.scheduler);
       const auto on_started = [&](Node& node) {
+        if (core == 0) first_copy_ = &node;
         if (reaches_originals_) return;
         rescuer.spawn("recover", [this, core, &env, &node] {
           if (core == 0) recover(env, node);
@@ -348,6 +427,8 @@ class CopiedMachine : public ImageEpisode {
   const std::vector<std::size_t> originals_ =
       with_siblings(draw_victim(storm_.config().peers.size()));
   const bool names_originals_;
+  const bool takes_address_;
+  const Node* first_copy_ = nullptr;   // It is valid while that machine runs.
   std::vector<sim::Machine*> copies_;  // By core.
   std::size_t recovered_cores_ = 0;
   bool reaches_originals_ = false;
@@ -365,7 +446,14 @@ void add_cluster_images(StormDraft& draft) {
 }
 
 void add_copied_machine(StormDraft& draft) {
-  draft.add_episode<CopiedMachine>();
+  const bool takes_address = keeps_marks(draft) && draft.stream("old majority").chance(550'000);
+  if (takes_address) {
+    draft.allow_calm();
+    draft.allow_restarts();
+  }
+  draft.additions.emplace_back([&draft, takes_address](Storm& storm) {
+    storm.add(std::make_unique<CopiedMachine>(draft, takes_address));
+  });
 }
 
 }  // namespace keelson::scenarios
