@@ -39,7 +39,7 @@ class LeaderView {
   // This node, another one, or nobody.
   virtual std::optional<NodeId> leader_of(GroupId group) const = 0;
   // Suspends until that may have changed. Returns false when no attempt can follow: the deadline is
-  // too close, or this node will not be told who leads.
+  // too close, the leader has been out of reach for long, or this node will not be told who leads.
   virtual bool wait_for_leader(GroupId group, Deadline deadline) = 0;
   // An attempt at this node has failed, so leader_of() may be wrong. May suspend.
   virtual void correct(GroupId /*group*/, NodeId /*asked*/, ErrorCode /*why*/, Deadline) {}

@@ -134,7 +134,10 @@ Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline de
       return BatchOutcome{.applied = false, .failed_condition = split.first_failed(commit.parts)};
     }
     if (commit.has_moved()) return Error{ErrorCode::conflict, outcome.why};
-    if (env_.clock.now() + kPause >= deadline.at) {
+    const auto is_given_up = [this](GroupId group) { return client_.has_given_up(group); };
+    if (env_.clock.now() + kPause >= deadline.at ||
+        std::ranges::any_of(commit.parts, is_given_up,
+                            [](const auto& part) { return part.first; })) {
       return Error{ErrorCode::unavailable, outcome.why};
     }
     env_.scheduler.sleep_for(kPause);

@@ -5,12 +5,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/coordinator/batch_sendings.h"
 #include "core/coordinator/group_leader.h"
 #include "core/kv/tokens.h"
 #include "core/raft/epoch.h"
+#include "core/raft/quorum.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::kv {
@@ -49,22 +51,48 @@ std::optional<NodeId> GroupClient::leader_of(GroupId group) const {
   return leader == options_.self ? std::nullopt : leader;  // It led, and does not any more.
 }
 
+// It pauses even if it gives up, because some callers try again at once.
 bool GroupClient::wait_for_leader(GroupId group, Deadline deadline) {
   if (env_.clock.now() + options_.retry_interval >= deadline.at) return false;
   if (is_outside(group) && search_.take_news(group)) return true;
   if (!has_group(group)) {
     env_.scheduler.sleep_for(options_.retry_interval);
-    return true;
+    return !has_given_up(group);
   }
   // Whatever ends the wait, the next attempt looks again.
   Deadline until = Deadline::in(env_.clock, options_.retry_interval);
   if (!is_outside(group) && !raft_.core(group).leader()) {
     // No attempt can succeed before an election, and its end wakes this fiber.
     const auto later = Deadline::in(env_.clock, kIntervalsForElection * options_.retry_interval);
-    until = std::max(until, std::min(later, Deadline{deadline.at - options_.retry_interval}));
+    until = std::max(until, std::min({later, Deadline{deadline.at - options_.retry_interval},
+                                      note_failure(group, env_.clock.now())}));
   }
   (void)raft_.wait_for_leader_change(group, until);
-  return true;
+  return !has_given_up(group);
+}
+
+bool GroupClient::has_given_up(GroupId group) {
+  const Instant now = env_.clock.now();
+  return now >= note_failure(group, now).at;
+}
+
+Deadline GroupClient::note_failure(GroupId group, Instant begun) {
+  if (reachable_leader(group)) {
+    patience_.on_leader(group);
+    return Deadline::never();
+  }
+  const raft::Raft* const core = is_outside(group) ? nullptr : &raft_.core(group);
+  std::set<NodeId> connected{options_.self};
+  for (const NodeId node : core != nullptr ? core->configuration().nodes() : nodes_to_ask(group)) {
+    if (options_.is_connected(node)) connected.insert(node);
+  }
+  // A node outside the group knows neither its term nor its voters.
+  LeaderPatience::View view{.connected = connected.size(), .has_quorum = connected.size() > 1};
+  if (core != nullptr) {
+    view.term = core->current_term();
+    view.has_quorum = raft::is_quorum(core->configuration(), connected);
+  }
+  return patience_.on_no_leader(group, view, begun, env_.clock.now());
 }
 
 // Only the store's replies have hints, so the node is asked for one.
@@ -92,6 +120,12 @@ bool GroupClient::is_outside(GroupId group) const {
 bool GroupClient::knows_leader(GroupId group) const {
   if (is_outside(group)) return search_.hint(group).has_value();
   return raft_.core(group).leader().has_value();
+}
+
+std::optional<NodeId> GroupClient::reachable_leader(GroupId group) const {
+  const auto leader = knows_leader(group) ? leader_of(group) : std::nullopt;
+  if (leader && (*leader == options_.self || options_.is_connected(*leader))) return leader;
+  return std::nullopt;
 }
 
 void GroupClient::look_for_leaders(Deadline deadline) {
@@ -124,9 +158,14 @@ Result<Answer> GroupClient::ask(GroupId group, const Work& work, Deadline deadli
   const bool has_token = effect == Effect::once && std::holds_alternative<Batch>(work);
   BatchSendings sendings;
   const auto attempt = [&](std::optional<NodeId> leader) -> std::optional<ErrorCode> {
+    const Instant begun = env_.clock.now();
     answer = has_token && leader ? send_batch(group, *leader, work, sendings, deadline)
                                  : try_once(group, leader, work, deadline);
-    if (answer) return std::nullopt;
+    if (answer) {
+      patience_.on_leader(group);
+      return std::nullopt;
+    }
+    note_failure(group, begun);
     const ErrorCode code = answer.error().code;
     if (may_have_happened(code) && effect != Effect::each_time) {
       SOMETIMES(env_.marks, "kv: repeated after an unknown outcome");

@@ -21,6 +21,7 @@
 #include "core/coordinator/ask_leader.h"
 #include "core/coordinator/coordinator_options.h"
 #include "core/coordinator/forward.h"
+#include "core/coordinator/leader_patience.h"
 #include "core/coordinator/timestamps.h"
 #include "core/raft/raft_node.h"
 #include "core/raft/types.h"
@@ -125,6 +126,10 @@ class GroupClient : public CeilingSource, public LeaderView {
   bool is_outside(GroupId group) const;
   // Whether requests for the group find its leader, as far as this node knows.
   bool knows_leader(GroupId group) const;
+  // Returns that leader, if it is this node or has a session with it.
+  std::optional<NodeId> reachable_leader(GroupId group) const;
+  // Returns true if the group's leader has been out of reach for too long (leader_patience.h).
+  bool has_given_up(GroupId group);
   // Finds the leaders of groups that this node does not belong to. Suspends.
   void look_for_leaders(Deadline deadline);
 
@@ -154,6 +159,8 @@ class GroupClient : public CeilingSource, public LeaderView {
   void ask_who_leads(NodeId node, GroupId group, Deadline deadline);
   void note_answer(GroupId group, NodeId from, const ForwardReply& reply);
   std::vector<NodeId> nodes_to_ask(GroupId group) const;
+  // Notes that an attempt has failed, and returns when the group's requests give up.
+  Deadline note_failure(GroupId group, Instant begun);
 
   Env& env_;
   const CoordinatorOptions& options_;
@@ -163,6 +170,7 @@ class GroupClient : public CeilingSource, public LeaderView {
   Timestamps& timestamps_;
   std::map<GroupId, Circuit> circuits_;
   LeaderSearch search_;
+  LeaderPatience patience_{options_.election_timeout};
   GroupClientCounts counts_;
   std::uint64_t next_request_id_ = 1;
 };

@@ -21,6 +21,10 @@ constexpr std::size_t kReadBytes = 16 * 1024;
 // throw the answer away together with what the client still sends.
 constexpr Duration kLingerTime = 1s;
 constexpr std::size_t kLingerBytes = 8 * 1024 * 1024;
+// Megabytes of an answer can wait in the sockets' buffers. The answer has arrived once its client
+// closes the connection, or has had the time to read it at this pace. Thus an idle client whose
+// last answer was small delays no drain.
+constexpr std::uint64_t kSlowClientBytesPerSecond = 64 * 1024;
 constexpr Duration kAcceptBackoff = 100ms;
 constexpr Duration kAwaitInterval = 10ms;
 constexpr std::string_view kTooMany = "too many connections";
@@ -44,6 +48,9 @@ struct HttpServer::Session {
   bool answers_probe = false;  // It is spare, and its probe has no answer yet.
   RequestMemory::Account* memory = nullptr;  // Null if memory has no bound.
   std::string out;
+  std::uint64_t answer_bytes = 0;          // The size of the latest answer so far.
+  std::optional<Instant> arrives_by = {};  // The latest answer is large, and has arrived by then.
+  bool is_half_closed = false;             // It can answer no further request.
 };
 
 // Counts a request while it is handled, however that ends.
@@ -230,10 +237,19 @@ void HttpServer::end_session(std::uint64_t session_id) {
 
 void HttpServer::await_requests(Deadline deadline) {
   CHECK(draining_);  // So each connection begins one more request at most.
-  const auto is_awaited = [first_new = next_session_](const auto& entry) {
-    return entry.first < first_new && !entry.second->waits_for_request;
-  };
-  while (clock_.now() < deadline.at && std::ranges::any_of(sessions_, is_awaited)) {
+  const std::uint64_t first_new = next_session_;
+  while (clock_.now() < deadline.at) {
+    bool is_any_awaited = false;
+    for (const auto& [id, session] : sessions_) {
+      if (id >= first_new) break;
+      if (session->waits_for_request && session->arrives_by <= clock_.now()) continue;
+      is_any_awaited = true;
+      // The client finds the end of the stream behind its answer, and then closes its own side.
+      if (session->waits_for_request && !std::exchange(session->is_half_closed, true)) {
+        session->connection->shutdown_write();
+      }
+    }
+    if (!is_any_awaited) return;
     scheduler_.sleep_until(std::min(clock_.now() + kAwaitInterval, deadline.at));
   }
 }
@@ -272,7 +288,9 @@ void HttpServer::serve(Session& session) {
   session.parser().reset();
   session.answers_probe = false;
   session.connection->shutdown_write();
-  session.reader.read_away(kLingerBytes, Deadline::in(clock_, kLingerTime));
+  const Instant soon = clock_.now() + kLingerTime;
+  session.reader.read_away(kLingerBytes,
+                           Deadline{std::max(soon, session.arrives_by.value_or(soon))});
 }
 
 // False once the connection is done with.
@@ -314,9 +332,12 @@ bool HttpServer::respond(Session& session, RequestBody* body) {
   std::optional<InFlight> counted(std::in_place, *this);
   session.answers_probe = session.is_spare;
   std::optional<ClientWatch> watch;
-  if (session.handler == options_.long_waits) watch.emplace(*this, session);
-  HttpResponse response =
-      session.handler->handle(request, Deadline::in(clock_, options_.handle_time));
+  Duration time = options_.handle_time;
+  if (session.handler == options_.long_waits) {
+    watch.emplace(*this, session);
+    time += options_.long_wait_time;
+  }
+  HttpResponse response = session.handler->handle(request, Deadline::in(clock_, time));
   watch.reset();
   if (!response.source) counted.reset();
   request.body_source = nullptr;
@@ -341,6 +362,8 @@ HttpServer::Reading HttpServer::read_request(Session& session) {
       !reader.fill(kReadBytes, Deadline::in(clock_, options_.idle_time))) {
     return Reading::closed;
   }
+  session.arrives_by.reset();  // A client asks again when it has read its answer.
+  if (session.is_half_closed) return Reading::closed;
   session.waits_for_request = false;
   const Deadline head_deadline = Deadline::in(clock_, options_.head_time);
   const Deadline request_deadline = Deadline::in(clock_, options_.request_time);
@@ -429,9 +452,13 @@ bool HttpServer::answer(Session& session, HttpResponse& response, bool close) {
             session.out);
   Bytes().swap(response.body);
   const std::uint64_t sent = first.size();
+  session.answer_bytes = 0;
   const bool is_whole =
       send_out(session, std::move(first)) && (source == nullptr || stream(session, *source, sent));
   if (!is_whole) session.connection->reset();  // Part of it may be out: nothing else may follow.
+  const std::chrono::seconds to_read(session.answer_bytes / kSlowClientBytesPerSecond);
+  if (to_read > 0s)
+    session.arrives_by = clock_.now() + std::min<Duration>(to_read, options_.idle_time);
   return is_whole;
 }
 
@@ -467,6 +494,7 @@ bool HttpServer::send_out(Session& session, Bytes more) {
     return bytes.empty() ||
            session.connection->write(bytes, Deadline::in(clock_, options_.write_time));
   };
+  session.answer_bytes += session.out.size() + more.size();
   if (session.out.size() + more.size() <= RequestMemory::kSmallBytes) {
     if (session.memory != nullptr) session.memory->end_read();
     return write(session.out += more);

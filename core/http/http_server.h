@@ -54,6 +54,8 @@ struct HttpServerOptions {
   bool reads_ahead = false;
   // May add headers to each response. May be empty.
   std::function<void(HttpResponse&)> finish_response = {};
+  // Requests of `long_waits` get this on top of handle_time.
+  Duration long_wait_time = Duration::zero();
 };
 
 class HttpServer {
@@ -76,8 +78,9 @@ class HttpServer {
   // elsewhere for their next request, before drain() closes what they would send it on.
   void begin_drain() { draining_ = true; }
 
-  // Suspends until the requests that are under way have ended, or until the deadline. It serves on
-  // meanwhile, because a balancer cuts the requests of a node that refuses its probes.
+  // Suspends until the requests that are under way have ended and their answers have arrived, or
+  // until the deadline. It serves on meanwhile, because a balancer cuts the requests of a node that
+  // refuses its probes, and drops the answers that it has not passed on.
   // REQUIRES: begin_drain() was called.
   void await_requests(Deadline deadline);
 

@@ -77,7 +77,8 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
     };
   }
   if (entry.is_sandboxed) options.finish_response = api::sandbox;
-  options.handle_time = limits_.handle_time + entry.wait_time;
+  options.handle_time = limits_.handle_time;
+  options.long_wait_time = entry.wait_time;
   if (entry.wait_time > Duration::zero()) {
     options.long_waits = entry.awaited == nullptr ? &entry.handler : entry.awaited;
   }

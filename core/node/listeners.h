@@ -76,8 +76,8 @@ class Listeners {
   // Breaks off the requests that are under way. Never suspends.
   void cut_requests();
 
-  // Ends all at once, each gracefully, or by the deadline. Each listens on until the requests
-  // that it has now are answered. REQUIRES: begin_drain() was called.
+  // Ends all at once, each gracefully, or by the deadline. Each listens on until the answers
+  // to its present requests have arrived. REQUIRES: begin_drain() was called.
   void drain(Deadline deadline);
 
   // Returns "none" for a listener that is not open.

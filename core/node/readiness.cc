@@ -54,13 +54,12 @@ bool may_be_member(const raft::RaftNode& raft, GroupId id) {
 
 Readiness::Readiness(Env& env, const NodeConfig& config, Incarnation incarnation,
                      raft::RaftNode& raft, kv::Coordinator& coordinator,
-                     const raft::Transport& transport, kv::PeerCaller& peers)
+                     const raft::Transport& /*transport*/, kv::PeerCaller& peers)
     : env_(env),
       config_(config),
       incarnation_(incarnation),
       raft_(raft),
       coordinator_(coordinator),
-      transport_(transport),
       peers_(peers),
       patience_(3 * config.election_timeout),
       fibers_(env.scheduler) {
@@ -127,10 +126,7 @@ bool Readiness::has_caught_up(GroupId id, const Group& group) const {
 }
 
 std::optional<NodeId> Readiness::reachable_leader(GroupId id) const {
-  const kv::GroupClient& client = coordinator_.client();
-  const auto leader = client.knows_leader(id) ? client.leader_of(id) : std::nullopt;
-  if (leader && (*leader == config_.node_id || transport_.is_connected(*leader))) return leader;
-  return std::nullopt;
+  return coordinator_.client().reachable_leader(id);
 }
 
 std::vector<NodeId> Readiness::siblings() const {

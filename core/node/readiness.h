@@ -72,7 +72,6 @@ class Readiness {
   Incarnation incarnation_;
   raft::RaftNode& raft_;
   kv::Coordinator& coordinator_;
-  const raft::Transport& transport_;
   kv::PeerCaller& peers_;
   const Duration patience_;  // A longer lag is no hiccup, and a longer silence is no election.
 

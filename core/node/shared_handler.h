@@ -8,6 +8,9 @@
 
 namespace keelson {
 
+// A client of SQS may wait this long for a message. The deadlines of its requests include that.
+inline constexpr Duration kReceiveWaitMax = std::chrono::seconds(20);
+
 // Stands before the SQS adapter. An unsigned form for STS has the same head as one for SQS or SNS,
 // so this handler reads the body and passes STS's actions on to the S3 adapter.
 class QueuesOrSts : public api::HttpHandler {
@@ -19,7 +22,8 @@ class QueuesOrSts : public api::HttpHandler {
     const bool is_for_sts = request.method == "POST" && request.raw_path == "/" &&
                             request.query.empty() && api::named_service(request).empty() &&
                             api::has_sts_action(request.body);
-    return (is_for_sts ? s3_ : sqs_).handle(request, deadline);
+    if (is_for_sts) return s3_.handle(request, Deadline{deadline.at - kReceiveWaitMax});
+    return sqs_.handle(request, deadline);
   }
   std::size_t body_limit(const api::HttpRequest& head) const override {
     return sqs_.body_limit(head);

@@ -101,6 +101,14 @@ class Fabric:
         self._nft(node, "add", "chain", "inet", "cut", direction, f"{{ type filter hook {hook} priority 0; }}")
         self._nft(node, "add", "rule", "inet", "cut", direction, interface, "peers", "counter", "drop")
 
+    def silence(self, node, *cables):
+        """Drops all packets on the node's cables "peers" or "clients", from one instant on."""
+        names = ", ".join(cables)
+        self._nft(node, f"""table inet cut {{
+            chain in {{ type filter hook input priority 0; iifname {{ {names} }} drop; }}
+            chain out {{ type filter hook output priority 0; oifname {{ {names} }} drop; }}
+        }}""")
+
     def dropped(self, node):
         """How many packets its rules have dropped."""
         words = self._nft(node, "list", "table", "inet", "cut").stdout.split()

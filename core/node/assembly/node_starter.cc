@@ -25,9 +25,6 @@ namespace keelson {
 
 namespace {
 
-// How long a client of SQS may wait for a message.
-constexpr Duration kReceiveWaitMax = std::chrono::seconds(20);
-
 constexpr Knob<Duration> kGiveBackAfter{"raft.give_back_after",
                                         raft::RaftNodeOptions().give_back_after,
                                         std::chrono::milliseconds(200)};
@@ -45,6 +42,13 @@ bool have_all_told_marks(const raft::Configuration& all, const raft::PeerMarks& 
   return std::ranges::all_of(all.members, [&](const auto& member) {
     return marks.recall(member.second.incarnation).synced > 0;
   });
+}
+
+// Quick elections do not make restarts or networks any quicker. So a short election timeout makes
+// requests give up earlier only if their own timeout is short too.
+Duration election_timeout_for_requests(const NodeConfig& config) {
+  return std::max(config.election_timeout,
+                  std::min(config.request_timeout / 5, raft::Options().election_timeout));
 }
 
 }  // namespace
@@ -186,6 +190,8 @@ void Node::build_groups() {
   coordinator_options.has_older_member = [this] {
     return services_ && !shape_->versions().all_speak(raft::kVersionOfDatedBatches);
   };
+  coordinator_options.election_timeout = election_timeout_for_requests(config_);
+  coordinator_options.is_connected = [this](NodeId peer) { return transport_->is_connected(peer); };
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
   for (std::size_t i = 0; i < config_.group_count; ++i) {
     add_group(GroupId(i), directory_->identity().founders);

@@ -253,11 +253,12 @@ void QueueReceiver::wait_for_messages() {
       if (left_ms <= 0) return;
       deadline = Deadline::in(context_.clock, std::chrono::milliseconds(left_ms) + kWaitGrain);
     }
-    if (!context_.store.hears_of(queue_)) {
-      deadline = std::min(deadline, Deadline::in(context_.clock, kLooksWhenDeafAfter));
-    }
+    // No event tells of a lost leader, so even a node that hears wakes up to check.
+    const bool was_deaf = !context_.store.hears_of(queue_);
+    const Deadline check = Deadline::in(context_.clock, kLooksWhenDeafAfter);
+    if (heard_.wait(std::min(deadline, check))) continue;
     // The next look brings the time of whoever leads, if that of this node is behind.
-    if (!heard_.wait(deadline)) return;
+    if (deadline <= check || was_deaf || !context_.store.hears_of(queue_)) return;
   }
 }
 

@@ -25,6 +25,8 @@ class Echo : public HttpHandler {
     } note{*this};
     ++begun;
     arrivals.push_back(request.arrived);
+    time_left = deadline.at - request.arrived;
+    if (request.raw_path == "/large") return {.body = Bytes(5 * 64 * 1024, 'x')};
     if (request.raw_path == "/wait" && !gate.wait(deadline))
       return {.status = 504, .headers = {}, .body = {}};
     return {.status = 200, .headers = {}, .body = request.method + request.target + request.body};
@@ -34,6 +36,7 @@ class Echo : public HttpHandler {
   Event gate;
   int begun = 0;
   int ended = 0;
+  Duration time_left = {};
   std::vector<Instant> arrivals;
 };
 
@@ -327,6 +330,55 @@ TEST_F(HttpServerTest, ItServesOnUntilTheRequestsUnderWayHaveEnded) {
   echo_.gate.set();
   pass(2s);
   EXPECT_TRUE(has_ended) << "neither an idle connection nor a later request is awaited";
+}
+
+TEST_F(HttpServerTest, ADrainAwaitsTheArrivalOfLargeAnswers) {
+  enum class Then { stays, closes, asks_again };
+  struct Case {
+    std::string path;
+    std::string connection;
+    Duration idle;  // It passes before the drain.
+    Then then;      // The client does this two seconds into the drain.
+    Duration awaited;
+  };
+  for (const Case& each : {Case{"/", "keep-alive", 0s, Then::stays, 0s},
+                           Case{"/large", "keep-alive", 0s, Then::stays, 5s},
+                           Case{"/large", "keep-alive", 6s, Then::stays, 0s},
+                           Case{"/large", "keep-alive", 0s, Then::closes, 2s},
+                           Case{"/large", "keep-alive", 0s, Then::asks_again, 2s},
+                           Case{"/large", "close", 2s, Then::stays, 3s},
+                           Case{"/large", "close", 0s, Then::closes, 2s}}) {
+    start({.listener = "test"});
+    echo_.begun = 0;
+    const auto client = connect();
+    send(*client, "GET " + each.path + " HTTP/1.1\r\nHost: h\r\nConnection: " + each.connection +
+                      "\r\n\r\n");
+    while (receive(*client).ends_with('x')) network_.settle();
+    pass(each.idle);
+    server_->begin_drain();
+    Duration awaited = -1s;
+    clients_.spawn("await", [&, begun = clock_.now()] {
+      server_->await_requests(Deadline::in(clock_, 8s));
+      awaited = std::chrono::floor<std::chrono::seconds>(clock_.now() - begun);
+    });
+    pass(2s);
+    EXPECT_EQ(receive(*client), each.awaited > 0s ? "<end>" : "");
+    if (each.then == Then::closes) client->shutdown_write();
+    if (each.then == Then::asks_again) send(*client, kGet);
+    pass(7s);
+    EXPECT_EQ(awaited.count(), each.awaited.count()) << each.path << " " << each.connection;
+    EXPECT_EQ(echo_.begun, 1) << "a request that cannot be answered must not act";
+  }
+}
+
+TEST_F(HttpServerTest, OnlyTheHandlerOfLongWaitsGetsTheirTime) {
+  Echo other(scheduler_);
+  for (const Echo* const waits : {&echo_, &other}) {
+    start({.listener = "test", .handle_time = 10s, .long_waits = waits, .long_wait_time = 20s});
+    const auto client = connect();
+    send(*client, kGet);
+    EXPECT_EQ(echo_.time_left, waits == &echo_ ? 30s : 10s);
+  }
 }
 
 TEST_F(HttpServerTest, ADrainKillsWhatIsLeftAtItsDeadline) {

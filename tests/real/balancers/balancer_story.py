@@ -159,14 +159,15 @@ class BalancerStory(RealTest):
 
     def test_3_a_paused_upload_outlasts_the_drain_of_its_node(self):
         leader = self.cluster.wait_settled()
+        # With an action, a balancer does not repeat a request that gets 503.
         wait_until("only the leader gets requests", lambda: all(
-            request(self.balancer, "GET", "/healthz/leader").status == 200 for _ in range(6)), PATIENCE_S)
+            request(self.balancer, "GET", "/healthz/leader?Action=x").status == 200 for _ in range(6)), PATIENCE_S)
         half = bytes(200_000)
         with contextlib.closing(http.client.HTTPConnection(self.balancer, timeout=PATIENCE_S)) as upload:
             upload.request("PUT", f"/{BUCKET}/paused", half, {"Content-Length": str(2 * len(half))})
             time.sleep(0.2)  # Lets the upload reach the node.
             leader.process.send_signal(signal.SIGTERM)
-            time.sleep(DRAIN_GRACE_MS / 1000 + 1.7)  # Two refused probes would have cut it by now.
+            time.sleep(DRAIN_GRACE_MS / 1000 + 2.6)  # Three refused probes would have cut it by now.
             upload.send(half)
             self.assertEqual(upload.getresponse().status, 200)
         self.assertEqual(leader.process.wait(PATIENCE_S), 0)

@@ -21,6 +21,7 @@ HOSTS = [f"127.0.1.{number}" for number in range(1, 13)]
 NODE_PORT = 4566
 PATIENCE_S = 30
 PORTS = itertools.count(9100)
+CHOSEN = set()  # These hosts pass the probe /chosen.
 
 
 class StandIn(http.server.BaseHTTPRequestHandler):
@@ -36,7 +37,8 @@ class StandIn(http.server.BaseHTTPRequestHandler):
         body = json.dumps({"host": self.connection.getsockname()[0],
                            "for": self.headers.get_all("X-Forwarded-For"),
                            "proto": self.headers.get_all("X-Forwarded-Proto")}).encode()
-        self.send_response(503 if self.path == "/refused" else 200)
+        is_refused = self.path == "/chosen" and self.connection.getsockname()[0] not in CHOSEN
+        self.send_response(503 if is_refused or self.path == "/refused" else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
@@ -82,7 +84,7 @@ class Configurations(RealTest):
 
     def expect_requests_at(self, hosts):
         wait_until(f"requests go to {hosts}",
-                   lambda: {self.ask().get("host") for _ in range(2 * len(hosts))} == set(hosts), PATIENCE_S, 0.2)
+                   lambda: {self.ask().get("host") for _ in range(5 * len(hosts))} == set(hosts), PATIENCE_S, 0.2)
 
     def test_any_number_of_nodes(self):
         self.names.addresses["all.example"] = HOSTS
@@ -95,6 +97,17 @@ class Configurations(RealTest):
             balancer = self.start(program, variables)
             self.expect_requests_at(hosts)
             balancer.kill()
+
+    def test_requests_go_to_the_nodes_that_pass_while_their_name_changes(self):
+        self.names.addresses["pods.example"] = HOSTS[:3]
+        balancer = self.start("haproxy", {"KEELSON_S3_NAME": f"pods.example:{NODE_PORT}", "KEELSON_PROBE": "/chosen"})
+        for named, chosen in [(HOSTS[:3], HOSTS[1:2]), (HOSTS[:3], HOSTS[0:3:2]), (HOSTS[5:0:-1], HOSTS[4:5]),
+                              (HOSTS, HOSTS[2:]), (HOSTS, HOSTS[9:10])]:
+            self.names.addresses["pods.example"] = named
+            CHOSEN.clear()
+            CHOSEN.update(chosen)
+            self.expect_requests_at(chosen)
+        balancer.kill()
 
     def test_a_name_that_resolves_only_later(self):
         for program in ("haproxy", "caddy"):

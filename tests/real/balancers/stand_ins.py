@@ -30,7 +30,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.headers["X-Node"] == "slow":
             outlast_the_limit()
         if node.on_request() and self.headers["X-Node"] != "hang up":
-            self.answer(200, bytes(int(self.headers.get("X-Size", 0))))
+            self.answer(node.status, bytes(int(self.headers.get("X-Size", 0))))
         else:
             self.close_connection = True
 
@@ -47,6 +47,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def answer(self, status, body=b""):
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
+        if status == 503 and self.server.knows_leader:
+            self.send_header("X-Keelson-Leader-Hint", "n1")
         self.end_headers()
         self.wfile.write(body)
 
@@ -65,6 +67,7 @@ class StandIn(http.server.ThreadingHTTPServer):
     def __init__(self, leads, handler):
         super().__init__((own_loopback_host(), 0), handler)
         self.leads, self.requests, self.on_request = leads, [], lambda: True
+        self.status, self.knows_leader = 200, False
         self.is_awake = threading.Event()
         self.is_awake.set()
         self.address = f"{own_loopback_host()}:{self.server_port}"

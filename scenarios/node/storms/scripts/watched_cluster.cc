@@ -28,6 +28,8 @@ class WatchedCluster {
     count_handover();
     s_.config().cores > 1 ? silence_core() : move_machines();
     drain_during_upload();
+    drain_after_download();
+    cut_node_off();
     lose_group();
     s_.reached("manual: the metrics were checked");
     s_.finish_unhealed();
@@ -203,6 +205,51 @@ class WatchedCluster {
     s_.await("drain", "a node did not stop after its last request", 2 * grace,
              [&] { return !s_.machine(node).is_running(); });
     start_all();
+  }
+
+  // The client has its answer, but the node cannot know that before the connection ends.
+  void drain_after_download() {
+    const std::size_t node = any_node();
+    const Duration grace = s_.config().drain_grace;
+    const int stored = s_.insist({"PUT", "/bucket-1/large", {}, Bytes(384 << 10, 'x')}).status;
+    s_.require(stored == 200, "manual", "set-up");
+    sim::Machine& downloader = s_.world().add_machine("downloader");
+    downloader.start([this, node, grace](Env& env) {
+      std::unique_ptr<HttpClient> kept;
+      const Deadline deadline = Deadline::in(env.clock, s_.config().request_timeout);
+      const Exchange got =
+          send_request(env, {s_.world(), node, kS3Port}, {"GET", "/bucket-1/large"}, deadline,
+                       {.connection = &kept});
+      s_.require(got.status == 200, "manual", "set-up");
+      s_.after({}, [this, node] { s_.machine(node).request_stop(); });
+      env.scheduler.sleep_for(3 * grace);
+      const Exchange probed =
+          send_request(env, {s_.world(), node, kS3Port}, {"GET", "/healthz"}, deadline);
+      s_.require(probed.status == 200, "manual",
+                 "a draining node answers probes until its answers have arrived");
+    });
+    s_.await("drain", "a download did not end", 2 * s_.config().request_timeout,
+             [&] { return !downloader.is_running(); });
+    s_.await("drain", "a node did not stop after its last answer", 2 * grace,
+             [&] { return !s_.machine(node).is_running(); });
+    start_all();
+  }
+
+  // The first request waits out an election, and the others hardly wait.
+  void cut_node_off() {
+    const std::size_t node = any_node();
+    std::vector<std::function<void()>> heals;
+    for (const std::size_t other : {next_to(node), next_to(next_to(node))}) {
+      heals.push_back(s_.strike_until(FaultKind::cut_one_way, {node, other}, "for its requests"));
+      heals.push_back(s_.strike_until(FaultKind::cut_one_way, {other, node}, "for its requests"));
+    }
+    const sim::TrueTime limit = s_.now() + 4 * timeout_;
+    const char* const promise = "a node that is cut off soon ends its requests";
+    for (const char* const method : {"PUT", "GET", "DELETE"})
+      manual_.demand(promise, node, concat({"s3 ", method, " /bucket-1/slow | gets 503"}));
+    s_.require(s_.now() < limit, "manual", promise);
+    for (const auto& heal : heals) heal();
+    manual_.await_ready("a node serves again after a cut", {1, 2, 3});
   }
 
   kv::ShardMap move_list_to_default_group(std::size_t node) {

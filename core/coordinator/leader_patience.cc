@@ -1,0 +1,28 @@
+// Tested by tests/core/coordinator/leader_patience_test.cc and the scenario watched_cluster.
+#include "core/coordinator/leader_patience.h"
+
+#include <algorithm>
+
+namespace keelson::kv {
+
+Deadline LeaderPatience::on_no_leader(GroupId group, const View& view, Instant begun, Instant now) {
+  if (election_timeout_ == Duration::zero()) return Deadline::never();
+  // A silent leader loses its session within this time, and an election begins within it.
+  const Duration round = 2 * election_timeout_;
+  const Outage fresh{.view = view, .since = now, .seen_at = now};
+  Outage& outage = outages_.try_emplace(group, fresh).first->second;
+  // The group may have had a leader while no request looked.
+  if (now - outage.seen_at > round) outage = fresh;
+  if (view.term > outage.view.term || view.connected > outage.view.connected) {
+    outage.since = now;
+    outage.had_news = true;
+  }
+  // An attempt that has taken more than a round began with a leader that was only slow.
+  if (!outage.had_news) outage.since = std::min(outage.since, std::max(begun, now - round));
+  outage.view = view;
+  outage.seen_at = now;
+  // A quorum may need a second round, after a split vote.
+  return {outage.since + round + (view.has_quorum ? round : round / 4)};
+}
+
+}  // namespace keelson::kv
