@@ -119,6 +119,8 @@ std::vector<std::string> Node::disk_problems() const {
   if (repairs_ == nullptr) return {};
   std::vector<std::string> all{repairs_->log.problem(), repairs_->values.problem(),
                                scrub_->problem(), repairs_->groups.losses().problem()};
+  if (!repairs_->state.problem().empty() && !obstacle_to_resuming().empty())
+    all.push_back("The nodes do not recover by themselves: " + obstacle_to_resuming() + ".");
   std::erase(all, "");
   return all;
 }

@@ -102,6 +102,11 @@ Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft&
                                                 kv::StateStore& state) {
   const raft::LogIndex applied = state.applied_index(group);
   if (!core.is_replaced() || applied == raft::LogIndex()) return std::vector<kv::KeyRange>();
+  // The state from which these rows were salvaged may have made room for a snapshot since.
+  if (!state.set_aside_state().is_kept()) {
+    TRY(const auto marks, state.scan(group, kv::kMissingRangesRow, kDoubtsRow, 1));
+    if (!marks.empty()) return std::vector<kv::KeyRange>(1);
+  }
   TRY(const std::vector<kv::Row> rows, state.scan(group, kDoubtsRow, kv::end_of(kDoubtsRow), 1));
   if (rows.empty()) return std::vector<kv::KeyRange>();
   BytesView row = rows.front().value.value;

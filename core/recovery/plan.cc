@@ -100,9 +100,9 @@ Result<void> find_obstacle(const Survey& survey, const Order& order, Plan& plann
   for (const GroupPlan& one : planned.groups) TRY(check_all_can_merge(survey, one.group));
   for (const auto& [node, room] : planned.rooms) {
     if (room.needed_bytes <= room.free_bytes) continue;
-    return obstacle_at(node, fmt::format("has no room to save its rows: it needs {} bytes of free "
-                                         "disk space, and has {}",
-                                         room.needed_bytes, room.free_bytes));
+    return obstacle_at(
+        node, fmt::format("has no room to save its rows: it needs {} MiB of free disk space",
+                          (room.needed_bytes >> 20) + 1));
   }
   return order.is_unasked ? plan_unasked(survey, planned) : Result<void>();
 }

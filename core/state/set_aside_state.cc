@@ -145,7 +145,9 @@ raft::LogIndex StateStore::SetAside::saved_in_use(GroupId group) const {
 
 // Large values stay where they are. An eighth more is for the -wal file.
 std::uint64_t StateStore::SetAside::bytes_to_salvage() {
-  const std::uint64_t in_use = (parts_.pages - parts_.free_pages) * SqliteFiles::kPageSize;
+  std::uint64_t in_use = (parts_.pages - parts_.free_pages) * SqliteFiles::kPageSize;
+  // The pages are first counted at a checkpoint.
+  if (const auto whole = parts_.files->database_size(); whole && in_use == 0) in_use = *whole;
   const auto file = parts_.env.disk.open(parts_.options.folder + "/state.db.damaged",
                                          OpenMode::existing, Deadline::never());
   const auto size = file ? (*file)->size() : file.error();
