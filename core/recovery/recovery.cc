@@ -18,10 +18,11 @@ namespace {
 
 constexpr GroupId kGroupOfMap(0);
 
-raft::Epoch next_epoch(const Survey& survey, const std::set<GroupId>& groups, NodeId self) {
+// All groups count, because nodes compare their greatest epochs (core/node/timeline.h).
+raft::Epoch next_epoch(const Survey& survey, NodeId self) {
   raft::Term term;
   raft::LogIndex index;
-  for (const GroupId group : groups) {
+  for (const GroupId group : survey.groups()) {
     for (const Replica* const replica : survey.replicas_of(group)) {
       term = std::max(term, replica->term);
       index = std::max(index, replica->last_index);
@@ -99,7 +100,7 @@ Result<std::vector<Recovered>> Recovery::run(const Order& order, Deadline deadli
   }
   if (planned.is_of_images) TRY(check_logs_agree(before, lost, asker(deadline)));
   TRY(restart_damaged(planned, deadline));
-  const raft::Epoch epoch = next_epoch(before, lost, options_.self);
+  const raft::Epoch epoch = next_epoch(before, options_.self);
   TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
   TRY(check_loss_is_planned(planned, order, sealed));
   return begin_epoch(planned, sealed, epoch, deadline);
