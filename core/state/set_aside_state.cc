@@ -77,7 +77,8 @@ Result<std::uint64_t> StateStore::SetAside::disk_bytes() {
   return *disk_bytes_;
 }
 
-Result<Bytes> StateStore::SetAside::find_copy(GroupId, BytesView, std::uint64_t checksum) {
+Result<Bytes> StateStore::SetAside::find_copy(GroupId, BytesView, std::uint64_t checksum,
+                                              std::optional<BodyReference>* unreadable) {
   if (!is_kept_) return value_is_lost();
   const FiberLock::Hold hold(reading_);
   TRY(SetAsideFiles* const old, read_old());
@@ -94,7 +95,9 @@ Result<Bytes> StateStore::SetAside::find_copy(GroupId, BytesView, std::uint64_t 
     if (!row.is_reference) return row.value;
     TRY(const BodyReference body, decode_body_reference(row.value));
     auto value = parts_.bodies.read(body);
-    if (value || value.error().code != ErrorCode::corrupt) return value;
+    if (!value && value.error().code == ErrorCode::corrupt) continue;
+    if (!value && unreadable != nullptr) *unreadable = body;
+    return value;
   }
   return value_is_lost();
 }

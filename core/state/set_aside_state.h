@@ -15,6 +15,7 @@
 
 namespace keelson::kv {
 
+struct BodyReference;
 class DamagedDatabase;
 struct GroupRow;
 class SetAsideFiles;
@@ -50,8 +51,9 @@ class StateStore::SetAside {
   Result<std::uint64_t> disk_bytes();
 
   // Looks for a value with this checksum. Errors: kValueIsLost (it has no good copy), or any other
-  // if it cannot be read now.
-  Result<Bytes> find_copy(GroupId group, BytesView key, std::uint64_t checksum);
+  // if it cannot be read now. `unreadable` then gets its place, if that is known.
+  Result<Bytes> find_copy(GroupId group, BytesView key, std::uint64_t checksum,
+                          std::optional<BodyReference>* unreadable = nullptr);
 
   // --- for a recovery (core/recovery/salvage.h) ---
 

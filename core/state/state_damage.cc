@@ -174,7 +174,8 @@ ValueCopy StateStore::Damage::look_for(GroupId group, const DamagedValue& wanted
   const KeyRange places[] = {{key, key + '\0'},
                              {history_row(key, Timestamp(wanted.version).next()),
                               history_row(key, Timestamp(UINT64_MAX))}};
-  auto old = parts_.set_aside.find_copy(group, key, wanted.body.checksum);
+  std::optional<BodyReference> unreadable;
+  auto old = parts_.set_aside.find_copy(group, key, wanted.body.checksum, &unreadable);
   if (old) return {State::good, *std::move(old)};
   State state = old.error().code == kValueIsLost ? State::damaged : State::unreadable;
   bool is_row_damaged = false;
@@ -187,17 +188,19 @@ ValueCopy StateStore::Damage::look_for(GroupId group, const DamagedValue& wanted
       const ErrorCode code = found.error().code;
       if (code == ErrorCode::corrupt) is_row_damaged = true;
       if (code != ErrorCode::corrupt && code != kValueIsLost) state = State::unreadable;
+      if (!unreadable && rows.damaged() && rows.damaged()->body.checksum == wanted.body.checksum)
+        unreadable = rows.damaged()->body;
     }
     if (!found || found->empty()) continue;
     Bytes& value = found->front().value.value;
     if (hash64(value) == wanted.body.checksum) return {State::good, std::move(value)};
   }
-  if (!is_row_damaged) return {state};
+  if (!is_row_damaged) return {state, {}, unreadable};
   const auto database = SqliteDatabase::open(*parts_.files, {});
   auto body =
       database ? find_body(**database, parts_.bodies, wanted.body.checksum) : database.error();
   if (body) return {State::good, *std::move(body)};
-  return {body.error().code == kValueIsLost ? state : State::unreadable};
+  return {body.error().code == kValueIsLost ? state : State::unreadable, {}, unreadable};
 }
 
 Result<std::vector<KeyRange>> StateStore::Damage::examine(GroupId group) {

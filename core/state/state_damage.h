@@ -41,6 +41,7 @@ struct ValueCopy {
   };
   State state = State::damaged;
   Bytes value = {};
+  std::optional<BodyReference> body = {};  // An unreadable copy lies here, if its row can be read.
 };
 
 class StateStore::Damage {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/kv/lost_value.h"
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/state/snapshot_format.h"
 #include "core/state/state_parts.h"
@@ -153,10 +154,12 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
 
   // A follower can still get the value from a peer that is down now, but a backup cannot. If only
   // this node's disk fails to read it, the snapshot waits. Otherwise the receiver would count as
-  // caught up, and this replica could be removed with the last good copy.
+  // caught up, and this replica could be removed with the last good copy. But the first
+  // snapshot of an epoch cannot wait, because no client can delete the value before it has arrived.
   bool is_sent_as_lost(const Error& error) {
     if (error.code == kValueIsLost) return true;
     if (error.code != ErrorCode::unavailable || !owned_) return false;
+    if (label_.term == raft::first_term_of(raft::epoch_of(label_.term))) return true;
     const auto body = decode_body_reference(keys_.bytes(2));
     return body && !parts_.damage.file_error({store_, last_key_, keys_.integer(1), *body});
   }

@@ -7,6 +7,7 @@
 
 #include "core/base/packed.h"
 #include "core/kv/lost_value.h"
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 #include "core/runtime/knob.h"
 #include "core/state/snapshot_format.h"
@@ -295,6 +296,12 @@ class StateStore::Stager {
       return put(staging, snapshot::Key{key.version, key.key, own.value});
     }
     if (own.state == ValueCopy::State::unreadable) {
+      // The whole group waits for the first snapshot of an epoch, so the row keeps that copy.
+      if (own.body && staging.id.term == raft::first_term_of(raft::epoch_of(staging.id.term))) {
+        value.body = *own.body;
+        parts_.damage.note(value);
+        return writer_.put(staging.store, key.key, key.version, encode(value.body), true);
+      }
       return Error{ErrorCode::invalid_argument,
                    "it lacks a value, and this node's own copy cannot be read now"};
     }
