@@ -183,11 +183,12 @@ Plan plan(const Survey& survey, const Order& order) {
                          std::ranges::any_of(planned.silent, is_member);
     for (const Replica* const replica : survey.replicas_of(one.group)) {
       if (!replica->is_damaged) continue;
-      // Below its reserve a node takes no writes. Only an operator may choose that.
       const NodeReport& node = survey.reports().at(replica->node);
-      planned.rooms[node.id] = {node.bytes_to_salvage + (order.is_unasked ? node.reserve_bytes : 0),
-                                node.free_bytes};
       if (may_take(*replica, Step::restart)) planned.restarts.insert(node.id);
+      // Below its reserve a node takes no writes. Only an operator may choose that while it serves.
+      const bool keeps_reserve = order.is_unasked && planned.restarts.contains(node.id);
+      planned.rooms[node.id] = {node.bytes_to_salvage + (keeps_reserve ? node.reserve_bytes : 0),
+                                node.free_bytes};
     }
   }
   if (const auto found = find_obstacle(survey, order, planned); !found)

@@ -146,18 +146,22 @@ raft::LogIndex StateStore::SetAside::saved_in_use(GroupId group) const {
   return saved.contains(group) ? saved.at(group).label.index : raft::LogIndex();
 }
 
-// Large values stay where they are. An eighth more is for the -wal file.
+// Large values stay where they are. Free pages count, because a state that was set aside does not
+// tell them, and the estimate must not grow with the restart.
 std::uint64_t StateStore::SetAside::bytes_to_salvage() {
-  std::uint64_t in_use = (parts_.pages - parts_.free_pages) * SqliteFiles::kPageSize;
-  // The pages are first counted at a checkpoint.
-  if (const auto whole = parts_.files->database_size(); whole && in_use == 0) in_use = *whole;
+  constexpr std::uint64_t kFilesOfEmptyState = 128 << 10;
+  constexpr std::uint64_t kOneTransaction = 512 << 10;
+  const auto whole = parts_.files->database_size();
+  const std::uint64_t in_use = std::max(parts_.pages * SqliteFiles::kPageSize, whole ? *whole : 0);
   const auto file = parts_.env.disk.open(parts_.options.folder + "/state.db.damaged",
                                          OpenMode::existing, Deadline::never());
   const auto size = file ? (*file)->size() : file.error();
   const std::uint64_t old = size ? *size : 0;
   // A released state makes way for the next one, and an earlier attempt has saved some rows.
   const auto [wanted, present] = is_kept_ ? std::pair(old, in_use) : std::pair(in_use, old);
-  return (wanted - std::min(wanted, present)) * 9 / 8;
+  const std::uint64_t rows = wanted - std::min(wanted, present);
+  const std::uint64_t wal = rows / 8 + std::min(rows, kOneTransaction);
+  return rows + wal + (is_kept_ ? 0 : kFilesOfEmptyState);
 }
 
 // One pass serves all groups, and each result is used once.
