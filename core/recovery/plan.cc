@@ -32,8 +32,10 @@ std::vector<kv::KeyRange> greatest_loss_of(const Survey& survey, const Replica& 
         one->last_term == best.last_term &&
         (one->last_index == best.last_index || (one->last_command.at.index > best.log_start.index &&
                                                 one->last_command.at == best.last_command.at));
-    if (!one->has_data || !is_as_far) continue;
-    if (one->is_forecast || state_of(*one) == ReplicaState::whole)
+    const bool is_ahead =
+        std::pair(one->last_term, one->last_index) > std::pair(best.last_term, best.last_index);
+    if (!one->has_data || (!is_as_far && !is_ahead)) continue;
+    if (is_as_far && (one->is_forecast || state_of(*one) == ReplicaState::whole))
       forecast = common_ranges(forecast, one->forecast);
     // After its merge, any of them may be the best.
     for (const kv::KeyRange& range : one->merge_loss) {
