@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/runtime/task_group.h"
 #include "scenarios/programs/protocols/http/tolerant_parser.h"
 
 namespace keelson::scenarios {
@@ -45,7 +46,12 @@ CallResult HttpClient::call(const HttpRequest& request, Deadline deadline,
     connection_was_used_ = false;
   }
   const Bytes bytes = encode(request);
-  if (auto sent = send(bytes, manners, deadline); !sent) {
+  // A server may answer before a slow body has ended, and then stop reading it.
+  bool is_sent = manners.kind != Manners::Kind::slow_sender;
+  TaskGroup sender(scheduler_);
+  if (!is_sent) {
+    sender.spawn("slow sender", [&] { is_sent = send(bytes, manners, deadline).has_value(); });
+  } else if (auto sent = send(bytes, manners, deadline); !sent) {
     connection_.reset();
     return ended(CallResult::End::unknown, "send: " + sent.error().message,
                  sent.error().code == ErrorCode::timed_out);
@@ -53,8 +59,9 @@ CallResult HttpClient::call(const HttpRequest& request, Deadline deadline,
   CallResult result = replies_ == Replies::strict
                           ? receive<HttpResponseParser>(request, manners, deadline, on_status)
                           : receive<TolerantResponseParser>(request, manners, deadline, on_status);
+  sender.stop();
   result.reused = reused;
-  if (!result.keeps_connection || result.surplus_bytes) connection_.reset();
+  if (!is_sent || !result.keeps_connection || result.surplus_bytes) connection_.reset();
   return result;
 }
 
