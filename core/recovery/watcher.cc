@@ -66,6 +66,7 @@ bool Watcher::has_reason() const {
 
 void Watcher::watch() {
   Plan seen;
+  std::size_t answers = 0;
   Instant due;
   Duration pause{};
   while (has_reason()) {
@@ -76,7 +77,8 @@ void Watcher::watch() {
     if (was_waiting && may_await_admission(survey, self_)) awaits_admission_ = true;
     const Plan last = std::exchange(seen, plan(survey, {.is_unasked = true}));
     // The reports are not of one moment, so a plan counts only when two surveys agree on it.
-    if (seen.ids() != last.ids() || seen.silent != last.silent || seen.runner != last.runner) {
+    if (std::exchange(answers, survey.reports().size()) != survey.reports().size() ||
+        seen.ids() != last.ids() || seen.silent != last.silent || seen.runner != last.runner) {
       due = env_.clock.now() + (seen.silent.empty() ? 0 : kWaitForLearners) * timeout_;
       pause = timeout_ / 4;
     } else if (seen.obstacle || seen.runner != self_) {

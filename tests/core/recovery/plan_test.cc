@@ -199,6 +199,8 @@ TEST(PlanTest, HoldsForAllRolesLogsDamageAndRoomOfThreeNodes) {
     const std::size_t voters = 1 + number % 3;
     const std::array kinds{number / 3 % kKinds, number / 3 / kKinds % kKinds,
                            number / 3 / kKinds / kKinds};
+    // Two nodes of the same role can change places.
+    if ((voters > 1 && kinds[0] > kinds[1]) || (voters != 2 && kinds[1] > kinds[2])) continue;
     SCOPED_TRACE(fmt::format("{} voters, kinds {} {} {}", voters, kinds[0], kinds[1], kinds[2]));
     Situation situation(voters, {machine(kinds[0]), machine(kinds[1]), machine(kinds[2])});
     const Survey survey = situation.survey();
