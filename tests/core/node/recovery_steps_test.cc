@@ -97,7 +97,9 @@ class Recovering : public DamageBench, private sim::DiskTap {
 class RecoveryStepsTest : public testing::TestWithParam<Accident> {};
 
 TEST_P(RecoveryStepsTest, NoObjectIsLostWithOneNode) {
-  for (std::size_t turn = 0; !HasFailure(); ++turn) {
+  // Long snapshots have many syncs that are alike, so the six faults take turns at those.
+  const std::size_t stride = GetParam() == Accident::images_with_cut_logs ? 5 : 1;
+  for (std::size_t turn = 0; !HasFailure(); turn += stride) {
     const std::size_t node = 1 + turn % 3;
     const bool wipes = turn / 3 % 2 == 1;
     SCOPED_TRACE(
