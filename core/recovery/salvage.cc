@@ -188,7 +188,7 @@ Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline d
         check_result_ = Error{ErrorCode::unavailable,
                               "it cannot check " + to_string(group) + ": " + read.error().message};
       }
-      if (check_result_ && env_.clock.now() - begun >= kLongCheck) checked_ = logs;
+      if (env_.clock.now() - begun >= kLongCheck) checked_ = logs;
       check_expires_ = env_.clock.now() + kLifeOfCheck;
     });
     if (!checks_.join(deadline)) return busy;
@@ -197,6 +197,7 @@ Result<void> Salvage::check_pages(const std::vector<GroupId>& groups, Deadline d
   for (const GroupId group : groups) {
     if (state_.damage().is_corrupt(group)) return refuse_for_damage(group);
   }
+  if (!check_result_) checked_.clear();
   return check_result_;
 }
 
