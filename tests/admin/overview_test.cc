@@ -314,10 +314,10 @@ TEST_F(OverviewTest, ItTellsThePointOfARecoveryFromImagesAndWhoWasLeftBehind) {
 
 TEST_F(OverviewTest, ItSaysFirstWhyAMemberIsAbsent) {
   answers = false;
-  control.node.withheld_addresses = {{NodeId(1), "m1:7000"}, {NodeId(9), "m9:7000"}};
+  cluster.node.withheld_addresses = {{NodeId(1), "m1:7000"}, {NodeId(9), "m9:7000"}};
   EXPECT_TRUE(reasons(look()).starts_with("address n1, unreachable n1"));
   EXPECT_NE(boost::json::serialize(look()).find("add n1=m1:7000 to its --peers"), Bytes::npos);
-  control.node.successors = {NodeId(1)};
+  cluster.node.successors = {NodeId(1)};
   EXPECT_TRUE(reasons(look()).starts_with("superseded n1, "));
 }
 
