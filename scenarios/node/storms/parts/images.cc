@@ -318,10 +318,15 @@ class CopiedMachine : public ImageEpisode {
                                                        {kAdminPort, "/admin/healthz/leader"}};
     for (const std::size_t node : old_majority()) {
       const auto& [port, target] = kProbes[chance_.choose(std::size(kProbes))];
-      require(ask(node, {.target = target}, port).status != 200, "copy", "old majority",
-              fmt::format("n{} answers {} with 200, although its side has reached a member "
-                          "in a later epoch",
-                          node, target));
+      if (ask(node, {.target = target}, port).status != 200) continue;
+      // The claim's own oracle does not know the copy, and the report must not say that none got
+      // 200.
+      context_.report.count(kStaleProbes);
+      context_.report.count(kStaleProbesWith200);
+      fail("copy", "old majority",
+           fmt::format("n{} answers {} with 200, although its side has reached a member "
+                       "in a later epoch",
+                       node, target));
     }
   }
 
