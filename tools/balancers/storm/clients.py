@@ -14,9 +14,8 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-import promises
-import witness
-from promises import Fault, Request
+from . import promises, witness
+from .promises import Fault, Request
 
 NODE_PORT = 4566
 PAUSE_S = 0.5
