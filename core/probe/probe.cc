@@ -194,6 +194,8 @@ HttpResponse Probes::red(std::string_view body) const {
   if (const auto hint = leadership_->leader_hint()) {
     response.headers.add("X-Keelson-Leader-Hint", to_string(*hint));
   }
+  // A balancer that finds no leader must not fall back to this node.
+  if (leadership_->is_draining()) response.headers.add("X-Keelson-Draining", "true");
   response.headers.add("X-Keelson-Term", std::to_string(leadership_->term().value));
   return response;
 }

@@ -109,6 +109,7 @@ TEST_P(ProbeTest, AFollowerAnswersAtOnceAndSendsNothing) {
 
 TEST_P(ProbeTest, ADrainingLeaderIsRedWithoutARound) {
   leadership_.draining = true;
+  EXPECT_EQ(ask("GET", GetParam().leader).headers.get("X-Keelson-Draining"), "true");
   expect_red(ask("GET", GetParam().leader), "not leader\n");
   EXPECT_EQ(leadership_.rounds, 0);
 }

@@ -13,7 +13,7 @@ pytestmark = NEEDS_X86
 BALANCERS = pathlib.Path(ROOT, "tools", "balancers")
 # Each node has recovered before the next event, so every promise applies to every request.
 EVENTS = ["at 1s: action transfer", "1s later: cut_clients leader for 1.8s", "10s later: kill leader for 1s",
-          "8s later: stop leader for 8s", "15s later: crash leader for 5s", "12s later: cut_clients leader for 7s",
+          "8s later: stop leader for 8s", "15s later: crash leader for 2s", "9s later: cut_clients leader for 7s",
           "14s later: isolate leader for 9s", "16s later: pause leader for 9s"]
 PLANTED = {
     "no short read fails": ("empty-response 503", "empty-response", "at 1s: isolate leader for 6s"),
