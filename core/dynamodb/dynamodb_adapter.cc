@@ -103,6 +103,15 @@ dynamodb::Outcome<NamedOperation> find_operation(std::string_view target) {
   return unknown_operation("The operation " + std::string(name) + " is not known here.");
 }
 
+bool only_reads(std::string_view target) {
+  const std::string_view name = target.substr(target.find('.') + 1);
+  for (const char* const verb :
+       {"Get", "BatchGet", "TransactGet", "Query", "Scan", "List", "Describe"}) {
+    if (name.starts_with(verb)) return true;
+  }
+  return false;
+}
+
 Refusal refusal_of(const AuthFailure& failure) {
   switch (failure.error) {
     case AuthError::missing:
@@ -163,7 +172,11 @@ HttpResponse DynamoDbAdapter::respond(const HttpRequest& request, Deadline deadl
   }
   auto result = dispatch(request, deadline);
   if (result) return answer(200, *std::move(result));
-  return answer(status_of(result.error().type), body_of(result.error()));
+  // A balancer goes by the status when it sends a read to another node. An SDK goes by the type.
+  const ErrorType type = result.error().type;
+  const bool is_for_another_node =
+      type == ErrorType::throttling && only_reads(request.headers.get("X-Amz-Target"));
+  return answer(is_for_another_node ? 503 : status_of(type), body_of(result.error()));
 }
 
 dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& request,

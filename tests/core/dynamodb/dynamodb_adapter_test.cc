@@ -81,6 +81,8 @@ TEST_F(DynamoDbAdapterTest, FailuresOfTheStoreSayWhetherAnythingWasDone) {
   const std::string put = "{'TableName':'abc','Item':{'p':{'S':'a'}}}";
   store_.failure = Error{ErrorCode::unavailable, "no leader"};
   EXPECT_EQ(ask("PutItem", put), "ThrottlingException: Nothing was done; try again (no leader)");
+  EXPECT_EQ(send("PutItem", put).status, 400);
+  EXPECT_EQ(send("ListTables", "{}").status, 503) << "a balancer repeats a read only after this";
   const std::string batch =
       ask("BatchExecuteStatement", "{'Statements':[{'Statement':'SELECT * FROM abc WHERE p=1'}]}");
   EXPECT_NE(batch.find("'Code':'ThrottlingError'"), batch.npos) << batch;
