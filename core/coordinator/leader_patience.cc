@@ -3,9 +3,12 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
+
 namespace keelson::kv {
 
 Deadline LeaderPatience::on_no_leader(GroupId group, const View& view, Instant begun, Instant now) {
+  CHECK(begun <= now);
   if (election_timeout_ == Duration::zero()) return Deadline::never();
   // A silent leader loses its session within this time, and an election begins within it.
   const Duration round = 2 * election_timeout_;

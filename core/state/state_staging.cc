@@ -298,6 +298,7 @@ class StateStore::Stager {
     if (own.state == ValueCopy::State::unreadable) {
       // The whole group waits for the first snapshot of an epoch, so the row keeps that copy.
       if (own.body && staging.id.term == raft::first_term_of(raft::epoch_of(staging.id.term))) {
+        CHECK(own.body->checksum == lost.checksum);
         value.body = *own.body;
         parts_.damage.note(value);
         return writer_.put(staging.store, key.key, key.version, encode(value.body), true);

@@ -43,6 +43,9 @@ class NodeServices : public api::s3::BlobSharing {
   bool is_known_to_all_nodes() const override;
   bool are_settings_heeded_by_all_nodes() const override;
   bool may_cache_rules() const override;
+  bool is_a_node_older() const override {
+    return peer_versions.lowest() != 0 && !are_settings_heeded_by_all_nodes();
+  }
   std::uint64_t self() const override { return self_.value; }
   std::vector<std::uint64_t> members() const override;
 

@@ -57,6 +57,11 @@ Outcome<access::Policy> parse_stored_policy(BytesView row) {
 Outcome<void> check_new_nodes(const Context& context) {
   const BlobSharing* const cluster = context.options.sharing;
   if (cluster == nullptr || cluster->are_settings_heeded_by_all_nodes()) return {};
+  // A member may be down since the upgrade. Earlier releases wrote this row once all were new.
+  const Bytes mark = kv::spread("s3") + Bytes("s3/all-nodes-new");
+  TRY(const auto seen,
+      context.store.get({mark}, Deadline::in(context.clock, std::chrono::seconds(5))));
+  if (seen[0] && !cluster->is_a_node_older()) return {};
   return Refusal{error::service_unavailable,
                  "A node of an earlier release, which would not heed this, is in the cluster, or a "
                  "node has not been reached since the upgrade. Nothing was changed; try again when "

@@ -29,7 +29,7 @@ class BlobSharing {
   // not, they cannot be set: it would replace old versions, and its collector would take their
   // octets.
   virtual bool are_settings_heeded_by_all_nodes() const { return true; }
-  // The adapter no longer asks this. It stays for the classes that override it.
+  // True if a node is known not to heed them.
   virtual bool is_a_node_older() const { return false; }
   // True if every node gives a bucket's record a new version when it changes the policy.
   virtual bool may_cache_rules() const { return true; }

@@ -249,6 +249,9 @@ TEST_F(S3VersionsTest, ANodeOfAnEarlierReleaseIsWaitedFor) {
   EXPECT_EQ(enable("/one"), "200 ");
   nodes.all_are_new = false;
   EXPECT_EQ(enable("/two"), "503 ServiceUnavailable") << "one has gone back";
+  const Bytes mark = kv::spread("s3") + Bytes("s3/all-nodes-new");
+  ASSERT_TRUE(store_.execute({.mutations = {{mark, Bytes()}}}, Deadline::never()));
+  EXPECT_EQ(enable("/three"), "200 ") << "an earlier release has seen all nodes";
 }
 
 }  // namespace
