@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/kv/command.h"
+#include "core/raft/epoch.h"
 #include "core/raft/messages.h"
 
 namespace keelson::scenarios {
@@ -82,7 +83,9 @@ void PlacementChecks::on_applied(GroupId group, const raft::Entry& entry, sim::T
   std::size_t kept = 0;
   for (const auto& [id, member] : next->members)
     kept += member.is_voter || member.regains_vote ? 1 : 0;
-  const bool has_shrunk = next->voters_count() < groups_[group].voters_count();
+  // Neither is a recovery, which begins an epoch with the survivors.
+  const bool has_shrunk = epoch_of_index(entry.index) == epoch_of_index(groups_[group].index) &&
+                          next->voters_count() < groups_[group].voters_count();
   groups_[group] = *next;
   last_change_ = now;
   if (next->is_joint()) report_.reached("growth: a replica was replaced");

@@ -442,9 +442,11 @@ bool RaftChecks::has_stored(NodeId node, GroupId id, const raft::LogStart& entry
 }
 
 bool RaftChecks::has_fallen_behind(NodeId node, GroupId id) const {
+  const auto own = members_.find({node, id});
+  const raft::Term last = own == members_.end() ? raft::Term() : own->second.durable_end().first;
   return std::ranges::any_of(members_, [&](const auto& other) {
     const raft::LogStart& start = other.second.durable_start;
-    return other.first.second == id && raft::epoch_of(start.term) == raft::Epoch() &&
+    return other.first.second == id && raft::epoch_of(start.term) == raft::epoch_of(last) &&
            !has_stored(node, id, start);
   });
 }

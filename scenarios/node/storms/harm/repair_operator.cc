@@ -8,6 +8,7 @@
 #include "core/recovery/recovery.h"
 #include "core/repair/state_replacement.h"
 #include "core/state/state_damage.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
@@ -72,6 +73,32 @@ std::optional<ClusterTrouble> find_trouble(Cluster& cluster, std::size_t groups)
   return std::nullopt;
 }
 
+std::optional<ClusterTrouble> find_missing_voter(Storm& storm) {
+  Cluster& cluster = storm.cluster();
+  if (auto trouble = find_trouble(cluster, storm.group_count())) return trouble;
+  for (GroupId group(0); group.value < storm.group_count(); group = group.next()) {
+    const raft::Raft& leader =
+        cluster.node(cluster.leader_of(group).value_or(1))->raft().core(group);
+    for (const auto& [id, member] : leader.committed_configuration().members) {
+      if (!member.is_voter) continue;
+      const raft::Raft& voter = cluster.node(cluster.number_of(id))->raft().core(group);
+      if (voter.incarnation() == member.incarnation) continue;
+      return ClusterTrouble{"a group is not whole", fmt::format("{} names an earlier disk of {}",
+                                                                to_string(group), to_string(id))};
+    }
+  }
+  return std::nullopt;
+}
+
+void await_whole_groups(ClusterScript& s, const std::function<void()>& meanwhile) {
+  CatchUpWait wait(s.context(), 2 * s.storm().options().liveness_bound);
+  while (const auto trouble = find_missing_voter(s.storm())) {
+    s.require(!wait.is_over(), "recovery", trouble->kind, trouble->message);
+    if (meanwhile) meanwhile();
+    s.sleep(s.config().election_timeout);
+  }
+}
+
 bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number) {
   sim::SimDisk& disk = cluster.machine(number).disk();
   disk.set_conditions({.at_power_loss = {.lose_write_per_million = 500'000}});
@@ -112,7 +139,7 @@ void RepairOperator::follow_advice() {
   const auto is_done = std::make_shared<bool>(false);
   cluster_.spawn_client(number, [this, compacts, is_done](Env& env, Node& node) {
     if (compacts) (void)node.raft().compact_now();
-    recover_at(node, Deadline::in(env.clock, std::chrono::seconds(5)));
+    recover_at(env, node, Deadline::in(env.clock, std::chrono::seconds(5)));
     if (storm_.options().changes_members())
       add_second_voters(node, Deadline::in(env.clock, std::chrono::seconds(1)));
     *is_done = true;
@@ -121,11 +148,15 @@ void RepairOperator::follow_advice() {
                                    storm_.context().world.now() + std::chrono::seconds(6));
 }
 
-void RepairOperator::recover_at(Node& node, Deadline deadline) {
-  const recovery::Plan advice = recovery::plan(node.recovery().survey(deadline, true));
+void RepairOperator::recover_at(Env& env, Node& node, Deadline deadline) {
+  std::optional<recovery::Plan> plan = announced_.read_plan(node.recovery(), deadline);
+  if (!plan) {
+    env.scheduler.sleep_for(std::chrono::milliseconds(50));
+    plan = announced_.read_plan(node.recovery(), deadline);
+  }
   // No machine is lost, so a silent one is about to start.
-  if (advice.groups.empty() || !advice.silent.empty()) return;
-  const auto recovered = node.recovery().recover(advice.ids(), {}, deadline);
+  if (!plan || plan->groups.empty() || !plan->silent.empty()) return;
+  const auto recovered = announced_.order(node.recovery(), *plan, {}, deadline);
   if (!recovered) return;
   for (const recovery::Recovered& group : *recovered) {
     listed_.insert(listed_.end(), group.lost.begin(), group.lost.end());

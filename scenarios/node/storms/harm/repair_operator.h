@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/node/storms/storm.h"
+#include "scenarios/node/storms/harm/announced_loss.h"
+#include "scenarios/node/storms/harm/epoch_checks.h"
+#include "scenarios/node/storms/script.h"
 
 namespace keelson::scenarios {
 
@@ -16,6 +18,10 @@ struct ClusterTrouble {
 
 // Returns what keeps the cluster from being whole.
 std::optional<ClusterTrouble> find_trouble(Cluster& cluster, std::size_t groups);
+// The same, but a voter also counts as missing while its group names an earlier disk.
+std::optional<ClusterTrouble> find_missing_voter(Storm& storm);
+// Waits until no voter is missing, and calls `meanwhile` now and then. REQUIRES: the storm is calm.
+void await_whole_groups(ClusterScript& s, const std::function<void()>& meanwhile = {});
 // Runs the world until a loss of power would tear the node's database. Returns false if it writes
 // no page.
 bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number);
@@ -23,6 +29,7 @@ bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number)
 class RepairOperator {
  public:
   // The arguments outlive this object, which outlives the nodes' processes.
+  // REQUIRES: no node has started.
   RepairOperator(Storm& storm, sim::ChoiceStream& chance) : storm_(storm), chance_(chance) {}
 
   // Tells the node at this position to save its state and cut its log, and does not wait.
@@ -39,11 +46,13 @@ class RepairOperator {
   bool has_warned_of_old_values() const;
 
  private:
-  void recover_at(Node& node, Deadline deadline);
+  void recover_at(Env& env, Node& node, Deadline deadline);
 
   Storm& storm_;
   sim::ChoiceStream& chance_;
   Cluster& cluster_ = storm_.cluster();
+  EpochChecks epochs_{storm_};
+  AnnouncedLoss announced_{storm_.context()};
   std::vector<kv::KeyRange> listed_;
 };
 

@@ -48,6 +48,11 @@ void add_wrong_row(StormDraft& draft);
 
 // disaster.cc
 void add_disaster(StormDraft& draft);
+bool has_disaster(const StormDraft& draft);
+
+// full_disks.cc
+void add_full_damage(StormDraft& draft);
+void add_full_images(StormDraft& draft);
 
 // damage.cc
 void add_damage(StormDraft& draft);

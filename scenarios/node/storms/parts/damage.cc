@@ -39,16 +39,13 @@ CopyCensus::Options census_options(const Storm& storm, const StormDraft& draft) 
 }
 
 // RemovalWatch: tells when a node has deleted its state of a group.
-class RemovalWatch : public ApplyObserver {
+class RemovalWatch : public PartialObserver {
  public:
   using Tell = std::function<void(const sim::Machine&, GroupId)>;
   explicit RemovalWatch(Tell tell) : tell_(std::move(tell)) {}
 
  private:
   void on_removed(const sim::Machine& machine, GroupId group) override { tell_(machine, group); }
-  void on_applied(const sim::Machine&, GroupId, const raft::Entry&) override {}
-  void on_installed(const sim::Machine&, GroupId, const raft::StateLabel&) override {}
-  void on_state(const sim::Machine&, GroupId, raft::LogIndex, std::uint64_t) override {}
 
   const Tell tell_;
 };
@@ -70,6 +67,9 @@ class Damage : public DrawnEpisode {
                 seconds(200)});
   }
 
+  // A disaster counts on whole copies, so the repair comes before it, and needs a calm storm.
+  Turn turn() const override { return has_disaster(draft_) ? Turn::last : Turn::together; }
+
   void before_faults() override { watch_copies(); }
   void on_applied(GroupId group, const raft::Entry& entry) override {
     census_.on_applied(group, entry);
@@ -87,22 +87,22 @@ class Damage : public DrawnEpisode {
       sleep_up_to(milliseconds(700));
       strike_wave();
     }
-    storm_.rage_on(draw_span());
+    const Duration span = draw_span();
+    storm_.rage_on(span);
+    if (!has_disaster(draft_)) return;
+    sleep(span);
+    storm_.nemesis().hold(std::chrono::hours(1));  // Some nodes may not start without the operator.
+    repair();
+    storm_.rage_on({});
   }
 
   void after_healing() override {
     // Without the third clock, two machines may not learn the date that a signed write needs.
     const bool needs_all = has("wrong_clocks") && draft_.access.keys;
-    if (absent_ && !needs_all && census_.has_all_without(*absent_))
+    if (!is_repaired_ && absent_ && !needs_all && census_.has_all_without(*absent_))
       demand_service_without(*absent_);
-    // A cache may hide damage.
-    for (const auto& [node, process] : struck_processes_) {
-      if (cluster_.machine(node + 1).incarnation() == process) restart(node + 1);
-    }
-    await_repairs();
-    is_repaired_ = true;
+    if (!is_repaired_) repair();
     if (storm_.options().changes_members()) await_no_lag();
-    if (harms_states(draft_)) watch_moves({});
   }
 
   void at_rest() override {
@@ -293,6 +293,16 @@ class Damage : public DrawnEpisode {
     start();
   }
 
+  void repair() {
+    // A cache may hide damage.
+    for (const auto& [node, process] : struck_processes_) {
+      if (cluster_.machine(node + 1).incarnation() == process) restart(node + 1);
+    }
+    await_repairs();
+    is_repaired_ = true;
+    if (harms_states(draft_)) watch_moves({});
+  }
+
   // All must be well for two passes of the scrub. Only a damaged state may need a recovery.
   void await_repairs() {
     const sim::TrueTime limit = now() + seconds(20);
@@ -370,6 +380,7 @@ class Damage : public DrawnEpisode {
       fail("damage", "no backup",
            fmt::format("a backup got {} {:.200}", response.status, response.body));
     }
+    if (has_disaster(draft_)) return;  // The operator may have given up the vault since.
     for (const auto& [name, body] : vault_.objects) {
       const std::size_t chunk = storm_.config().s3_chunk_bytes;
       for (std::size_t at = 0; at < body.size(); at += chunk) {
@@ -397,7 +408,9 @@ class Damage : public DrawnEpisode {
 void add_damage(StormDraft& draft) {
   // Clients read every value, but only the scrub finds a page that a follower does not use.
   const bool scrubs = draft.stream("scrub of damage").chance(500'000) || harms_states(draft) ||
-                      draft.has("wrong_row");
+                      draft.has("wrong_row") || has_disaster(draft) || draft.has("full_damage") ||
+                      draft.has("full_images");
+  draft.spare_durable_data();
   draft.configure([scrubs](NodeConfig& config) {
     config.body_bytes_least = Vault::kLargeBytes;
     config.s3_inline_bytes_max = Vault::kLargeBytes / 2;

@@ -16,6 +16,7 @@
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/parts/adders.h"
 #include "sim/disk/sim_disk.h"
 
@@ -51,6 +52,7 @@ class Disaster : public DrawnEpisode {
     calm_down();
     (void)storm_.prepare_for_loss();
     unwind_if_failed();
+    follow_earlier_recovery();
     if (!chance_.chance(400'000)) {
       // The oracles know more about a loss without moves. One that goes on only makes them lenient.
       pause_moves(true);
@@ -58,6 +60,7 @@ class Disaster : public DrawnEpisode {
     }
     has("recovery") ? lose_and_recover() : back_up_and_restore();
     pause_moves(false);
+    rest_operator(false);
     storm_.rage_on(kFaultSpan);
     (void)await_repair(now() + kFaultSpan);
   }
@@ -86,6 +89,11 @@ class Disaster : public DrawnEpisode {
     if (ShardOperator* const mover = storm_.shard_operator()) mover->set_paused(is_paused);
   }
 
+  // It would remove survivors, and so cost further groups their majorities.
+  void rest_operator(bool rests) {
+    if (has("member_changes")) storm_.member_operator()->set_resting(rests);
+  }
+
   std::vector<sim::Machine*> nodes_of(std::size_t machine) {
     std::vector<sim::Machine*> nodes;
     for (const std::size_t node : with_siblings(machine - 1))
@@ -94,9 +102,28 @@ class Disaster : public DrawnEpisode {
   }
 
   std::size_t any_survivor() {
-    std::size_t machine = 1 + draw_victim(founders_);
-    while (lost_.contains(machine)) machine = 1 + machine % founders_;
+    const std::size_t machines = has("member_changes") ? cluster_.first_nodes() : founders_;
+    std::size_t machine = 1 + draw_victim(machines);
+    // A machine that has left the cluster may not know the present members.
+    const auto is_member = [this](std::size_t one) {
+      return !lost_.contains(one) && groups_.at(GroupId(0)).find(NodeId(one)) != nullptr;
+    };
+    for (std::size_t turn = 0; has("member_changes") && turn < machines && !is_member(machine);
+         ++turn)
+      machine = 1 + machine % machines;
+    while (lost_.contains(machine)) machine = 1 + machine % machines;
     return machine;
+  }
+
+  // No entry has the members and the shard map with which an epoch begins.
+  void follow_earlier_recovery() {
+    if (!has("damage") && !has("cluster_images")) return;
+    await_whole_groups(*this);
+    achieve(kLeader, "a calm cluster had no leader", [this](Node& node, Deadline) {
+      shards_ = node.state().memory(GroupId(0)).shards;
+      return node.state().applied_index(GroupId(0)) == applied_[GroupId(0)];
+    });
+    for (const auto& [group, index] : applied_) groups_[group] = epochs_.last_members(group);
   }
 
   // --- the loss ---
@@ -161,6 +188,7 @@ class Disaster : public DrawnEpisode {
     if (has("partial_restore") && !does_any_group_survive()) lost_.erase(lost_.begin());
     context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
     loss_.strike(now());
+    rest_operator(true);
     for (const std::size_t machine : lost_) {
       storm_.claim().given_up(NodeId(machine));
       for (sim::Machine* const node : nodes_of(machine)) node->kill();
@@ -211,6 +239,10 @@ class Disaster : public DrawnEpisode {
   void lose_and_recover() {
     await_copies();
     lose_machines(2 + (founders_ == 5 ? chance_.choose(2) : 0));
+    recover_from_survivors();
+  }
+
+  void recover_from_survivors() {
     recover_lost_groups();
     loss_.note_recovery(now());
     sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());
@@ -268,6 +300,7 @@ class Disaster : public DrawnEpisode {
 
   void back_up_and_restore() {
     const Bytes backup = back_up(has("partial_restore"));
+    if (backup.empty()) return recover_from_survivors();
     pause_moves(true);
     cluster_id_ = "restored";
     const auto end_outage = strike_until(FaultKind::crash_all, {}, "for a restore");
@@ -280,7 +313,8 @@ class Disaster : public DrawnEpisode {
     unwind_if_failed();
   }
 
-  // Returns a backup, after which clients go on. A partial one follows a loss of two machines.
+  // Returns a backup, after which clients go on. A partial one follows a loss of two machines. It
+  // breaks off at a damaged value that only those may still have, and the result is then empty.
   Bytes back_up(bool is_partial) {
     if (is_partial) {
       await_copies();
@@ -293,6 +327,7 @@ class Disaster : public DrawnEpisode {
     const auto lives_before = lives();
     HttpResponse answer;
     while (answer.status != 200) {
+      if (now() > limit && is_partial && answer.status == 0 && has("damage")) return {};
       require(now() <= limit, "liveness", "backup", "no backup was taken: " + answer.body);
       sleep(milliseconds(100));
       if (!is_partial) copied_until_ = now();
@@ -343,6 +378,7 @@ class Disaster : public DrawnEpisode {
   }
 
   DataLoss& loss_;
+  EpochChecks epochs_{storm_};
   const std::size_t founders_ = storm_.config().peers.size();  // Only these machines are lost.
   std::string cluster_id_ = storm_.config().cluster_id;
   std::set<std::size_t> lost_;
@@ -364,7 +400,12 @@ class Disaster : public DrawnEpisode {
 
 }  // namespace
 
+bool has_disaster(const StormDraft& draft) {
+  return draft.has("recovery") || draft.has("restore") || draft.has("partial_restore");
+}
+
 void add_disaster(StormDraft& draft) {
+  draft.spare_durable_data();
   draft.allow_calm();
   draft.options.keeps_writes = false;
   draft.configure([](NodeConfig& config) {

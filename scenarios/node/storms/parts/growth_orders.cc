@@ -14,13 +14,17 @@ namespace {
 
 class GrowthOrders : public DrawnEpisode {
  public:
-  explicit GrowthOrders(StormDraft& draft) : DrawnEpisode(draft, "grower") {
+  explicit GrowthOrders(StormDraft& draft)
+      : DrawnEpisode(draft, "grower"),
+        may_begin_anew_(has_disaster(draft) || has("damage") || has("cluster_images")) {
+    checks_ = std::make_unique<PlacementChecks>(context_.report, config().group_count,
+                                                config().peers.size());
     storm_.keep_all_nodes();
   }
 
   // An operator of shards may cut a bucket, so the oracle gets only the changes of members.
   void on_applied(GroupId group, const raft::Entry& entry) override {
-    if (raft::is_configuration(entry.kind)) checks_.on_applied(group, entry, now());
+    if (raft::is_configuration(entry.kind)) checks_->on_applied(group, entry, now());
   }
 
   void play() override {
@@ -35,6 +39,7 @@ class GrowthOrders : public DrawnEpisode {
   }
 
   void at_rest() override {
+    if (may_begin_anew_) read_members();
     give(placement::Configure{
         .is_on = true, .is_repair_paused = false, .is_balance_paused = false, .replicas = 3});
     pin_groups(*this, false);
@@ -46,7 +51,7 @@ class GrowthOrders : public DrawnEpisode {
     const sim::TrueTime held = now();
     set_zones(1 + chance_.choose(4));
     sleep(std::chrono::seconds(1));
-    require(checks_.last_change() <= held, "placement", "disobeyed",
+    require(checks_->last_change() <= held, "placement", "disobeyed",
             "a replica moved against the operator's order");
     hold_back(brake, false);
     come_to_rest();
@@ -56,6 +61,21 @@ class GrowthOrders : public DrawnEpisode {
  private:
   // The planner waits 4 s between two moves of a group, and the log's time may run at half speed.
   static constexpr Duration kQuiet = std::chrono::seconds(9);
+
+  // No entry has the members that a recovery or a restore has chosen.
+  void read_members() {
+    checks_ =
+        std::make_unique<PlacementChecks>(context_.report, config().group_count, /*founders=*/1);
+    for (GroupId group(0); group.value < config().group_count; group = group.next()) {
+      const auto read = [&](Node& node, Deadline) {
+        const raft::Raft& core = node.raft().core(group);
+        on_applied(group, {core.current_term(), core.commit_index(), raft::EntryKind::configuration,
+                           raft::encode(core.committed_configuration())});
+        return true;
+      };
+      achieve(kLeader, "a healthy group had no leader", read, group);
+    }
+  }
 
   placement::Order draw_order() {
     const NodeId machine(1 + draw_victim(cluster_.size()));
@@ -94,7 +114,7 @@ class GrowthOrders : public DrawnEpisode {
   void set_zones(std::uint64_t shift) {
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {
       const NodeId id(number);
-      if (!checks_.is_member(GroupId(0), id)) continue;
+      if (!checks_->is_member(GroupId(0), id)) continue;
       zones_[id] = shift == 0 ? "" : fmt::format("zone-{}", (number + shift) % 5 % 3);
       give(placement::ConfigureMachine{.id = id, .zone = zones_[id], .rack = ""});
     }
@@ -102,9 +122,9 @@ class GrowthOrders : public DrawnEpisode {
 
   void come_to_rest() {
     const sim::TrueTime begun = now();
-    const auto is_quiet = [&] { return now() >= std::max(begun, checks_.last_change()) + kQuiet; };
+    const auto is_quiet = [&] { return now() >= std::max(begun, checks_->last_change()) + kQuiet; };
     await("placement", "after faults ended, replicas kept moving", 10 * kQuiet, is_quiet);
-    checks_.check_at_rest(zones_, now());
+    checks_->check_at_rest(zones_, now());
     unwind_if_failed();
   }
 
@@ -125,13 +145,13 @@ class GrowthOrders : public DrawnEpisode {
     const placement::Task task = *last;
     give(placement::Undo{task.number});
     await("placement", "a move was not undone", kQuiet, [&] {
-      return checks_.is_member(task.group, task.from) && !checks_.is_member(task.group, task.to);
+      return checks_->is_member(task.group, task.from) && !checks_->is_member(task.group, task.to);
     });
     reached("growth: a move was undone");
   }
 
-  PlacementChecks checks_{context_.report, storm_.config().group_count,
-                          storm_.config().peers.size()};
+  const bool may_begin_anew_;
+  std::unique_ptr<PlacementChecks> checks_;
   std::map<NodeId, std::string> zones_;
 };
 

@@ -6,87 +6,62 @@
 
 #include "admin/run_node.h"
 #include "core/node/readiness.h"
+#include "core/placement/placement.h"
 #include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
 #include "core/runtime/address.h"
+#include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/parts/adders.h"
+#include "scenarios/node/storms/parts/image_episode.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {
 
 namespace {
 
-class ImageEpisode : public DrawnEpisode {
- protected:
-  using DrawnEpisode::DrawnEpisode;
-
-  // How far the log of an image has come.
-  struct Age {
-    Incarnation directory;
-    std::uint64_t batches_max;
-  };
-
-  // Lets the storm go on for up to ten election timeouts.
-  bool holds_soon(const std::function<bool()>& condition) {
-    for (int look = 0; look < 100 && !condition(); ++look) {
-      sleep(timeout_ / 10);
-    }
-    return condition();
-  }
-  bool await_running(const std::vector<std::size_t>& nodes) {
-    const auto runs = [this](std::size_t node) { return cluster_.node(node + 1) != nullptr; };
-    return holds_soon([&] { return std::ranges::all_of(nodes, runs); });
-  }
-
-  // REQUIRES: the node runs.
-  Age age_of(std::size_t node) const {
-    // The mark lacks a batch that is being synced, and the seals and cuts of a node by itself.
-    constexpr std::uint64_t kUntold = 8;
-    const auto text = cluster_.machine(node + 1).disk().read_visible("IDENTITY");
-    return {storage::decode_identity(text.value_or(""))->incarnation,
-            cluster_.node(node + 1)->marks().own().synced + kUntold};
-  }
-
-  // This is the assumption of docs/claim.md. Any peer may lose power, and be the first to connect.
-  bool have_peers_seen_more(const std::vector<std::size_t>& imaged,
-                            const std::vector<Age>& ages) const {
-    for (std::size_t peer = 0; peer < cluster_.size(); ++peer) {
-      if (std::ranges::count(imaged, peer) > 0) continue;
-      const auto file = cluster_.machine(peer + 1).disk().read_durable(raft::PeerMarks::kPath);
-      auto marks = raft::PeerMarks::decode(file.value_or(""));
-      for (const Age& age : ages) {
-        if (marks[age.directory].synced <= age.batches_max) return false;
-      }
-    }
-    return true;
-  }
-
-  const Duration timeout_ = storm_.config().election_timeout;
-};
+bool spends_budget_later(const StormDraft& draft) {
+  return draft.has("damage") || has_disaster(draft);
+}
 
 // One machine, or all, start from older images of their disks, while other faults go on.
 class Restoring : public ImageEpisode {
  public:
-  void after_healing() override {
+  void after_healing() override { await_rejoining(); }
+
+ protected:
+  Restoring(StormDraft& draft, const std::string& name, const char* success)
+      : ImageEpisode(draft, name), success_(success) {}
+
+  void await_rejoining() {
     const auto has_rejoined = [this](std::size_t position) {
       const Node* const node = cluster_.node(position + 1);
-      return node != nullptr && node->rollback().noticed_ms() &&
-             node->groups_before_rollback().empty() && node->readiness().is_node_ready();
+      if (node == nullptr || !node->rollback().noticed_ms()) return false;
+      // A machine that the operator has removed may never hear of that.
+      if (has("member_changes")) return !find_missing_voter(storm_);
+      return node->groups_before_rollback().empty() && node->readiness().is_node_ready();
     };
-    if (!is_restored_) return;
+    if (!std::exchange(is_restored_, false)) return;
     await("rollback", "after faults ended, a restored machine did not rejoin",
           2 * storm_.options().liveness_bound,
           [&] { return std::ranges::all_of(victims_, has_rejoined); });
     reached(success_);
   }
 
- protected:
-  Restoring(StormDraft& draft, const std::string& name, const char* success)
-      : ImageEpisode(draft, name), success_(success) {}
+  // A later episode will spend the fault budget anew.
+  void make_way() {
+    if (is_restored_) sleep(4 * timeout_);
+    calm_down();
+    await_rejoining();
+    await_whole_groups(*this);
+    storm_.rage_on(timeout_);
+  }
+
+  bool has_image(std::size_t node) const { return std::ranges::count(victims_, node) > 0; }
+  void expect_wipe_of(std::size_t node) { std::erase(victims_, node); }
 
   // Returns true once every node that has no image yet has seen a later state of these.
   bool take_images(const std::vector<std::size_t>& nodes) {
-    if (!await_running(nodes) || storm_.nemesis().budget().harmed_count() > 0) return false;
+    if (!await_running(nodes)) return false;
     std::vector<Age> ages;
     for (const std::size_t node : nodes) {
       victims_.push_back(node);
@@ -131,12 +106,21 @@ class Restoring : public ImageEpisode {
 class RestoredImage : public Restoring {
  public:
   explicit RestoredImage(StormDraft& draft)
-      : Restoring(draft, "hypervisor", "rollback: a restored machine rejoined") {}
+      : Restoring(draft, "hypervisor", "rollback: a restored machine rejoined"),
+        goes_first_(spends_budget_later(draft) || has("cluster_images")) {}
+
+  Turn turn() const override { return goes_first_ ? Turn::first : Turn::together; }
 
   void play() override {
+    roll_back();
+    if (goes_first_) make_way();
+  }
+
+ private:
+  void roll_back() {
     storm_.rage_on(std::chrono::seconds(1));
     sleep_up_to(timeout_);
-    if (!take_images(machine_)) return;
+    if (storm_.nemesis().budget().harmed_count() > 0 || !take_images(machine_)) return;
     // The victim's promises matter most if one peer misses them, and the leader then goes down.
     if (chance_.chance(600'000)) {
       const FaultKind kind = chance_.chance(500'000) ? FaultKind::pause : FaultKind::isolate;
@@ -149,51 +133,141 @@ class RestoredImage : public Restoring {
     restore({.kind = FaultKind::crash, .targets = {machine_[0]}});
   }
 
- private:
+  const bool goes_first_;
   const std::vector<std::size_t> machine_ =
       with_siblings(draw_victim(storm_.config().peers.size()));
 };
 
-// A backup tool takes one image after the other, while clients write. The last is taken when its
-// machine has every applied entry, and the power fails at that moment. So no write is given up: the
-// nodes must recover without an operator, and all oracles go on.
+// A backup tool takes one image after the other, while clients write. The last ones are taken when
+// their machines have every applied entry, and the power fails at that moment. So no write is given
+// up: the nodes must recover without an operator, and all oracles go on.
 class ClusterImages : public Restoring {
  public:
   explicit ClusterImages(StormDraft& draft)
-      : Restoring(draft, "snapshotter", "rollback: a cluster went on from its images") {}
+      : Restoring(draft, "snapshotter", "rollback: a cluster went on from its images"),
+        makes_way_(spends_budget_later(draft)) {}
+
+  Turn turn() const override { return makes_way_ ? Turn::first : Turn::last; }
 
   void play() override {
-    const std::size_t count = cluster_.size();
-    const std::size_t newest = draw_victim(config().peers.size());  // A joiner has no vote.
-    if (count == 1) return;
-    // Most faults would keep the machines from seeing each other's later states.
-    calm_down();
-    for (std::size_t turn = 1; turn < count; ++turn) {
-      if (!take_images({(newest + turn) % count})) return;
-    }
-    storm_.rage_on(2 * timeout_);
-    const auto has_all = [&] { return has_every_applied_entry(newest); };
-    sleep_up_to(2 * timeout_);
-    if (!holds_by(now() + 4 * timeout_, has_all) || !are_disks_whole()) return;
-    // The older images must wait for a voter that starts late.
-    const std::size_t late = chance_.choose(count);
-    if (chance_.chance(400'000)) strike_for_a_while(FaultKind::crash, late + 1);
-    restore({.kind = FaultKind::crash_all, .targets = {}});
+    roll_back();
+    if (makes_way_) make_way();
   }
 
-  Turn turn() const override { return Turn::last; }
-
+  // A new group has nothing to lose before its first command.
   void on_applied(GroupId group, const raft::Entry& entry) override {
+    const bool is_new = group.value >= config().group_count && !applied_.contains(group);
+    if (is_new && entry.kind != raft::EntryKind::command) return;
     applied_[group] = std::max(applied_[group], {entry.index, entry.term});
   }
 
  private:
-  bool has_every_applied_entry(std::size_t node) const {
+  void roll_back() {
+    const std::size_t count = cluster_.first_nodes();
+    const std::size_t newest = draw_victim(config().peers.size());  // A joiner has no vote.
+    if (count == 1) return;
+    // Most faults would keep the machines from seeing each other's later states.
+    calm_down();
+    if (storm_.oracles().has_wiped()) await_whole_groups(*this);
+    if (!take_older_images(newest)) return;
+    const bool has_new_group = storm_.options().places_groups && await_new_group();
+    storm_.rage_on(2 * timeout_);
+    sleep_up_to(has_new_group ? timeout_ / 10 : 2 * timeout_);
+    if (!holds_by(now() + 4 * timeout_, [this] { return do_last_images_have_all(); })) return;
+    if (has_new_group) reached("rollback: a group was younger than the images");
+    // The older images must wait for a voter that starts late.
+    const std::size_t late = chance_.choose(count);
+    if (chance_.chance(400'000)) strike_for_a_while(FaultKind::crash, late + 1);
+    restore({.kind = FaultKind::crash_all, .targets = {}});
+    if (has("wiped_machine")) wipe_after_first_writes(newest);
+  }
+
+  bool take_older_images(std::size_t newest) {
+    bool has_any = false;
+    for (std::size_t turn = 1; turn < cluster_.first_nodes(); ++turn) {
+      const std::vector<std::size_t> nodes = with_siblings(newest + turn);
+      if (!await_running(nodes)) return false;
+      if (!may_have_older_image(nodes[0])) continue;
+      if (!take_images(nodes)) return false;
+      has_any = true;
+    }
+    return has_any;
+  }
+
+  // Each group needs a voter among the last images. And the only voter of a group would serve from
+  // an older one before any peer can tell it (docs/claim.md).
+  bool may_have_older_image(std::size_t first) const {
+    if (!storm_.options().places_groups && !has("member_changes")) return true;
+    for (const std::size_t position : with_siblings(first)) {
+      raft::RaftNode& raft = cluster_.node(position + 1)->raft();
+      // The log of a machine outside of the cluster stands still.
+      if (raft.core(GroupId(0)).configuration().find(cluster_.id_of(position + 1)) == nullptr)
+        return false;
+      for (const GroupId group : raft.groups()) {
+        const raft::Configuration& members = raft.core(group).configuration();
+        const auto stays = [&](NodeId id) {
+          return members.is_voter(id) && machine_of(id).value != first + 1 &&
+                 !has_image(cluster_.number_of(id) - 1);
+        };
+        if (members.is_voter(cluster_.id_of(position + 1)) &&
+            std::ranges::none_of(members.nodes(), stays))
+          return false;
+      }
+    }
+    return true;
+  }
+
+  // Those two operators know only the first groups.
+  bool await_new_group() {
+    if (has("growth_orders") || has("member_changes") || !extras_.chance(600'000)) return false;
+    const auto want_groups = [this](std::uint64_t each) {
+      achieve(kLeader, "a healthy cluster did not take an operator's order",
+              [order = placement::Configure{.groups_per_machine = each}](Node& node, Deadline end) {
+                return node.placement().change(order, end).has_value();
+              });
+    };
+    want_groups(2);
+    const bool is_founded = holds_by(now() + std::chrono::seconds(8), [this] {
+      return storm_.group_count() > config().group_count;
+    });
+    want_groups(0);
+    return is_founded;
+  }
+
+  bool do_last_images_have_all() const {
     return std::ranges::all_of(applied_, [&](const auto& last) {
-      return storm_.oracles().raft().has_stored(cluster_.id_of(node + 1), last.first, last.second);
+      for (std::size_t node = 0; node < cluster_.size(); ++node) {
+        const NodeId id = cluster_.id_of(node + 1);
+        if (!has_image(node) && storm_.oracles().raft().has_stored(id, last.first, last.second) &&
+            checks_.last_members(last.first).is_voter(id))
+          return true;
+      }
+      return false;
     });
   }
 
+  // From its first write on, a new epoch must survive the loss of any disk. A group that has kept
+  // its majority has no disk to spare until the images have rejoined.
+  void wipe_after_first_writes(std::size_t newest) {
+    const auto have_all_written = [this, before = applied_] {
+      return applied_.size() == storm_.group_count() &&
+             std::ranges::all_of(before, [this](const auto& last) {
+               return raft::epoch_of(applied_.at(last.first).term) >
+                      raft::epoch_of(last.second.term);
+             });
+    };
+    if (!holds_by(now() + 20 * timeout_, have_all_written)) return;
+    const std::size_t victim = extras_.chance(500'000) ? extras_.choose(size()) : newest;
+    for (const std::size_t node : with_siblings(victim)) {
+      expect_wipe_of(node);
+      lose_disk(node + 1);
+    }
+    reached("rollback: a disk was lost after the first writes");
+  }
+
+  const bool makes_way_;
+  sim::ChoiceStream& extras_ = stream("storm/snapshotter/extras");
+  EpochChecks checks_{storm_};
   std::map<GroupId, raft::LogStart> applied_;
 };
 
@@ -442,11 +516,14 @@ class CopiedMachine : public ImageEpisode {
 }  // namespace
 
 void add_restored_image(StormDraft& draft) {
+  draft.spare_durable_data();
+  if (spends_budget_later(draft)) draft.allow_calm();
   draft.add_episode<RestoredImage>();
 }
 
 void add_cluster_images(StormDraft& draft) {
   draft.allow_calm();
+  draft.spare_durable_data();
   draft.add_episode<ClusterImages>();
 }
 

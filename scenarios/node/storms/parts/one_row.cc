@@ -1,4 +1,6 @@
 // The parts that write one row which no client reads, damage it, and follow it on every replica.
+#include "scenarios/node/storms/parts/one_row.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -24,12 +26,6 @@ void hold_replicas(ClusterScript& s, bool are_held) {
   }
 }
 
-struct RowPlace {
-  GroupId group;
-  std::vector<std::size_t> voters;
-  bool operator==(const RowPlace&) const = default;
-};
-
 // Returns nothing while a shard moves, or the members of the row's group change.
 std::optional<RowPlace> place_of_row(Cluster& cluster, const Bytes& key) {
   const auto first = cluster.leader_of(GroupId(0));
@@ -46,7 +42,9 @@ std::optional<RowPlace> place_of_row(Cluster& cluster, const Bytes& key) {
   return place;
 }
 
-// Ends the faults and the moves. Orders that are under way get a second to show.
+}  // namespace
+
+// Orders that are under way get a second to show.
 RowPlace settle_row(ClusterScript& s, const Bytes& key) {
   s.sleep_up_to(std::chrono::seconds(1));
   s.calm_down();
@@ -79,6 +77,8 @@ void await_row(ClusterScript& s, const RowPlace& place, const Bytes& key, const 
   };
   for (const std::size_t node : place.voters) s.achieve(node, otherwise, has_row);
 }
+
+namespace {
 
 // A new value is damaged on every disk. Its only good copies are then in the logs in memory. Other
 // faults wait, because a restart would lose those copies.

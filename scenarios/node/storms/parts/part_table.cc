@@ -422,8 +422,8 @@ void add_topic_jobs(StormDraft& draft) {
 
 // No workload needs kKeptWrites: it ends before a loss, or knows what was given up.
 constexpr std::uint32_t kJobs = kOpenServices | kAllFeatures;
-// Two founders are lost. The oracle takes each other founder for a voter with a whole copy.
-constexpr std::uint32_t kBeforeLoss = kFaultBudget | kThreeVoters | kFixedMembers | kAllFeatures;
+// A run has one loss of machines.
+constexpr std::uint32_t kBeforeLoss = kKeptMajority | kAllFeatures;
 constexpr std::uint32_t kLoss = kFaultBudget | kKeptWrites | kKeptMajority;
 
 std::vector<Odds> with_jobs(std::vector<Odds> odds) {
@@ -456,7 +456,7 @@ std::vector<StormPart> episode_rows() {
     {"passing_errors", "Disks give errors that pass", nullptr, 20, 0, 0, {{"damage"}}},
     // It spends all that a group can lose.
     {"damage", "Disks are damaged at any moment, in the ways that other parts choose",
-     add_damage, 0, kFaultBudget | kJobs | kLostValues, kFaultBudget | kReadableValues,
+     add_damage, 0, kJobs | kLostValues, kFaultBudget | kReadableValues,
      {{"one_voter", 150}}},
     // With fewer voters, the machine is no minority.
     {"wiped_machine", "A machine returns with an empty disk", add_wiped_machine, 30, kThreeVoters},
@@ -480,20 +480,18 @@ std::vector<StormPart> episode_rows() {
     {"crowds", "Large and slow requests use up the memory", add_crowds, 60, kOpenServices},
     {"full_listener", "Idle clients use up the connections of a listener", add_full_listener, 30},
     {"recovery", "Machines are lost for good, and the operator forces a recovery",
-     add_disaster, 55, kBeforeLoss, kLoss, with_jobs({{"placement", 500}, {"three_groups", 700}})},
+     add_disaster, 55, kBeforeLoss | kThreeVoters, kLoss,
+     with_jobs({{"placement", 500}, {"three_groups", 700}})},
     {"restore", "Machines are lost for good, and the operator restores a backup",
      add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})},
     {"partial_restore", "Machines are lost for good, and the operator restores a partial backup",
-     add_disaster, 10, kBeforeLoss, kLoss, with_jobs({{"placement"}})},
+     add_disaster, 10, kBeforeLoss | kThreeVoters, kLoss, with_jobs({{"placement"}})},
     // It counts as a lost disk. Only peers that tell marks notice it, if they have been members.
     {"restored_image", "A machine starts from an old image of its disks",
-     add_restored_image, 120,
-     kFaultBudget | kThreeVoters | kFixedMembers | kToldMarks, kFaultBudget},
-    // The newest image must have every group. The recovery leaves one voter at first.
+     add_restored_image, 120, kThreeVoters | kFixedMembers | kToldMarks, kFaultBudget},
     {"cluster_images", "All machines start from images that were taken one after the other",
-     add_cluster_images, 30,
-     kFaultBudget | kFixedMembers | kToldMarks | kNoPlanner,
-     kFaultBudget | kFixedMembers | kOneEpoch | kThreeVoters, {{"two_voters", 200}}},
+     add_cluster_images, 30, kToldMarks, kFaultBudget | kOneEpoch,
+     {{"placement", 200}, {"two_voters", 200}}},
     // A copy whose files are damaged may not know that its addresses have changed.
     {"copied_machine", "A copy of a machine starts beside the cluster, and is recovered",
      add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}},
@@ -501,10 +499,9 @@ std::vector<StormPart> episode_rows() {
     {"wrong_clocks", "The clocks of a minority step by hours or years",
      add_wrong_clocks, 120, kThreeVoters | kToldMarks | kKeptMajority, 0,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}},
-    // Its oracle demands three voters, and a recovery begins with one. It also unpins the groups,
-    // and the planner then undoes the changes of members.
+    // It unpins the groups, and the planner then undoes the changes of members.
     {"growth_orders", "An operator changes zones and replicas, pins groups and undoes moves",
-     add_growth_orders, 20, kOneEpoch | kKeptMajority | kFixedMembers, 0, {{"placement"}}},
+     add_growth_orders, 20, kFixedMembers, 0, {{"placement"}}},
   };
 }
 
@@ -616,6 +613,10 @@ std::vector<StormPart> job_and_final_rows() {
     {"small_chunks", "Objects lie in chunks of 64 bytes", add_small_chunks, 50, 0, kLargeChunks},
     {"stored_rows", "At the end, the disks must show that every background job has finished",
      add_stored_rows, 200, kAllFeatures},
+    {"full_damage", "At the end, every voter has a bad page, and little room for a recovery",
+     add_full_damage, 40, kThreeVoters | kLostValues, kOneEpoch},
+    {"full_images", "At the end, nearly full disks start from images, and one is lost or damaged",
+     add_full_images, 40, kThreeVoters | kToldMarks, kKeptWrites},
     // Each leaves no cluster, so it comes last.
     {"lost_logs", "At the end, all machines lose the logs that have the latest overwrites",
      add_lost_logs, 30, kOpenServices | kLostValues, kKeptWrites},

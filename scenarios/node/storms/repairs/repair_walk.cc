@@ -203,6 +203,7 @@ class RepairWalk {
     const bool spares_pages = draws_.chance(250'000);
     const bool damages_logs = spares_pages || draws_.chance(400'000);
     victims_ = {};
+    announced_.forget();
     std::set<std::size_t> torn;
     for (std::size_t node = 1; node <= size_; ++node) {
       if (damages_files_ && draws_.chance(500'000) && begin_checkpoint(context_, cluster_, node))
@@ -304,6 +305,7 @@ class RepairWalk {
     if (held_.size() == 1 && size_ > 2 && draws_.chance(400'000)) {
       checks_.holder(*held_.begin()).is_given_up = true;
       disk_of(*held_.begin()).wipe();
+      announced_.forget();
     }
     for (const std::size_t node : std::set(held_)) release(node);
   }
@@ -333,9 +335,19 @@ class RepairWalk {
   }
 
   void follow_advice(std::size_t asked, bool gives_up) {
+    if (order_once_measured(asked, gives_up)) return;
+    (void)context_.run_for(10ms);
+    (void)order_once_measured(asked, gives_up);
+  }
+
+  // Returns false if the nodes are still measuring their damage.
+  bool order_once_measured(std::size_t asked, bool gives_up) {
+    bool is_measured = true;
     on(asked, 5s, [&](Node& node, Deadline deadline) {
-      const recovery::Plan advice = recovery::plan(node.recovery().survey(deadline));
-      if (advice.groups.empty()) return;
+      const auto read = announced_.read_plan(node.recovery(), deadline);
+      is_measured = read.has_value();
+      if (!read || read->groups.empty()) return;
+      const recovery::Plan& advice = *read;
       std::set<NodeId> lost;
       for (const std::size_t absent : gives_up ? held_ : std::set<std::size_t>()) {
         lost.emplace(absent);
@@ -343,11 +355,12 @@ class RepairWalk {
       }
       if (advice.loss() != recovery::Loss::nothing) checks_.set_consent(true);
       if (draws_.chance(150'000)) crash_soon();
-      const auto recovered = node.recovery().recover(advice.ids(), lost, deadline);
+      const auto recovered = announced_.order(node.recovery(), advice, lost, deadline);
       if (!recovered) context_.world.trace().remark("recover: " + recovered.error().message);
       // A group that begins empty has one member, and leaves nothing to check.
       if (recovered && advice.loss() == recovery::Loss::whole_group) is_over_ = true;
     });
+    return is_measured;
   }
 
   void crash_soon() {
@@ -436,6 +449,7 @@ class RepairWalk {
   Cluster& cluster_ = checks_.cluster();
   WalkedRows rows_{context_, checks_, group_, keys_, !damages_files_};
   std::set<std::size_t> held_;  // The service manager restarts all other nodes.
+  AnnouncedLoss announced_{context_};
   DamageCost victims_;
   bool is_over_ = false;
 };

@@ -1,0 +1,22 @@
+// These let an episode follow a row on every replica.
+#pragma once
+
+#include <vector>
+
+#include "scenarios/node/storms/script.h"
+
+namespace keelson::scenarios {
+
+struct RowPlace {
+  GroupId group;
+  std::vector<std::size_t> voters;  // They count from 1.
+  bool operator==(const RowPlace&) const = default;
+};
+
+// Ends the faults and the moves, and waits until the row stays where it is.
+RowPlace settle_row(ClusterScript& s, const Bytes& key);
+// Waits until each voter has the value on its disk. Otherwise the run fails with that message.
+void await_row(ClusterScript& s, const RowPlace& place, const Bytes& key, const Bytes& value,
+               const char* otherwise);
+
+}  // namespace keelson::scenarios
