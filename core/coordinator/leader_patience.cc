@@ -14,6 +14,7 @@ Deadline LeaderPatience::on_no_leader(GroupId group, const View& view, Instant b
   const Duration round = 2 * election_timeout_;
   const Outage fresh{.view = view, .since = now, .seen_at = now};
   Outage& outage = outages_.try_emplace(group, fresh).first->second;
+  CHECK(outage.since <= outage.seen_at);
   // The group may have had a leader while no request looked.
   if (now - outage.seen_at > round) outage = fresh;
   if (view.term > outage.view.term || view.connected > outage.view.connected) {

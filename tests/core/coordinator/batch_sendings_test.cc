@@ -59,6 +59,7 @@ struct LostAnswer {
 bool delete_beside_newer_writes(const LostAnswer& events) {
   const TinyRing ring;
   NodeConfig config = scenarios::scenario_config(3, 1);
+  config.request_timeout = 10s;  // The follower then waits out the cut (leader_patience.h).
   if (events.is_leader_older) config.protocol_version_max = raft::kVersionOfDatedBatches - 1;
   WorldOfNodes nodes(config);
   const std::size_t leader = nodes.elect();
@@ -81,7 +82,9 @@ bool delete_beside_newer_writes(const LostAnswer& events) {
       return node.coordinator().execute({std::to_string(i), {}, {{"k", "new"}}}, soon(leader));
     }));
   }
-  nodes.run_for(6s);  // The connection times out, and the idle nodes save their rows.
+  nodes.run_for(2s);  // The connection times out.
+  for (const auto other : {leader, 1 + follower % 3})
+    EXPECT_TRUE(nodes.on(other, [](Node& node) { return node.state().make_durable(); }));
   if (events.do_others_restart) {
     for (const auto other : {leader, 1 + follower % 3}) machine(other).kill();
     nodes.cluster().start();
