@@ -180,12 +180,18 @@ bool Timeline::has_parted(const raft::Session& peer, bool is_witness, const Own&
 }
 
 void Timeline::note_successor(const Successor& found) {
+  successor_at_ = env_.clock.now();
   std::vector<Successor>& all = stored_.successors;
   const auto known = std::ranges::find(all, found.directory, &Successor::directory);
   if (known != all.end() && known->of >= found.of && !known->has_accepted) return;
   env_.log.event("node", "does not serve while " + to_string(found.node) + " is in a later epoch");
   (known == all.end() ? all.emplace_back() : *known) = found;
   store_soon();
+}
+
+bool Timeline::has_met_successor_within(Duration span) const {
+  return successor_at_ && env_.clock.now() < *successor_at_ + span &&
+         !std::ranges::all_of(stored_.successors, &Successor::has_accepted);
 }
 
 void Timeline::note_acceptance(NodeId peer) {

@@ -101,6 +101,7 @@ class Timeline {
 
   // None of these suspends. `own` is called only if there may be a successor.
   void note_successor(const Successor& found);
+  bool has_met_successor_within(Duration span) const;
   void note_acceptance(NodeId peer);
   std::set<NodeId> succeeding_machines(const std::function<Era()>& own);
 
@@ -145,6 +146,7 @@ class Timeline {
   std::map<NodeId, Met> met_;
   std::map<NodeId, Instant> refused_at_;
   std::optional<Instant> namesake_at_;
+  std::optional<Instant> successor_at_;
   FairLock file_lock_;  // Two writers would share the temporary file.
   TaskGroup fibers_;
 };

@@ -165,7 +165,7 @@ Result<void> RaftNode::refound(GroupId id, Epoch epoch, std::map<NodeId, Member>
 
 // Until a second member has the new epoch, the one with the highest id keeps its old replica. Every
 // leader and every group chooses alike, so a restart changes nothing, and no two groups block each
-// other. A member only waits if another one can take a snapshot meanwhile.
+// other. If the third voter is gone, it takes another recovery to go on (core/recovery/survey.cc).
 bool RaftNode::must_keep_replica(GroupId id, NodeId member) const {
   const Group& group = find(id);
   const Raft& core = group.core;
@@ -178,7 +178,7 @@ bool RaftNode::must_keep_replica(GroupId id, NodeId member) const {
     if (copied >= first_index_of(epoch)) return false;
     const bool takes_part = core.configuration().is_voter(other) ||
                             (has_committed && sender_.version_of(other).has_value());
-    if (!takes_part || group.strangers.contains(other)) continue;
+    if (!takes_part) continue;
     if (other > member && !group.empty_logs.contains(other)) return false;
     has_other = true;
   }

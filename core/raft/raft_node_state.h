@@ -107,9 +107,7 @@ struct RaftNode::Group {
 
   // Members whose version cannot read what comes next in the log, as far as this leader was told.
   std::set<NodeId> cannot_read_on;
-  // The last refusals of these members came from another data directory, or from an empty log.
-  std::set<NodeId> strangers;
-  std::set<NodeId> empty_logs;
+  std::set<NodeId> empty_logs;  // The last refusals of these members showed that they have nothing.
 
   // The last handover that each voter did not take.
   struct FailedHandover {

@@ -53,7 +53,8 @@ constexpr auto wire_form(Of<NodeReport>) {
       field(8, &NodeReport::is_of_image), field(9, &NodeReport::has_namesake),
       field(10, &NodeReport::connected), field(11, &NodeReport::lost_versions),
       field(12, &NodeReport::keeps_voters), field(13, &NodeReport::bytes_to_salvage),
-      field(14, &NodeReport::free_bytes), field(15, &NodeReport::reserve_bytes));
+      field(14, &NodeReport::free_bytes), field(15, &NodeReport::reserve_bytes),
+      field(16, &NodeReport::lacks_room_for_snapshot), field(17, &NodeReport::has_successor));
 }
 constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));

@@ -61,20 +61,30 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
   report.can_resume = options_.store_point != nullptr;
   report.is_of_image = is_of_image();
   report.has_namesake = options_.has_namesake();
+  report.has_successor = options_.has_successor();
   report.connected = epochs_.connected_peers();
   for (const GroupId group : raft_.groups()) {
     TRY(Replica replica, report_on(group, request, deadline));
     if (replica.is_set_aside) report.shards = coordinator_.shards();
     report.replicas.push_back(std::move(replica));
   }
-  if (std::ranges::any_of(report.replicas, &Replica::is_damaged)) {
-    const auto free = env_.disk.free_bytes();
-    report.free_bytes = free ? *free : UINT64_MAX;
-    report.bytes_to_salvage = state_.set_aside_state().bytes_to_salvage();
-    report.reserve_bytes = options_.disk_reserve_bytes;
-  }
+  add_room(report, request);
   losses_.add_to(report);
   return Reply{.report = std::move(report)};
+}
+
+void Recovery::add_room(NodeReport& report, const ReportRequest& request) {
+  const auto free = env_.disk.free_bytes();
+  report.free_bytes = free ? *free : UINT64_MAX;
+  report.reserve_bytes = options_.disk_reserve_bytes;
+  if (std::ranges::any_of(report.replicas, &Replica::is_damaged))
+    report.bytes_to_salvage = state_.set_aside_state().bytes_to_salvage();
+  if (!request.examines && request.seal.empty()) return;
+  // The pages may not be counted yet. This also keeps a plan on the safe side of its later check.
+  std::uint64_t taken = report.reserve_bytes;
+  if (request.examines) taken += report.bytes_to_salvage + state_.sizes().database_bytes;
+  const auto fits = state_.is_smaller_than(report.free_bytes - std::min(taken, report.free_bytes));
+  report.lacks_room_for_snapshot = fits && !*fits;
 }
 
 Result<Replica> Recovery::report_on(GroupId group, const ReportRequest& request,

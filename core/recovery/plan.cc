@@ -93,6 +93,10 @@ Result<void> find_obstacle(const Survey& survey, const Order& order, Plan& plann
   TRY(check_order(survey, order, planned));
   if (planned.groups.empty()) return {};
   for (const auto& [node, report] : survey.reports()) {
+    if (report.has_successor)
+      return obstacle_at(node,
+                         "reaches a member that was recovered without it, and that may serve: "
+                         "first stop the side that you do not want");
     // The new epoch would overwrite the cluster of the original as soon as the copy gets a session.
     if (!report.has_namesake) continue;
     return obstacle_at(node, "is refused by its peers, because another " + to_string(node) +
@@ -207,6 +211,7 @@ Result<void> check_loss_is_planned(const Plan& planned, const Order& order, cons
     if (order.is_unasked && !has_lost_nothing(planned, sealed, one.group))
       return Error{ErrorCode::corrupt,
                    "some data of " + to_string(one.group) + " has no good copy"};
+    if (order.is_unasked) TRY(check_keeps_two_copies(sealed, plan_group(sealed, one.group)));
     if (!beyond.intersects({kv::first_user_key({}), {}})) continue;
     return Error{ErrorCode::unavailable,
                  to_string(one.group) + " would lose more than planned: look at the plan again"};

@@ -177,12 +177,14 @@ Result<Reply> Recovery::refound(const Beginning& beginning, const RefoundRequest
   return founded;
 }
 
-// The rows of a donor that is not equal are void in the new epoch, so damage must be found first.
+// Damage must be found first: the rows of a donor that is not equal are void in the new epoch, and
+// a damaged founder cannot give the voters their snapshots.
 Result<void> Recovery::check_founders(const Survey& sealed,
                                       const std::vector<Beginning>& beginnings, Deadline deadline) {
   std::map<NodeId, ReportRequest> requests;
   for (const auto& [one, nodes, digest] : beginnings) {
-    if (donors_for(sealed, one.group, one.founder).size() >= nodes.size())
+    if (donors_for(sealed, one.group, one.founder).size() >= nodes.size() ||
+        one.members.voters_count() > nodes.size())
       requests[one.founder].check.push_back(one.group);
   }
   // A large group needs the other half to begin its epoch.

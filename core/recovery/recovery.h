@@ -51,6 +51,7 @@ struct Options {
   std::function<Result<void>(const ResumePoint&)> store_point = {};
   RemainsOf remains_of = {};
   std::uint64_t disk_reserve_bytes = 0;
+  std::function<bool()> has_successor = [] { return false; };  // See core/node/timeline.h.
 };
 
 // This is the outcome for one group.
@@ -164,6 +165,7 @@ class Recovery {
   Result<Reply> carry_out(const TailRequest& request, Deadline deadline);
   Result<Reply> carry_out(const CatchUpRequest& request, Deadline deadline);
   Result<Replica> report_on(GroupId group, const ReportRequest& request, Deadline deadline);
+  void add_room(NodeReport& report, const ReportRequest& request);
   Replica describe(GroupId group) const;
 
   Env& env_;

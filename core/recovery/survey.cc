@@ -47,6 +47,23 @@ bool is_owed_snapshot(const Survey& survey, const Replica& replica) {
          std::ranges::count(leader->snapshots_owed, replica.node) > 0;
 }
 
+// Only the founder has the new epoch, and one of its two peers is gone. The other may be the one
+// that keeps its old replica instead of making room (raft::RaftNode::must_keep_replica()).
+bool has_lost_first_voter(const Survey& survey, const Replica& best) {
+  const raft::Epoch epoch = raft::epoch_of(best.last_term);
+  const raft::Configuration& members = best.configuration;
+  if (members.index != raft::first_index_of(epoch) || members.voters_count() != 3) return false;
+  std::vector<const Replica*> peers = survey.replicas_of(best.group);
+  std::erase_if(peers, [&](const Replica* one) {
+    return one == &best || !members.is_voter(one->node) ||
+           members.find(one->node)->incarnation != survey.reports().at(one->node).incarnation;
+  });
+  const bool has_committed =
+      best.log_start.term != raft::first_term_of(epoch) || best.applied > best.log_start.index;
+  return !has_committed && peers.size() == 1 && peers[0]->has_data &&
+         raft::epoch_of(peers[0]->last_term) < epoch;
+}
+
 }  // namespace
 
 void Survey::add(NodeReport report) {
@@ -89,6 +106,7 @@ bool Survey::is_lost(GroupId group) const {
     return may_lead && one->has_data && !one->is_damaged && !needs_snapshot;
   };
   if (best != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
+  if (best != nullptr && has_lost_first_voter(*this, *best)) return true;
   return std::none_of(replicas.begin(), replicas.end(), [&](const Replica* replica) {
     return raft::epoch_of(replica->last_term) == epoch && could_win(*replica, replicas);
   });

@@ -64,11 +64,13 @@ struct NodeReport {
   bool has_namesake = false;  // Its peers say that another node with its id is running.
   std::vector<NodeId> connected = {};
   Bytes lost_versions = {};  // It is an encoded kv::LostVersions.
-  // Releases up to 0.10.0 leave these empty. Only a damaged node tells its bytes.
+  // Releases up to 0.10.0 leave these empty.
   bool keeps_voters = false;  // It heeds RefoundRequest::members.
   std::uint64_t bytes_to_salvage = 0;
   std::uint64_t free_bytes = 0;
   std::uint64_t reserve_bytes = 0;
+  bool lacks_room_for_snapshot = false;  // It is only known if the node is examined or sealed.
+  bool has_successor = false;  // It has lately reached a member that was recovered without it.
 };
 
 class Survey {

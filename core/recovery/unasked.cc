@@ -81,8 +81,24 @@ Result<void> plan_unasked(const Survey& survey, Plan& planned) {
       (planned.rooms.empty() || std::ranges::any_of(planned.groups, begins_empty))) {
     return Error{ErrorCode::conflict, "neither damage nor a rollback explains the lost groups"};
   }
-  if (!planned.rooms.empty()) return plan_merge(survey, planned);
-  planned.runner = *rolled_back.begin();
+  if (planned.rooms.empty()) {
+    planned.runner = *rolled_back.begin();
+  } else {
+    TRY(plan_merge(survey, planned));
+  }
+  for (const GroupPlan& one : planned.groups) TRY(check_keeps_two_copies(survey, one));
+  return {};
+}
+
+// The merge may yet make the other voter the founder.
+Result<void> check_keeps_two_copies(const Survey& survey, const GroupPlan& planned) {
+  if (planned.members.voters_count() != 2 || !planned.in_place.empty()) return {};
+  for (const Replica* const one : survey.replicas_of(planned.group)) {
+    const bool may_receive = one->node != planned.founder || one->is_damaged;
+    if (may_receive && one->has_data && planned.members.is_voter(one->node) &&
+        survey.reports().at(one->node).lacks_room_for_snapshot)
+      return obstacle_at(one->node, "has no room for a snapshot, and has one of only two copies");
+  }
   return {};
 }
 

@@ -19,6 +19,9 @@ inline Error obstacle_at(NodeId node, const std::string& what) {
 // survey does not show that each row can be read).
 Result<void> plan_unasked(const Survey& survey, Plan& planned);
 
+// Of two voters, one that made room for a snapshot would leave a single copy. Errors: conflict.
+Result<void> check_keeps_two_copies(const Survey& survey, const GroupPlan& planned);
+
 // True if the merge has left the group all its writes.
 bool has_lost_nothing(const Plan& planned, const Survey& sealed, GroupId group);
 

@@ -37,6 +37,8 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
   // A refused node dials, and is told again, at least once in two election timeouts.
   options.has_namesake =
       std::bind_front(&Timeline::has_namesake_within, &timeline, 5 * config.election_timeout);
+  options.has_successor =
+      std::bind_front(&Timeline::has_met_successor_within, &timeline, 5 * config.election_timeout);
   return options;
 }
 

@@ -245,6 +245,21 @@ TEST(PlanTest, AMergeThatLosesMoreStopsTheRecoveryUntilThePlanSaysSo) {
   EXPECT_TRUE(check_loss_is_planned(plan(survey), {}, survey));
 }
 
+TEST(PlanTest, OnlyAnOperatorMayLeaveOneCopyAndNoneMayOverruleARunningSuccessor) {
+  const Machine hurt{bad_page, {1, 1}};
+  for (const std::size_t voters : {2, 3}) {
+    Survey survey = Situation(voters, {hurt, hurt, hurt}).survey();
+    NodeReport second = survey.reports().at(NodeId(2));
+    second.lacks_room_for_snapshot = true;
+    survey.add(second);
+    EXPECT_EQ(plan(survey, {.is_unasked = true}).obstacle.has_value(), voters == 2);
+    EXPECT_FALSE(plan(survey).obstacle);
+    second.has_successor = true;
+    survey.add(second);
+    EXPECT_TRUE(plan(survey).obstacle);
+  }
+}
+
 TEST(ReplicaStateTest, TheStepsOfARecoveryLetEveryStateBeginAnEpoch) {
   for (const Transition& row : kTransitions) {
     ReplicaState state = row.from;
