@@ -36,6 +36,8 @@ void RaftNode::SnapshotReceiver::take_chunk() {
 bool RaftNode::SnapshotReceiver::is_short() const {
   constexpr std::uint64_t kPartOfReserve = 16;
   const SnapshotChunk& chunk = received_.message.chunk;
+  // Beside a state that was set aside, the beginnings of refused snapshots would pile up.
+  if (group_.core.is_replaced() && group_.core.needs_snapshot() && !chunk.is_last) return false;
   return (chunk.number + 1) * chunk.data.size() <=
          node_.options_.disk_reserve_bytes / kPartOfReserve;
 }

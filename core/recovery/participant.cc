@@ -92,7 +92,10 @@ Result<Replica> Recovery::report_on(GroupId group, const ReportRequest& request,
   const bool is_set_aside = salvage_.is_needed(group);
   std::optional<std::vector<kv::KeyRange>> missing(std::in_place);
   if (is_set_aside && std::ranges::count(request.seal, group) > 0) {
-    TRY(missing, salvage_.run(group, deadline));
+    // The recovery may not need these rows. If it does, their merge fails in the same way.
+    const auto saved = salvage_.run(group, deadline);
+    if (!saved && saved.error().code != ErrorCode::no_space) return saved.error();
+    missing = saved ? *saved : std::vector<kv::KeyRange>(1);
   }
   // A mere survey must also work on a damaged state.
   const auto doubts = stored_doubts(group, raft_.core(group), state_);

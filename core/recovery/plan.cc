@@ -193,8 +193,10 @@ Plan plan(const Survey& survey, const Order& order) {
       if (may_take(*replica, Step::restart)) planned.restarts.insert(node.id);
       // Below its reserve a node takes no writes. Only an operator may choose that while it serves.
       const bool keeps_reserve = order.is_unasked && planned.restarts.contains(node.id);
-      planned.rooms[node.id] = {node.bytes_to_salvage + (keeps_reserve ? node.reserve_bytes : 0),
-                                node.free_bytes};
+      Room& room = planned.rooms[node.id];
+      room.free_bytes = node.free_bytes;
+      if (replica->is_set_aside && is_void(survey, *replica)) continue;
+      room.needed_bytes = node.bytes_to_salvage + (keeps_reserve ? node.reserve_bytes : 0);
     }
   }
   if (const auto found = find_obstacle(survey, order, planned); !found)

@@ -248,7 +248,8 @@ Result<Survey> Recovery::seal_and_merge(const Survey& before, const ReportReques
     std::vector<NodeId> damaged;
     for (const Replica* const replica : sealed.replicas_of(group)) {
       stops.insert({replica->applied, replica->last_index});
-      if (may_take(*replica, Step::merge)) damaged.push_back(replica->node);
+      if (may_take(*replica, Step::merge) && !is_void(sealed, *replica))
+        damaged.push_back(replica->node);
     }
     // The first round brings all replicas to the stop. In the second, each finds the others there.
     for (const raft::LogIndex stop : stops) {

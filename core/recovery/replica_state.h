@@ -52,6 +52,13 @@ inline bool may_take(const Replica& replica, Step step) {
   return find_transition(state_of(replica), step) != nullptr;
 }
 
+// True if a whole replica of a later epoch makes the rows of this one useless.
+inline bool is_void(const Survey& survey, const Replica& replica) {
+  const Replica* const best = survey.best_replica(replica.group);
+  return best != nullptr && state_of(*best) == ReplicaState::whole &&
+         raft::epoch_of(replica.last_term) < raft::epoch_of(best->last_term);
+}
+
 // Returns the next state. REQUIRES: the table has the step.
 inline ReplicaState take(ReplicaState from, Step step) {
   const Transition* const transition = find_transition(from, step);
