@@ -27,6 +27,8 @@ void RaftNode::CatchUp::begin_snapshots(RaftNode& node, Group& group,
     if (group.catch_ups.contains(follower) || node.snapshots_under_way_ >= kStreamsMax()) continue;
     // An open snapshot keeps deleted data on the disk, so none waits for a node that is down.
     if (!node.sender_.version_of(follower)) continue;
+    // Its answers count only once its new disk is admitted, and that may need another's snapshot.
+    if (group.strangers.contains(follower) && !group.core.may_change_configuration()) continue;
     ++node.snapshots_under_way_;
     start(node, group, follower, Phase::snapshot);
   }

@@ -156,21 +156,27 @@ Result<std::vector<Bytes>> StateStore::apply(const std::vector<raft::Committed>&
 Result<std::vector<std::pair<GroupId, raft::LogStart>>> StateStore::make_durable() {
   parts_->applied.has_removed = false;
   const std::uint64_t changes = parts_->applied.changes;
-  if (is_short_of_space(parts_->env.disk)) {
+  const bool is_short = is_short_of_space(parts_->env.disk);
+  if (is_short) {
     // The -wal file has room itself, once the database file has what is in it.
     const FiberLock::Hold one_at_a_time(parts_->durability.lock);
     TRY(parts_->shorten_files());
   }
   auto saved = parts_->saver.save();
-  if (!saved && saved.error().code == ErrorCode::no_space && parts_->open_snapshots == 0) {
-    // Only a commit shortens the -wal file, and the rows may need that space. This one adds none.
+  const bool wants_room = saved ? is_short && wal_extent(*parts_->files).frames * kWalFrameBytes >
+                                                  parts_->options.wal_bytes_limit
+                                : saved.error().code == ErrorCode::no_space;
+  if (wants_room && parts_->open_snapshots == 0) {
+    // Only a commit shortens the -wal file, and the rows or a snapshot may need that space. This
+    // one adds none.
     const auto shorten = [&writer = parts_->writer] {
       const FiberLock::Hold writing(writer.lock);
       return writer.in_transaction(
           [&] { return writer.database().execute("PRAGMA user_version=0"); });
     };
-    saved = shorten();
-    if (saved) saved = parts_->saver.save();
+    const auto shortened = shorten();
+    if (!shortened && shortened.error().code != ErrorCode::no_space) saved = shortened;
+    if (shortened && !saved) saved = parts_->saver.save();
   }
   if (!saved) {
     parts_->applied.has_removed = true;  // Another time.

@@ -235,12 +235,10 @@ class FullImages : public FullDisks {
     for (const auto& put_back : restores_) put_back();
     for (const std::size_t node : place_.voters) {
       if (has_damage && !chance_.chance(300'000)) damage_page(node);
+      leave_room(node, 30 + chance_.choose(50));
     }
     copies_.watch(place_);
     start();
-    // A start takes room for the rows of its log. The recovery comes a timeout later.
-    sleep(timeout_ / 4);
-    for (const std::size_t node : place_.voters) leave_room(node, 30 + chance_.choose(50));
   }
 
   // Returns true if the step is the first write of the new epoch, which the caller makes.
@@ -261,6 +259,7 @@ class FullImages : public FullDisks {
                      age_of(old.first).directory != old.second;
             });
           });
+    copies_.stop();  // The only other voter may have to make room, or the group could never commit.
     const auto start = strike_until(FaultKind::crash, {node}, "while its disk is replaced");
     for (const std::size_t position : with_siblings(node - 1)) machine(position + 1).disk().wipe();
     start();
@@ -278,7 +277,9 @@ void prepare_for_ballast(StormDraft& draft) {
     // The ballast lies in pages, and takes few chunks that are small beside it.
     config.body_bytes_least = std::max<std::uint64_t>(config.body_bytes_least, Vault::kLargeBytes);
     config.snapshot_chunk_bytes = 8 << 10;
-    config.disk_reserve_bytes = 96 << 10;  // It must exceed a transaction, as the shipped one does.
+    // The reserve holds a transaction, or a segment of the log, as the shipped one does.
+    config.disk_reserve_bytes = 96 << 10;
+    config.wal_segment_bytes = std::min<std::uint64_t>(config.wal_segment_bytes, 64 << 10);
     config.state_wal_bytes_limit = 32 << 10;
     config.bootstrap_wait = std::chrono::milliseconds(100);  // A wiped node hears of the cluster.
   });
