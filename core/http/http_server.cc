@@ -238,11 +238,14 @@ void HttpServer::end_session(std::uint64_t session_id) {
 void HttpServer::await_requests(Deadline deadline) {
   CHECK(draining_);  // So each connection begins one more request at most.
   const std::uint64_t first_new = next_session_;
+  // An idle client may never close. It must leave time for the requests that begin meanwhile.
+  const Instant idle_end = clock_.now() + (deadline.at - clock_.now()) / 4 * 3;
   while (clock_.now() < deadline.at) {
     bool is_any_awaited = false;
     for (const auto& [id, session] : sessions_) {
       if (id >= first_new) break;
-      if (session->waits_for_request && session->arrives_by <= clock_.now()) continue;
+      const bool may_read = session->arrives_by > clock_.now() && idle_end > clock_.now();
+      if (session->waits_for_request && !may_read) continue;
       is_any_awaited = true;
       // The client finds the end of the stream behind its answer, and then closes its own side.
       if (session->waits_for_request && !std::exchange(session->is_half_closed, true)) {

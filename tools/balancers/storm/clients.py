@@ -164,8 +164,15 @@ class Clients:
             pass
         effects = re.findall("<Key>(.*?)<", ask("GET", "/data?versions&prefix=key-"))
         effects += [body for _, body in self.messages]
-        return ([f"no write acts twice: {name} did" for name in sorted(set(effects)) if effects.count(name) > 1]
-                + [f"no write is lost: {name} is" for name in sorted(self.acknowledged - set(effects))])
+        breaches = [f"no write acts twice: {name} did" for name in sorted(set(effects)) if effects.count(name) > 1]
+        breaches += [f"no write is lost: {name} is" for name in sorted(self.acknowledged - set(effects))]
+        # A poll that has failed may hide messages, but the queue still counts them.
+        counts = ask("GET", f"{QUEUE}?Action=GetQueueAttributes&AttributeName.1=All")
+        stored = sum(map(int, re.findall(r"ApproximateNumberOfMessages\w*</Name><Value>(\d+)", counts)))
+        errors = [request.error for request in self.requests if request.kind == "send"]
+        if not errors.count("") <= stored <= len(errors):
+            breaches.append(f"each send acts once: {errors.count('')} of {len(errors)} succeeded, and left {stored}")
+        return breaches
 
 
 def set_up() -> list[str]:

@@ -61,7 +61,7 @@ def breach(request: Request, faults: list[Fault], balancer: Balancer) -> str:
     if request.end - request.begin - request.own_s > WAIT_MAX_S and not is_held:
         return f"no {request.kind} waits more than {WAIT_MAX_S:.0f} s"
     # A poll gets 503 if its time ends during an election.
-    if not request.error or (request.kind == "poll" and unplanned):
+    if not request.error or (request.kind == "poll" and request.error == "status 503" and unplanned):
         return ""
     if request.kind == "read":
         return "no short read fails"
