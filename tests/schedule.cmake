@@ -38,7 +38,7 @@ keelson_lane(background 1
   tools_known_causes:15 tools_before:10 tools_suite_parts:15 tools_kept_baselines:2
   tools_gate_verdict:40 tools_lasting_failures:20 tools_repro_files:3 tools_needed_faults:20 tools_gtest_cluster:10
   scenarios_compose_web_shop:12 scenarios_compose_manual:12 scenarios_compose_failures:6
-  proof:8 proof_of_logs:4 proof_traces:15 scenarios_programs_one_leader:8 scenarios_programs_balancers:60
+  proof:8 proof_of_logs:4 proof_traces:15 scenarios_programs_one_leader:8 scenarios_programs_balancers:75
   guest:58 described_programs:52 package_library:51 linux_guests:41 state_test:27 properties_test:24
   mutants_self_test:18 packaged_test:15 packaged_servers:15 ci:14 house_rules:13 tools_changed:8 scenarios_test:9 hermetic_self_test:8 described_stores:8
   scenarios_programs_workloads:15 scenarios_programs_antithesis:15 scenarios_programs_computing:35

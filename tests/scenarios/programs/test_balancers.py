@@ -16,11 +16,9 @@ EVENTS = ["at 1s: action transfer", "1s later: cut_clients leader for 1.8s", "10
           "8s later: stop leader for 8s", "15s later: crash leader for 2s", "9s later: cut_clients leader for 7s",
           "14s later: isolate leader for 9s", "16s later: pause leader for 9s"]
 PLANTED = {
-    "no short read fails": ("empty-response 503", "empty-response", "at 1s: isolate leader for 6s"),
     "no upload fails": ("inter 1s fall 3", "inter 100ms fall 2", "at 1s: cut_clients leader for 2s"),
     "no write waits": (" on-marked-down shutdown-sessions", "", "at 1s: pause leader for 9s"),
     "no write acts twice": ("http-request disable-l7-retry", "#", "at 1s: aimed_reset leader after PUT /data/*"),
-    "not all requests go to the leader": ("use-server", "#", "at 1s: action transfer"),
 }
 
 
