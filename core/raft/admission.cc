@@ -28,6 +28,7 @@ bool RaftNode::speaks_for_another(const Group& group, NodeId id, Incarnation inc
 
 void RaftNode::note_stranger(Group& group, NodeId id, Incarnation incarnation) {
   SOMETIMES(env_.marks, "raft: message of another data directory refused");
+  group.strangers.insert(id);
   if (!group.core.may_change_configuration()) return;
   const Configuration& present = group.core.configuration();
   auto members = present.members;

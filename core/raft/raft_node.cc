@@ -410,6 +410,7 @@ void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
   const auto* const appended = std::get_if<AppendEntriesReply>(&message);
   const bool is_refusal = appended != nullptr && !appended->success && !appended->needs_snapshot;
   const LogIndex matched = is_refusal ? group.core.match_indexes()[from] : LogIndex();
+  if (appended != nullptr) group.strangers.erase(from);
   if (appended != nullptr && !appended->success) {
     group.empty_logs.erase(from);
     if (appended->match_index == LogIndex()) group.empty_logs.insert(from);

@@ -107,6 +107,7 @@ struct RaftNode::Group {
 
   // Members whose version cannot read what comes next in the log, as far as this leader was told.
   std::set<NodeId> cannot_read_on;
+  std::set<NodeId> strangers;   // The last replies of these came from another data directory.
   std::set<NodeId> empty_logs;  // The last refusals of these members showed that they have nothing.
 
   // The last handover that each voter did not take.

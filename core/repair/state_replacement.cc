@@ -4,9 +4,11 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/raft/quorum.h"
 #include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
 #include "core/state/state_damage.h"
+#include "core/storage/wal_format.h"
 
 namespace keelson {
 
@@ -20,6 +22,32 @@ constexpr Knob<Duration> kCheckLifetime{"node.state_replacement.check_lifetime",
 auto fields_of_report(auto& report) {
   return members(report.is_damaged, report.leads, report.has_caller, report.is_checked,
                  report.bytes);
+}
+
+// True if this leader would lack a majority of states without that of the voter. A group of two
+// always needs both, so it has to pause for the replacement.
+bool needs_state_of(const raft::Raft& core, NodeId voter) {
+  std::set<NodeId> holders;
+  for (const auto& [id, copied] : core.match_indexes()) {
+    if (copied > raft::LogIndex()) holders.insert(id);
+  }
+  const raft::Configuration& members = core.configuration();
+  return members.voters_count() > 2 && raft::is_quorum(members, holders) &&
+         holders.erase(voter) > 0 && !raft::is_quorum(members, holders);
+}
+
+// Returns the size of the files with the large values of snapshots.
+std::uint64_t bytes_of_body_files(Disk& disk) {
+  std::uint64_t bytes = 0;
+  const auto kept = storage::KeptSegments(disk).list();
+  if (!kept) return bytes;
+  for (const std::uint32_t number : *kept) {
+    if (number < storage::BodyFiles::kLowestNumber) continue;
+    const auto file = disk.open(storage::wal_format::kept_segment_path(number), OpenMode::existing,
+                                Deadline::never());
+    if (const auto size = file ? (*file)->size() : file.error()) bytes += *size;
+  }
+  return bytes;
 }
 
 }  // namespace
@@ -152,7 +180,10 @@ bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& mis
     if (!bytes) return false;
     needed += *bytes;
   }
-  return needed <= free_bytes_max_ + *old_bytes;
+  // A snapshot may have filled the disk before this start. Its values go with the old state. Other
+  // files may be that state's own, so only a little of them counts.
+  const std::uint64_t freed = *free + std::min(bytes_of_body_files(env_.disk), 4 * reserve);
+  return needed <= std::max(free_bytes_max_, freed) + *old_bytes;
 }
 
 // A peer of an earlier release gives an empty report, so it may lead but never counts as checked.
@@ -173,6 +204,7 @@ Bytes StateReplacement::serve(NodeId from, BytesView request) {
   bool wants_check = false;
   if (!unpack(request, group, wants_check) || !raft_.has_group(group)) return {};
   const raft::Raft& core = raft_.core(group);
+  if (needs_state_of(core, from)) return {};  // Two damaged voters take turns.
   Report report{.is_damaged = state_.damage().is_corrupt(group) || core.needs_snapshot(),
                 .leads = client_.leads(group),
                 .has_caller = core.configuration().find(from) != nullptr ||
