@@ -216,15 +216,23 @@ Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
   row.store = writer.new_store();
   TRY(write([&] { return run_for_store(writer, sql::kAddGarbage, row.store); }));
   GroupClock clock;
-  TRY(const std::vector<KeyRange> ranges, copy_rows(old, group, row.store, unsure, clock));
-  return note_write(install(group, row, [&]() -> Result<void> {
+  const auto ranges = copy_rows(old, group, row.store, unsure, clock);
+  const auto finish = [&]() -> Result<void> {
     for (const auto& [number, token, outcome] : tokens) {
       TRY(writer.put_token(row.store, number, token, outcome));
     }
     TRY(writer.put(row.store, kClockRow, 0, encode(clock)));
-    TRY(writer.put(row.store, kMissingRangesRow, 0, packed(ranges)));
+    TRY(writer.put(row.store, kMissingRangesRow, 0, packed(*ranges)));
     return run_for_store(writer, sql::kDropGarbage, row.store);
-  }));
+  };
+  Result<void> done = ranges ? note_write(install(group, row, finish)) : ranges.error();
+  if (done || done.error().code != ErrorCode::no_space) return done;
+  // The rows so far would keep their pages and their large values until the next start.
+  const FiberLock::Hold writing(writer.lock);
+  const auto saved = writer.committed().find(group);
+  if (saved == writer.committed().end() || saved->second.store != row.store)
+    writer.abandon(row.store);
+  return done;
 }
 
 // Returns the ranges in which rows are missing.

@@ -72,6 +72,8 @@ class StateWriter {
 
   // Returns the size of the pages in the -wal file. A checkpoint needs no more space than that.
   std::uint64_t wal_bytes() const;
+  // Lets sweep() take a store that the database already lists as garbage.
+  void abandon(std::uint64_t store) { garbage_.push_back(store); }
   bool has_garbage() const { return !garbage_.empty(); }
   const std::map<GroupId, GroupRow>& committed() const { return committed_; }
   // A number that no store has had.
