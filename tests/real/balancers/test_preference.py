@@ -39,3 +39,28 @@ def test_of_the_requests_that_get_503_only_a_read_is_sent_again(program):
         leader.on_request = step_down
         assert send_at_once(addresses[0], reads) == dict.fromkeys(reads, 200)
         assert rows_at(follower) == sorted(reads)
+
+
+def test_a_write_that_fails_at_a_follower_does_not_look_unsent(program):
+    with balancer(program) as (addresses, leader, follower, _):
+        follower.knows_leader = True
+        leader.is_awake.clear()
+        wait_until("the follower serves", lambda: request(addresses[0], "GET", "/bucket").status == 200, PATIENCE_S)
+        follower.on_request = lambda: False
+        writes = {name: row for name, row in ALL.items() if name not in READS and "/admin/" not in row.line}
+        assert send_at_once(addresses[0], writes) == dict.fromkeys(writes, 502)
+        assert rows_at(follower) == sorted(writes)
+
+
+def test_a_follower_gets_the_same_headers_as_the_leader(program):
+    with balancer(program) as (addresses, leader, follower, _):
+        def headers_at(node):
+            node.requests = []
+            for path in ("/bucket", "/admin/api/"):
+                request(addresses[0], "GET", path, headers={"X-Forwarded-For": "192.0.2.1"}, timeout=PATIENCE_S)
+            return [[headers.get_all(name) for name in ("Host", "X-Forwarded-For", "X-Forwarded-Proto")]
+                    for headers, _ in node.requests]
+        expected = headers_at(leader)
+        follower.knows_leader = True
+        leader.close()
+        assert len(expected) == 2 and headers_at(follower) == expected

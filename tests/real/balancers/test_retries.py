@@ -59,3 +59,19 @@ def test_haproxy_tells_the_reads_of_dynamodb_from_its_writes(balanced, action, s
     leader.on_request = leader.close
     headers = {"X-Amz-Target": f"DynamoDB_20120810.{action}"}
     assert request(address, "POST", "/", b"{}", headers, PATIENCE_S).status == status
+
+
+@pytest.mark.parametrize("balanced", ["haproxy"], indirect=True)
+def test_a_read_waits_for_two_deadlines_at_most(balanced):
+    address, leader, follower = balanced
+    deadlines_before_try = []
+
+    def wait_for_the_deadline():
+        passed = max(deadlines_before_try, default=-1) + 1
+        threading.Event().wait(9.5 if passed == 0 else 2)
+        deadlines_before_try.append(passed)
+        return True
+    for node in (leader, follower):
+        node.status, node.on_request = 503, wait_for_the_deadline
+    assert request(address, "GET", "/bucket/key", timeout=PATIENCE_S).status == 503
+    assert max(deadlines_before_try) == 1
