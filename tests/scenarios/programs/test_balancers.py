@@ -19,6 +19,8 @@ PLANTED = {
     "no upload fails": ("inter 1s fall 3", "inter 100ms fall 2", "at 1s: cut_clients leader for 2s"),
     "no write waits": (" on-marked-down shutdown-sessions", "", "at 1s: pause leader for 9s"),
     "no write acts twice": ("http-request disable-l7-retry", "#", "at 1s: aimed_reset leader after PUT /data/*"),
+    "no refused write acts": ("retries 5", "retries 5\n  http-after-response set-status 503 if { status 502 }",
+                              "at 1s: aimed_reset leader after PUT /data/*"),
 }
 
 

@@ -25,6 +25,12 @@ DOWNLOAD_PIECES = 11
 LARGE = bytes(range(256)) * 5000
 POLL_S = 3
 QUEUE = "/000000000000/queue"
+CHECKED_MIN = 30  # A run fails if the promises apply to fewer requests.
+OVERTIME_S = promises.RECOVERY_S + 10
+
+
+class NotApplied(http.client.HTTPException):
+    """A 503 of S3 or of the balancer says that a write has not acted, unless it calls the outcome unknown."""
 
 
 class Watch:
@@ -75,6 +81,8 @@ def connect() -> http.client.HTTPConnection:
 
 def response_of(link: http.client.HTTPConnection) -> http.client.HTTPResponse:
     response = link.getresponse()
+    if response.status == 503 and response.getheader("x-keelson-outcome") != "unknown":
+        raise NotApplied("status 503")
     if response.status != 200:
         raise http.client.HTTPException(f"status {response.status}")
     return response
@@ -87,11 +95,16 @@ def ask(method: str, path: str, body: bytes | Iterator[bytes] | None = None,
         return response_of(link).read().decode()
 
 
+def count_checked(requests: list[Request], faults: list[Fault]) -> int:
+    return sum(promises.has_majority(promises.faults_around(request, faults)) for request in requests)
+
+
 class Clients:
     def __init__(self) -> None:
         self.requests: list[Request] = []
         self.numbers = itertools.count()
         self.acknowledged: set[str] = set()
+        self.refused: set[str] = set()
         self.messages: set[tuple[str, str]] = set()  # The id and the body.
         self.kept: list[http.client.HTTPConnection] = []
 
@@ -104,7 +117,11 @@ class Clients:
 
     def write(self, body: bytes | Iterator[bytes] = b"value", headers: dict[str, str] | None = None) -> None:
         key = f"key-{next(self.numbers)}"
-        ask("PUT", f"/data/{key}", body, headers)
+        try:
+            ask("PUT", f"/data/{key}", body, headers)
+        except NotApplied:
+            self.refused.add(key)
+            raise
         self.acknowledged.add(key)
 
     def upload(self) -> None:
@@ -143,13 +160,22 @@ class Clients:
             error = str(failure) or repr(failure)
         self.requests.append(Request(work.__name__, begin, time.monotonic(), own_s, error))
 
-    def run(self) -> None:
+    def ticks(self, faults: list[Fault]) -> Iterator[None]:
+        """If the storm has seldom left a majority, the clients go on after its end."""
+        while not os.path.exists("/run/end"):
+            yield
+        end = time.monotonic() + OVERTIME_S
+        yield from [None] * 2  # A witness reports a fault only after it is over.
+        while count_checked(self.requests, faults) < CHECKED_MIN and time.monotonic() < end:
+            yield
+
+    def run(self, faults: list[Fault]) -> None:
         """Requests begin by the clock, so that those which wait do not keep others from meeting a fault."""
         plan: list[tuple[Callable[[], object], int, float]] = [
             (self.read, 1, 0), (self.write, 1, 0), (self.send, 3, 0), (self.poll, 3, POLL_S),
             (self.upload, 5, UPLOAD_PIECES * PAUSE_S), (self.download, 5, DOWNLOAD_PIECES * PAUSE_S)]
         threads = []
-        for tick in itertools.takewhile(lambda _: not os.path.exists("/run/end"), itertools.count()):
+        for tick, _ in enumerate(self.ticks(faults)):
             for work, every, own_s in plan:
                 if tick % every == 0:
                     threads.append(threading.Thread(target=self.record, args=(work, own_s)))
@@ -166,6 +192,7 @@ class Clients:
         effects += [body for _, body in self.messages]
         breaches = [f"no write acts twice: {name} did" for name in sorted(set(effects)) if effects.count(name) > 1]
         breaches += [f"no write is lost: {name} is" for name in sorted(self.acknowledged - set(effects))]
+        breaches += [f"no refused write acts: {name} did" for name in sorted(self.refused & set(effects))]
         # A poll that has failed may hide messages, but the queue still counts them.
         counts = ask("GET", f"{QUEUE}?Action=GetQueueAttributes&AttributeName.1=All")
         stored = sum(map(int, re.findall(r"ApproximateNumberOfMessages\w*</Name><Value>(\d+)", counts)))
@@ -197,10 +224,9 @@ def insist(work: Callable[[], list[str]]) -> list[str]:
 def check_requests(requests: list[Request], faults: list[Fault], start: float) -> list[str]:
     balancer = promises.Balancer(**dict.fromkeys(sys.argv[1:], True))
     first_breaches: dict[str, str] = {}
-    promised = 0
+    promised = count_checked(requests, faults)
     for request in requests:
         near = promises.faults_around(request, faults)
-        promised += promises.has_majority(near)
         if promise := promises.breach(request, faults, balancer):
             first_breaches.setdefault(promise, "; ".join([
                 f"{promise}: one from {request.begin - start:.1f} s to {request.end - start:.1f} s "
@@ -209,7 +235,8 @@ def check_requests(requests: list[Request], faults: list[Fault], start: float) -
                   for node, kind, begin, end in near)]))
     print(f"{len(requests)} requests, {promised} with a majority, {sum(bool(each.error) for each in requests)} failed; "
           f"faults: {', '.join(fault.kind for fault in faults) or 'none'}", flush=True)
-    return list(first_breaches.values())
+    too_few = [f"at least {CHECKED_MIN} requests are checked: only {promised} were"] if promised < CHECKED_MIN else []
+    return [*first_breaches.values(), *too_few]
 
 
 def main() -> None:
@@ -220,7 +247,7 @@ def main() -> None:
     os.mkfifo("/run/verdict")
     with socket.create_server(("", 80)):  # This tells the simulator that the clients are ready.
         start = time.monotonic()
-        clients.run()
+        clients.run(watch.faults)
         breaches = insist(clients.check_effects) + check_requests(clients.requests, watch.faults, start)
         with open("/run/verdict", "w", encoding="utf-8") as verdict:
             verdict.writelines(f"{line}\n" for line in breaches)
