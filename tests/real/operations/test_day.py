@@ -351,9 +351,10 @@ def return_after_a_recovery_from_an_image(day):
     day.cluster.ctl(*day.cluster.ctl("recover").stdout.splitlines()[-1].split()[1:])
     wait_until("the survivor leads", lambda: n1.probe_leader().status == 200, PATIENCE)
     day.start(n2, n3)
-    wait_until("only the old majority has a leader",
-               lambda: 200 in (n2.probe_leader().status, n3.probe_leader().status) and n1.probe_leader().status == 503,
+    wait_until("the old majority is superseded",
+               lambda: all("does not serve while n1" in day.cluster.children.log_of(node.name) for node in (n2, n3)),
                PATIENCE)
+    assert [node.probe_leader().status for node in (n1, n2, n3)] == [200, 503, 503]
     day.empty(n1)
     day.start(n1)
 
