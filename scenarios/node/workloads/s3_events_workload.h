@@ -69,8 +69,8 @@ class S3EventsWorkload : public StagedWorkload<EventClients> {
   const MessageAges* ages_ = nullptr;  // It is null unless days pass.
   std::uint64_t moments_ = 0;
   std::map<std::uint64_t, sim::TrueTime> changes_begun_;  // By moment.
-  std::map<std::string, EventHistory> histories_;  // By "/bucket/key".
-  std::map<std::string, std::string> bodies_;      // By message id.
+  std::map<std::string, EventHistory> histories_;         // By "/bucket/key".
+  std::map<std::string, std::string> bodies_;             // By message id.
   std::vector<ImageEvent> images_;
   std::map<std::string, std::string> acknowledged_rule_;  // By bucket.
   std::map<std::string, std::uint64_t> replaced_at_;      // By rule.

@@ -430,6 +430,8 @@ TEST(SuccessorsTest, AnOperatorChoosesEitherSide) {
                                                  : Ids{1, 3};
     site.stop(emptied);
     if (way == "recovers n2") {
+      EXPECT_FALSE(site.follow_advice(2)) << "it has just reached n1, which may still serve";
+      site.run_for(2s);
       ASSERT_TRUE(site.follow_advice(2));
       site.run_for(1s);
       EXPECT_EQ(site.leaders_among({2}), 1);

@@ -27,12 +27,12 @@ TEST_F(SqsReceiveTest, ALongPollIsWokenByArrival) {
   EXPECT_EQ(value_of(*waiting.answer, "Body"), "a");
 }
 
-TEST_F(SqsReceiveTest, AnIdleLongPollAsksNobodyAndHasOneTimer) {
+TEST_F(SqsReceiveTest, AnIdleLongPollAsksNobodyAndWakesOnceASecond) {
   create("jobs");
   Pending& waiting = wait_at("jobs");
   const std::size_t reads = store_.reads;
   ASSERT_TRUE(scheduler_.next_timer());
-  EXPECT_EQ(*scheduler_.next_timer(), clock_.now() + 20s);
+  EXPECT_EQ(*scheduler_.next_timer(), clock_.now() + 1s);
   advance(19'999ms);
   EXPECT_EQ(store_.reads, reads);
   EXPECT_FALSE(waiting.answer);

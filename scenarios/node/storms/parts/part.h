@@ -70,8 +70,8 @@ struct PartWishes {
   std::vector<Odds> odds = {};  // These replace the table's. A part with 0 is left out.
   // Otherwise a run has only the parts above, and those that they cannot do without.
   bool draws_others = false;
-  std::uint32_t needs = 0;  // Only a part with Odds::kAlways may weaken these guarantees.
-  bool is_dealt = false;    // The seed may name parts of storm_deck().
+  std::uint32_t needs = 0;         // Only a part with Odds::kAlways may weaken these guarantees.
+  bool is_dealt = false;           // The seed may name parts of storm_deck().
   bool has_rules_of_0_10 = false;  // Parts also exclude each other as in that release.
 };
 
