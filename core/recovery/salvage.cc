@@ -138,7 +138,7 @@ void Salvage::add_forecast(Replica& replica) const {
 
 // A merge applies the log to the saved rows, and a write that depends on a doubt spreads it.
 Result<std::vector<kv::KeyRange>> Salvage::make_forecast(GroupId group, Doubts doubts) {
-  const std::vector<kv::KeyRange> everything(1);
+  std::vector<kv::KeyRange> everything(1);
   const raft::Log& log = raft_.core(group).log();
   raft::LogIndex saved = state_.set_aside_state().saved_in_use(group);
   if (is_needed(group)) {

@@ -8,6 +8,7 @@
 #include "core/kv/command.h"
 #include "core/raft/epoch.h"
 #include "core/raft/messages.h"
+#include "scenarios/node/oracles/quorum_checks.h"
 
 namespace keelson::scenarios {
 

@@ -103,6 +103,7 @@ class Disaster : public DrawnEpisode {
 
   std::size_t any_survivor() {
     const std::size_t machines = has("member_changes") ? cluster_.first_nodes() : founders_;
+    CHECK(machines > 0);
     std::size_t machine = 1 + draw_victim(machines);
     // A machine that has left the cluster may not know the present members.
     const auto is_member = [this](std::size_t one) {
