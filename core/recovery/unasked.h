@@ -19,7 +19,7 @@ inline Error obstacle_at(NodeId node, const std::string& what) {
 // survey does not show that each row can be read).
 Result<void> plan_unasked(const Survey& survey, Plan& planned);
 
-// Of two voters, one that made room for a snapshot would leave a single copy. Errors: conflict.
+// Checks that neither of two voters must delete its copy for a snapshot. Errors: conflict.
 Result<void> check_keeps_two_copies(const Survey& survey, const GroupPlan& planned);
 
 // True if the merge has left the group all its writes.

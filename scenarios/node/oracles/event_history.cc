@@ -48,7 +48,7 @@ class EventReplay {
     if (steps_.contains(event.sequencer)) {
       return Complaint{"twice", words + " repeats the sequencer of another message"};
     }
-    // Of the changes without an id, the older ones stay, because their events may have expired.
+    // The older changes without an id stay, because their events may have expired.
     const auto find = [&](const std::string& id) {
       return std::find_if(left_.rbegin(), left_.rend(), [&](const EventHistory::Change& change) {
         return change.name == event.name && change.id == id && change.outcome != Outcome::fail;
