@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/placement/regroup.h"
+
 namespace keelson::admin::backup {
 
 namespace {
@@ -206,6 +208,7 @@ Result<void> Reader::take_group(BytesView body) {
   if (!summary_.groups.empty() && !(summary_.groups.back().group.group < group.group)) {
     return wrong("groups out of order");
   }
+  if (group.group.value >= placement::kGroupsMax) return wrong("no cluster has such a group");
   open_ = Summary::Content{.group = group};
   content_ = kv::SnapshotContent();
   return visitor_ != nullptr ? visitor_->on_group(group) : Result<void>();

@@ -33,8 +33,13 @@ std::int64_t microseconds_until(Deadline deadline, const Clock& clock) {
   return std::chrono::duration_cast<std::chrono::microseconds>(deadline.at - clock.now()).count();
 }
 
+Duration span_in(const json::object& message, std::string_view name) {
+  constexpr std::uint64_t kMost = std::chrono::microseconds(std::chrono::days(1)).count();
+  return std::chrono::microseconds(std::min(number_in(message, name), kMost));
+}
+
 Deadline deadline_in(const json::object& message, const Clock& clock) {
-  return Deadline::in(clock, std::chrono::microseconds(number_in(message, "remaining_us")));
+  return Deadline::in(clock, span_in(message, "remaining_us"));
 }
 
 void PeerQuestions::on(const std::string& name, AdminRole least, Answer answer) {

@@ -23,6 +23,8 @@ namespace keelson::admin {
 
 // Another node has another clock, so it is told a deadline as the time that is left.
 std::int64_t microseconds_until(Deadline deadline, const Clock& clock);
+// Returns a member that counts microseconds. It is cut to a day, so that no deadline overflows.
+Duration span_in(const boost::json::object& message, std::string_view name);
 // The deadline of a message that has "remaining_us".
 Deadline deadline_in(const boost::json::object& message, const Clock& clock);
 

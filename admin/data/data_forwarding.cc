@@ -224,8 +224,8 @@ PeerQuestions::Message DataForwarding::serve(NodeId from, const std::string& aut
   request.arrived = parts_.clock.now();
   request.body = std::move(question.octets);
   std::optional<ForwardedBodies::Body> body;
-  if (const std::uint64_t step_us = number_in(asked, "step_us"); step_us != 0) {
-    request.step_time = std::chrono::microseconds(step_us);
+  if (const Duration step = span_in(asked, "step_us"); step > Duration::zero()) {
+    request.step_time = step;
     request.body_source = &body.emplace(bodies_, forwarded.id);
     request.headers.add("Transfer-Encoding", "chunked");
     deadline = Deadline::in(parts_.clock, request.step_time);

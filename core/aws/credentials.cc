@@ -1,8 +1,7 @@
 // Tested by tests/core/aws/credentials_test.cc.
 #include "core/aws/credentials.h"
 
-#define TOML_EXCEPTIONS 0
-#include <toml++/toml.h>
+#include "core/base/toml.h"
 
 namespace keelson::api {
 

@@ -139,10 +139,37 @@ Bytes to_bytes(const ForwardReply& reply) {
   return protobuf::encode_record(reply);
 }
 
+namespace {
+
+// A node's clock follows the timestamps that it hears, and its nanoseconds end in the year 2262.
+Result<void> expect_possible_time(Timestamp time) {
+  constexpr Timestamp kLatest = timestamp_of(9'000'000'000'000);
+  if (time <= kLatest) return {};
+  return Error{ErrorCode::corrupt, "a peer has sent the impossible time " + to_string(time)};
+}
+
+// The sender's Coordinator::scan() has demanded the same.
+bool can_fold(const KeyRange& range, const Folding& folding, bool is_backward) {
+  return (range.to.empty() || range.from < range.to) && !folding.delimiter.empty() && !is_backward;
+}
+
+Timestamp time_to_reach(const Work& work) {
+  if (const auto* read = std::get_if<ReadRequest>(&work)) return read->at.value_or(Timestamp());
+  if (const auto* command = std::get_if<CommandRequest>(&work)) return command->at_least;
+  if (const auto* ceiling = std::get_if<CeilingRequest>(&work)) return ceiling->at_least;
+  return {};
+}
+
+}  // namespace
+
 Result<ForwardRequest> forward_request_from_bytes(BytesView bytes) {
   TRY(auto request, protobuf::decode_record<ForwardRequest>(bytes, "forwarded request"));
+  TRY(expect_possible_time(std::max(request.now, time_to_reach(request.work))));
   if (auto* const read = std::get_if<ReadRequest>(&request.work); read && read->range) {
     read->rows_limit = std::max<std::size_t>(1, read->rows_limit);
+    if (read->folding && !can_fold(*read->range, *read->folding, read->is_backward)) {
+      return Error{ErrorCode::corrupt, "forwarded request: its rows cannot be folded"};
+    }
   }
   return request;
 }
@@ -152,6 +179,10 @@ Result<ForwardReply> forward_reply_from_bytes(BytesView bytes) {
   ForwardReply reply;
   reply.result = Error{kNone, {}};
   TRY(protobuf::decode_record(bytes, "reply to a forwarded request", reply));
+  TRY(expect_possible_time(reply.now));
+  if (const auto* raised = reply.result ? std::get_if<CeilingReply>(&*reply.result) : nullptr) {
+    TRY(expect_possible_time(std::max(raised->previous, raised->ceiling)));
+  }
   if (reply.result || reply.result.error().code != kNone) return reply;
   return Error{ErrorCode::corrupt, "reply to a forwarded request: no result"};
 }

@@ -349,8 +349,10 @@ Bytes GroupClient::serve_forwarded(BytesView bytes, std::size_t reply_bytes_max,
     reply.result = Error{ErrorCode::not_leader, "this node has no " + to_string(request->group)};
     return to_bytes(reply);
   }
-  reply.result = here_.work(request->group, request->work,
-                            Deadline::in(env_.clock, request->remaining), request->first_sent);
+  // The longest span that a peer can send would overflow this node's clock.
+  const Duration remaining = std::min<Duration>(request->remaining, std::chrono::days(1));
+  reply.result = here_.work(request->group, request->work, Deadline::in(env_.clock, remaining),
+                            request->first_sent);
   if (!reply.result) SOMETIMES(env_.marks, "kv: forwarded request refused");
   reply.now = timestamps_.now();
   if (!is_outside(request->group)) {

@@ -10,6 +10,7 @@
 #include "core/base/protobuf_record.h"
 #include "core/node/small_files.h"
 #include "core/placement/checked_file.h"
+#include "core/placement/regroup.h"
 
 namespace keelson {
 
@@ -31,6 +32,12 @@ constexpr auto wire_form(protobuf::Of<Shape>) {
 
 namespace {
 
+Result<Shape> decode_shape(BytesView bytes) {
+  TRY(auto shape, protobuf::decode_record<Shape>(bytes, "shape"));
+  if (shape.groups <= placement::kGroupsMax) return shape;
+  return Error{ErrorCode::corrupt, "shape: no cluster has so many groups"};
+}
+
 placement::CheckedFile shape_file() {
   return {"SHAPE", "keelson shape 1\n"};
 }
@@ -42,7 +49,7 @@ Result<Shape> read_shape(Env& env, ClusterIdentity cluster, Deadline deadline) {
   if (!content && content.error().code != ErrorCode::corrupt) return std::move(content).error();
   if (!content) env.log.event("node", content.error().message + "; going by --groups and --peers");
   if (content && *content) {
-    auto shape = protobuf::decode_record<Shape>(**content, "shape");
+    auto shape = decode_shape(**content);
     if (shape && shape->cluster == cluster) return shape;
   }
   return Shape{.cluster = cluster};
@@ -260,7 +267,7 @@ Bytes ClusterShape::answer() const {
 Result<Shape> ClusterShape::ask(NodeId peer) {
   TRY(const Bytes reply, peers_.call(peer, {}, Deadline::in(env_.clock, config_.election_timeout)));
   if (reply.empty()) return Error{ErrorCode::unsupported, "the peer is of an earlier release"};
-  return protobuf::decode_record<Shape>(reply, "shape");
+  return decode_shape(reply);
 }
 
 // A machine knows its own address best. What it says of others counts while they are out of reach.

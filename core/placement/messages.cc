@@ -2,6 +2,7 @@
 #include "core/placement/messages.h"
 
 #include "core/base/protobuf_record.h"
+#include "core/placement/regroup.h"
 
 namespace keelson::placement {
 
@@ -119,6 +120,11 @@ Result<Directory> decode_directory(BytesView bytes) {
 
 Result<std::vector<NewGroup>> decode_new_groups(BytesView bytes) {
   TRY(auto record, protobuf::decode_record<NewGroups>(bytes, "new groups"));
+  for (const NewGroup& group : record.groups) {
+    if (group.id.value == 0 || group.id.value >= kGroupsMax) {
+      return Error{ErrorCode::corrupt, "new groups: " + to_string(group.id) + " is impossible"};
+    }
+  }
   return std::move(record.groups);
 }
 

@@ -132,7 +132,12 @@ Bytes encode(const Reply& reply) {
 }
 
 Result<Request> decode_request(BytesView bytes) {
-  return protobuf::decode_record<Request>(bytes, "recovery request");
+  TRY(auto request, protobuf::decode_record<Request>(bytes, "recovery request"));
+  raft::Epoch epoch;
+  if (const auto* report = std::get_if<ReportRequest>(&request.what)) epoch = report->epoch;
+  if (const auto* refound = std::get_if<RefoundRequest>(&request.what)) epoch = refound->epoch;
+  if (raft::epoch_of(raft::first_term_of(epoch)) == epoch) return request;
+  return Error{ErrorCode::corrupt, "recovery request: its epoch does not fit into a term"};
 }
 
 Result<Reply> decode_reply(BytesView bytes) {

@@ -75,8 +75,9 @@ Result<SqliteRecord> parse_cell(BytesView cell, bool is_table, const ReadPage& r
   const std::uint64_t size = take_sqlite_varint(cell);
   if (is_table) record.row_id = take_sqlite_varint(cell);
   Bytes payload(take_up_to(cell, bytes_in_cell(size, is_table)));
+  std::set<std::uint32_t> seen{0};  // Pages of several moments may form a cycle.
   for (std::uint32_t next = take_page_number(cell); payload.size() < size;) {
-    TRY(const Bytes page, next == 0 ? Bytes() : read(next));
+    TRY(const Bytes page, seen.insert(next).second ? read(next) : Bytes());
     if (page.empty()) return record;
     BytesView rest = BytesView(page).substr(0, kUsableBytes);
     next = take_page_number(rest);

@@ -38,7 +38,9 @@ std::int64_t MajorityClock::wall_ms() const {
 }
 
 void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
-  if (share_machine(peer, self_)) return;
+  // No clock shows a date that is further from 1970, and differences of such dates may overflow.
+  constexpr std::int64_t kMsMax = INT64_MAX / 1'000'000;
+  if (share_machine(peer, self_) || its_wall_ms < -kMsMax || its_wall_ms > kMsMax) return;
   const Reading reading{offset_at(now(), its_wall_ms), now()};
   const Reading before = std::exchange(readings_[machine_of(peer)], reading);
   if (!has_majority_agreed_ || has_stepped(before.offset, reading.offset) ||

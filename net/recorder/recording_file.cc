@@ -77,6 +77,11 @@ Result<std::vector<Kept>> files_of(const Shelf& shelf) {
   return files;
 }
 
+// A failure only wastes room, because the header says where the entries end.
+void give_back_room(int file, std::uint64_t size) {
+  [[maybe_unused]] const int result = ftruncate(file, static_cast<off_t>(size));
+}
+
 // A process that was killed has left room that it did not write to.
 Result<void> cut_to_written(Kept& kept) {
   const int file = ::open(kept.path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW);
@@ -89,7 +94,7 @@ Result<void> cut_to_written(Kept& kept) {
     const auto size = static_cast<std::uint64_t>(status.st_size);
     const std::uint64_t written = sizeof header + header[3];
     kept.size = std::min(size, written);
-    if (written < size) (void)ftruncate(file, static_cast<off_t>(written));
+    if (written < size) give_back_room(file, written);
   }
   close(file);
   if (is_ours) return {};
@@ -195,7 +200,7 @@ RecordingFile::~RecordingFile() {
   ahead_.reset();
   const std::uint64_t size = is_written_ ? sizeof(Header) + header().written : 0;
   if (!whole_.empty()) munmap(whole_.data(), whole_.size());
-  if (is_written_) (void)ftruncate(file_, static_cast<off_t>(size));
+  if (is_written_) give_back_room(file_, size);
   close(file_);
 }
 

@@ -78,12 +78,15 @@ bool Replay::play_turn() {
 
 void Replay::pass_time() {
   constexpr Duration kPauseLeast = std::chrono::milliseconds(50);
+  // No clock shows more than this, and sums of such readings do not overflow.
+  constexpr std::int64_t kReadingMax = INT64_MAX / 2;
   std::uint64_t passed = 0;
   std::uint64_t wall_step = 0;
-  keep(passed);
-  keep(wall_step);
+  keep_at_most(passed, kReadingMax - clock.now().ns);
+  keep_at_most(wall_step, kReadingMax);
   clock.pass(Duration(static_cast<std::int64_t>(passed)),
              static_cast<std::int64_t>(wall_step >> 1 ^ (0 - (wall_step & 1))));
+  if (std::abs(clock.wall_ms()) > kReadingMax) part("the recording is damaged");
   if (turn_ == 1) {
     start_ = clock.now();
     start_ms_ = clock.wall_ms();

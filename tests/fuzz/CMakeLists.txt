@@ -1,9 +1,11 @@
-# One program a parser. With KEELSON_FUZZ it is a fuzzer (tests/fuzz/run); without, it replays the
-# corpus, which ctest does.
 keelson_test_library(test_replay replay.cc)
+keelson_test_library(test_dialogue dialogue.cc)
+
+# keelson_fuzz_target(NAME DEPENDENCY...): with KEELSON_FUZZ, a fuzzer for tests/fuzz/run. Otherwise the program
+# replays its corpus, as a test.
 function(keelson_fuzz_target name)
   add_executable(fuzz_${name} ${name}.cc)
-  target_link_libraries(fuzz_${name} PRIVATE keelson_s3 keelson_dynamodb keelson_sqs)
+  target_link_libraries(fuzz_${name} PRIVATE ${ARGN} keelson_s3 keelson_dynamodb keelson_sqs)
   if(KEELSON_FUZZ)
     keelson_options(fuzz_${name})
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
@@ -21,3 +23,9 @@ keelson_fuzz_target(s3_request)
 keelson_fuzz_target(xml)
 keelson_fuzz_target(dynamodb)
 keelson_fuzz_target(sqs)
+keelson_fuzz_target(services keelson_admin keelson_aws_faults test_dialogue)
+keelson_fuzz_target(node keelson_admin keelson_sim test_dialogue)
+keelson_fuzz_target(records keelson_admin test_map_store)
+keelson_fuzz_target(data_files keelson_admin keelson_recorder keelson_sim)
+keelson_fuzz_target(documents keelson_server keelson_ctl)
+keelson_fuzz_target(tester_files keelson_main keelson_show keelson_checker keelson_http_clients)

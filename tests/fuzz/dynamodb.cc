@@ -48,8 +48,10 @@ void check(std::string_view input) {
   }
   check_item(item);
   Placeholders placeholders = placeholders_of(item);
-  if (const auto condition = parse_condition(take_line(input), "Condition", placeholders)) {
-    CHECK(holds(*condition, item) == holds(*condition, item));
+  const std::string text(take_line(input));
+  if (const auto condition = parse_condition(text, "Condition", placeholders)) {
+    const auto opposite = parse_condition("NOT (" + text + ")", "Condition", placeholders);
+    CHECK(!opposite || holds(*opposite, item) != holds(*condition, item));
   }
   if (const auto update = parse_update(take_line(input), "Update", placeholders)) {
     if (const auto updated = apply_update(*update, item)) check_item(*updated);

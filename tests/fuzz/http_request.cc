@@ -11,6 +11,7 @@ namespace keelson::api {
 namespace {
 
 constexpr std::size_t kBodyLimit = 300;
+constexpr std::size_t kHeadLimit = 512;
 
 // What came of one message.
 struct Seen {
@@ -62,7 +63,7 @@ Seen describe(HttpRequestParser& parser, Seen seen) {
 }
 
 std::vector<Seen> parse(BytesView wire, std::size_t piece, bool streams) {
-  HttpRequestParser parser({.target_bytes = 64, .head_bytes = 512, .fields = 8});
+  HttpRequestParser parser({.target_bytes = 64, .head_bytes = kHeadLimit, .fields = 8});
   std::vector<Seen> all;
   Seen seen;
   std::string unread;
@@ -80,6 +81,11 @@ std::vector<Seen> parse(BytesView wire, std::size_t piece, bool streams) {
   return all;
 }
 
+std::vector<Seen> accepted(std::vector<Seen> all) {
+  std::erase_if(all, [](const Seen& seen) { return seen.refused != 0; });
+  return all;
+}
+
 }  // namespace
 }  // namespace keelson::api
 
@@ -90,5 +96,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t piece = data[0] % 32 + 1;
   const auto streamed = api::parse(wire, piece, true);
   CHECK(streamed == api::parse(wire, piece, false));
+  // The pieces may decide which of several faults is noticed, and how far a long head is read.
+  if (size < api::kHeadLimit) {
+    CHECK(api::accepted(streamed) == api::accepted(api::parse(wire, size, false)));
+  }
   return 0;
 }

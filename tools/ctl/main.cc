@@ -83,7 +83,14 @@ int with_client(const Options& options,
   AdminClient client(reactor, scheduler, *std::move(address), *std::move(token), std::move(tls));
   int code = kFailed;
   scheduler.spawn("keelsonctl", [&] {
-    code = work(scheduler, client);
+    try {
+      code = work(scheduler, client);
+    } catch (const std::exception& error) {
+      // Boost.JSON throws where an answer lacks a member, or has one of another type.
+      fmt::print(stderr, "keelsonctl: cannot use the answer of {}: {}\n", options.admin,
+                 error.what());
+      code = kUnknown;
+    }
     reactor.stop();
   });
   reactor.run();

@@ -3,10 +3,8 @@
 
 #include <fmt/format.h>
 
-#define TOML_EXCEPTIONS 0
-#include <toml++/toml.h>
-
 #include "core/base/text.h"
+#include "core/base/toml.h"
 #include "core/http/http.h"
 #include "core/runtime/address.h"
 #include "tools/server/serve_options.h"

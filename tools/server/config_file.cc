@@ -4,12 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#define TOML_EXCEPTIONS 0
-#include <toml++/toml.h>
-
 #include <algorithm>
 
 #include "core/base/text.h"
+#include "core/base/toml.h"
 #include "tools/server/file_flag.h"
 
 namespace keelson::server {

@@ -22,8 +22,8 @@ constexpr std::string_view kChunks = "s3/chunk/";
 constexpr std::string_view kUploads = "s3/upload/";
 constexpr std::string_view kCompleted = "s3/completed/";
 constexpr std::string_view kParts = "s3/part/";
-constexpr std::string_view kVersioning = "s3/versioning/";
-constexpr std::string_view kLifecycle = "s3/lifecycle/";
+constexpr std::string_view kVersioningRows = "s3/versioning/";
+constexpr std::string_view kLifecycleRows = "s3/lifecycle/";
 constexpr std::string_view kExpiry = "s3/expiry/";
 constexpr std::string_view kPlaces = "s3/place/";
 constexpr std::string_view kVersions = "s3/version/";
@@ -108,7 +108,7 @@ Bytes denial_mark_key(std::string_view bucket) {
 
 Bytes mirror_list_of(BytesView key) {
   const BytesView rest = behind_spread(key);
-  if (!rest.starts_with(kBucket) && !rest.starts_with(kVersioning)) return {};
+  if (!rest.starts_with(kBucket) && !rest.starts_with(kVersioningRows)) return {};
   const BytesView bucket = parse_bucket_key(key).bucket;
   const bool is_mirrored = key == bucket_record_key(bucket) || key == denial_mark_key(bucket) ||
                            key == versioning_record_key(bucket);
@@ -206,11 +206,11 @@ kv::KeyRange all_part_records(std::string_view bucket) {
 }
 
 Bytes versioning_record_key(std::string_view bucket) {
-  return kv::spread_key(bucket, kVersioning, bucket);
+  return kv::spread_key(bucket, kVersioningRows, bucket);
 }
 
 Bytes lifecycle_record_key(std::string_view bucket) {
-  return kv::spread_key(bucket, kLifecycle, bucket);
+  return kv::spread_key(bucket, kLifecycleRows, bucket);
 }
 
 Bytes expiry_record_key(std::string_view bucket) {

@@ -16,6 +16,12 @@ TEST(Credentials, AreReadFromToml) {
   EXPECT_EQ((*credentials).find_secret("b"), nullptr);
 }
 
+TEST(Credentials, WhatTomlPlusPlusTakesForImpossibleIsAnError) {
+  for (const char* const text : {"[.a]", "a = [}]", "a = 1979-05-27T:1", "größe = é"}) {
+    EXPECT_FALSE(Credentials::parse(text)) << text;
+  }
+}
+
 TEST(Credentials, ErrorsNameTheLineAndTheFieldButNoSecret) {
   const auto message = [](const std::string& text) {
     const auto parsed = Credentials::parse(text);

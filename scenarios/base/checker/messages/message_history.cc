@@ -98,6 +98,15 @@ Result<void> only_fields(const object& line, std::vector<std::string_view> known
   return {};
 }
 
+// The rules add a span to a time.
+constexpr std::int64_t kMillisecondsMax = std::numeric_limits<std::int64_t>::max() / 2;
+
+Result<std::optional<std::int64_t>> time_in(const object& line) {
+  TRY(const auto time, number_in(line, "time"));
+  if (time > kMillisecondsMax) return bad_record("\"time\" is too large");
+  return time;
+}
+
 class MessageReader {
  public:
   explicit MessageReader(std::int64_t clock_error_ms) : clock_error_ms_(clock_error_ms) {}
@@ -175,9 +184,9 @@ class MessageReader {
     TRY(operation.group, text_in(line, "group"));
     TRY(operation.receipt, text_in(line, "receipt"));
     TRY(const auto hidden, number_in(line, "hidden_ms"));
-    operation.hidden_ms = hidden.value_or(0);
+    operation.hidden_ms = std::min(hidden.value_or(0), kMillisecondsMax);
     if (operation.hidden_ms < 0) return bad_record("\"hidden_ms\" should not be negative");
-    TRY(const auto time, number_in(line, "time"));
+    TRY(const auto time, time_in(line));
     if (time) operation.called_ms = *time;
     if (!operation.receipt.empty()) {
       used_receipts_.emplace(operation.receipt, operation.called_line);
@@ -206,7 +215,7 @@ class MessageReader {
     // What is of unknown outcome may take effect after its client gave up.
     if (outcome != Outcome::unknown) {
       operation.returned = number;
-      TRY(const auto time, number_in(line, "time"));
+      TRY(const auto time, time_in(line));
       if (time) operation.returned_ms = *time + clock_error_ms_;
     }
     TRY(operation.id, text_in(line, "id"));

@@ -8,10 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#define TOML_EXCEPTIONS 0
-#include <toml++/toml.h>
-
 #include "core/base/result.h"
+#include "core/base/toml.h"
 #include "scenarios/programs/description/toml/key_table.h"
 #include "sim/true_time.h"
 
