@@ -45,9 +45,10 @@ inline constexpr std::string_view kCountOfCalls = "call|";
 // It counts the runs in which a workload did anything to the cluster.
 inline constexpr std::string_view kCountOfActiveRuns = "active|";
 
-// The scripts before and after the faults count as these workloads.
+// The scripts before and after the faults, and those with verbs, count as these workloads.
 inline constexpr const char* kFirstScripts = "before_faults";
 inline constexpr const char* kFinalScripts = "after_faults";
+inline constexpr const char* kScriptsWithVerbs = "script";
 
 // These are the endings of a call.
 inline constexpr std::string_view kCallDone = "done";

@@ -8,12 +8,16 @@
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/uio.h>
 #include <ucontext.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -76,7 +80,28 @@ constexpr WatchedCall kWatchedCalls[] = {
 };
 // clang-format on
 
+// These watched calls change nothing, so they are made even under ChangesPretended.
+// clang-format off
+constexpr long kCallsWithoutChange[] = {
+    SYS_newfstatat, SYS_statx, SYS_faccessat, SYS_faccessat2, SYS_readlinkat, SYS_statfs, SYS_chdir,
+    SYS_fchdir, SYS_getrandom, SYS_nanosleep, SYS_clock_nanosleep, SYS_timerfd_create,
+    SYS_timer_create, SYS_ppoll, SYS_pselect6, SYS_epoll_pwait,
+#if defined(__x86_64__)
+    SYS_stat, SYS_lstat, SYS_access, SYS_readlink,
+#endif
+};
+// These remove, rename or stop something. Their success is a plain 0.
+constexpr long kCallsOfCleanUp[] = {
+    SYS_unlinkat, SYS_renameat, SYS_renameat2, SYS_mkdirat, SYS_truncate, SYS_ftruncate, SYS_fsync,
+    SYS_fdatasync, SYS_fchmod, SYS_fchmodat, SYS_flock, SYS_shutdown, SYS_kill,
+#if defined(__x86_64__)
+    SYS_unlink, SYS_rename, SYS_mkdir, SYS_rmdir, SYS_chmod,
+#endif
+};
+// clang-format on
+
 constinit bool is_watching = false;
+constinit int pretences = 0;
 
 // The C library loads time zones, locales and its allocator's settings when it first needs them.
 // An empty path asks about a descriptor, as printf() does.
@@ -99,16 +124,39 @@ void check_call(int number, const long (&arguments)[6]) {
   const auto* const call =
       std::ranges::find(kWatchedCalls, static_cast<std::uint32_t>(number), &WatchedCall::number);
   CHECK(call != std::end(kWatchedCalls));  // Otherwise the signal is not from our filter.
-  if (!is_spared(call->spare, arguments)) trip_if_armed(call->name);
+  const int output = call->spare == Spare::output ? static_cast<int>(arguments[0]) : -1;
+  if (!is_spared(call->spare, arguments)) trip_if_armed(call->name, output);
+}
+
+// Returns the call's result, or nothing if it is to be made. It may change the arguments for that.
+std::optional<long> pretend_call(long number, long (&arguments)[6]) {
+  if (pretences == 0 || std::ranges::count(kCallsWithoutChange, number) > 0) return std::nullopt;
+  if (std::ranges::count(kCallsOfCleanUp, number) > 0) return 0;
+  if (number == SYS_write || number == SYS_pwrite64) return arguments[2];
+  if (number == SYS_writev) {
+    long bytes = 0;
+    const auto* const first = reinterpret_cast<const iovec*>(arguments[1]);  // NOLINT
+    for (const iovec& piece : std::span(first, arguments[2])) bytes += piece.iov_len;
+    return bytes;
+  }
+  if (number != SYS_openat) return -EROFS;
+  if ((arguments[2] & (O_ACCMODE | O_CREAT | O_TRUNC)) == O_RDONLY) return std::nullopt;
+  arguments[1] = reinterpret_cast<long>("/dev/null");
+  arguments[2] &= O_ACCMODE | O_CLOEXEC;
+  return std::nullopt;
 }
 
 void on_trapped_call(int /*signal*/, siginfo_t* about, void* context) {
   mcontext_t& saved = static_cast<ucontext_t*>(context)->uc_mcontext;
   const long number = about->si_syscall;
 #if defined(__x86_64__)
-  const long arguments[] = {saved.gregs[REG_RDI], saved.gregs[REG_RSI], saved.gregs[REG_RDX],
-                            saved.gregs[REG_R10], saved.gregs[REG_R8],  saved.gregs[REG_R9]};
+  long arguments[] = {saved.gregs[REG_RDI], saved.gregs[REG_RSI], saved.gregs[REG_RDX],
+                      saved.gregs[REG_R10], saved.gregs[REG_R8],  saved.gregs[REG_R9]};
   check_call(about->si_syscall, arguments);
+  if (const auto result = pretend_call(number, arguments)) {
+    saved.gregs[REG_RAX] = *result;
+    return;
+  }
   asm volatile("mov 24(%5), %%r10; mov 32(%5), %%r8; mov 40(%5), %%r9; syscall"
                : "=a"(saved.gregs[REG_RAX])
                : "a"(number), "D"(arguments[0]), "S"(arguments[1]), "d"(arguments[2]),
@@ -118,6 +166,10 @@ void on_trapped_call(int /*signal*/, siginfo_t* about, void* context) {
   long arguments[6];
   std::copy_n(saved.regs, 6, arguments);
   check_call(about->si_syscall, arguments);
+  if (const auto result = pretend_call(number, arguments)) {
+    saved.regs[0] = *result;
+    return;
+  }
   asm volatile(
       "mov x8, %1; ldp x0, x1, [%2]; ldp x2, x3, [%2, 16]; ldp x4, x5, [%2, 32]; svc 0; mov %0, x0"
       : "=r"(saved.regs[0])
@@ -198,6 +250,24 @@ void watch_system_calls() {
     install_filter({rest.begin, end});
     rest.begin = end;
   }
+}
+
+bool has_seccomp() {
+  const std::uint32_t action = SECCOMP_RET_TRAP;
+  return syscall(SYS_seccomp, SECCOMP_GET_ACTION_AVAIL, 0, &action) == 0;
+}
+
+ChangesPretended::ChangesPretended() {
+  CHECK(is_watching);
+  ++pretences;
+}
+
+ChangesPretended::~ChangesPretended() {
+  --pretences;
+}
+
+bool are_changes_pretended() {
+  return pretences > 0;
 }
 
 bool are_system_calls_watched() {

@@ -12,8 +12,22 @@ namespace keelson::sim {
 // REQUIRES: the thread is not armed, and will not run sim/kernel or sim/posix, which use the host.
 void watch_system_calls();
 bool are_system_calls_watched();
+bool has_seccomp();
 
-// tripwire.cc has this for the handler. REQUIRES: `call` is a string literal.
-void trip_if_armed(const char* call);
+// While it exists, this process changes nothing outside. Calls that write or remove a file or
+// signal a process report success. Other changes fail, and so does the start of a program.
+// REQUIRES: watch_system_calls() was called.
+class ChangesPretended {
+ public:
+  ChangesPretended();
+  ~ChangesPretended();
+  ChangesPretended(const ChangesPretended&) = delete;
+  ChangesPretended& operator=(const ChangesPretended&) = delete;
+};
+bool are_changes_pretended();
+
+// tripwire.cc has this for the handler. `output` is the descriptor that the call writes to, or -1.
+// REQUIRES: `call` is a string literal.
+void trip_if_armed(const char* call, int output = -1);
 
 }  // namespace keelson::sim

@@ -2,6 +2,7 @@
 #include "sim/tripwire/tripwire.h"
 
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
@@ -121,7 +122,14 @@ void forbid_rdtsc_while_armed() {
   prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
 }
 
-void trip_if_armed(const char* call) { trip(call); }
+void trip_if_armed(const char* call, int output) {
+  if (armed_depth > 0 && output >= 0) {
+    // A stream keeps the refused bytes, and a clean-up after the trip would flush them.
+    const TripwireLifted lifted;
+    dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), output);
+  }
+  trip(call);
+}
 
 const char* tripped_by() { return tripping_call; }
 
@@ -263,26 +271,35 @@ int pthread_create(pthread_t* __restrict thread, const pthread_attr_t* __restric
   return __interceptor_pthread_create(thread, attributes, body, argument);
 }
 
+// A new process would make real changes, so under ChangesPretended none is started.
 pid_t fork() noexcept {
+  if (keelson::sim::are_changes_pretended()) {
+    errno = EROFS;
+    return -1;
+  }
   return pass_start<&fork>("fork");
 }
 
 int system(const char* command) {
+  if (keelson::sim::are_changes_pretended()) return -1;
   return pass_start<&system>("system", command);
 }
 
 FILE* popen(const char* command, const char* mode) {
+  if (keelson::sim::are_changes_pretended()) return nullptr;
   return pass_start<&popen>("popen", command, mode);
 }
 
 int posix_spawn(pid_t* child, const char* path, const posix_spawn_file_actions_t* actions,
                 const posix_spawnattr_t* attributes, char* const* words, char* const* variables) {
+  if (keelson::sim::are_changes_pretended()) return EROFS;
   return pass_start<&posix_spawn>("posix_spawn", child, path, actions, attributes, words,
                                   variables);
 }
 
 int posix_spawnp(pid_t* child, const char* file, const posix_spawn_file_actions_t* actions,
                  const posix_spawnattr_t* attributes, char* const* words, char* const* variables) {
+  if (keelson::sim::are_changes_pretended()) return EROFS;
   return pass_start<&posix_spawnp>("posix_spawnp", child, file, actions, attributes, words,
                                    variables);
 }

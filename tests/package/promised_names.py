@@ -108,13 +108,13 @@ class Headers:
 
     def __init__(self, tree, headers):
         self._tree = pathlib.Path(tree).resolve()
-        self._generated = self._tree / "build/generated"
+        self._roots = [self._tree / folder for folder in ("", "tools/include", "build/generated")]
         self._sources = Sources(str(self._tree))
         self.names_in = collections.defaultdict(set)  # By the file that declares them.
         self.classes = set()
         text = "".join(f"#include <{header}>\n" for header in headers)
         unit = Index.create().parse(
-            "all.cc", ["-std=c++20", f"-I{self._tree}", f"-I{self._generated}"], [("all.cc", text)],
+            "all.cc", ["-std=c++20", *(f"-I{root}" for root in self._roots)], [("all.cc", text)],
             TranslationUnit.PARSE_SKIP_FUNCTION_BODIES | TranslationUnit.PARSE_DETAILED_PROCESSING_RECORD)
         errors = [str(each) for each in unit.diagnostics if each.severity >= Diagnostic.Error]
         assert not errors, "\n".join(errors)
@@ -129,7 +129,7 @@ class Headers:
             self.classes.add((*scope, cursor.spelling))
 
     def file_of(self, header):
-        return header if (self._tree / header).exists() else os.path.relpath(self._generated / header, self._tree)
+        return next(os.path.relpath(root / header, self._tree) for root in self._roots if (root / header).exists())
 
     def files_behind(self, header):
         return self._sources.closure([self.file_of(header)])
@@ -148,7 +148,7 @@ def promised_in(tree):
     headers = Headers(tree, public + released)
     names = {header: set(headers.names_in[headers.file_of(header)]) for header in public + released}
     moves = [line.split() for line in lines_of(tree, "tools/package/moved_headers.txt")]
-    for old, *targets in [*moves, ["keelson/cluster.h", "tools/gtest/cluster.h"]]:
+    for old, *targets in (move for move in moves if move[0] in names):
         names[old].update(*(headers.names_in[each] for each in targets if each not in names))
     # The manual describes some classes whose own headers may move.
     manual = "".join(page.read_text() for page in pathlib.Path(tree, "docs/testing").glob("*.md"))

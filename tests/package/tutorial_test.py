@@ -27,9 +27,10 @@ COUNTER = pathlib.Path(ROOT, "tools/simulate/tutorial")
 ELECTION = pathlib.Path(ROOT, "tools/gtest/tutorial")
 README = pathlib.Path(ROOT, "README.md")
 CLUSTER_PAGE = pathlib.Path(ROOT, "docs/testing/cluster.md")
+REFERENCE = pathlib.Path(ROOT, "docs/testing/library-reference.md")
 PAGES = {COUNTER: pathlib.Path(ROOT, "docs/testing/library-programs.md"),
          ELECTION: pathlib.Path(ROOT, "docs/testing/library.md")}
-# A seed of a whole cluster takes about a second. A command that names its own number of seeds keeps it.
+# A seed of a whole cluster takes up to a second. A command that names its own number of seeds keeps it.
 SEEDS = sized({"KEELSON_SEEDS": "5"}, {})
 
 
@@ -86,6 +87,13 @@ class Tutorial(unittest.TestCase):
         self.follow_page(ELECTION)
         self.fail_over_on_real_sockets()
         self.run_the_property_of_the_readme()
+        self.run_the_example_of_the_reference()
+
+    def run_the_example_of_the_reference(self):
+        [example] = re.findall(r"^```cpp\n(.*?)^```", REFERENCE.read_text(), re.MULTILINE | re.DOTALL)
+        (self.folder / "election_test.cc").write_text(example)
+        self.assertIn("[  PASSED  ] 2 tests",
+                      self.run_command("cmake --build build --target election_test && build/election_test", expect=0))
 
     def run_the_property_of_the_readme(self):
         [lines] = [lines for command, lines in commands_of(README.read_text()) if command == "build/counter_test"]

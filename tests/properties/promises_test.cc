@@ -1,5 +1,5 @@
 // These properties check Keelson's promises as users would: in the one storm, with all oracles.
-#include "tools/gtest/cluster.h"
+#include <keelson/cluster.h>
 
 namespace keelson::scenarios {
 namespace {
@@ -80,7 +80,7 @@ KEELSON_TEST(Promises, WhatDisturbsOneNodeOfThreeHoldsWritesUpOnlyForABoundedTim
 KEELSON_PROPERTY(Promises, AllServicesKeepAUsersTextThroughAnyStorm, (const std::string& bytes)) {
   const std::string text = "a \"b\" \\ <c> & d+e/f?%20 \u00e9";
   const ClusterClient::Item item{{"id", text}, {text, text}};
-  ClusterStorm storm(context);
+  ClusterStorm storm(context, {.draws_parts = true});
   storm.before_faults([&](ClusterClient& client) {
     insist([&] { return client.create_bucket("mine"); });
     insist([&] { return client.put_object("mine", text, bytes); });

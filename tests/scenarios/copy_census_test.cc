@@ -122,6 +122,29 @@ TEST_F(CopyCensusTest, OnlyMembersHaveVoidCopies) {
   EXPECT_EQ(census.with_void_copies(2, row_, {}).size(), 1);
 }
 
+TEST_F(CopyCensusTest, ALostDiskMayCostAMajorityOnlyUntilARecoveredGroupHasItsVoters) {
+  const struct {
+    raft::Epoch epoch;
+    std::uint32_t voters;
+    DamageCost cost;
+    bool may_lose;
+  } cases[] = {{raft::Epoch(1), 2, {DamageCost::kPromises}, true},
+               {raft::Epoch(1), 3, {DamageCost::kPromises}, false},
+               {raft::Epoch(1), 2, row_, false},
+               {raft::Epoch(0), 2, {DamageCost::kPromises}, false}};
+  for (const auto& each : cases) {
+    CopyCensus census({}, logs_);
+    raft::Configuration members;
+    for (std::uint32_t id = 1; id <= 3; ++id)
+      members.members[NodeId(id)].is_voter = id <= each.voters;
+    members.index = raft::first_index_of(each.epoch).next();
+    census.on_applied(group_, {raft::first_term_of(each.epoch), members.index,
+                               raft::EntryKind::configuration, raft::encode(members)});
+    census.note(0, each.cost);
+    EXPECT_EQ(census.may_have_lost_majority(), each.may_lose) << &each - std::data(cases);
+  }
+}
+
 TEST_F(CopyCensusTest, ARepeatedMoveBringsNoOldValueBack) {
   CopyCensus census({}, logs_);
   const kv::Command rows = kv::ReceiveRows{1, {}, {kv::Row{"vault-o01", {"old", 1}}}};

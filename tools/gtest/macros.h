@@ -6,27 +6,37 @@
 #include <pthread.h>
 #include <rapidcheck.h>
 
+#include <exception>
 #include <memory>
 #include <optional>
+#include <string>
 #include <tuple>
 #include <type_traits>
 #include <vector>
 
+#include "tools/gtest/fiber_trace.h"
 #include "tools/gtest/simulation.h"
 
 // The body runs once for each seed, in a new world and a new process. It has a
-// scenarios::RunContext named `context`.
-#define KEELSON_TEST(suite, name) KEELSON_PROPERTY(suite, name, ())
+// scenarios::RunContext named `context`. Fields of TestSettings may follow, such as .seeds = 1000.
+#define KEELSON_TEST(suite, name, ...) KEELSON_PROPERTY(suite, name, (), __VA_ARGS__)
 
 // The same, but rapidcheck generates and shrinks the parameters, such as (int n, std::string key).
-#define KEELSON_PROPERTY(suite, name, parameters)               \
+#define KEELSON_PROPERTY(suite, name, parameters, ...)          \
   KEELSON_DEFINE_TEST(suite, name, parameters, ::testing::Test, \
-                      ::testing::internal::GetTestTypeId())
+                      ::testing::internal::GetTestTypeId(), __VA_ARGS__)
 
-// These two have a fixture. Each run builds it, sets it up, tears it down and destroys it.
-#define KEELSON_TEST_F(fixture, name) KEELSON_PROPERTY_F(fixture, name, ())
-#define KEELSON_PROPERTY_F(fixture, name, parameters) \
-  KEELSON_DEFINE_TEST(fixture, name, parameters, fixture, ::testing::internal::GetTypeId<fixture>())
+// These two have a fixture. Each run gets a fresh one, tears it down and destroys it.
+#define KEELSON_TEST_F(fixture, name, ...) KEELSON_PROPERTY_F(fixture, name, (), __VA_ARGS__)
+#define KEELSON_PROPERTY_F(fixture, name, parameters, ...) \
+  KEELSON_DEFINE_TEST(fixture, name, parameters, fixture,  \
+                      ::testing::internal::GetTypeId<fixture>(), __VA_ARGS__)
+
+// In a simulated run, a trace belongs to its fiber. Elsewhere this is GoogleTest's macro.
+#undef SCOPED_TRACE
+#define SCOPED_TRACE(message)                                                      \
+  const ::keelson::gtest::ScopedTrace GTEST_CONCAT_TOKEN_(gtest_trace_, __LINE__)( \
+      __FILE__, __LINE__, (message))
 
 // The rest of this file is what the macros need.
 
@@ -34,34 +44,56 @@
   ([[maybe_unused]] ::keelson::scenarios::RunContext & context __VA_OPT__(, ) __VA_ARGS__)
 
 // NOLINTBEGIN(bugprone-macro-parentheses)
-#define KEELSON_DEFINE_TEST(suite, name, parameters, fixture, fixture_id)          \
-  struct suite##_##name : fixture {                                                \
-    void TestBody() override {}                                                    \
-    void simulate KEELSON_WITH_CONTEXT parameters;                                 \
-  };                                                                               \
-  GTEST_TEST_(suite, name, ::keelson::gtest::SuiteOf<fixture>, fixture_id) {       \
-    ::keelson::gtest::keep_label("\001keelson test 1: " #suite "." #name);         \
-    ::keelson::gtest::run_with(::keelson::gtest::FixtureOf<suite##_##name>::make); \
-  }                                                                                \
+#define KEELSON_DEFINE_TEST(suite, name, parameters, fixture, fixture_id, ...) \
+  struct suite##_##name : fixture {                                            \
+    void TestBody() override {}                                                \
+    void simulate KEELSON_WITH_CONTEXT parameters;                             \
+  };                                                                           \
+  GTEST_TEST_(suite, name, ::keelson::gtest::SuiteOf<fixture>, fixture_id) {   \
+    ::keelson::gtest::keep_label("\001keelson test 1: " #suite "." #name);     \
+    ::keelson::gtest::run_with<suite##_##name, fixture>({__VA_ARGS__});        \
+  }                                                                            \
   void suite##_##name::simulate KEELSON_WITH_CONTEXT parameters
 // NOLINTEND(bugprone-macro-parentheses)
 
 namespace keelson::gtest {
 
-// GoogleTest has no way to release the lock under which it reports a result. Only an explicit
-// instantiation may name that private member.
+// GoogleTest has no way to release the lock under which it reports a result, or to note a result
+// without printing it. Only an explicit instantiation may name those private members.
 namespace {  // NOLINT(google-build-namespaces, cert-dcl59-cpp)
-struct LockOfResults {
-  friend ::testing::internal::Mutex& lock_of(LockOfResults);
+struct Private {
+  friend ::testing::internal::Mutex& lock_of_results(Private);
+  friend void add_result(Private, ::testing::TestResult& all, const ::testing::TestPartResult& one);
 };
-template <auto kMember>
-struct ExposedLock {
-  friend ::testing::internal::Mutex& lock_of(LockOfResults) {
-    return ::testing::UnitTest::GetInstance()->*kMember;
+template <auto kLock, auto kAdd>
+struct Exposed {
+  friend ::testing::internal::Mutex& lock_of_results(Private) {
+    return ::testing::UnitTest::GetInstance()->*kLock;
+  }
+  friend void add_result(Private, ::testing::TestResult& all,
+                         const ::testing::TestPartResult& one) {
+    (all.*kAdd)(one);
   }
 };
-template struct ExposedLock<&::testing::UnitTest::mutex_>;
+template struct Exposed<&::testing::UnitTest::mutex_, &::testing::TestResult::AddTestPartResult>;
 }  // namespace
+
+class ScopedTrace {
+ public:
+  template <typename Message>
+  ScopedTrace(const char* file, int line, const Message& message) {
+    const std::string text = (::testing::Message() << message).GetString();
+    if (FiberTrace::is_needed()) {
+      of_fiber_.emplace(file, line, text);
+    } else {
+      of_thread_.emplace(file, line, text);
+    }
+  }
+
+ private:
+  std::optional<FiberTrace> of_fiber_;
+  std::optional<::testing::ScopedTrace> of_thread_;
+};
 
 // Hands the results of EXPECT and ASSERT to the run, in place of GoogleTest.
 class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
@@ -69,9 +101,12 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
   AssertionRelay() : ScopedFakeTestPartResultReporter(INTERCEPT_ALL_THREADS, nullptr) {}
 
   void ReportTestPartResult(const ::testing::TestPartResult& result) override {
+    if (result.passed()) return;
     reporting_thread_ = pthread_self();
+    if (!is_in_dead_process()) show_to_fixture(result);
     if (result.skipped()) skip_run(result.message());
-    if (result.failed()) fail_run(result.file_name(), result.line_number(), result.message());
+    fail_run(result.file_name(), result.line_number(),
+             FiberTrace::added_to(result.message()).c_str());
     reporting_thread_ = {};
   }
 
@@ -79,11 +114,79 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
   void abandon_report() {
     if (pthread_equal(reporting_thread_, pthread_self()) == 0) return;
     reporting_thread_ = {};
-    new (&lock_of(LockOfResults()))::testing::internal::Mutex();
+    new (&lock_of_results(Private()))::testing::internal::Mutex();
+  }
+
+  // HasFailure() and its siblings then see the result, within this run.
+  void show_to_fixture(const ::testing::TestPartResult& result) {
+    if (test_ != nullptr)
+      add_result(Private(), const_cast<::testing::TestResult&>(*test_->result()), result);
   }
 
  private:
+  const ::testing::TestInfo* const test_ = ::testing::UnitTest::GetInstance()->current_test_info();
   pthread_t reporting_thread_ = {};
+};
+
+// The test of GoogleTest that is under way.
+class PresentTest final : public TestFramework {
+ public:
+  void relay_assertions() override {
+    if (!relay_) relay_.emplace();
+  }
+
+  void prepare_tear_down(bool has_failed) override {
+    if (!relay_) return;
+    relay_->abandon_report();
+    if (!has_failed || ::testing::Test::HasFailure()) return;
+    relay_->show_to_fixture(
+        {::testing::TestPartResult::kFatalFailure, nullptr, -1, "the run has failed"});
+  }
+
+  std::vector<std::string> failures_of_tear_down(RunFixture& fixture) override {
+    using Reporter = ::testing::ScopedFakeTestPartResultReporter;
+    std::vector<std::string> failures;
+    ::testing::TestPartResultArray results;
+    try {
+      const Reporter reporter(Reporter::INTERCEPT_ALL_THREADS, &results);
+      fixture.tear_down();
+    } catch (const std::exception& error) {
+      failures.push_back(std::string("TearDown() has thrown: ") + error.what());
+    }
+    for (int i = 0; i < results.size(); ++i) {
+      const ::testing::TestPartResult& each = results.GetTestPartResult(i);
+      if (each.failed() && !is_of_unmet_expectation(each.message()))
+        failures.push_back(::testing::PrintToString(each));
+    }
+    return failures;
+  }
+
+  bool has_ended() const override { return info_.result()->Failed() || info_.result()->Skipped(); }
+
+  void report(const TestVerdict& verdict) override {
+    if (verdict.ending == Ending::skipped) GTEST_SKIP() << verdict.text;
+    if (verdict.ending != Ending::failed) return;
+    const bool is_of_test = !verdict.blames_keelson;
+    ADD_FAILURE_AT(is_of_test ? info_.file() : "Keelson", is_of_test ? info_.line() : -1)
+        << verdict.text;
+  }
+
+  NamedTexts properties() const override {
+    NamedTexts all;
+    for (int i = 0; i < info_.result()->test_property_count(); ++i) {
+      const ::testing::TestProperty& each = info_.result()->GetTestProperty(i);
+      all.emplace(each.key(), each.value());
+    }
+    return all;
+  }
+
+  void record_property(const std::string& name, const std::string& text) override {
+    ::testing::Test::RecordProperty(name, text);
+  }
+
+ private:
+  const ::testing::TestInfo& info_ = *::testing::UnitTest::GetInstance()->current_test_info();
+  std::optional<AssertionRelay> relay_;
 };
 
 // keelson-sim finds the tests of a program by their labels, so no optimiser may drop one.
@@ -142,15 +245,14 @@ class FixtureOf final : public RunFixture {
     call_with_drawn_arguments(*test_, &Test::simulate, context);
   }
   void tear_down() override {
-    relay_.abandon_report();
     FixtureSteps::tear_down(*test_);
     const std::vector<void*> pointers = words_of(&*test_, sizeof(Test));
     test_.reset();
     verify_surviving_mocks(pointers);
   }
+  void verify_mocks() override { verify_mocks_in(&*test_, sizeof(Test)); }
 
  private:
-  AssertionRelay relay_;  // It comes first, because mocks report when they are destroyed.
   std::optional<Test> test_{std::in_place};
 };
 
@@ -160,13 +262,17 @@ inline void run_as_present_test(SimulatedTest test) {
   test.name = full_name(info.test_suite_name(), info.name());
   test.has_test = has_test;
   test.has_fixture_failed = ::testing::Test::HasFailure();
-  const TestVerdict verdict = run_seeds(test);
-  if (verdict.ending == Ending::failed) ADD_FAILURE_AT(info.file(), info.line()) << verdict.text;
-  if (verdict.ending == Ending::skipped) GTEST_SKIP() << verdict.text;
+  test.framework = std::make_shared<PresentTest>();
+  run_seeds(test);
 }
 
-inline void run_with(std::unique_ptr<RunFixture> (*make_fixture)()) {
-  run_as_present_test({.name = {}, .body = {}, .make_fixture = make_fixture});
+template <typename Test, typename Fixture>
+void run_with(TestSettings settings) {
+  run_as_present_test({.name = {},
+                       .body = {},
+                       .make_fixture = FixtureOf<Test>::make,
+                       .is_fixture_empty = std::is_same_v<Fixture, ::testing::Test>,
+                       .settings = settings});
 }
 
 // For macros of your own: each run gets a copy of an object that exists already.

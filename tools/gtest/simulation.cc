@@ -11,13 +11,15 @@
 #include <filesystem>
 #include <string>
 
-#include "core/base/number.h"
 #include "core/base/result.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/test_events.h"
-#include "scenarios/base/time_grammar.h"
 #include "tools/common/files.h"
 #include "tools/common/shell_word.h"
+#include "tools/gtest/fixture_plan.h"
+#include "tools/gtest/last_failure.h"
+#include "tools/gtest/seed_search.h"
+#include "tools/gtest/settings.h"
 #include "tools/gtest/test_scenario.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
@@ -25,12 +27,11 @@
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/evidence_report.h"
 #include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/campaign.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/test_program.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
-#include "tools/simulate/workers/processors.h"
+#include "tools/simulate/workers/failure_text.h"
 #include "tools/simulate/workers/test_worker.h"
 #include "tools/simulate/workers/time_limit.h"
 #include "tools/simulate/workers/world_evidence.h"
@@ -41,78 +42,16 @@ namespace {
 
 using simulate::Outcome;
 
-// The environment variables of simulated tests. docs/testing/library-reference.md lists them.
-
-struct Settings {
-  std::uint64_t first_seed = 0;
-  std::uint64_t seeds = 0;
-  std::int64_t shrink_ms = 0;
-  std::int64_t search_ms = 0;
-  std::string replay;  // A .repro file to run in place of seeds, or empty.
-  std::string out;     // The folder for the files of failures.
-  std::string trace;   // The file for the trace of one run, or empty.
-  std::size_t jobs = 1;
-};
-
-constexpr std::size_t kJobsMax = 256;  // Each job takes a file descriptor.
-
-std::string variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
-std::string trimmed_variable(const char* name) {
-  constexpr const char* kBlanks = " \t\r\n";
-  std::string text = variable(name);
-  text.erase(text.find_last_not_of(kBlanks) + 1);
-  text.erase(0, text.find_first_not_of(kBlanks));
-  return text;
-}
-
-Result<std::int64_t> milliseconds_in(const char* name, const char* otherwise) {
-  const std::string text = trimmed_variable(name);
-  const auto time = scenarios::parse_time_or_seconds(text.empty() ? otherwise : text);
-  if (time) return std::chrono::ceil<std::chrono::milliseconds>(*time).count();
-  return Error{ErrorCode::invalid_argument, fmt::format("{}: {}", name, time.error().message)};
-}
-
-// Returns nothing if the variable is unset or blank.
-Result<std::optional<std::uint64_t>> number_in(const char* name, std::uint64_t least) {
-  const std::string text = trimmed_variable(name);
-  const auto number = parse_number(text);
-  if (text.empty() || (number && *number >= least)) return number;
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("{} must be a whole number from {} to 2^64-1, but it is '{}'", name,
-                           least, text)};
-}
-
-// Errors: invalid_argument, with the name of the variable.
-Result<Settings> read_settings() {
-  TRY(const auto seed, number_in("KEELSON_SEED", 0));
-  TRY(const auto seeds, number_in("KEELSON_SEEDS", 1));
-  TRY(const auto jobs, number_in("KEELSON_JOBS", 1));
-  TRY(const auto shrink_ms, milliseconds_in("KEELSON_SHRINK_SECONDS", "1m"));
-  TRY(const auto search_ms, milliseconds_in("KEELSON_SEARCH", "2m"));
-  const std::string out = variable("KEELSON_OUT");
-  return Settings{
-      .first_seed = seed.value_or(1),
-      .seeds = seeds.value_or(seed ? 1 : 100),
-      .shrink_ms = shrink_ms,
-      .search_ms = search_ms,
-      .replay = variable("KEELSON_REPLAY"),
-      .out = out.empty() ? "keelson-failures" : out,
-      .trace = variable("KEELSON_TRACE"),
-      .jobs = std::clamp<std::size_t>(jobs.value_or(simulate::default_workers()), 1, kJobsMax)};
-}
-
-constexpr std::uint64_t kDiscardsInARowMax = 1000;
-constexpr std::uint64_t kSeedsRunTwice = 100;
 constexpr const char* kNotDeterministic =
     "not deterministic: the test depends on something outside its world";
 
-std::string say_failure(std::uint64_t seed, const scenarios::Failure& failure) {
-  return fmt::format("seed {} failed at {}: {}\n", seed, scenarios::say(failure.at),
-                     failure.message);
+// REQUIRES: the run has failed.
+TestVerdict verdict_on(const Outcome& run, const std::string& more) {
+  const scenarios::Failure& failure = run.failure.value();
+  return {Ending::failed,
+          fmt::format("{}seed {} failed at {}: {}\n{}", say_blame(run), run.seed,
+                      scenarios::say(failure.at), failure.message, more),
+          run.blame == simulate::Blame::keelson};
 }
 
 simulate::RunTimes times_to_repeat(const scenarios::Failure& failure) {
@@ -129,8 +68,8 @@ bool has_faults_or_calls(const simulate::Summary& summary) {
 
 class TestFront {
  public:
-  TestFront(const SimulatedTest& test, Settings settings)
-      : test_(test), settings_(std::move(settings)) {
+  TestFront(const SimulatedTest& test, Settings settings, FixturePlan& fixture)
+      : test_(test), settings_(std::move(settings)), fixture_(fixture) {
     // ctest starts a program by its full path, and in another folder than the reader's. The printed
     // paths must then be full too.
     std::error_code ignored;
@@ -140,35 +79,10 @@ class TestFront {
   }
 
   TestVerdict run_seeds() {
-    std::optional<TestVerdict> early;
-    std::uint64_t seed = settings_.first_seed;
-    std::uint64_t counting = 0;  // These seeds have begun, and were not discarded.
-    bool has_failed = false;
-    std::uint64_t discarded = 0;
-    const auto next_job = [&]() -> std::optional<simulate::Job> {
-      if (early || counting == settings_.seeds) return std::nullopt;
-      ++counting;
-      return simulate::Job{
-          .scenario = simulate::built_in(test_.name), .seed = seed++, .may_print = true};
-    };
-    const auto take = [&](const Outcome& outcome) {
-      discarded = outcome.discarded.empty() ? 0 : discarded + 1;
-      if (discarded > 0) --counting;
-      has_failed = has_failed || outcome.failure;
-      if (!outcome.skipped.empty()) early = {Ending::skipped, outcome.skipped};
-      if (discarded < kDiscardsInARowMax) return;
-      early = {Ending::failed, fmt::format("{} seeds in a row were discarded, the last by {}",
-                                           kDiscardsInARowMax, outcome.discarded)};
-    };
-    simulate::CampaignOptions options{.workers = settings_.jobs,
-                                      .runs = simulate::CampaignOptions::Runs::twice_in_one_process,
-                                      .until_failure = true,
-                                      .jobs_run_twice = kSeedsRunTwice};
-    // A seed may be discarded after the last one has begun.
-    while (!early && !has_failed && counting < settings_.seeds) {
-      options.earlier = run_campaign(options, next_job, settings_.seeds - counting, take);
-    }
-    return early ? *early : judge(options.earlier.at(0));
+    if (std::optional<TestVerdict> verdict = run_last_failure()) return *verdict;
+    const Searched searched =
+        search({job_of_seed(settings_.first_seed), settings_.seeds, settings_.time});
+    return searched.early ? *searched.early : judge(searched);
   }
 
   Result<TestVerdict> replay() {
@@ -183,15 +97,18 @@ class TestFront {
           whose +
               ", but this program has no such test; if it was renamed, edit the file's 'scenario'"};
     }
-    const simulate::SearchSettings search{.budget_ms = settings_.search_ms,
-                                          .workers = settings_.jobs,
-                                          .out_directory = settings_.out + "/found"};
-    TRY(const simulate::Regression found, run_regression(settings_.replay, search));
+    fixture_.give_up_overlap();
+    TRY(simulate::Regression found, run_stored_failure());
+    if (!found.is_deterministic && fixture_.share_randomness()) {
+      TRY(found, run_stored_failure());
+    }
     const std::string& file = found.new_file.empty() ? settings_.replay : found.new_file;
     TRY(const sim::Repro repro, simulate::read_repro(file));
-    if (found.failure)
-      return TestVerdict{Ending::failed,
-                         found.answer + "\n" + explain(repro, file, *found.failure)};
+    if (found.failure) {
+      TestVerdict told = explain(repro, file, {.scenario = {}, .failure = found.failure});
+      told.text.insert(0, found.answer + "\n");
+      return told;
+    }
     write_trace(simulate::job_of_repro(repro));
     if (!is_well(found)) return TestVerdict{Ending::failed, verdict(found)};
     if (!found.answer.empty()) fmt::print("{}: {}\n", file, found.answer);
@@ -199,78 +116,120 @@ class TestFront {
   }
 
  private:
-  TestVerdict judge(const simulate::Summary& summary) {
-    std::string text;
-    if (!summary.has_failed()) {
-      write_trace({.scenario = simulate::built_in(test_.name), .seed = settings_.first_seed});
-    } else {
-      // The report must not depend on which worker was faster.
-      const Outcome first = summary.failures().front();
-      if (first.failure) text = shrink_and_explain(first.seed, *first.failure);
+  Searched search(const SeedRange& range) { return search_seeds(range, fixture_, settings_.jobs); }
+
+  Result<simulate::Regression> run_stored_failure() {
+    return simulate::run_regression(settings_.replay, {.budget_ms = settings_.search_ms,
+                                                       .workers = fixture_.jobs(settings_.jobs),
+                                                       .out_directory = settings_.out + "/found"});
+  }
+
+  // After an edit, the shrunk run may pass while its seed still fails, so both are run.
+  std::optional<TestVerdict> run_last_failure() {
+    const std::optional<std::uint64_t> seed = last_failure().seed();
+    if (!seed || settings_.is_seed_named) return std::nullopt;
+    fmt::print("the last failure runs first: seed {}\n", *seed);
+    const std::string file = stem_of(*seed) + ".repro";
+    const Result<sim::Repro> stored = simulate::read_repro(file);
+    if (stored) {
+      const Searched again = search({simulate::job_of_repro(*stored)});
+      const bool is_shrunk = again.failed && stored->shrunk == sim::kFullyShrunk &&
+                             again.failed->failure->fingerprint == stored->fingerprint;
+      if (is_shrunk && again.summary.divergences.empty())
+        return explain(*stored, file, *again.failed);
+      if (again.failed) return judge(again);
     }
+    const Searched again = search({job_of_seed(*seed)});
+    if (again.failed) return judge(again);
+    last_failure().forget();
+    return std::nullopt;
+  }
+
+  TestVerdict judge(const Searched& searched) {
+    const simulate::Summary& summary = searched.summary;
+    TestVerdict verdict;
+    if (searched.failed) {
+      verdict = shrink_and_explain(searched.job_of_failed, *searched.failed);
+    } else {
+      write_trace(job_of_seed(settings_.first_seed));
+    }
+    std::string& text = verdict.text;
     if (!summary.divergences.empty())
       text += fmt::format("{}\n  {}\n", kNotDeterministic, summary.divergences[0]);
     for (const std::string& each : missing_evidence(summary)) text += "vacuous: " + each + "\n";
-    if (text.empty() && has_faults_or_calls(summary)) {
+    if (text.empty() && (has_faults_or_calls(summary) || settings_.time)) {
       fmt::print("{}held in {}, with {}\n", caveats_as_text(summary),
-                 simulate::counted(settings_.seeds, "seed"), say_evidence(summary));
+                 simulate::counted(summary.seeds, "seed"), say_evidence(summary));
     }
-    return {text.empty() ? Ending::passed : Ending::failed, text};
+    if (!text.empty()) verdict.ending = Ending::failed;
+    return verdict;
   }
 
-  std::string shrink_and_explain(std::uint64_t seed, const scenarios::Failure& failure) {
-    std::string plain = fmt::format("{}  repeat: {}\n", say_failure(seed, failure),
-                                    command_with("KEELSON_SEED", std::to_string(seed)));
-    if (failure.oracle == scenarios::promise::kProcess) return plain;  // Its choices are unknown.
-    if (const auto usable = files::prepare_directory(settings_.out); !usable) {
-      return plain + "  KEELSON_OUT: " + usable.error().message + "\n";
-    }
-    const std::string file = stem_of(seed) + ".repro";
+  TestVerdict shrink_and_explain(const simulate::Job& job, const Outcome& failed) {
+    const auto unshrunk = [&](const std::string& why) {
+      return verdict_on(failed,
+                        fmt::format("  repeat: {}\n{}",
+                                    command_with("KEELSON_SEED", std::to_string(job.seed)), why));
+    };
+    const Result<void> usable = files::prepare_directory(settings_.out);
+    if (!usable) return unshrunk("  KEELSON_OUT: " + usable.error().message + "\n");
+    last_failure().remember(job.seed);
+    // The choices of a run that has ended its process are unknown.
+    if (failed.failure->oracle == scenarios::promise::kProcess) return unshrunk("");
+    const std::string file = stem_of(job.seed) + ".repro";
     int signal = 0;
-    const auto shrunk = shrink(seed, failure, file, signal);
-    std::string report =
-        shrunk ? explain(shrunk->repro, file, failure)
-               : plain + "  a later run was not shrunk: " + shrunk.error().message + "\n";
-    if (signal == 0) return report;
-    fmt::print("stopped; this is the best result so far:\n{}", report);
+    const auto shrunk = shrink(job, failed.failure.value(), file, signal);
+    TestVerdict verdict =
+        shrunk ? explain(shrunk->repro, file, failed)
+               : unshrunk("  a later run was not shrunk: " + shrunk.error().message + "\n");
+    if (signal == 0) return verdict;
+    fmt::print("stopped; this is the best result so far:\n{}", verdict.text);
+    fixture_.finish();
     simulate::die_of(signal);
   }
 
   // It tells the failure first, since a time limit of CI may kill the process without warning.
-  Result<simulate::Shrunk> shrink(std::uint64_t seed, const scenarios::Failure& failure,
+  Result<simulate::Shrunk> shrink(simulate::Job job, const scenarios::Failure& failure,
                                   const std::string& file, int& signal) {
     const simulate::CaughtStopSignals caught(signal);
     if (settings_.shrink_ms > 0) {
       fmt::print("found with KEELSON_SEED={}: {}\nshrinking; Ctrl-C shows the best result so far\n",
-                 seed, failure.message);
+                 job.seed, failure.message);
       std::fflush(stdout);
     }
-    const simulate::Job job{.scenario = simulate::built_in(test_.name),
-                            .seed = seed,
-                            .times = times_to_repeat(failure)};
-    return shrink_job(pool_, job, {.budget_ms = settings_.shrink_ms, .measures_rates = false},
-                      file);
+    job.times = times_to_repeat(failure);
+    simulate::WorkerPool pool(fixture_.jobs(settings_.jobs));
+    return shrink_job(pool, job, {.budget_ms = settings_.shrink_ms, .measures_rates = false}, file);
   }
 
-  std::string explain(const sim::Repro& repro, const std::string& file,
-                      const scenarios::Failure& failure) {
+  TestVerdict explain(const sim::Repro& repro, const std::string& file, Outcome failed) {
     const simulate::TellingOrder order{.repeat = command_with("KEELSON_REPLAY", file),
                                        .page = stem_of(repro.seed) + ".html",
                                        .trace = settings_.trace,
                                        .is_brief = true};
     (void)files::prepare_directory(settings_.out);  // The telling has the error.
-    const Outcome told = simulate::explain(pool_, repro, order, times_to_repeat(failure));
-    if (!told.failure) return say_failure(repro.seed, failure) + kNotDeterministic + "\n";
-    return fmt::format("{}{}  repeat: {}\n  page: {}\n", say_failure(repro.seed, *told.failure),
-                       told.telling.text, order.repeat,
-                       told.telling.error.empty() ? order.page : told.telling.error);
+    simulate::WorkerPool pool(fixture_.jobs(settings_.jobs));
+    const Outcome told =
+        simulate::explain(pool, repro, order, times_to_repeat(failed.failure.value()));
+    failed.seed = repro.seed;
+    if (!told.failure) return verdict_on(failed, std::string(kNotDeterministic) + "\n");
+    return verdict_on(told,
+                      fmt::format("{}  repeat: {}\n  page: {}\n", told.telling.text, order.repeat,
+                                  told.telling.error.empty() ? order.page : told.telling.error));
   }
 
   void write_trace(simulate::Job job) {
     if (settings_.trace.empty()) return;
     job.telling = {.trace = settings_.trace};
-    (void)run_one(pool_, job);
+    simulate::WorkerPool pool(1);
+    (void)run_one(pool, job);
   }
+
+  simulate::Job job_of_seed(std::uint64_t seed) const {
+    return {.scenario = simulate::built_in(test_.name), .seed = seed};
+  }
+
+  LastFailure last_failure() const { return {settings_.out, test_.name}; }
 
   std::string stem_of(std::uint64_t seed) const {
     return settings_.out + "/" + simulate::file_stem(simulate::built_in(test_.name), seed);
@@ -283,7 +242,7 @@ class TestFront {
 
   const SimulatedTest& test_;
   Settings settings_;
-  simulate::WorkerPool pool_{settings_.jobs};
+  FixturePlan& fixture_;
 };
 
 // Returns the exit code of a command such as `keelson-sim show`, with this test as its scenario.
@@ -292,7 +251,7 @@ int run_command([[maybe_unused]] const SimulatedTest& test, std::vector<std::str
   std::vector<char*> arguments;
   arguments.reserve(words.size());
   for (std::string& word : words) arguments.push_back(word.data());
-  const simulate::ThisProgram program = program_of(test);
+  const simulate::ThisProgram program = simulate::this_program();
   return simulate::run_program(static_cast<int>(arguments.size()), arguments.data(),
                                {.about = "Runs " + test.name,
                                 .version = {},
@@ -305,23 +264,55 @@ int run_command([[maybe_unused]] const SimulatedTest& test, std::vector<std::str
 #endif
 }
 
+// The tester has several processes, and each sets the fixture up for itself. Returns false if that
+// has ended the test.
+bool prepare_for_tester(const SimulatedTest& test, FixturePlan& fixture) {
+  const Result<Settings> settings = read_settings(test.settings, testing_variables());
+  const bool may_overlap = settings && settings->jobs > 1U;
+  fixture.order().takes_lock = !may_overlap;
+  const NamedTexts variables = fixture.examine(/*seed=*/1);
+  for (std::string& warning : warnings_under_tester(test.settings, variables))
+    fixture.order().warnings.push_back(std::move(warning));
+  return !test.has_fixture_failed && !fixture.has_ended_test();
+}
+
+Result<TestVerdict> run_by_settings(const SimulatedTest& test, FixturePlan& fixture) {
+  // SetUp() may change the variables, and even correct them.
+  const Result<Settings> early = read_settings(test.settings, testing_variables());
+  const NamedTexts variables = fixture.examine(early ? early->first_seed : 1);
+  TRY(const Settings settings, read_settings(test.settings, variables));
+  if (const auto usable = files::check_writable(settings.trace); !usable)
+    return simulate::bad_input("KEELSON_TRACE: " + usable.error().message);
+  for (const std::string& warning : settings.warnings) fmt::print("warning: {}\n", warning);
+  if (fixture.has_ended_test()) return TestVerdict();
+  TestFront front(test, settings, fixture);
+  if (settings.replay.empty()) return front.run_seeds();
+  Result<TestVerdict> verdict = front.replay();
+  return verdict ? verdict : simulate::bad_input("KEELSON_REPLAY: " + verdict.error().message);
+}
+
 }  // namespace
 
 TestVerdict run_seeds(const SimulatedTest& test) {
-  if (auto words = simulate::take_handed_command(); !words.empty())
-    std::exit(run_command(test, std::move(words)));
-  simulate::set_this_program(program_of(test));
-  if (simulate::serve_as_test_worker(test.has_fixture_failed)) return {};
-  const auto settings = read_settings();
-  if (!settings) return {Ending::failed, settings.error().message};
-  if (const auto usable = files::check_writable(settings->trace); !usable) {
-    return {Ending::failed, "KEELSON_TRACE: " + usable.error().message};
+  FixturePlan fixture(test);
+  simulate::set_this_program(program_of(test, fixture.order()));
+  if (auto words = simulate::take_handed_command(); !words.empty()) {
+    prepare_for_tester(test, fixture);
+    const int code = run_command(test, std::move(words));
+    fixture.finish();
+    std::exit(code);
   }
-  TestFront front(test, *settings);
-  if (settings->replay.empty()) return front.run_seeds();
-  const Result<TestVerdict> verdict = front.replay();
-  return verdict ? *verdict
-                 : TestVerdict{Ending::failed, "KEELSON_REPLAY: " + verdict.error().message};
+  if (simulate::is_test_worker()) {
+    if (prepare_for_tester(test, fixture)) simulate::serve_as_test_worker();
+    return {};
+  }
+  const Result<TestVerdict> result = run_by_settings(test, fixture);
+  TestVerdict verdict = result ? *result : TestVerdict{Ending::failed, result.error().message};
+  for (const auto& [name, value] : fixture.order().notes.variables_of_body.read())
+    fmt::print("warning: the body sets {}, which is too late; set it in SetUp\n", name);
+  test.framework->report(verdict);
+  fixture.finish();
+  return verdict;
 }
 
 }  // namespace keelson::gtest

@@ -10,7 +10,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <exception>
 #include <memory>
 #include <sstream>
@@ -20,12 +19,15 @@
 #include "core/runtime/unwinding.h"
 #include "scenarios/base/controls.h"
 #include "scenarios/base/printed_text.h"
+#include "scenarios/base/promise_table.h"
 #include "scenarios/base/property/fault_plans.h"
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
-#include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
+#include "tools/gtest/settings.h"
+#include "tools/gtest/storm_report.h"
 #include "tools/gtest/storm_values.h"
+#include "tools/gtest/watched_fork.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/workers/job.h"
 #include "tools/simulate/workers/outcome.h"
@@ -45,7 +47,7 @@ using rc::detail::Any;
 class GeneratedValues {
  public:
   // `job` outlives this object.
-  explicit GeneratedValues(const simulate::Job& job);
+  GeneratedValues(const simulate::Job& job, void (*on_draw)());
   ~GeneratedValues();
 
   // Returns the values so far. The text of a plan has these names for its nodes.
@@ -118,9 +120,11 @@ std::vector<std::uint64_t> cuts_of(const rc::Shrinkable<Any>& tree) {
 }
 
 struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
-  explicit Handler(const simulate::Job& the_job) : job(the_job), random(job.seed) {}
+  Handler(const simulate::Job& the_job, void (*listener)())
+      : job(the_job), on_draw(listener), random(job.seed) {}
 
   Any onGenerate(const rc::Gen<Any>& generator) override {
+    on_draw();
     // Any 101 seeds in a row have all sizes, and even the first few have a large one.
     const auto size = static_cast<int>(job.seed % 101 * 37 % 101);
     rc::Shrinkable<Any> tree = generator(random.split(), size);
@@ -146,6 +150,7 @@ struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
   }
 
   const simulate::Job& job;
+  void (*const on_draw)();
   rc::Random random;
   std::vector<simulate::GeneratedValue> values;
   std::vector<std::pair<std::string, Any>> shown;
@@ -154,8 +159,8 @@ struct GeneratedValues::Handler : rc::gen::detail::GenerationHandler {
   rc::detail::ImplicitParam<rc::gen::detail::param::CurrentHandler> binding{this};
 };
 
-GeneratedValues::GeneratedValues(const simulate::Job& job)
-    : handler_(std::make_unique<Handler>(job)) {}
+GeneratedValues::GeneratedValues(const simulate::Job& job, void (*on_draw)())
+    : handler_(std::make_unique<Handler>(job, on_draw)) {}
 GeneratedValues::~GeneratedValues() = default;
 
 std::vector<simulate::GeneratedValue> GeneratedValues::list(
@@ -176,15 +181,11 @@ const std::vector<std::uint64_t>& GeneratedValues::cuts() const {
   return handler_->cuts;
 }
 
-}  // namespace
-
-// This is testing::Mock::VerifyAndClearExpectations. It is null in a program without gMock.
-[[gnu::weak]] bool verify_mock(void* mock) asm("_ZN7testing4Mock26VerifyAndClearExpectationsEPv");
-
-namespace {
-
 // A fork has only one run, and the handlers below get no argument that could carry it.
 struct {
+  const SimulatedTest* test = nullptr;  // These two are set before the fork.
+  const RunOrder* order = nullptr;
+  pid_t process = 0;
   const simulate::Job* job = nullptr;
   scenarios::RunContext* context = nullptr;
   std::optional<GeneratedValues> values;
@@ -193,48 +194,47 @@ struct {
   scenarios::Evidence::Counts counts;
   std::shared_ptr<const std::vector<scenarios::OwnCallSite>> call_sites;
   std::uint64_t former_rules = 0;
-  std::unique_ptr<RunFixture> fixture;
-  bool is_tearing_down = false;
+  std::optional<FixtureOfRun> fixture;
+  std::optional<StormReport> storm;
+  bool has_failed = false;                           // It is set with the outcome.
   std::optional<simulate::Crash> failure_of_thread;  // GoogleTest's lock guards it.
 } forked;
 
-// A fixture is outside the world, so it may use real files.
-void set_up_fixture(const SimulatedTest& test) {
-  const sim::TripwireLifted lifted;
-  forked.is_tearing_down = false;
-  forked.fixture = test.make_fixture();
-  forked.fixture->set_up();
+void keep_properties() {
+  const NamedTexts properties = forked.test->framework->properties();
+  if (!properties.empty()) forked.order->notes.properties.write(properties);
 }
 
 void tear_down_fixture() {
-  if (!forked.fixture || std::exchange(forked.is_tearing_down, true)) return;
-  const sim::TripwireLifted lifted;
-  forked.fixture->tear_down();
-  forked.fixture.reset();  // This verifies its mocks.
+  if (!forked.fixture || forked.context == nullptr || forked.fixture->is_tearing_down()) return;
+  forked.fixture->tear_down(forked.has_failed || forked.context->report.failed());
   if (const auto& failure = forked.failure_of_thread)
     forked.context->fail(failure->oracle, failure->kind, failure->message);
 }
 
-// The filter would kill a thread or a child of SetUp() that blocks its signal, so it comes later.
-void watch_host() {
-  const sim::TripwireLifted lifted;
-  if (simulate::may_watch_host()) sim::watch_system_calls();
-}
-
-// The run has ended halfway, and has its verdict. The fixture should still remove its files, but
-// may meet any state now, so a crash or a hang only ends the process.
-void clean_up_after_verdict() {
+// The run has ended halfway. The fixture should still remove its files, but may meet any state now,
+// so a crash or a hang only ends the process. This may run in the handler of a signal.
+void clean_up_after_run() {
   constexpr unsigned kSecondsToCleanUp = 10;
-  for (const int number : {SIGABRT, SIGALRM, SIGBUS, SIGFPE, SIGILL, SIGSEGV})
+  // The tripwire is lifted by now, and that trial must not reach the real world.
+  if (forked.order->trial == RunOrder::Trial::isolated || getpid() != forked.process) return;
+  const sim::TripwireLifted lifted;
+  sigset_t endings;
+  sigemptyset(&endings);
+  for (const int number : {SIGABRT, SIGALRM, SIGBUS, SIGFPE, SIGILL, SIGSEGV}) {
     std::signal(number, [](int) { std::_Exit(1); });
+    sigaddset(&endings, number);
+  }
+  sigprocmask(SIG_UNBLOCK, &endings, nullptr);
   alarm(kSecondsToCleanUp);
   tear_down_fixture();
+  keep_properties();
   std::fflush(nullptr);
 }
 
-// gMock holds its lock while it says this, so the mocks of the fixture could not be destroyed.
-bool is_of_unmet_expectation(const char* message) {
-  return std::strstr(message, "call count doesn't match") != nullptr;
+void clean_up_without_verdict() {
+  forked.has_failed = true;
+  clean_up_after_run();
 }
 
 [[noreturn]] void on_terminate() {
@@ -260,38 +260,79 @@ bool is_of_unmet_expectation(const char* message) {
 
 void prepare_fork(const simulate::Job& job) {
   forked.job = &job;
+  forked.process = getpid();
   std::set_terminate(on_terminate);
+  if (forked.test->make_fixture == nullptr) return;
+  forked.fixture.emplace(*forked.test, *forked.order);
+  std::atexit(clean_up_without_verdict);
+  if (forked.order->trial == RunOrder::Trial::none) return;
+  std::signal(kGiveUpSignal, [](int) {
+    clean_up_after_run();
+    std::_Exit(1);
+  });
+}
+
+// The seeds and their files have been chosen before the body runs.
+template <typename Body>
+void run_and_note_variables(Body body) {
+  const NamedTexts before = testing_variables();
+  body();
+  NamedTexts changed = testing_variables();
+  std::erase_if(changed, [&](const auto& each) { return std::ranges::count(before, each) > 0; });
+  if (!changed.empty()) forked.order->notes.variables_of_body.write(changed);
 }
 
 // An exception of the body goes to on_terminate(), like one of a machine.
 [[gnu::noinline]] void run_body(const SimulatedTest& test,
                                 scenarios::RunContext& context) noexcept {
   forked.context = &context;
-  forked.values.emplace(*forked.job);
+  forked.values.emplace(*forked.job, [] {
+    if (forked.fixture) forked.fixture->on_drawn_value();
+  });
   forked.counts.clear();
   forked.former_rules = scenarios::given_choice(
-      context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf09 + 1);
-  if (test.make_fixture == nullptr) {
-    watch_host();
-    test.body(context);
-  } else {
-    set_up_fixture(test);
-    watch_host();
-    forked.fixture->run(context);
-    tear_down_fixture();
-  }
-  if (context.world.options().hindsight->is_void()) return;  // run_scenario() tries again.
+      context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf010 + 1);
+  forked.storm.reset();
+  if (forked.fixture) forked.fixture->set_up();
+  watch_host();
+  run_and_note_variables(
+      [&] { forked.fixture ? forked.fixture->run(context) : test.body(context); });
+  // The next attempt could not build a shared fixture again.
+  const bool is_void = context.world.options().hindsight->is_void();
+  if (!is_void || forked.order->shared == nullptr) tear_down_fixture();
+  if (is_void) return;  // run_scenario() tries again.
   // The machines are not unwound, because they may refer to the body's variables, which are gone.
   simulate::end_run(std::nullopt);
 }
 
 void add_evidence(simulate::Outcome& outcome) {
-  const scenarios::Report& report = forked.context->report;
   outcome.counts = forked.counts;
-  for (const auto& [name, count] : report.counts()) outcome.counts[std::string(name)] += count;
+  const auto add = [&](const scenarios::Report& report) {
+    for (const auto& [name, count] : report.counts()) outcome.counts[std::string(name)] += count;
+    for (const auto& warning : report.evidence().warnings)
+      outcome.evidence.warnings.insert(warning);
+  };
+  add(forked.context->report);
+  if (forked.storm) add(forked.storm->report());
   outcome.counts[simulate::kFinishedRuns] =
       forked.discarded.empty() && forked.skipped.empty() ? 1 : 0;
-  outcome.evidence.warnings = report.evidence().warnings;
+  for (const std::string& warning : forked.order->warnings) outcome.evidence.warnings[warning] = 1;
+}
+
+// After context.fail() the world stands still, so a later failure is only a consequence.
+void add_first_failure(simulate::Outcome& outcome) {
+  using enum simulate::Blame;
+  const scenarios::Report& report = forked.storm ? forked.storm->report() : forked.context->report;
+  if (report.failed()) {
+    outcome.failure = report.failure();
+    outcome.blame = forked.storm ? forked.storm->blame_for_failure() : check_of_test;
+  } else if (outcome.failure && outcome.failure->oracle == scenarios::promise::kAssertion) {
+    outcome.blame = check_of_test;
+  } else if (outcome.failure) {
+    outcome.blame = forked.storm ? forked.storm->blame_for_crash() : code_of_test;
+  }
+  forked.has_failed = outcome.failure.has_value();
+  if (outcome.failure && forked.fixture) forked.fixture->on_failure(*outcome.failure);
 }
 
 void complete_outcome(simulate::Outcome& outcome) {
@@ -307,22 +348,31 @@ void complete_outcome(simulate::Outcome& outcome) {
   if (forked.values->has_faults() && has_machines && ledger.plans().machines.empty()) {
     outcome.counts[simulate::kStartedPlans] = is_calm ? 0 : 1;
   }
-  // After context.fail() the world stands still, so a later failure is only a consequence.
-  if (const auto& first = forked.context->report.failure()) {
-    outcome.failure = *first;
-    return;
-  }
+  add_first_failure(outcome);
+  if (forked.context->report.failed()) return;
   outcome.discarded = forked.discarded;
   outcome.skipped = forked.skipped;
 }
 
 }  // namespace
 
-simulate::ThisProgram program_of(const SimulatedTest& test) {
+simulate::ThisProgram program_of(const SimulatedTest& test, const RunOrder& order) {
+  forked.test = &test;
+  forked.order = &order;
   const auto run = [&test](scenarios::RunContext& context) { run_body(test, context); };
+  const auto must_finish = [] { return forked.order->has_own_files(); };
   return {.called_as = program_invocation_name,
           .scenarios = {{.name = test.name, .promise = {}, .must_reach = {}, .run = run}},
-          .forks = simulate::ForkedRuns{prepare_fork, complete_outcome, clean_up_after_verdict}};
+          .forks = simulate::ForkedRuns{prepare_fork, complete_outcome, clean_up_after_run,
+                                        must_finish}};
+}
+
+bool is_in_run() {
+  return forked.context != nullptr;
+}
+
+bool is_in_dead_process() {
+  return Unwinding::is_dying();
 }
 
 void fail_run(const char* file, int line, const char* message) {
@@ -333,21 +383,19 @@ void fail_run(const char* file, int line, const char* message) {
     if (!forked.failure_of_thread) forked.failure_of_thread = {"assertion", place, text};
     return;
   }
-  if (Unwinding::is_dying()) return;
-  if (forked.is_tearing_down || is_of_unmet_expectation(message))
+  if (is_in_dead_process()) return;
+  // gMock holds its lock while it reports a missing call, so the fixture's mocks could not be
+  // destroyed if the run ended there.
+  if ((forked.fixture && forked.fixture->is_tearing_down()) || is_of_unmet_expectation(message))
     return forked.context->fail("assertion", place, text);
   simulate::end_run(simulate::Crash{"assertion", place, text});
 }
 
-std::vector<void*> words_of(const void* object, std::size_t bytes) {
-  std::vector<void*> words(bytes / sizeof(void*));
-  std::memcpy(words.data(), object, words.size() * sizeof(void*));
-  return words;
-}
-
-void verify_surviving_mocks(const std::vector<void*>& addresses) {
-  if (&verify_mock == nullptr) return;
-  for (void* const each : addresses) verify_mock(each);
+scenarios::RunContext& context_for_storm(scenarios::RunContext& of_test) {
+  // A storm may also be part of a scenario that is no test.
+  if (&of_test != forked.context) return of_test;
+  if (!forked.storm) forked.storm.emplace(of_test);
+  return forked.storm->context();
 }
 
 std::string full_name(const char* suite, const char* test) {
@@ -367,6 +415,10 @@ bool replays_file_of_0_8() {
 }
 
 bool replays_file_up_to_0_9() {
+  return replays_file_of_0_8() || forked.former_rules == simulate::kTestOf09;
+}
+
+bool replays_file_up_to_0_10() {
   return forked.former_rules != 0;
 }
 

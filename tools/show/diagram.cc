@@ -137,19 +137,14 @@ Result<std::vector<CausePoint>> parse_cause(std::string_view text) {
   const json::value value = json::parse(text, failed);
   if (failed || !value.is_array()) return bad;
   std::vector<CausePoint> cause;
-  for (const json::value& each : value.as_array()) {
-    const json::object* const point = each.if_object();
-    if (point == nullptr) return bad;
-    const json::value* const at = point->if_contains("virtual_ns");
-    const json::value* const probability = point->if_contains("probability");
-    const json::value* const runs = point->if_contains("runs");
-    if (at == nullptr || !at->is_number() || probability == nullptr ||
-        !probability->is_number() || runs == nullptr || !runs->is_number()) {
-      return bad;
+  try {
+    for (const json::value& point : value.as_array()) {
+      cause.push_back({.at = point.at("virtual_ns").to_number<std::int64_t>(),
+                       .probability = point.at("probability").to_number<double>(),
+                       .runs = point.at("runs").to_number<std::uint64_t>()});
     }
-    cause.push_back({.at = at->to_number<std::int64_t>(),
-                     .probability = probability->to_number<double>(),
-                     .runs = runs->to_number<std::uint64_t>()});
+  } catch (const std::exception&) {
+    return bad;
   }
   return cause;
 }

@@ -7,7 +7,9 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
+#include <iostream>
 #include <utility>
 
 #include "core/base/check.h"
@@ -36,6 +38,23 @@ pid_t start_child(const std::string& path, std::vector<std::string> arguments, i
     execv(path.c_str(), words.data());
   }
   _exit(127);
+}
+
+pid_t fork_child(bool may_print) {
+  std::cout.flush();  // The child would print it again.
+  std::fflush(nullptr);
+  const pid_t parent = getpid();
+  const pid_t child = fork();
+  CHECK(child >= 0);
+  if (child != 0) return child;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent) _exit(1);
+  if (!may_print) {
+    const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
+    dup2(nowhere, STDOUT_FILENO);
+    dup2(nowhere, STDERR_FILENO);
+  }
+  return 0;
 }
 
 void write_to_pipe(int descriptor, std::string_view bytes) {

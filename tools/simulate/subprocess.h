@@ -26,6 +26,9 @@ std::optional<std::string> output_of(const std::string& program,
 pid_t start_child(const std::string& path, std::vector<std::string> arguments, int input,
                   int output);
 
+// Forks, and returns 0 in the child, which is killed when this process ends.
+pid_t fork_child(bool may_print);
+
 // Gives up if the reader is gone.
 void write_to_pipe(int descriptor, std::string_view bytes);
 

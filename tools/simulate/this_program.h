@@ -95,6 +95,8 @@ struct ForkedRuns {
   void (*prepare)(const Job& job);
   void (*complete)(Outcome& outcome);
   void (*clean_up)() = [] {};  // The outcome has been reported by then.
+  // The pool asks this. If it is true, an abandoned run is not killed, but waited for.
+  bool (*must_finish)() = [] { return false; };
 };
 
 struct ThisProgram {

@@ -271,6 +271,18 @@ bool is_valid(const FaultAction& action, std::size_t nodes) {
           (action.others >= 1 && action.others < nodes && action.others <= action.targets.size()));
 }
 
+std::vector<FaultAction> single_faults(const FaultAction& action) {
+  const FaultRow& row = row_of(action.kind);
+  if (row.machines != FaultRow::Machines::one) {
+    FaultAction whole = action;
+    whole.targets.resize(row.targets_among(action.targets.size()));
+    return {whole};
+  }
+  std::vector<FaultAction> faults(action.targets.size(), action);
+  for (std::size_t i = 0; i < faults.size(); ++i) faults[i].targets = {action.targets[i]};
+  return faults;
+}
+
 std::string describe(const FaultAction& action, const std::vector<std::string>& names) {
   FaultEvent fault = event_of(action, names);
   if (action.aims_at_leader && !fault.machines.empty()) fault.machines[0] += " (or the leader)";

@@ -88,7 +88,8 @@ struct FaultAction {
   FaultKind kind = FaultKind::partition;
   Duration at{};        // Since the plan began.
   Duration duration{};  // Until it is undone; crashed nodes start again then.
-  // Positions of nodes, from 0. At least those that the kind needs, all different.
+  // Positions of nodes, from 0. At least those that the kind needs, all different. A kind that
+  // needs one node strikes each of them.
   std::vector<std::size_t> targets;
   // targets[0] is taken for whoever led last when the action begins, if somebody did.
   bool aims_at_leader = false;
@@ -103,6 +104,10 @@ struct FaultAction {
 // "1.200s: isolate n2 (or the leader) for 800ms". Nodes have their `names`, by position, or are
 // n1, n2, ...
 std::string describe(const FaultAction& action, const std::vector<std::string>& names = {});
+
+// Returns the faults that the action stands for. Each has only the targets that its kind uses, so
+// its report names no other machine.
+std::vector<FaultAction> single_faults(const FaultAction& action);
 
 struct NodeClock {
   std::int32_t drift_ppm = 0;

@@ -150,7 +150,8 @@ std::string_view misfit_of_machines(const ScriptStep& step) {
   if (machines == FaultRow::Machines::none) return count != 0 ? "takes no machine" : "";
   if (machines == FaultRow::Machines::two) return count != 2 ? "takes two machines" : "";
   if (count == 0) return "needs a machine";
-  return count > 1 && machines == FaultRow::Machines::one ? "takes one machine" : "";
+  // The nemesis strikes each of several machines.
+  return count > 1 && !nemesis_kind(step.fault) ? "takes one machine" : "";
 }
 
 std::string_view misfit_of_details(const ScriptStep& step) {
@@ -193,10 +194,15 @@ Result<ScriptStep> parse_step(std::string_view line) {
   TRY(check_fault_name(step.fault));
   if (step.fault == kAction) step.action = take_word(words);
   TRY(parse_details(std::move(words), line, step));
+  TRY(check_step(step));
+  return step;
+}
+
+Result<void> check_step(const ScriptStep& step) {
   for (const std::string_view misfit : {misfit_of_machines(step), misfit_of_details(step)}) {
     if (!misfit.empty()) return bad_step(fmt::format("'{}' {}", step.fault, misfit));
   }
-  return step;
+  return {};
 }
 
 std::string to_line(const ScriptStep& step) {

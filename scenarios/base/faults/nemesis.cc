@@ -163,6 +163,14 @@ void Nemesis::strike(const FaultAction& action) {
 
 std::function<void()> Nemesis::strike_until(const FaultAction& action, const std::string& until) {
   require_valid(action, states_.size());
+  std::vector<End> ends;
+  for (const FaultAction& fault : single_faults(action)) ends.push_back(begin_until(fault, until));
+  return [ends] {
+    for (const End& end : ends) end();
+  };
+}
+
+std::function<void()> Nemesis::begin_until(const FaultAction& action, const std::string& until) {
   if (!may_begin(action)) return [] {};
   announce(action, until);
   return [this, ended = action, since = world_.now(), state = std::pair(holds_, over_),
@@ -293,15 +301,24 @@ void Nemesis::announce(const FaultAction& action, const std::string& until) {
 }
 
 void Nemesis::begin(const FaultAction& action) {
-  if (!may_begin(action)) return;
-  announce(action, "");
-  later(action.duration, [this, action, end = row_of(action.kind).begin(*this, action)] {
-    if (targets_.before_end) targets_.before_end(action);
-    if (end) end();
-  });
+  for (const FaultAction& fault : single_faults(action)) {
+    if (!may_begin(fault)) continue;
+    announce(fault, "");
+    later(fault.duration, [this, fault, end = row_of(fault.kind).begin(*this, fault)] {
+      if (targets_.before_end) targets_.before_end(fault);
+      if (end) end();
+    });
+  }
 }
 
 // --- links ---
+
+std::function<void()> Nemesis::cut_link(const sim::Machine& from, const sim::Machine& to) {
+  cut(from, to);
+  return [this, &from, &to, state = std::pair(holds_, over_)] {
+    if (state == std::pair(holds_, over_)) heal(from, to);
+  };
+}
 
 Nemesis::End Nemesis::cut_where(
     const std::function<bool(std::size_t from, std::size_t to)>& separates) {

@@ -94,6 +94,10 @@ class Nemesis {
   // schedule its own steps, as swizzle, crash_loop and freeze_clock do.
   std::function<void()> strike_until(const FaultAction& action, const std::string& until);
 
+  // Cuts the link from one machine to another, until the result is called or everything is healed.
+  // They need not be nodes, and the caller records the fault.
+  std::function<void()> cut_link(const sim::Machine& from, const sim::Machine& to);
+
   // The node loses its disk now, whatever the budget says, and is started again with an empty one.
   void lose_disk(std::size_t node);
 
@@ -151,6 +155,7 @@ class Nemesis {
   void strike_leader(std::size_t leader);
   FaultAction settle_targets(FaultAction action) const;
   void begin(const FaultAction& action);
+  std::function<void()> begin_until(const FaultAction& action, const std::string& until);
   void announce(const FaultAction& action, const std::string& until);
   // These begin a fault for FaultEffects, and return what ends it.
   using End = std::function<void()>;

@@ -36,6 +36,10 @@ void ScriptRunner::play() {
     constexpr Duration kRetry = std::chrono::milliseconds(100);
     return context_.world.at(context_.world.now() + kRetry, [this] { play(); });
   }
+  play_now();
+}
+
+void ScriptRunner::play_now() {
   const ScriptStep& line = step();
   if (is_aimed_fault(line.fault)) return play_aimed();
   const Nodes nodes = line.fault == kAction ? Nodes() : draw_nodes();
@@ -50,9 +54,11 @@ void ScriptRunner::play() {
 }
 
 void ScriptRunner::play_on_nemesis(scenarios::FaultKind kind, const Nodes& nodes) {
-  scenarios::FaultAction action = scenarios::draw_fault_action(stream(), kind, nodes_, profile_);
+  // A line may isolate a client from a cluster of one node.
+  scenarios::FaultAction action =
+      scenarios::draw_fault_action(stream(), kind, std::max(nodes_, nodes_needed(kind)), profile_);
   // The named machines come first. Some faults also need an order of the others.
-  const std::size_t count = action.targets.size();
+  const std::size_t count = std::max(action.targets.size(), nodes.size());
   std::erase_if(action.targets, [&](std::size_t each) { return std::ranges::count(nodes, each); });
   action.targets.insert(action.targets.begin(), nodes.begin(), nodes.end());
   action.targets.resize(count);
@@ -61,7 +67,7 @@ void ScriptRunner::play_on_nemesis(scenarios::FaultKind kind, const Nodes& nodes
   action.at = context_.world.now() - began_;
   action.duration = step().length.value_or(action.duration);
   action.amount = step().amount.value_or(action.amount);
-  strike(action);
+  for (const scenarios::FaultAction& fault : scenarios::single_faults(action)) strike(fault);
 }
 
 void ScriptRunner::advance(std::optional<std::size_t> struck) {
@@ -105,8 +111,12 @@ void ScriptRunner::finish() {
   if (!is_done()) warn("had not struck when the fault phase ended");
 }
 
+std::string ScriptRunner::name_of_step() const {
+  return fmt::format("line {} of the script", struck_.size() + 1);
+}
+
 void ScriptRunner::warn(const std::string& what) {
-  context_.report.warn(fmt::format("line {} of the script {}", struck_.size() + 1, what));
+  context_.report.warn(name_of_step() + " " + what);
 }
 
 }  // namespace keelson::programs

@@ -27,6 +27,8 @@ class ScriptRunner {
   void start() { schedule_next(); }
   // Plays the next line without waiting for its time.
   void play();
+  // The same, even while the faults are suspended or over.
+  void play_now();
   bool is_done() const { return struck_.size() == script_.size(); }
   // Call it when the storm is over. It warns if a line has not struck.
   void finish();
@@ -36,7 +38,10 @@ class ScriptRunner {
 
   // Returns the machines that have this name or role now.
   virtual Nodes nodes_named(const std::string& word) const = 0;
+  // It is called for each of the line's single_faults().
   virtual void strike(const scenarios::FaultAction& action) = 0;
+  // Returns what a warning calls the present line.
+  virtual std::string name_of_step() const;
   // Only some systems have these two kinds of faults. The first calls advance() when it strikes.
   virtual void play_aimed() {}
   virtual bool play_by_operator(std::optional<std::size_t> /*node*/) { return false; }

@@ -161,7 +161,33 @@ std::string say_content(const HttpRequest& request) {
   return text;
 }
 
+// Returns the name and the message of a refusal by any listener. Without a name it has the status.
+std::pair<std::string, std::string> refusal_in(const HttpResponse& response) {
+  const JsonText json(response.body);
+  const std::string type = json.text("/__type");
+  std::string name = type.empty() ? s3_error_code(response.body) : type.substr(type.find('#') + 1);
+  if (name.empty()) return {std::to_string(response.status), response.body};
+  return {name, message_in_xml(response.body) + json.text("/message") + json.text("/Message")};
+}
+
 }  // namespace
+
+Exchange send_watched(CallWatcher* watcher, Env& env, const Endpoint& to,
+                      const HttpRequest& request, Deadline deadline) {
+  if (watcher == nullptr) return send_request(env, to, request, deadline);
+  watcher->before_call(request.method,
+                       fmt::format("{} at n{}{}", request.target, to.node, say_content(request)));
+  Exchange got = send_request(env, to, request, deadline);
+  if ((got.status >= 300 && got.status < 500) || got.status == 501) {
+    const auto [name, message] = refusal_in(got.response);
+    watcher->on_answer(message);
+    watcher->after_call(Outcome::fail, name, "");
+  } else {
+    const std::string answer = fmt::format("{} {}", got.status, say_value(got.response.body));
+    watcher->after_call(got.outcome, "", got.status == 0 ? "" : answer);
+  }
+  return got;
+}
 
 ItemValue ItemValue::of_digits(std::string digits) {
   ItemValue number(0);
@@ -230,6 +256,11 @@ ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, st
 void ClusterClient::sleep_for(Duration span) const {
   if (watcher_ != nullptr) watcher_->before_sleep(span);
   env_.scheduler.sleep_for(span);
+}
+
+void ClusterClient::wait_to_repeat() const {
+  if (watcher_ != nullptr) watcher_->before_repeat(last_answer_);
+  sleep_for(std::chrono::milliseconds(20));
 }
 
 void ClusterClient::use_node(std::size_t node) {
@@ -518,13 +549,17 @@ JsonReply ClusterClient::sqs(std::string_view operation, const std::string& json
 }
 
 JsonReply ClusterClient::ask_sqs(std::string_view operation, const std::string& json) {
-  return ask_json(sqs_, {operation, json, /*may_repeat=*/!operation.starts_with("Send")});
+  const Duration wait = watcher_ != nullptr ? watcher_->wait_of(operation, json)
+                                            : long_polls_.wait_of(operation, json);
+  // The client's clock may run faster than the node's.
+  return ask_json(
+      sqs_, {operation, json, /*may_repeat=*/!operation.starts_with("Send"), wait + wait / 8});
 }
 
 JsonReply ClusterClient::ask_json(AwsJsonClient& client, const AwsJsonRequest& request) {
   chance_.begin_item();
   const sim::TrueTime begun = now();
-  const AwsJsonAnswer answer = client.ask(request, kClientPatience);
+  const AwsJsonAnswer answer = client.ask(request, kClientPatience + request.wait);
   if (!answer.violation.empty()) report_.fail("agreement", "protocol", answer.violation, now());
   last_answer_ = answer.body.empty() ? client.last_failure()
                                      : fmt::format("{} {:.100} got {:.400}", request.operation,

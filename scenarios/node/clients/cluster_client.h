@@ -12,6 +12,7 @@
 
 #include "scenarios/node/clients/aws_json_client.h"
 #include "scenarios/node/clients/json_text.h"
+#include "scenarios/node/clients/long_polls.h"
 #include "scenarios/node/clients/s3_session.h"
 #include "scenarios/node/clients/time_span.h"
 
@@ -118,6 +119,10 @@ class CallWatcher {
  public:
   virtual ~CallWatcher() = default;
   virtual void before_call(std::string_view operation, const std::string& arguments) = 0;
+  // The call is a request to SQS. Returns how long the node may keep it, as LongPolls does.
+  virtual Duration wait_of(std::string_view /*operation*/, const std::string& /*json*/) {
+    return {};
+  }
   // A node has answered with this value, or has refused with this message.
   virtual void on_answer(const std::string& /*said*/) {}
   // If this returns true, the client does not learn of that answer.
@@ -125,7 +130,15 @@ class CallWatcher {
   virtual void after_call(Outcome outcome, const std::string& refusal,
                           const std::string& value) = 0;
   virtual void before_sleep(Duration /*span*/) {}
+  // until_done() will repeat the last call.
+  virtual void before_repeat(const std::string& /*last_answer*/) {}
 };
+
+// Sends one request, as send_request() does, and tells the watcher of it. `watcher` may be null.
+struct Endpoint;
+struct Exchange;
+Exchange send_watched(CallWatcher* watcher, Env& env, const Endpoint& to,
+                      const HttpRequest& request, Deadline deadline);
 
 class ClusterClient {
  public:
@@ -147,12 +160,14 @@ class ClusterClient {
   // The next calls go to this node. Nodes count from 1, and higher numbers wrap around.
   void use_node(std::size_t node);
   void sleep_for(Duration span) const;
+  // Returns the clock of the client's own machine. It goes on while the client is paused.
+  const Clock& clock() const { return env_.clock; }
   // Says what the last call was, and what it got.
   const std::string& last_answer() const { return last_answer_; }
   // Repeats a call, such as [&] { return client.get_item(...); }, and returns its value.
   template <typename Call>
   auto until_done(Call call) const {
-    for (;; sleep_for(std::chrono::milliseconds(20))) {
+    for (;; wait_to_repeat()) {
       if (auto reply = call(); reply.is_done()) return reply.value;
     }
   }
@@ -194,7 +209,8 @@ class ClusterClient {
   Reply<> create_queue(const std::string& queue, const Item& attributes = {});
   Reply<> send_message(const std::string& queue, const std::string& body,
                        const MessageOrder& order = {});
-  // Returns at most ten messages, and does not wait for any.
+  // Returns at most ten messages. It waits for one only if the queue has the attribute
+  // "ReceiveMessageWaitTimeSeconds".
   Reply<std::vector<Message>> receive_messages(const std::string& queue);
   Reply<> delete_message(const std::string& queue, const std::string& receipt);
 
@@ -207,6 +223,7 @@ class ClusterClient {
  private:
   sim::TrueTime now() const { return machine_.world().now(); }
   std::size_t wrapped(std::size_t node) const { return 1 + (node + nodes_ - 1) % nodes_; }
+  void wait_to_repeat() const;
   // Each public call goes through this once. The functions below it tell no watcher.
   template <typename Call>
   auto watched(std::string_view operation, const std::string& arguments, Call call);
@@ -228,6 +245,7 @@ class ClusterClient {
   S3Session s3_{env_, machine_};
   AwsJsonClient dynamodb_;
   AwsJsonClient sqs_;
+  LongPolls long_polls_;  // A watcher takes its place, and knows the queues of other clients, too.
   std::string last_answer_;
   std::string last_refusal_;  // It is empty unless the last request itself was at fault.
   std::string last_message_;  // The node has explained that refusal with it.

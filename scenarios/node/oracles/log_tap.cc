@@ -167,31 +167,32 @@ void LogTap::share_memory(std::uint32_t number, Segment& segment) {
 }
 
 bool LogTap::tell(BytesView payload) {
-  using Kind = wal_format::RecordKind;
+  using wal_format::RecordKind;
   while (!payload.empty()) {
     GroupId group;
-    Kind kind{};
+    RecordKind kind{};
     if (!take_packed(payload, group, kind)) return false;
     // The state at the front of a segment says again what was told before.
-    if (kind == Kind::oldest_segment || kind == Kind::group_state) {
-      const std::size_t size = kind == Kind::oldest_segment ? 4 : 48;
+    if (kind == RecordKind::oldest_segment || kind == RecordKind::group_state) {
+      const std::size_t size = kind == RecordKind::oldest_segment ? 4 : 48;
       if (payload.size() < size) return false;
       payload.remove_prefix(size);
       continue;
     }
     ++records_;
-    if (kind == Kind::hard_state) {
+    if (kind == RecordKind::hard_state) {
       raft::HardState state;
       NodeId vote;
       if (!take_packed(payload, state.current_term, vote)) return false;
       if (vote != NodeId()) state.voted_for = vote;
       raft_.on_durable_state(node_, group, state, machine_.world().now());
-    } else if (kind == Kind::entries) {
+    } else if (kind == RecordKind::entries) {
       if (!tell_entries(group, payload)) return false;
-    } else if (kind == Kind::cut || kind == Kind::restart) {
+    } else if (kind == RecordKind::cut || kind == RecordKind::restart) {
       raft::LogStart start;
       if (!take_packed(payload, start.index, start.term)) return false;
-      raft_.on_durable_start(node_, group, start, kind == Kind::restart, machine_.world().now());
+      raft_.on_durable_start(node_, group, start, kind == RecordKind::restart,
+                             machine_.world().now());
     } else {
       return false;
     }

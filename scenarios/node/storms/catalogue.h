@@ -1,4 +1,4 @@
-// The scenarios over Keelson's node. catalogue.cc has their table.
+// The scenarios over Keelson's node. scripts/rows.h shows where their rows are.
 #pragma once
 
 #include <string_view>

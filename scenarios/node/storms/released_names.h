@@ -1,4 +1,4 @@
-// Releases up to 0.9.0 have promised these functions. New code uses the table of catalogue.cc.
+// Releases up to 0.9.0 have promised these functions. New code uses catalogue.h.
 #pragma once
 
 #include <type_traits>

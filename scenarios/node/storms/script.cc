@@ -7,16 +7,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/node/cluster/catch_up_wait.h"
+#include "scenarios/node/storms/harm/repair_operator.h"
+#include "scenarios/node/storms/user/script_failure.h"
+#include "scenarios/node/storms/user/storm_recipe.h"
+
 namespace keelson::scenarios {
 
 namespace {
 
 struct RunHasFailed {};
-
-FaultAction fault_at(FaultKind kind, std::vector<std::size_t> nodes) {
-  for (std::size_t& node : nodes) --node;
-  return {.kind = kind, .targets = std::move(nodes)};
-}
 
 }  // namespace
 
@@ -46,6 +46,7 @@ bool ClusterScript::call_in_loop(const std::function<bool()>& function) {
 void ClusterScript::fail(std::string_view oracle, std::string_view kind,
                          const std::string& message) {
   context().fail(oracle, kind, message.empty() ? std::string(kind) : message);
+  if (faults_ != nullptr) mark_failure_of_script(report(), oracle, kind);
   unwind_if_failed();
 }
 
@@ -60,6 +61,17 @@ std::size_t ClusterScript::checked(std::size_t node) const {
   if (node >= 1 && node <= size()) return node;
   misuse(fmt::format("the script names node {}, but the nodes are 1 to {}, spare ones included",
                      node, size()));
+}
+
+std::size_t ClusterScript::number_of(NodeId node) const {
+  const std::size_t number = cluster().number_of(node);
+  if (number >= 1 && number <= size() && cluster().id_of(number) == node) return number;
+  misuse(fmt::format("the script names {}, but the nodes are n1 to {}, spare ones included",
+                     to_string(node), to_string(cluster().id_of(size()))));
+}
+
+NodeId ClusterScript::checked(NodeId node) const {
+  return id_of(number_of(node));
 }
 
 GroupId ClusterScript::checked(GroupId group) const {
@@ -103,6 +115,32 @@ void ClusterScript::end_logs() {
   if (!draft_.may_end_logs) misuse("only a scenario whose row says why may end the logs' oracles");
   storm().end_epoch();
   storm().keep_all_nodes();  // No oracle knows any more which nodes are a majority.
+}
+
+// --- what it looks at ---
+
+std::vector<NodeId> ClusterScript::nodes() const {
+  std::vector<NodeId> all;
+  for (std::size_t number = 1; number <= size(); ++number) all.push_back(id_of(number));
+  return all;
+}
+
+std::vector<NodeId> ClusterScript::siblings_of(NodeId node) const {
+  std::vector<NodeId> all;
+  for (const std::size_t position : with_siblings(number_of(node) - 1))
+    all.push_back(id_of(position + 1));
+  return all;
+}
+
+std::vector<GroupId> ClusterScript::groups() const {
+  std::vector<GroupId> all;
+  while (all.size() < storm().group_count()) all.emplace_back(all.size());
+  return all;
+}
+
+std::optional<NodeId> ClusterScript::leader_of(GroupId group) const {
+  const std::optional<std::size_t> number = cluster().leader_of(checked(group));
+  return number ? std::optional(id_of(*number)) : std::nullopt;
 }
 
 std::vector<std::size_t> ClusterScript::with_siblings(std::size_t position) const {
@@ -159,6 +197,7 @@ bool ClusterScript::holds_by(sim::TrueTime limit, const std::function<bool()>& c
 void ClusterScript::await(std::string_view kind, std::string_view what, Duration bound,
                           const std::function<bool()>& condition) {
   context().demand(kind, what, bound, [&] { return call_in_loop(condition); });
+  if (faults_ != nullptr) mark_failure_of_script(report(), "liveness", kind);
   unwind_if_failed();
 }
 
@@ -173,17 +212,31 @@ void ClusterScript::after(Duration span, std::function<void()> action) {
 
 // --- faults ---
 
-void ClusterScript::strike(FaultKind kind, std::vector<std::size_t> nodes, Duration duration,
+void ClusterScript::strike(FaultKind kind, const FaultTargets& targets, Duration duration,
                            Duration amount) {
-  FaultAction fault = fault_at(kind, std::move(nodes));
-  fault.duration = duration;
-  fault.amount = amount;
-  storm().nemesis().strike(fault);
+  strike_line(kind, targets, duration, amount, std::nullopt);
 }
 
-std::function<void()> ClusterScript::strike_until(FaultKind kind, std::vector<std::size_t> nodes,
+std::function<void()> ClusterScript::strike_until(FaultKind kind, const FaultTargets& targets,
                                                   const std::string& until) {
-  return storm().nemesis().strike_until(fault_at(kind, std::move(nodes)), until);
+  return strike_line(kind, targets, {}, {}, until);
+}
+
+std::function<void()> ClusterScript::strike_line(FaultKind kind, const FaultTargets& targets,
+                                                 Duration duration, Duration amount,
+                                                 const std::optional<std::string>& until) {
+  programs::ScriptStep line{.fault = std::string(name_of(kind)), .length = duration};
+  for (const FaultTarget& target : targets.all) line.machines.push_back(word_for(target));
+  if (amount != Duration::zero()) line.amount = amount;
+  if (faults_ != nullptr) return faults_->strike_verb(line, until);
+  if (!draft_.own_faults) draft_.own_faults = std::make_shared<ChosenFaults>(storm());
+  return draft_.own_faults->strike_verb(line, until);
+}
+
+std::string ClusterScript::word_for(const FaultTarget& target) const {
+  if (const auto* const node = std::get_if<NodeId>(&target.name)) return machine(*node).name();
+  if (const auto* const word = std::get_if<std::string>(&target.name)) return *word;
+  return machine(std::get<std::size_t>(target.name)).name();
 }
 
 void ClusterScript::calm_down() {
@@ -191,9 +244,34 @@ void ClusterScript::calm_down() {
   unwind_if_failed();
 }
 
+// --- the nodes' processes ---
+
+void ClusterScript::request_stop(NodeId node) {
+  if (is_running(node)) machine(node).request_stop();
+}
+
+void ClusterScript::start_node(NodeId node) {
+  if (!is_running(node)) machine(node).restart();
+}
+
+void ClusterScript::end_supervision() {
+  for (const NodeId node : nodes()) machine(node).set_on_ended({});
+}
+
+// The flags that the parts have set come first.
+void ClusterScript::set_flags(std::function<void(NodeConfig&)> change) {
+  cluster().set_flags([&draft = draft_, change = std::move(change)](NodeConfig& config) {
+    for (const auto& of_part : draft.flags) of_part(config);
+    change(config);
+  });
+}
+
 // --- the client ---
 
 sim::Machine& ClusterScript::client_machine(const std::string& name) {
+  // A test's storm adds it beforehand, so that the nemesis knows it.
+  if (client_machine_ == nullptr && faults_ != nullptr && (name.empty() || name == name_))
+    client_machine_ = world().find_machine(name_);
   if (client_machine_ == nullptr)
     client_machine_ = &world().add_machine(name.empty() ? name_ : name);
   return *client_machine_;
@@ -209,7 +287,7 @@ void ClusterScript::run_client(std::string_view what, Duration bound,
 void ClusterScript::as_client(std::string_view what, Duration bound,
                               const std::function<void(ClusterClient&)>& work) {
   run_client(what, bound, [&](Env& env) {
-    ClusterClient client(env, client_machine(), context().report, size());
+    ClusterClient client(env, client_machine(), context().report, size(), call_watcher_);
     client.use_node(1 + storm().core().front());
     work(client);
   });
@@ -222,7 +300,8 @@ HttpResponse ClusterScript::ask(std::size_t node, const HttpRequest& request, in
                           port == kAdminPort ? Endpoint::Access::direct : Endpoint::Access::usual};
   std::optional<HttpResponse> response;
   client_machine().start([&](Env& env) {
-    Exchange got = send_request(env, endpoint, request, Deadline::in(env.clock, kPatience));
+    Exchange got =
+        send_watched(call_watcher_, env, endpoint, request, Deadline::in(env.clock, kPatience));
     response = got.status != 0 ? std::move(got.response) : HttpResponse();
   });
   if (meanwhile) meanwhile();
@@ -244,7 +323,7 @@ HttpResponse ClusterScript::insist(const HttpRequest& request, int repeats_from)
 
 // --- the operator ---
 
-HttpResponse ClusterScript::ask_admin(std::size_t node, HttpRequest request,
+HttpResponse ClusterScript::ask_admin(NodeId node, HttpRequest request,
                                       const std::function<void()>& meanwhile) {
   request.headers.push_back({"Authorization", "Bearer " + config().admin_token});
   if (!request.body.empty()) request.headers.push_back({"Content-Type", "application/json"});
@@ -254,12 +333,31 @@ HttpResponse ClusterScript::ask_admin(std::size_t node, HttpRequest request,
 HttpResponse ClusterScript::recover(std::size_t node, const std::vector<GroupId>& groups,
                                     const std::set<std::size_t>& lost,
                                     const std::function<void()>& meanwhile) {
+  std::set<NodeId> machines;
+  for (const std::size_t number : lost) machines.emplace(number);
+  return recover(id_of(node), groups, machines, meanwhile);
+}
+
+HttpResponse ClusterScript::recover(NodeId node, const std::vector<GroupId>& groups,
+                                    const std::set<NodeId>& lost,
+                                    const std::function<void()>& meanwhile) {
   std::vector<std::string> names(groups.size());
   std::ranges::transform(groups, names.begin(), [](GroupId group) { return to_string(group); });
   std::vector<std::string> machines(lost.size());
-  std::ranges::transform(lost, machines.begin(), [](auto id) { return to_string(NodeId(id)); });
+  std::ranges::transform(lost, machines.begin(), [](NodeId id) { return to_string(id); });
   const Bytes body = fmt::format(R"({{"accept_data_loss":{},"lost":{}}})", names, machines);
   return ask_admin(node, {"POST", kRecoveryRoute, {}, body}, meanwhile);
+}
+
+void ClusterScript::await_voters(const std::function<void()>& meanwhile) {
+  CatchUpWait wait(context(), 2 * storm_options().liveness_bound);
+  while (const auto trouble = find_missing_voter(storm())) {
+    // This is Keelson's own check, even in a test's script, so it is no require().
+    if (wait.is_over()) context().fail("recovery", trouble->kind, trouble->message);
+    unwind_if_failed();
+    if (meanwhile) meanwhile();
+    sleep(config().election_timeout);
+  }
 }
 
 void ClusterScript::achieve(std::size_t node, const char* what, const NodeWork& work,
@@ -269,10 +367,9 @@ void ClusterScript::achieve(std::size_t node, const char* what, const NodeWork& 
   unwind_if_failed();
 }
 
-void ClusterScript::set_role(GroupId group, std::size_t node, MemberRole role) {
+void ClusterScript::set_role(GroupId group, NodeId node, MemberRole role) {
   storm().oracles().follow_members();
-  const auto take_step = [group, role, id = cluster().id_of(checked(node))](Node& at,
-                                                                            Deadline deadline) {
+  const auto take_step = [group, role, id = checked(node)](Node& at, Deadline deadline) {
     const raft::Raft& core = at.raft().core(group);
     if (!core.may_change_configuration()) return false;
     const auto step = step_to_role(core.configuration(), id, role);
@@ -284,8 +381,8 @@ void ClusterScript::set_role(GroupId group, std::size_t node, MemberRole role) {
   achieve(kLeader, "a group did not change its members", take_step, group);
 }
 
-void ClusterScript::hand_over(GroupId group, std::size_t node) {
-  const auto transfer = [group, id = cluster().id_of(checked(node))](Node& at, Deadline deadline) {
+void ClusterScript::hand_over(GroupId group, NodeId node) {
+  const auto transfer = [group, id = checked(node)](Node& at, Deadline deadline) {
     const raft::Raft& core = at.raft().core(group);
     if (core.leader() != id) (void)at.raft().transfer_leadership(group, id, deadline);
     return core.leader() == id;
@@ -293,7 +390,7 @@ void ClusterScript::hand_over(GroupId group, std::size_t node) {
   achieve(kLeader, "a group did not change its leader", transfer, group);
 }
 
-void ClusterScript::compact(std::size_t node) {
+void ClusterScript::compact(NodeId node) {
   achieve(node, "a healthy node did not cut its log",
           [](Node& at, Deadline) { return at.raft().compact_now().has_value(); });
 }

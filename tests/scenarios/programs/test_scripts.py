@@ -99,7 +99,7 @@ def test_shrinking_leaves_the_needed_faults_as_a_script_that_fails_again(sim, sy
     ("at 1s:", "'' is not a fault"),
     ("at 1s: bad_disk", "lasts for a whole run"),
     ("at 1s: pause", "needs a machine"),
-    ("at 1s: pause n1 n2", "takes one machine"),
+    ("at 1s: upgrade n1 n2", "takes one machine"),
     ("at 1s: clog n1", "takes two machines"),
     ("at 1s: clog n1 n1", "'n1' is repeated"),
     ("at 1s: crash_all n1", "takes no machine"),

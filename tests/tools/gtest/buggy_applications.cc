@@ -1,8 +1,6 @@
-// Five applications with one everyday bug each. test_cluster.py checks how far their failures
-// shrink.
+// Applications with one everyday bug each. test_cluster.py checks how far their failures shrink.
+#include <keelson/storm.h>
 #include <rapidcheck/state.h>
-
-#include "tools/gtest/storm.h"
 
 namespace keelson::scenarios {
 namespace {
@@ -135,6 +133,66 @@ KEELSON_TEST(Buggy, ALeaseHasOneHolder) {
     client.sleep_for(work_ms * 1ms);
     client.put_item("mylocks", {{"id", "result"}, {"work", work_ms}});
     --holders;
+  });
+  storm.run();
+}
+
+// The index is written before the object that it names.
+KEELSON_TEST(Buggy, AnIndexNamesOnlyStoredFiles) {
+  ClusterStorm storm(context);
+  storm.before_faults([](ClusterClient& client) {
+    client.until_done([&] { return client.create_bucket("myfiles"); });
+  });
+  storm.add_workload(rc::gen::inRange(1, 1000), [](ClusterClient& client, int number) {
+    const auto newest = client.get_object("myfiles", "index");
+    if (newest.is_done() && newest.value) {
+      const auto file = client.get_object("myfiles", *newest.value);
+      EXPECT_TRUE(!file.is_done() || file.value);
+    }
+    const std::string name = std::to_string(number);
+    client.put_object("myfiles", "index", name);
+    client.until_done([&] { return client.put_object("myfiles", name, "text"); });
+  });
+  storm.run();
+}
+
+// A claim whose answer was lost is taken for one that has failed.
+KEELSON_TEST(Buggy, EachClaimedNameHasAnOwner) {
+  ClusterStorm storm(context);
+  std::set<std::string> owned;
+  storm.before_faults([](ClusterClient& client) {
+    client.until_done([&] { return client.create_bucket("mynames"); });
+  });
+  storm.add_workload(rc::gen::inRange(1, 20), [&](ClusterClient& client, int number) {
+    const std::string name = std::to_string(number);
+    if (client.put_object("mynames", name, "", {.if_absent = true}).is_done()) owned.insert(name);
+  });
+  storm.after_faults([&](ClusterClient& client) {
+    EXPECT_EQ(client.until_done([&] { return client.list_objects("mynames"); }).size(),
+              owned.size());
+  });
+  storm.run();
+}
+
+// The later wall clock wins, although the clocks of two clients differ.
+KEELSON_TEST(Buggy, TheLastWriterWins) {
+  ClusterStorm storm(context,
+                     {.client_faults = ClientFaults::none, .client_clocks = {.skew_most = 500ms}});
+  Duration last_end{};
+  int under_way = 0;
+  storm.before_faults([](ClusterClient& client) {
+    client.until_done([&] { return client.create_table("mydocs"); });
+  });
+  storm.add_workload(rc::gen::just(0), [&](ClusterClient& client, int) {
+    const Duration begun = storm.elapsed();
+    const std::int64_t now = client.clock().wall_ms();
+    ++under_way;
+    const auto reply =
+        client.put_item("mydocs", {{"id", "doc"}, {"stamp", now}},
+                        {"attribute_not_exists(id) OR stamp <= :now", {{":now", now}}});
+    const bool was_alone = --under_way == 0 && last_end < begun;
+    last_end = storm.elapsed();
+    EXPECT_FALSE(was_alone && reply.error == "ConditionalCheckFailedException");
   });
   storm.run();
 }

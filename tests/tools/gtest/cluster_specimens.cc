@@ -1,5 +1,5 @@
 // Tests of Keelson's own cluster as users write them. test_cluster.py checks what they print.
-#include "tools/gtest/cluster.h"
+#include <keelson/cluster.h>
 
 namespace keelson::scenarios {
 namespace {
@@ -161,7 +161,7 @@ KEELSON_TEST(Passes, ALongWait) {
 }
 
 KEELSON_TEST(Passes, AMegabyte) {
-  ClusterStorm storm(context);
+  ClusterStorm storm(context, {.draws_parts = true});
   const std::string photo(1'000'000, 'c');
   storm.before_faults([&](ClusterClient& client) {
     create_my_bucket(client);

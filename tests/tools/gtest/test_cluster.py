@@ -40,7 +40,8 @@ def test_a_wrong_use_is_named(specimen, name, words):
 
 
 @pytest.mark.parametrize("name", ["ConsumerBooksEachPaymentOnce", "CacheAgreesWithTheStore"] + sized([], [
-    "TicketsAreUnique", "TransfersKeepTheSum", "ALeaseHasOneHolder"]))
+    "TicketsAreUnique", "TransfersKeepTheSum", "ALeaseHasOneHolder", "AnIndexNamesOnlyStoredFiles",
+    "EachClaimedNameHasAnOwner", "TheLastWriterWins"]))
 @pytest.mark.parametrize("seed", sized(["1"], ["1", "1001", "2001"]))
 def test_the_bug_of_an_application_shrinks_to_a_few_steps(specimen, name, seed):
     output = specimen(f"Buggy.{name}", KEELSON_SEED=seed, KEELSON_SEEDS="100", KEELSON_JOBS="1",
@@ -58,6 +59,13 @@ def test_a_file_of_0_9_0_keeps_its_tiny_chunks(specimen, tmp_path):
     for release, parts in ("0.9.0", "one_voter, small_chunks"), ("0.10.0", "one_voter"):
         (tmp_path / "old.repro").write_text("keelson-repro 1\nscenario: Fails.WithDrawnParts\n"
                                             f"build: keelson {release} gcc\nseed: 1\n\nstorm/part/small_chunks 0 1\n")
+        assert f"  parts: {parts}\n" in specimen("Fails.WithDrawnParts", KEELSON_REPLAY="old.repro")
+
+
+def test_a_file_of_0_10_0_keeps_its_drawn_parts(specimen, tmp_path):
+    for release, parts in ("0.10.0", "one_voter, keys"), ("0.11.0", "one_voter"):
+        (tmp_path / "old.repro").write_text("keelson-repro 1\nscenario: Fails.WithDrawnParts\n"
+                                            f"build: keelson {release} gcc\nseed: 1\n\nstorm/part/keys 0 1\n")
         assert f"  parts: {parts}\n" in specimen("Fails.WithDrawnParts", KEELSON_REPLAY="old.repro")
 
 

@@ -43,6 +43,21 @@ def test_an_assertion_that_has_only_moved_is_not_new(tester, tmp_path, version, 
     assert words in tester(gate, expect=code)
 
 
+def test_the_log_and_junit_have_the_shrunk_run_and_name_one_seed(tester, tmp_path):
+    log = tester("gate 'my build/app:Gated.*' --seeds 20 --jobs 3 --shrink 5 --out out --junit gate.xml", expect=1)
+    tester("merge out --junit merged.xml", expect=1)
+    [seed] = {re.search(r"-(\d+)", file.name)[1] for file in tmp_path.glob("out/Gated*")}
+    texts = [log]
+    for file in ("gate.xml", "merged.xml"):
+        suite = ElementTree.parse(tmp_path / file).getroot()
+        assert suite.get("failures") == "1"
+        texts.append(suite.find("testcase/failure").text)
+    for text in texts:
+        assert set(re.findall(r"(?:seed |UntilFixed-)(\d+)", text)) == {seed}, text
+        assert "value 1:\n    10\n" in text and "One of the test's own checks" in text, text
+        assert "reached:" not in text and "faults (injected" not in text
+
+
 def test_each_test_is_a_case_of_junit_also_over_shards(tester, tmp_path):
     tests = "'my build/app:Passes*.[PE]*'"
     tester(f"run {tests} --time 1.5s --junit run.xml")

@@ -12,14 +12,6 @@ import pytest
 from tests.support.commands import run
 
 
-@pytest.fixture
-def specimen(programs, tmp_path):
-    def output_of(name, expect=1, **variables):
-        return run(programs / "../test-bin/gtest-specimens", f"--gtest_filter={name}", cwd=tmp_path, expect=expect,
-                   env={**os.environ, **variables}).output
-    return output_of
-
-
 def line_after(label, output):
     return re.search(rf"^  {label}: (.*)", output, re.MULTILINE).group(1)
 
@@ -86,6 +78,11 @@ def test_an_unmet_mock_does_not_hold_up_the_clean_up_after_a_failure(specimen):
                                         ("blocked signals", 0)])
 def test_set_up_may_use_threads_and_children(specimen, deed, code):
     assert ("on a thread" in specimen("BusySetUp.Works", expect=code, DEED=deed, KEELSON_SEEDS="2")) == (code == 1)
+
+
+def test_a_trace_belongs_to_its_client(specimen):
+    traces = failure_in(specimen("Traces.OfTwoClients")).partition("Google Test trace:")[2]
+    assert re.findall(r"^\S+_specimens.cc:\d+: (.*)", traces, re.MULTILINE) == ["7", "order B", "the whole test"]
 
 
 def test_run_test_still_takes_an_existing_fixture(specimen):

@@ -242,6 +242,16 @@ std::string watch_canary(const GateOptions& options) {
                      shrunk->failing.choices.size(), shrunk->outcome.choices.size());
 }
 
+// The log of a CI job is often all that its reader gets.
+void add_to_example(Summary& summary, const std::string& fingerprint, const Outcome& told,
+                    const TellingOrder& order) {
+  const auto example =
+      std::ranges::find(summary.examples, fingerprint, &Summary::Example::fingerprint);
+  if (example == summary.examples.end() || !told.failure) return;
+  example->account += fmt::format("  the smallest run that was found {}\n{}  replay: {}\n",
+                                  verdict_of(*told.failure), told.telling.text, order.repeat);
+}
+
 // Files about the first failure of each sort, beside its .repro, which the campaign has written.
 // An earlier start of the shard has made the files in `earlier`.
 std::vector<std::string> look_closer(const GateOptions& options, WorkerPool& pool,
@@ -267,8 +277,11 @@ std::vector<std::string> look_closer(const GateOptions& options, WorkerPool& poo
       const Job job{.scenario = summary.scenario, .seed = repro.seed};
       if (shrink_job(pool, job, {.budget_ms = options.shrink_ms}, shrunk)) files.push_back(shrunk);
       const Result<sim::Repro> shown = read_repro(files.back());
-      const TellingOrder order{replay_line(program_name(), files.back()), stem + ".html"};
-      if (shown) (void)explain(pool, *shown, order, options.times);
+      const TellingOrder order{.repeat = replay_line(program_name(), files.back()),
+                               .page = stem + ".html",
+                               .is_brief = true};
+      if (shown)
+        add_to_example(summary, fingerprint, explain(pool, *shown, order, options.times), order);
       if (std::filesystem::exists(order.page, ignored)) files.push_back(order.page);
       if (is_time_up()) summary.notes.insert("no time was left to shrink and draw each failure");
     }

@@ -45,6 +45,7 @@ void add(Summary& sum, const Summary& each) {
   for (const auto& [name, count] : each.reached) sum.reached[name] += count;
   for (const auto& [name, count] : each.counts) sum.counts[name] += count;
   sum.evidence.add(each.evidence);
+  sum.examples.insert(sum.examples.end(), each.examples.begin(), each.examples.end());
 }
 
 void list_regression(JsonMembers& members, Regression& regression) {
@@ -137,7 +138,8 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
                             : summary.has_too_frequent()
                                 ? kTooFrequent
                                 : "not deterministic or vacuous";
-  add_failure(test, summary.has_failed() ? summary.failures().front().failure->message : other,
+  add_failure(test,
+              summary.has_failed() ? summary.kinds_of_failures().front().failure->message : other,
               to_text(summary) + excuses);
   const std::string scenario = scenarios::printable_text(summary.scenario.name());
   for (const TestCase& each : failed_test_cases(summary)) {
@@ -148,6 +150,8 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
 std::string finish_junit(pugi::xml_document& document) {
   pugi::xml_node suite = document.first_child();
   suite.append_attribute("tests") = std::distance(suite.begin(), suite.end());
+  suite.append_attribute("failures") = std::count_if(
+      suite.begin(), suite.end(), [](pugi::xml_node test) { return test.child("failure"); });
   std::ostringstream out;
   document.save(out, "  ");
   return out.str();

@@ -78,7 +78,7 @@ std::vector<std::string> say_failures(const Summary& all, std::size_t lines_of_f
                 ? message
                 : first_lines(with_short_output(message, each.failure->facts.output), lines),
             repeat_line(each)) +
-        needs_as_text(each));
+        needs_as_text(each) + account_as_text(all, each));
   }
   return texts;
 }
@@ -254,6 +254,7 @@ std::string full_text(const GateReport& report, const Summary& all, ExitCode cod
   Summary totals = all;
   totals.evidence = {};
   totals.notes.clear();
+  totals.examples.clear();
   // The evidence of a scenario file counts its faults by the names that the file uses.
   const bool with_counters =
       is_verbose && !std::ranges::all_of(report.scenarios, [](const Summary& each) {

@@ -14,16 +14,11 @@ namespace keelson::simulate {
 namespace {
 
 Result<GateReport> report_of_run(const std::string& text) {
-  Error no_report{ErrorCode::corrupt, "not the output of `gate --json` or `run --json`"};
-  try {
-    Result<Summary> summary = summary_from_json(text);
-    if (!summary) return no_report;
-    GateReport report;
-    report.scenarios.push_back(*std::move(summary));
-    return report;
-  } catch (const std::exception&) {
-    return no_report;
-  }
+  Result<Summary> summary = summary_from_json(text);
+  if (!summary) return Error{ErrorCode::corrupt, "not the output of `gate --json` or `run --json`"};
+  GateReport report;
+  report.scenarios.push_back(*std::move(summary));
+  return report;
 }
 
 Result<GateReport> read_report(const std::string& path, bool takes_runs) {

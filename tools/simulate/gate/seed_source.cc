@@ -233,16 +233,13 @@ Result<Shares> Shares::from_json(const std::string& text) {
   const json::value value = json::parse(text, failed);
   if (failed || !value.is_object()) return bad;
   Shares shares;
-  for (const auto& [name, past] : value.as_object()) {
-    const json::object* const numbers = past.if_object();
-    if (numbers == nullptr) return bad;
-    const json::value* const found = numbers->if_contains("found");
-    const json::value* const reached = numbers->if_contains("reached");
-    if (found == nullptr || !found->is_number() || reached == nullptr || !reached->is_number()) {
-      return bad;
+  try {
+    for (const auto& [name, past] : value.as_object()) {
+      shares.past_[std::string(name)] = {.found = past.at("found").to_number<std::uint64_t>(),
+                                         .reached = past.at("reached").to_number<std::uint64_t>()};
     }
-    shares.past_[std::string(name)] = {.found = found->to_number<std::uint64_t>(),
-                                       .reached = reached->to_number<std::uint64_t>()};
+  } catch (const std::exception&) {
+    return bad;
   }
   return shares;
 }

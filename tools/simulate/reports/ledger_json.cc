@@ -1,6 +1,7 @@
 // Tested by tests/tools/test_one_verdict.py.
 #include "tools/simulate/reports/ledger_json.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cmath>
 
@@ -74,7 +75,7 @@ json::object excuses_as_json(const Ledger& ledger) {
 
 Finding failed_run_in(const json::value& written) {
   auto run = json::value_to<Finding>(written);
-  run.at = {std::llround(written.at("at_seconds").to_number<double>() * 1e9)};
+  run.at = {nanoseconds_in(written.at("at_seconds"))};
   run.is_first = true;
   return run;
 }
@@ -193,6 +194,10 @@ class FormerReport {
 };
 
 }  // namespace
+
+std::int64_t nanoseconds_in(const json::value& seconds) {
+  return std::llround(std::clamp(seconds.to_number<double>(), 0.0, 9e9) * 1e9);
+}
 
 void add_ledger(json::object& report, const Ledger& ledger) {
   const Ledger::Totals totals = ledger.totals();

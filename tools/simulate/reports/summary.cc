@@ -30,6 +30,7 @@ namespace keelson::simulate {
 namespace json = boost::json;
 
 BOOST_DESCRIBE_STRUCT(FaultCount, (), (injected, effective))
+BOOST_DESCRIBE_STRUCT(Summary::Example, (), (scenario, fingerprint, seed, message, at_ns, account))
 BOOST_DESCRIBE_ENUM(ControlResult::Kind, noticed, blind, intended, undecided, ignored)
 
 namespace {
@@ -51,9 +52,7 @@ bool comes_unasked(std::string_view kind) {
 
 constexpr JsonForm<std::int64_t> kSecondsForm{
     [](const std::int64_t& ns) -> json::value { return seconds_number(ns); },
-    [](const json::value& in) -> Result<std::int64_t> {
-      return static_cast<std::int64_t>(in.to_number<double>() * 1e9 + 0.5);
-    }};
+    [](const json::value& in) -> Result<std::int64_t> { return nanoseconds_in(in); }};
 
 void list_control(JsonMembers& members, ControlResult& control) {
   members.required("name", control.name);
@@ -108,6 +107,7 @@ void list_summary(JsonMembers& members, Summary& summary) {
     return warnings;
   });
   members.added("seeds_run_once", summary.seeds_run_once);
+  members.only_if(!summary.examples.empty(), "examples", summary.examples);
   members.added("notes", summary.notes);
   if (in == nullptr) add_ledger(members.out(), summary.ledger);
   if (in != nullptr) members.take(ledger_of_report(*in), summary.ledger);
@@ -145,6 +145,25 @@ void Summary::add(const Outcome& outcome) {
   for (const auto& [name, count] : outcome.counts) counts[name] += count;
   evidence.add(outcome.evidence);
   add_findings(outcome.findings);
+}
+
+void Summary::keep_file(const Outcome& failed, const std::string& path) {
+  const scenarios::Failure& failure = failed.failure.value();
+  repro_files[failure.fingerprint] = {failed.seed, path};
+  if (!scenario.is_test()) return;
+  std::erase_if(examples,
+                [&](const Example& each) { return each.fingerprint == failure.fingerprint; });
+  const std::string blame = say_blame(failed);
+  examples.push_back({scenario.name(), failure.fingerprint, failed.seed, failure.message,
+                      failure.at.ns, blame.empty() ? "" : "  " + blame});
+}
+
+const Summary::Example* Summary::example_of(const std::string& scenario_name,
+                                            const std::string& fingerprint) const {
+  const auto found = std::ranges::find_if(examples, [&](const Example& each) {
+    return each.scenario == scenario_name && each.fingerprint == fingerprint;
+  });
+  return found == examples.end() ? nullptr : &*found;
 }
 
 void Summary::review(const scenarios::Policy& policy) {
@@ -203,8 +222,13 @@ std::vector<Outcome> Summary::kinds_of_failures() const {
   std::set<std::string> seen;
   std::vector<Outcome> kinds;
   for (const Outcome& each : failures()) {
-    if (seen.insert(each.scenario.name() + each.failure->fingerprint).second)
-      kinds.push_back(each);
+    if (!seen.insert(each.scenario.name() + each.failure->fingerprint).second) continue;
+    Outcome& kind = kinds.emplace_back(each);
+    if (const Example* example = example_of(each.scenario.name(), each.failure->fingerprint)) {
+      kind.seed = example->seed;
+      kind.failure->message = example->message;
+      kind.failure->at = {example->at_ns};
+    }
   }
   return kinds;
 }
@@ -271,7 +295,11 @@ Result<Summary> summary_from_json(const std::string& text) {
   if (failed || object == nullptr || !object->contains("digest_sum")) {
     return Error{ErrorCode::corrupt, "not a summary of keelson-sim"};
   }
-  return kSummaryForm.read(value);
+  try {
+    return kSummaryForm.read(value);
+  } catch (const std::exception&) {
+    return Error{ErrorCode::corrupt, "a member of the summary has the wrong type"};
+  }
 }
 
 }  // namespace keelson::simulate

@@ -59,6 +59,22 @@ struct Summary {
   };
   std::map<std::string, ReproFile> repro_files;  // Those that were written, by fingerprint.
 
+  // One run stands for each kind of failure of a test: in the log, in JUnit and in the files.
+  struct Example {
+    std::string scenario;
+    std::string fingerprint;
+    std::uint64_t seed = 0;
+    std::string message = {};
+    std::int64_t at_ns = 0;
+    std::string account = {};  // Its lines say whose check failed, and tell the shrunk run.
+  };
+  std::vector<Example> examples;
+
+  // Notes the file of a failed run. That of a test becomes the example of its kind.
+  void keep_file(const Outcome& failed, const std::string& path);
+  // Returns null if the kind has no example.
+  const Example* example_of(const std::string& scenario_name, const std::string& fingerprint) const;
+
   void add(const Outcome& outcome);
   // Decides the red findings again, and compares the listed ones with their rates.
   void review(const scenarios::Policy& policy);
@@ -75,7 +91,7 @@ struct Summary {
   bool has_too_frequent() const { return !ledger.book().too_frequent.empty(); }
   // Returns the ledger's red examples. Each run has only its failure, and that one finding.
   std::vector<Outcome> failures() const;
-  // Returns the first of those with each fingerprint.
+  // Returns one of those for each fingerprint: its example, or else the first.
   std::vector<Outcome> kinds_of_failures() const;
   // A scenario in C++ cannot go on after a known failure, so such runs have checked nothing.
   bool has_only_known_endings() const;

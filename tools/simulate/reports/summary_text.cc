@@ -112,8 +112,14 @@ std::string say_trials_of_claim(const Summary& summary) {
 }  // namespace
 
 std::string failure_as_text(const Outcome& outcome, const std::string& repeat) {
-  return fmt::format("{} {}\n  repeat: {}\n", where_of(outcome), verdict_of(*outcome.failure),
-                     repeat);
+  const std::string blame = outcome.blame == Blame::keelson ? "  " + say_blame(outcome) : "";
+  return fmt::format("{} {}\n{}  repeat: {}\n", where_of(outcome), verdict_of(*outcome.failure),
+                     blame, repeat);
+}
+
+std::string account_as_text(const Summary& summary, const Outcome& kind) {
+  const auto* const example = summary.example_of(kind.scenario.name(), kind.failure->fingerprint);
+  return example == nullptr ? "" : example->account;
 }
 
 std::string needs_as_text(const Outcome& failed) {
@@ -174,11 +180,11 @@ std::string counters_as_text(const Summary& summary) {
   for (const auto& [name, count] : summary.evidence.faults) {
     text += fmt::format("    {:28} {:>10}\n", name, count);
   }
-  text += "  faults (injected / effective):\n";
+  if (!summary.faults.empty()) text += "  faults (injected / effective):\n";
   for (const auto& [kind, count] : summary.faults) {
     text += fmt::format("    {:28} {:>10} {:>10}\n", kind, count.injected, count.effective);
   }
-  text += "  reached:\n";
+  if (!summary.reached.empty()) text += "  reached:\n";
   for (const auto& [name, count] : summary.reached) {
     text += fmt::format("    {:54} {:>10}\n", name, count);
   }
@@ -209,11 +215,14 @@ std::string conclusion_as_text(const Summary& summary, bool with_counters) {
 
 std::string to_text(const Summary& summary, bool with_counters) {
   std::string text;
-  for (const Outcome& each : summary.failures())
-    text += failure_as_text(each, repeat_line(each)) + needs_as_text(each);
-  if (summary.failure_count() > summary.failures().size()) {
-    text += fmt::format("... and {} more\n", summary.failure_count() - summary.failures().size());
+  const std::vector<Outcome> shown =
+      summary.examples.empty() ? summary.failures() : summary.kinds_of_failures();
+  for (const Outcome& each : shown) {
+    text += failure_as_text(each, repeat_line(each)) + needs_as_text(each) +
+            account_as_text(summary, each);
   }
+  if (summary.failure_count() > shown.size())
+    text += fmt::format("... and {} more\n", summary.failure_count() - shown.size());
   return text + findings_as_text(summary) + (with_counters ? counters_as_text(summary) : "");
 }
 
@@ -221,7 +230,8 @@ void FailurePrinter::take(const Outcome& outcome, std::uint64_t position) {
   waiting_[position] = {.scenario = outcome.scenario,
                         .seed = outcome.seed,
                         .failure = outcome.failure,
-                        .found = findings_of(outcome)};
+                        .found = findings_of(outcome),
+                        .blame = outcome.blame};
   while (const auto next = waiting_.extract(next_)) {
     if (next.mapped().failure) print(next.mapped());
     ++next_;

@@ -15,6 +15,8 @@ std::string failure_as_text(const Outcome& outcome, const std::string& repeat);
 // Returns a line with the faults that the failure needs. It is empty for a tested command, whose
 // table has them.
 std::string needs_as_text(const Outcome& failed);
+// Returns the account of the example of this kind of failure, or an empty text.
+std::string account_as_text(const Summary& summary, const Outcome& kind);
 // Returns the totals and what is wrong with the runs, apart from their failures.
 std::string findings_as_text(const Summary& summary, bool is_verbose = true);
 

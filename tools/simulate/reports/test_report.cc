@@ -213,10 +213,10 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes
     const std::string refusals = sum.refused == 0 ? ""
                                                   : fmt::format(", and {} got {}", sum.refused,
                                                                 fmt::join(sum.refusals, " or "));
-    // A set-up or a final check may well demand a refusal.
+    // A set-up, a script or a final check may well demand a refusal.
     unmet.add(
         is_sure && whose.first != scenarios::kFirstScripts &&
-            whose.first != scenarios::kFinalScripts,
+            whose.first != scenarios::kScriptsWithVerbs && whose.first != scenarios::kFinalScripts,
         fmt::format("{} of {} never succeeded in {}{}; if that is intended, call expect_refusal()",
                     whose.second, whose.first, counted(sum.calls, "call"), refusals));
   }

@@ -56,8 +56,10 @@ sim::Rate rate_of_failure(const Summary& summary, const std::string& fingerprint
 std::string say_rate(const scenarios::Finding& kind, const Summary& summary) {
   if (kind.origin != scenarios::Origin::seed) return kind.where();
   const std::uint64_t turns = rate_of_failure(summary, kind.fingerprint, kind.seeds).runs;
+  const Summary::Example* const example = summary.example_of(kind.scenario, kind.fingerprint);
   return fmt::format("{} of {}, such as seed {}", kind.seeds,
-                     counted(turns > 0 ? turns : summary.seeds, "seed"), kind.seed);
+                     counted(turns > 0 ? turns : summary.seeds, "seed"),
+                     example != nullptr ? example->seed : kind.seed);
 }
 
 std::optional<std::string> say_no_turn(const Summary& summary) {

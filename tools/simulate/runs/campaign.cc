@@ -181,7 +181,7 @@ class Campaign {
                     .times = times_};
       const Outcome again = run_one(pool_, job);
       if (!again.failure || again.failure->fingerprint != kept.failure->fingerprint) continue;
-      summary.repro_files[again.failure->fingerprint] = {job.seed, job.repro_path};
+      summary.keep_file(again, job.repro_path);
     }
   }
 
@@ -302,7 +302,7 @@ class Campaign {
     std::int64_t& of_part = longest_of_parts_[part_of(done.job)];
     of_part = std::max(of_part, since_ns(done.began));
     if (!outcome.discarded.empty() || !outcome.skipped.empty()) return on_outcome_(outcome);
-    if (!done.first && needs_second_run(outcome, done.number)) {
+    if (!done.first && needs_second_run(outcome)) {
       done.job.may_print = done.job.wants_needs = false;
       if (needs_repro(outcome, done.number)) done.job.repro_path = repro_path_of(outcome);
       done.first = std::move(outcome);
@@ -340,8 +340,9 @@ class Campaign {
     start(worker, std::move(done));
   }
 
-  bool needs_second_run(const Outcome& first, std::uint64_t number) const {
-    if (options_.runs == Runs::once || number >= options_.jobs_run_twice) return false;
+  bool needs_second_run(const Outcome& first) const {
+    if (options_.runs == Runs::once) return false;
+    if (options_.repeats) return first.failure || options_.repeats(first.seed);
     if (options_.percent_run_twice > 0 && options_.seeds_run_twice.contains(first.seed))
       return true;
     return first.failure || is_run_twice(std::to_string(first.seed), options_.percent_run_twice);
@@ -380,21 +381,24 @@ class Campaign {
   }
 
   // The first failure of each fingerprint is run once more, with its choices recorded. The first
-  // is that of the earliest job, whichever worker is faster.
+  // is that of the earliest job, whichever worker is faster. But a test keeps the seed that a gate
+  // has announced, so that its log names only one.
   bool needs_repro(const Outcome& outcome, std::uint64_t number) {
     if (!outcome.failure || options_.out_directory.empty()) return false;
     const auto& files = summary_of(outcome.scenario).repro_files;
     const auto file = files.find(outcome.failure->fingerprint);
-    return file == files.end() || number < jobs_of_files_[file->second.path];
+    if (file == files.end()) return true;
+    return !outcome.scenario.is_test() && number < jobs_of_files_[file->second.path];
   }
 
   void on_repro_written(const InFlight& done, const Outcome& again) {
     const Outcome& failed = *done.first;
     std::string outdated = done.job.repro_path;
     if (!again.is_cut_off && needs_repro(failed, done.number)) {
-      auto& file = summary_of(failed.scenario).repro_files[failed.failure->fingerprint];
-      outdated = std::exchange(file, {failed.seed, done.job.repro_path}).path;
-      jobs_of_files_[file.path] = done.number;
+      Summary& summary = summary_of(failed.scenario);
+      outdated = summary.repro_files[failed.failure->fingerprint].path;
+      summary.keep_file(failed, done.job.repro_path);
+      jobs_of_files_[done.job.repro_path] = done.number;
     }
     std::remove(outdated.c_str());
     count(failed);

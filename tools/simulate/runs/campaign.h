@@ -27,7 +27,6 @@ struct CampaignOptions {
   bool progress = true;  // It goes to stderr.
   std::vector<ScenarioSpec> with_controls =
       {};                                     // The controls of these scenarios follow the seeds.
-  std::uint64_t jobs_run_twice = UINT64_MAX;  // Later jobs run once, whatever `runs` says.
   std::uint64_t percent_run_twice = 100;      // This applies only to the seeds that pass.
   std::optional<std::int64_t> explain_ms = {};  // It replaces the usual budget of diagnoses.
   bool leaves_time_to_shrink = false;
@@ -42,6 +41,8 @@ struct CampaignOptions {
   std::int64_t start_of_earlier_build_ms = 0;  // Its baseline is expected to take this long.
   std::set<std::uint64_t> seeds_run_twice = {};  // These count as part of any share above 0 %.
   std::optional<ScenarioSpec> uncounted = {};    // The line of progress leaves its seeds out.
+  // If it is set, it picks the passing seeds that run twice, in place of the share.
+  std::function<bool(std::uint64_t seed)> repeats = {};
 };
 
 // True if the run with this name is among the share of passing runs that are repeated.

@@ -17,6 +17,7 @@ namespace keelson::simulate {
 // A test's file of these releases gets this value as its choice of StreamKind::former_rules.
 inline constexpr std::uint64_t kTestOf08 = 1;
 inline constexpr std::uint64_t kTestOf09 = 2;
+inline constexpr std::uint64_t kTestOf010 = 3;
 
 // The scenario is named as it is found from the working directory, or among the `named` ones.
 // Errors: invalid_argument, whose message names the file.

@@ -48,6 +48,22 @@ std::string say_what_broke(const scenarios::Failure& failure) {
                                                       : fmt::format("broke '{}'", failure.oracle);
 }
 
+std::string say_blame(const Outcome& outcome) {
+  if (!outcome.failure) return "";
+  const std::string& promise = outcome.failure->oracle;
+  switch (outcome.blame) {
+    case Blame::check_of_test:
+      return fmt::format("One of the test's own checks has failed: '{}'.\n", promise);
+    case Blame::code_of_test:
+      return fmt::format("The test's code, or what it calls, has broken '{}'.\n", promise);
+    case Blame::keelson:
+      return fmt::format("One of Keelson's own checks of its cluster has failed: '{}'.\n", promise);
+    case Blame::unknown:
+      break;
+  }
+  return "";
+}
+
 std::string details_of(const scenarios::Failure& failure) {
   constexpr std::ptrdiff_t kLastLines = 4;
   const scenarios::FailureFacts& facts = failure.facts;

@@ -16,6 +16,7 @@ namespace keelson::simulate {
 namespace json = boost::json;
 
 BOOST_DESCRIBE_STRUCT(GeneratedValue, (), (path, text))
+BOOST_DESCRIBE_ENUM(Blame, unknown, check_of_test, code_of_test, keelson)
 BOOST_DESCRIBE_STRUCT(Telling, (), (text, needs, error))
 
 namespace {
@@ -96,6 +97,9 @@ void list_outcome(JsonMembers& members, Outcome& outcome) {
   members.required("choices", outcome.choices, kArrayForm<sim::DrawnChoice, kDrawnChoiceForm>);
   members.required("matched", outcome.matched);
   members.added("evidence", outcome.evidence, kEvidenceForm);
+  // The evidence of a simulated test is not counted, so its form would drop them.
+  members.only_if(outcome.scenario.is_test() && !outcome.evidence.warnings.empty(), "warnings",
+                  outcome.evidence.warnings);
   members.added("struck", outcome.struck);
   members.added("script_record", outcome.script);
   members.added("played", outcome.played);
@@ -112,6 +116,7 @@ void list_outcome(JsonMembers& members, Outcome& outcome) {
   members.required("is_last", outcome.is_last);
   members.only_if(!outcome.call_sites.empty(), "call_sites", outcome.call_sites);
   members.only_if(!outcome.cuts.empty(), "cuts", outcome.cuts);
+  members.only_if(outcome.blame != Blame::unknown, "blame", outcome.blame);
   members.added("found", outcome.found);
   members.added("diagnoses", outcome.diagnoses);
   // Up to 0.8.0, a front reads `build` only beside this.

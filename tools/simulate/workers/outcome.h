@@ -44,6 +44,14 @@ struct Telling {
   std::string error = {};  // Why a file was not written.
 };
 
+// Says whose failure it is. Only the run of a simulated test knows that.
+enum class Blame : std::uint8_t {
+  unknown,
+  check_of_test,
+  code_of_test,  // It has crashed, or used the real world, say.
+  keelson,       // One of Keelson's own checks has failed, or a node has crashed.
+};
+
 struct Outcome {
   ScenarioSpec scenario;
   std::uint64_t seed = 0;
@@ -90,6 +98,7 @@ struct Outcome {
   // They answer Job::cuts_of: the positions of the simpler forms that drop a half, a quarter and so
   // on of the value's elements.
   std::vector<std::uint64_t> cuts = {};
+  Blame blame = Blame::unknown;
 };
 
 // Returns `found`, with the scenario and the seed. A failure that no recorder has seen is added:

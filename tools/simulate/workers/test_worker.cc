@@ -20,6 +20,11 @@ namespace {
 // GoogleTest prints to the standard output, so outcomes get a descriptor of their own.
 constexpr const char* kDescriptorOfOutcomes = "KEELSON_OUTCOMES";
 
+std::optional<std::uint64_t> descriptor_of_outcomes() {
+  const char* const variable = std::getenv(kDescriptorOfOutcomes);
+  return parse_number(variable == nullptr ? "" : variable);
+}
+
 }  // namespace
 
 pid_t start_test(const std::string& program, const std::string& test, int input, int output) {
@@ -64,22 +69,23 @@ void explain_end_of_test_worker(int status, Outcome& outcome) {
   }
 }
 
-bool serve_as_test_worker(bool has_fixture_failed) {
-  const char* const variable = std::getenv(kDescriptorOfOutcomes);
-  const auto descriptor = parse_number(variable == nullptr ? "" : variable);
-  if (!descriptor) return false;
-  const auto answer = [to = static_cast<int>(*descriptor)](std::size_t, Outcome outcome) {
+bool is_test_worker() {
+  return descriptor_of_outcomes().has_value();
+}
+
+void serve_as_test_worker() {
+  const auto to = static_cast<int>(descriptor_of_outcomes().value_or(0));
+  const auto answer = [to](std::size_t, Outcome outcome) {
     outcome.is_last = false;  // Only the fork has ended.
     outcome.skipped
         .clear();  // Its counts must reach the verdict, which then says why it is vacuous.
     write_to_pipe(to, to_json_line(outcome) + "\n");
   };
-  for (std::string line; !has_fixture_failed && std::getline(std::cin, line);) {
+  for (std::string line; std::getline(std::cin, line);) {
     WorkerPool pool(1);
     pool.begin(0, *job_from_json(line));
     while (pool.is_busy(0)) (void)pool.wait(1000, answer);
   }
-  return true;
 }
 
 }  // namespace keelson::simulate

@@ -23,8 +23,9 @@ pid_t start_test_worker(const std::string& program, const std::string& test, int
 // Completes the outcome of a job whose worker has ended with this status of waitpid().
 void explain_end_of_test_worker(int status, Outcome& outcome);
 
-// In a test: answers jobs until its input ends. Returns false at once unless it is such a worker.
-// After a failure of its fixture it answers none.
-bool serve_as_test_worker(bool has_fixture_failed);
+// In a test: true if start_test_worker() has started it.
+bool is_test_worker();
+// Answers jobs until its input ends. REQUIRES: is_test_worker().
+void serve_as_test_worker();
 
 }  // namespace keelson::simulate

@@ -124,6 +124,7 @@ struct RunInProgress {
   }
 
   void report(const std::optional<Crash>& crash) {
+    has_ended = true;
     Outcome outcome{.scenario = job.scenario, .seed = job.seed, .failure = {}};
     outcome.virtual_ns = choices.now().ns;
     const bool is_stuck = crash && crash->oracle == scenarios::promise::kStuck;
@@ -153,6 +154,7 @@ struct RunInProgress {
     count_evidence();
     outcome.counts.merge(evidence_of_world);
     on_end(decided(std::move(outcome), job.policy));
+    if (const auto& forks = this_program().forks) forks->clean_up();
   }
 };
 
@@ -461,10 +463,9 @@ void end_run(const std::optional<Crash>& crash) {
   const sim::TripwireLifted lifted;
   abort_in_child_of_run(crash ? crash->message : "");
   CHECK(present_run != nullptr);
-  if (std::exchange(present_run->has_ended, true)) std::_Exit(1);  // Its clean-up has failed.
+  if (present_run->has_ended) std::_Exit(1);  // Its clean-up has failed.
   for (const int timer : {SIGPROF, SIGALRM}) std::signal(timer, SIG_IGN);  // The watchdog's.
   present_run->report(crash);
-  if (const auto& forks = this_program().forks) forks->clean_up();
   // The run's fibers and objects are in an unknown state: nothing is unwound.
   std::_Exit(1);
 }

@@ -3,14 +3,12 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <iostream>
 #include <utility>
 
 #include "core/base/check.h"
@@ -68,21 +66,11 @@ void WorkerPool::spawn(Worker& worker) {
 }
 
 void WorkerPool::fork_for_job(Worker& worker) {
-  std::cout.flush();  // The child would print it again.
-  std::fflush(nullptr);
   int output[2];
   CHECK(pipe2(output, O_CLOEXEC) == 0);
-  const pid_t parent = getpid();
-  worker.pid = fork();
-  CHECK(worker.pid >= 0);
+  worker.pid = fork_child(worker.job.may_print);
   if (worker.pid == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(1);
-    if (!worker.job.may_print) {
-      const int nowhere = open("/dev/null", O_WRONLY | O_CLOEXEC);
-      dup2(nowhere, STDOUT_FILENO);
-      dup2(nowhere, STDERR_FILENO);
-    }
+    close(output[0]);  // Otherwise an abandoned run could wait for ever to write its outcome.
     answer_job(worker.job, output[1], nullptr);
     std::_Exit(0);
   }
@@ -94,7 +82,8 @@ void WorkerPool::end(Worker& worker) {
   if (worker.pid < 0) return;
   if (worker.to >= 0) close(worker.to);
   close(worker.from);
-  if (worker.busy) kill(worker.pid, SIGKILL);
+  const std::optional<ForkedRuns>& forks = this_program().forks;
+  if (worker.busy && !(forks && forks->must_finish())) kill(worker.pid, SIGKILL);
   waitpid(worker.pid, nullptr, 0);
   worker = {};
 }

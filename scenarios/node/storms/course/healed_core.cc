@@ -260,8 +260,11 @@ void HealedCore::compare_contents() {
     return;
   }
   std::map<GroupId, std::map<std::pair<raft::LogIndex, std::uint64_t>, std::size_t>> contents;
-  std::size_t waiting = core_.size();
+  std::size_t waiting = 0;
   for (const std::size_t position : core_) {
+    // All members serve now. A node that has left every group may still be on its way up.
+    if (cluster_.node(position + 1) == nullptr) continue;
+    ++waiting;
     cluster_.machine(position + 1).spawn("content digest", [&, position](Env&) {
       kv::StateStore& state = cluster_.node(position + 1)->state();
       for (std::size_t number = 0; number < oracles_.group_count(); ++number) {

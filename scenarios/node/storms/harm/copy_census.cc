@@ -27,12 +27,17 @@ std::ptrdiff_t count_machines(const std::map<std::size_t, DamageCost>& losses, P
 }  // namespace
 
 void CopyCensus::on_applied(GroupId group, const raft::Entry& entry) {
-  if (raft::epoch_of(entry.term) > raft::epoch_of(epoch_starts_[group].term))
+  if (raft::epoch_of(entry.term) > raft::epoch_of(epoch_starts_[group].term)) {
     epoch_starts_[group] = {entry.index, entry.term};
+    regrowing_.insert(group);
+  }
   if (entry.index <= applied_[group]) return;
   applied_[group] = entry.index;
   if (entry.kind == raft::EntryKind::configuration) {
-    if (const auto next = raft::decode_configuration(entry.data)) members_[group] = next->nodes();
+    const auto next = raft::decode_configuration(entry.data);
+    if (next) members_[group] = next->nodes();
+    if (next && !next->is_joint() && next->voters_count() >= options_.voters)
+      regrowing_.erase(group);
   }
   if (entry.kind != raft::EntryKind::command) return;
   const auto stamped = kv::decode_command(entry.data);
@@ -60,6 +65,11 @@ void CopyCensus::on_removed(std::size_t machine, GroupId group) {
   for (auto& [key, write] : writes_) {
     if (write.group == group) write.removed_from.insert(machine);
   }
+}
+
+void CopyCensus::note(std::size_t machine, const DamageCost& cost) {
+  lost_[machine].add(cost);
+  if (cost.has(DamageCost::kPromises) && !regrowing_.empty()) may_have_lost_majority_ = true;
 }
 
 kv::Row CopyCensus::row_of(const Bytes& key) const {

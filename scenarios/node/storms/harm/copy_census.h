@@ -20,7 +20,7 @@ class CopyCensus {
  public:
   using Losses = std::map<std::size_t, DamageCost>;  // By machine.
   struct Options {
-    std::size_t voters = 3;         // No group ever has fewer.
+    std::size_t voters = 3;         // Only a recovery leaves a group with fewer.
     bool do_replicas_move = false;  // Otherwise the first `voters` machines have all rows.
     bool harms_states = false;
   };
@@ -48,11 +48,13 @@ class CopyCensus {
   bool can_afford(std::size_t machine, const DamageCost& cost) const {
     return can_afford(Losses{{machine, cost}});
   }
-  void note(std::size_t machine, const DamageCost& cost) { lost_[machine].add(cost); }
+  void note(std::size_t machine, const DamageCost& cost);
 
   // True if another machine has lost one of these rows.
   bool is_lost_elsewhere(std::size_t machine, const DamageCost& cost) const;
   bool may_have_forgotten_promises(std::size_t machine) const;
+  // True if a machine has lost its vote while a recovered group may have had too few to spare it.
+  bool may_have_lost_majority() const { return may_have_lost_majority_; }
   // Returns the rows that may have no good, current copy now.
   std::vector<kv::Row> rows_without_copy() const;
   // True if the other machines have all their states, and a good copy of each damaged entry.
@@ -89,6 +91,8 @@ class CopyCensus {
   std::map<GroupId, raft::LogIndex> applied_;
   std::map<GroupId, std::vector<NodeId>> members_;
   std::map<GroupId, raft::LogStart> epoch_starts_;
+  std::set<GroupId> regrowing_;  // They have not shown all their voters since their recovery.
+  bool may_have_lost_majority_ = false;
   std::map<Bytes, Write> writes_;                             // It has the last value of each key.
   std::map<std::uint64_t, std::map<Bytes, Write>> arriving_;  // By move.
   std::set<std::uint64_t> owned_moves_;

@@ -90,15 +90,6 @@ std::optional<ClusterTrouble> find_missing_voter(Storm& storm) {
   return std::nullopt;
 }
 
-void await_whole_groups(ClusterScript& s, const std::function<void()>& meanwhile) {
-  CatchUpWait wait(s.context(), 2 * s.storm().options().liveness_bound);
-  while (const auto trouble = find_missing_voter(s.storm())) {
-    s.require(!wait.is_over(), "recovery", trouble->kind, trouble->message);
-    if (meanwhile) meanwhile();
-    s.sleep(s.config().election_timeout);
-  }
-}
-
 bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number) {
   sim::SimDisk& disk = cluster.machine(number).disk();
   disk.set_conditions({.at_power_loss = {.lose_write_per_million = 500'000}});

@@ -20,8 +20,6 @@ struct ClusterTrouble {
 std::optional<ClusterTrouble> find_trouble(Cluster& cluster, std::size_t groups);
 // The same, but a voter also counts as missing while its group names an earlier disk.
 std::optional<ClusterTrouble> find_missing_voter(Storm& storm);
-// Waits until no voter is missing, and calls `meanwhile` now and then. REQUIRES: the storm is calm.
-void await_whole_groups(ClusterScript& s, const std::function<void()>& meanwhile = {});
 // Runs the world until a loss of power would tear the node's database. Returns false if it writes
 // no page.
 bool begin_checkpoint(RunContext& context, Cluster& cluster, std::size_t number);

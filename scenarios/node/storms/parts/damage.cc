@@ -303,7 +303,8 @@ class Damage : public DrawnEpisode {
     if (harms_states(draft_)) watch_moves({});
   }
 
-  // All must be well for two passes of the scrub. Only a damaged state may need a recovery.
+  // All must be well for two passes of the scrub. Only a damaged state may need a recovery, or a
+  // group that has lost one of its last two voters.
   void await_repairs() {
     const sim::TrueTime limit = now() + seconds(20);
     for (int calm = 0; calm < 4;) {
@@ -313,7 +314,7 @@ class Damage : public DrawnEpisode {
       if (!trouble) continue;
       if (now() > limit) fail("damage", trouble->kind, trouble->message);
       replace_hopeless_disks();
-      if (harms_states(draft_)) operator_.follow_advice();
+      if (harms_states(draft_) || census_.may_have_lost_majority()) operator_.follow_advice();
     }
   }
 

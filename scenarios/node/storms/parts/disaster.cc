@@ -119,7 +119,7 @@ class Disaster : public DrawnEpisode {
   // No entry has the members and the shard map with which an epoch begins.
   void follow_earlier_recovery() {
     if (!has("damage") && !has("cluster_images")) return;
-    await_whole_groups(*this);
+    await_voters();
     achieve(kLeader, "a calm cluster had no leader", [this](Node& node, Deadline) {
       shards_ = node.state().memory(GroupId(0)).shards;
       return node.state().applied_index(GroupId(0)) == applied_[GroupId(0)];

@@ -74,7 +74,8 @@ void append_call(std::function<void(Arguments...)>& calls, std::function<void(Ar
 StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWishes& wishes)
     : context(its_context),
       has_rules_of_0_10(
-          given_choice(context.choices, stream_name(sim::StreamKind::rules_of_0_10), 2) != 0),
+          given_choice(context.choices, stream_name(sim::StreamKind::rules_of_0_10), 2) != 0 ||
+          wishes.has_rules_of_0_10),
       options(std::move(base)) {
   PartWishes of_release = wishes;
   of_release.has_rules_of_0_10 = has_rules_of_0_10;
@@ -161,9 +162,13 @@ void StormDraft::add_workload(WorkloadDemands demands,
 }
 
 void StormDraft::spare_durable_data() {
+  scenarios::spare_durable_data(options.profile);
+}
+
+void spare_durable_data(FaultProfile& profile) {
   for (std::size_t number = 0; number < kFaultKinds; ++number) {
     const auto kind = static_cast<FaultKind>(number);
-    if (row_of(kind).has(FaultRow::damages)) options.profile.set(kind, 0);
+    if (row_of(kind).has(FaultRow::damages)) profile.set(kind, 0);
   }
 }
 

@@ -11,6 +11,7 @@
 
 namespace keelson::scenarios {
 
+class ChosenFaults;
 class ClusterScript;
 
 struct StormDraft {
@@ -57,9 +58,13 @@ struct StormDraft {
   std::vector<std::function<void(NodeConfig&)>> flags;  // These are called at each start of a node.
   std::vector<std::function<void(Storm&)>> additions;   // These are called before the nodes start.
   DataLoss loss;
-  bool may_end_logs = false;          // See ClusterScript::end_logs().
-  std::unique_ptr<Storm> made_storm;  // It refers to the fields above.
+  bool may_end_logs = false;                 // See ClusterScript::end_logs().
+  std::unique_ptr<Storm> made_storm;         // It refers to the fields above.
+  std::shared_ptr<ChosenFaults> own_faults;  // The first verb of Keelson's scripts makes it.
 };
+
+// Turns off the faults that damage durable data.
+void spare_durable_data(FaultProfile& profile);
 
 // Returns the options of a small run, to which parts add everything else.
 StormOptions small_storm();

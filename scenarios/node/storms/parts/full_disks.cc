@@ -33,7 +33,7 @@ class FullDisks : public ImageEpisode {
   Bytes key_of(std::size_t row) const { return fmt::format("{}{:04}", prefix_, row); }
 
   void write_ballast() {
-    await_whole_groups(*this);
+    await_voters();
     place_ = settle_row(*this, prefix_);
     std::vector<kv::Mutation> rows(kRows);
     for (std::size_t row = 0; row < kRows; ++row) rows[row] = {key_of(row), value_};
@@ -42,7 +42,7 @@ class FullDisks : public ImageEpisode {
     // The second save begins the -wal file anew, which has a copy of each page.
     for (int round = 0; round < 2; ++round) {
       extend_logs();
-      for (const std::size_t node : place_.voters) compact(node);
+      for (const NodeId node : place_.voters) compact(node);
     }
   }
 
@@ -58,33 +58,32 @@ class FullDisks : public ImageEpisode {
     }
   }
 
-  void leave_room(std::size_t node, std::uint64_t percent_of_ballast) {
-    machine(node).disk().leave_free(config().disk_reserve_bytes +
-                                    kBallastBytes * percent_of_ballast / 100);
+  void leave_room(NodeId node, std::uint64_t percent_of_ballast) {
+    disk(node).leave_free(config().disk_reserve_bytes + kBallastBytes * percent_of_ballast / 100);
   }
 
   void enlarge_disks() {
-    for (sim::Machine* const each : cluster_.machines()) each->disk().set_capacity(std::nullopt);
+    for (const NodeId node : nodes()) disk(node).set_capacity(std::nullopt);
   }
 
   // No other node has lost the rows of the page, and no write of another row touches it.
-  void damage_page(std::size_t node) {
+  void damage_page(NodeId node) {
     const auto is_spared = [this](const Bytes& key) {
       return key < key_of(kRows / 4) || key > key_of(kRows * 3 / 4) || damaged_.contains(key);
     };
-    std::vector<Spot> spots = find_spots(machine(node).disk(), Structure::page, {});
+    std::vector<Spot> spots = find_spots(disk(node), Structure::page, {});
     std::erase_if(spots, [&](const Spot& spot) {
       return spot.cost.rows.empty() || std::ranges::any_of(spot.cost.rows, is_spared);
     });
     if (spots.empty()) return;
     const Spot& aim = spots[chance_.choose(spots.size())];
-    if (!draw_injury(chance_, spots, aim).inflict(machine(node).disk())) return;
-    storm_.excuse_ends_of(node - 1);
+    if (!draw_injury(chance_, spots, aim).inflict(disk(node))) return;
+    excuse_ends_of(node);
     damaged_.insert(aim.cost.rows.begin(), aim.cost.rows.end());
   }
 
   // The node reads all its pages past the cache, as the scrub would.
-  void scrub(std::size_t node) {
+  void scrub(NodeId node) {
     achieve(node, "a node did not start", [this](Node& its, Deadline) {
       if (const auto all = its.state().open_snapshot(place_.group)) (void)(*all)->check_rest(0);
       return true;
@@ -125,12 +124,12 @@ class FullDamage : public FullDisks {
   void at_rest() override {
     write_ballast();
     const auto percent = pick<std::uint64_t>(chance_, {30, 30, 30, 100, 200, 350, 400, 400});
-    for (const std::size_t node : place_.voters) {
+    for (const NodeId node : place_.voters) {
       damage_page(node);
       leave_room(node, percent + chance_.choose(50));
     }
     const std::uint64_t before = lives();
-    for (const std::size_t node : place_.voters) scrub(node);
+    for (const NodeId node : place_.voters) scrub(node);
     sleep(8 * timeout_);
     if (lives() == before) reached("full disks: damaged nodes went on serving");
     achieve(kAnyNode, "an unasked recovery has stopped a cluster that was serving",
@@ -139,7 +138,7 @@ class FullDamage : public FullDisks {
                      node.coordinator().execute({.mutations = {{prefix_, std::nullopt}}}, end);
             });
     enlarge_disks();
-    await_whole_groups(*this);
+    await_voters();
     check_rows(kRows);
   }
 };
@@ -158,16 +157,19 @@ class CopyCount : public PartialObserver {
   std::size_t steps() const { return steps_; }
 
  private:
+  NodeId node_on(const sim::Machine& machine) const {
+    return storm_.cluster().id_of(storm_.cluster().number_of(machine));
+  }
   void on_appointed(const sim::Machine&, GroupId group, const raft::Configuration&) override {
     if (group == group_) ++steps_;
   }
   void on_installed(const sim::Machine& machine, GroupId group, const raft::StateLabel&) override {
     if (group != group_) return;
     ++steps_;
-    holders_.insert(storm_.cluster().number_of(machine));
+    holders_.insert(node_on(machine));
   }
   void on_removed(const sim::Machine& machine, GroupId group) override {
-    if (group != group_ || holders_.erase(storm_.cluster().number_of(machine)) == 0) return;
+    if (group != group_ || holders_.erase(node_on(machine)) == 0) return;
     ++steps_;
     storm_.context().report.reached("full disks: an image made room for a snapshot");
     if (holders_.size() >= 2) return;
@@ -178,7 +180,7 @@ class CopyCount : public PartialObserver {
 
   Storm& storm_;
   std::optional<GroupId> group_;
-  std::set<std::size_t> holders_;
+  std::set<NodeId> holders_;
   std::size_t steps_ = 0;
 };
 
@@ -190,8 +192,8 @@ class FullImages : public FullDisks {
 
   void at_rest() override {
     write_ballast();
-    const std::size_t newest = draw_voter();
-    for (const std::size_t node : place_.voters) {
+    const NodeId newest = draw_voter();
+    for (const NodeId node : place_.voters) {
       if (node != newest && !take_image(node)) return;
     }
     // Then only snapshots can bring the older images up to date.
@@ -200,27 +202,27 @@ class FullImages : public FullDisks {
     start_from_images(has_damage);
     std::size_t rows = kRows;
     if (has_damage) {
-      for (const std::size_t node : place_.voters) scrub(node);
+      for (const NodeId node : place_.voters) scrub(node);
     } else {
       if (await_drawn_step()) write({{key_of(rows++), value_}});
       wipe_machine(chance_.chance(500'000) ? draw_voter() : newest);
     }
     sleep_up_to(8 * timeout_);
     enlarge_disks();
-    await_whole_groups(*this, [this] { operator_.follow_advice(); });
+    await_voters([this] { operator_.follow_advice(); });
     copies_.stop();
     check_rows(rows);
     reached("full disks: a cluster went on from its images");
   }
 
  private:
-  std::size_t draw_voter() { return place_.voters[chance_.choose(place_.voters.size())]; }
+  NodeId draw_voter() { return place_.voters[chance_.choose(place_.voters.size())]; }
 
-  bool take_image(std::size_t node) {
-    const std::vector<std::size_t> nodes = with_siblings(node - 1);
-    if (!await_running(nodes)) return false;
+  bool take_image(NodeId node) {
+    const std::vector<std::size_t> positions = with_siblings(number_of(node) - 1);
+    if (!await_running(positions)) return false;
     std::vector<Age> ages;
-    for (const std::size_t position : nodes) {
+    for (const std::size_t position : positions) {
       imaged_.push_back(position);
       ages.push_back(age_of(position));
       directories_[position] = ages.back().directory;
@@ -233,7 +235,7 @@ class FullImages : public FullDisks {
   void start_from_images(bool has_damage) {
     const auto start = strike_until(FaultKind::crash_all, {}, "to start it from an older image");
     for (const auto& put_back : restores_) put_back();
-    for (const std::size_t node : place_.voters) {
+    for (const NodeId node : place_.voters) {
       if (has_damage && !chance_.chance(300'000)) damage_page(node);
       leave_room(node, 30 + chance_.choose(50));
     }
@@ -251,7 +253,7 @@ class FullImages : public FullDisks {
   }
 
   // The claim assumes that a peer tells each image of its rollback, and this may be the only one.
-  void wipe_machine(std::size_t node) {
+  void wipe_machine(NodeId node) {
     await("rollback", "an image did not notice its rollback", storm_.options().liveness_bound,
           [this] {
             return std::ranges::all_of(directories_, [this](const auto& old) {
@@ -260,8 +262,8 @@ class FullImages : public FullDisks {
             });
           });
     copies_.stop();  // The only other voter may have to make room, or the group could never commit.
-    const auto start = strike_until(FaultKind::crash, {node}, "while its disk is replaced");
-    for (const std::size_t position : with_siblings(node - 1)) machine(position + 1).disk().wipe();
+    const auto start = strike_until(FaultKind::crash, node, "while its disk is replaced");
+    for (const NodeId sibling : siblings_of(node)) disk(sibling).wipe();
     start();
   }
 

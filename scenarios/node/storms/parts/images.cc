@@ -52,7 +52,7 @@ class Restoring : public ImageEpisode {
     if (is_restored_) sleep(4 * timeout_);
     calm_down();
     await_rejoining();
-    await_whole_groups(*this);
+    await_voters();
     storm_.rage_on(timeout_);
   }
 
@@ -168,7 +168,7 @@ class ClusterImages : public Restoring {
     if (count == 1) return;
     // Most faults would keep the machines from seeing each other's later states.
     calm_down();
-    if (storm_.oracles().has_wiped()) await_whole_groups(*this);
+    if (storm_.oracles().has_wiped()) await_voters();
     if (!take_older_images(newest)) return;
     const bool has_new_group = storm_.options().places_groups && await_new_group();
     storm_.rage_on(2 * timeout_);

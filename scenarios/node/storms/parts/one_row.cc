@@ -21,7 +21,7 @@ void hold_replicas(ClusterScript& s, bool are_held) {
   if (ShardOperator* const mover = s.storm().shard_operator()) mover->set_paused(are_held);
   if (s.has("member_changes")) {
     s.storm().member_operator()->set_resting(are_held);
-  } else if (s.storm().options().places_groups) {
+  } else if (s.storm_options().places_groups) {
     pin_groups(s, are_held);
   }
 }
@@ -37,7 +37,7 @@ std::optional<RowPlace> place_of_row(Cluster& cluster, const Bytes& key) {
   const raft::Configuration& members = core.configuration();
   if (members.is_joint() || members.index > core.commit_index()) return std::nullopt;
   for (const NodeId id : members.nodes()) {
-    if (members.is_voter(id)) place.voters.push_back(cluster.number_of(id));
+    if (members.is_voter(id)) place.voters.push_back(id);
   }
   return place;
 }
@@ -49,7 +49,7 @@ RowPlace settle_row(ClusterScript& s, const Bytes& key) {
   s.sleep_up_to(std::chrono::seconds(1));
   s.calm_down();
   hold_replicas(s, true);
-  const StormOptions& options = s.storm().options();
+  const StormOptions& options = s.storm_options();
   const bool may_move = options.shards || options.places_groups || options.changes_members();
   const Duration quiet = std::chrono::seconds(may_move ? 1 : 0);
   std::optional<RowPlace> place;
@@ -67,15 +67,15 @@ void await_row(ClusterScript& s, const RowPlace& place, const Bytes& key, const 
   const auto has_row = [&](Node& node, Deadline) {
     // The planner replaces a node that stays down, even in a pinned group.
     const std::optional<RowPlace> now = place_of_row(s.cluster(), key);
-    const std::size_t number = s.cluster().number_of(node.config().node_id);
-    const bool may_leave = s.storm().options().places_groups || s.has("member_changes");
-    if (may_leave && now && std::ranges::count(now->voters, number) == 0) return true;
+    const bool may_leave = s.storm_options().places_groups || s.has("member_changes");
+    if (may_leave && now && std::ranges::count(now->voters, node.config().node_id) == 0)
+      return true;
     if (!node.raft().has_group(place.group)) return false;
     const auto rows = node.state().scan(place.group, key, kv::end_of(key), 1);
     return rows && rows->size() == 1 && rows->front().value.value == value &&
            node.state().make_durable().has_value();
   };
-  for (const std::size_t node : place.voters) s.achieve(node, otherwise, has_row);
+  for (const NodeId node : place.voters) s.achieve(node, otherwise, has_row);
 }
 
 namespace {
@@ -89,8 +89,8 @@ void damage_fresh_value(ClusterScript& s) {
   s.write({{key, value}});
   await_row(s, place, key, value, "a replica did not catch up");
   s.storm().keep_all_nodes();
-  for (const std::size_t node : place.voters) {
-    sim::SimDisk& disk = s.machine(node).disk();
+  for (const NodeId node : place.voters) {
+    sim::SimDisk& disk = s.disk(node);
     for (const auto& [path, content] : disk.visible_content().files) {
       const std::size_t at = content.rfind(value);
       if (!path.starts_with("wal/") || at == Bytes::npos) continue;
@@ -103,11 +103,10 @@ void damage_fresh_value(ClusterScript& s) {
   s.storm().rage_on(std::chrono::milliseconds(500));
 }
 
-void change_stored_row(ClusterScript& s, std::size_t victim, const Bytes& key) {
-  const auto end_outage =
-      s.strike_until(FaultKind::kill, {victim}, "while one of its rows changes");
+void change_stored_row(ClusterScript& s, NodeId victim, const Bytes& key) {
+  const auto end_outage = s.strike_until(FaultKind::kill, victim, "while one of its rows changes");
   // The node's own machine would repeat this program at its restart, so a copy is changed.
-  sim::SimDisk& disk = s.machine(victim).disk();
+  sim::SimDisk& disk = s.disk(victim);
   s.client_machine().disk().fill(disk.visible_content());
   s.run_client("a row was not changed", std::chrono::minutes(1), [&](Env& env) {
     const auto files = SqliteFiles::open(env.disk, "state/state.db", SqliteFiles::Purpose::use,
@@ -139,8 +138,8 @@ void forge_row(ClusterScript& s) {
     s.write({{fmt::format("{}-{}", key, row), Bytes(kRowBytes, 'b')}});
   s.write({{key, "right"}});
   await_row(s, place, key, "right", "a replica did not catch up");
-  const std::size_t victim = place.voters[s.draw_victim(place.voters.size())];
-  s.storm().excuse_ends_of(victim - 1);
+  const NodeId victim = s.draw_victim_of(place.voters);
+  s.excuse_ends_of(victim);
   s.storm().keep_all_nodes();
   change_stored_row(s, victim, key);
   // A leader compares the replicas, and must also accept a vote against itself.
@@ -148,7 +147,7 @@ void forge_row(ClusterScript& s) {
   if (s.has("tight_disk")) {
     // The new state does not fit beside the wrong one. Workloads may fill even the room that the
     // old state leaves, so an operator adds space later.
-    sim::SimDisk& disk = s.machine(victim).disk();
+    sim::SimDisk& disk = s.disk(victim);
     disk.leave_free(kRowBytes * (kBallastRows - s.choices().choose(kBallastRows / 2)));
     s.sleep(s.has_rules_of_0_10() ? std::chrono::seconds(3) : s.draw_span());
     disk.set_capacity(std::nullopt);
@@ -163,7 +162,7 @@ void forge_row(ClusterScript& s) {
   s.reached("damage: the majority outvoted a wrong row");
   // Other damage may follow.
   s.await("damage", "a node did not get its new state", std::chrono::seconds(20),
-          [&] { return has_all_states(s.cluster().node(victim)); });
+          [&] { return has_all_states(s.serving_node(victim)); });
   if (orders != nullptr) orders->set_resting(false);
   hold_replicas(s, false);
   s.storm().rage_on(std::chrono::milliseconds(500));

@@ -9,7 +9,7 @@ namespace keelson::scenarios {
 
 struct RowPlace {
   GroupId group;
-  std::vector<std::size_t> voters;  // They count from 1.
+  std::vector<NodeId> voters;
   bool operator==(const RowPlace&) const = default;
 };
 

@@ -11,10 +11,10 @@ using std::chrono::milliseconds;
 // All nodes of a machine lose their disks, and start with the same flags.
 void wipe_a_machine(ClusterScript& s) {
   s.sleep_up_to(milliseconds(800));
-  Storm& storm = s.storm();
-  if (storm.nemesis().budget().harmed_count() > 0 || storm.oracles().has_rolled_back()) return;
-  for (const std::size_t position : s.with_siblings(s.draw_victim(s.config().peers.size())))
-    s.lose_disk(position + 1);
+  if (s.has_damaged_node() || s.storm().oracles().has_rolled_back()) return;
+  std::vector<NodeId> founders = s.nodes();
+  founders.resize(s.config().peers.size());
+  for (const NodeId node : s.siblings_of(s.draw_victim_of(founders))) s.lose_disk(node);
   s.reached("all protocols: a wiped machine started with the same flags");
 }
 
@@ -63,7 +63,7 @@ class JoiningMachine : public DrawnEpisode {
 
   void join() {
     knows_member_ = true;
-    restart(joiner_.value);
+    restart(joiner_);
   }
 
   const NodeId joiner_{cluster_.first_nodes()};
@@ -83,7 +83,7 @@ class PinnedGroups : public DrawnEpisode {
 void drain_a_node(ClusterScript& s) {
   s.sleep_up_to(milliseconds(1500));
   const HttpResponse answer =
-      s.ask_admin(1 + s.draw_victim(s.size()), {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
+      s.ask_admin(s.draw_victim_of(s.nodes()), {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
   if (answer.status / 100 == 2) s.reached("operator: a node was drained");
   if (answer.status == 409) s.reached("operator: a drain was refused");
 }

@@ -11,27 +11,22 @@ namespace keelson::scenarios {
 namespace {
 
 // `replace` gets the leader, and returns the time at which its faults end.
-template <sim::TrueTime (*replace)(ClusterScript&, std::size_t leader)>
+template <sim::TrueTime (*replace)(ClusterScript&, NodeId leader)>
 void replace_twice(ClusterScript& s) {
   const Duration timeout = s.config().election_timeout;
   for (int round = 0; round < 2; ++round) {
     // The fault falls anywhere between two heartbeats, and into rounds that are under way.
     s.sleep_up_to(timeout);
-    const auto has_leader = [&] { return s.cluster().leader_of(GroupId(0)) == s.leader(); };
+    const auto has_leader = [&] { return s.leader_of(GroupId(0)) == s.latest_leader(); };
     if (s.size() < 2 || !s.holds_by(s.now() + 4 * timeout, has_leader)) return;
-    s.sleep_until(replace(s, s.leader()) + timeout);
+    s.sleep_until(replace(s, s.latest_leader()) + timeout);
   }
-}
-
-void strike_machine(ClusterScript& s, FaultKind kind, std::size_t node, sim::TrueTime until) {
-  for (const std::size_t position : s.with_siblings(node - 1))
-    s.strike(kind, {position + 1}, until - s.now());
 }
 
 // The leader hears no replies any more, so the order is still under way when it is replaced.
 void give_last_order(ClusterScript& s) {
   Operator* const human = s.storm().member_operator();
-  const auto& operations = s.storm().options().operations;
+  const auto& operations = s.storm_options().operations;
   if (!operations || !s.choices().chance(800'000)) return;
   if (operations->transfers_per_thousand > 0 && s.choices().choose(3) > 0)
     return human->order_transfer();
@@ -39,14 +34,15 @@ void give_last_order(ClusterScript& s) {
 }
 
 // Returns false if no other node has become leader by then.
-bool probe_when_replaced(ClusterScript& s, std::size_t leader, sim::TrueTime limit) {
-  if (!s.holds_by(limit, [&] { return s.storm().latest_leader() != leader - 1; })) return false;
+bool probe_when_replaced(ClusterScript& s, NodeId leader, sim::TrueTime limit) {
+  const std::size_t position = s.number_of(leader) - 1;
+  if (!s.holds_by(limit, [&] { return s.storm().latest_leader() != position; })) return false;
   s.reached("stale leader: it was replaced unawares");
-  s.storm().probes().send_burst(leader);
+  s.send_probes(leader);
   return true;
 }
 
-sim::TrueTime replace_unawares(ClusterScript& s, std::size_t leader) {
+sim::TrueTime replace_unawares(ClusterScript& s, NodeId leader) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime end =
       s.now() + timeout +
@@ -54,37 +50,38 @@ sim::TrueTime replace_unawares(ClusterScript& s, std::size_t leader) {
   // The links come back after the leader does, with it, or before it.
   const sim::TrueTime cut_end =
       end + timeout / 2 * (1 - static_cast<std::int64_t>(s.choices().choose(3)));
-  s.strike(FaultKind::cut_receives, {leader}, cut_end - s.now());
+  s.strike(FaultKind::cut_receives, leader, cut_end - s.now());
   give_last_order(s);
   // Its last messages may or may not arrive.
   s.sleep_up_to(std::chrono::milliseconds(2));
-  s.strike(FaultKind::cut_sends, {leader}, cut_end - s.now());
+  s.strike(FaultKind::cut_sends, leader, cut_end - s.now());
   const bool has_no_lease = s.config().lease == Duration::zero();
   const bool spares_clock = s.has_rules_of_0_10() && s.has("s3_permissions");
   const bool stops_clock = s.choices().chance(600'000) && !spares_clock &&
-                           (has_no_lease || s.storm().options().broken_clocks);
-  strike_machine(s, stops_clock ? FaultKind::freeze_clock : FaultKind::pause, leader, end);
+                           (has_no_lease || s.storm_options().broken_clocks);
+  s.strike(stops_clock ? FaultKind::freeze_clock : FaultKind::pause, s.siblings_of(leader),
+           end - s.now());
   probe_when_replaced(s, leader, end);
   return end;
 }
 
 // The followers echo one last round, and then elect another leader. Their echoes arrive when new
 // probes wait at the old leader, and before it hears of its successor.
-sim::TrueTime replace_with_late_replies(ClusterScript& s, std::size_t leader) {
+sim::TrueTime replace_with_late_replies(ClusterScript& s, NodeId leader) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime release =
       s.now() + timeout +
       s.vary_span(timeout * static_cast<std::int64_t>(4 + s.choices().choose(6)) / 4);
   const sim::TrueTime end = release + timeout / 4;
-  strike_machine(s, FaultKind::freeze_clock, leader, end);
-  s.strike(FaultKind::cut_receives, {leader}, release - s.now());
-  s.storm().probes().send_burst(leader);  // These probes begin the last round.
+  s.strike(FaultKind::freeze_clock, s.siblings_of(leader), end - s.now());
+  s.strike(FaultKind::cut_receives, leader, release - s.now());
+  s.send_probes(leader);  // These probes begin the last round.
   give_last_order(s);
   s.sleep(timeout / 3);
-  s.strike(FaultKind::cut_sends, {leader}, end - s.now());
+  s.strike(FaultKind::cut_sends, leader, end - s.now());
   if (!probe_when_replaced(s, leader, release)) return end;
   s.reached("stale leader: replies were held across an election");
-  s.strike(FaultKind::cut_one_way, {s.leader(), leader}, end - s.now());
+  s.strike(FaultKind::cut_one_way, {s.latest_leader(), leader}, end - s.now());
   return end;
 }
 

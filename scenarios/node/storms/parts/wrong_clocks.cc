@@ -60,9 +60,7 @@ class WrongClocks : public DrawnEpisode {
     const Duration step = error - errors_[machine];
     if (!storm_.is_raging() || step == Duration::zero()) return;
     errors_[machine] = error;
-    for (const std::size_t node : with_siblings(machine)) {
-      strike(FaultKind::step_wall_clock, {node + 1}, {}, step);
-    }
+    strike(FaultKind::step_wall_clock, siblings_of(id_of(machine + 1)), {}, step);
     if (storm_.latest_leader() == machine && error > Duration::zero()) {
       reached("clocks: the leader's was far ahead");
     }

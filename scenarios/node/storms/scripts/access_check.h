@@ -19,7 +19,7 @@ inline constexpr const char* kNoGrant = "no grant";  // It is revoked from the s
 class AccessCheck {
  public:
   // The `nodes` are behind the balancer, and may change. Its probes are up to 100 ms old.
-  AccessCheck(ClusterScript& s, const std::vector<std::size_t>& nodes) : s_(s), nodes_(nodes) {
+  AccessCheck(ClusterScript& s, const std::vector<NodeId>& nodes) : s_(s), nodes_(nodes) {
     machine_.start([this](Env& env) {
       Connections idle;
       for (idle_ = &idle; true;) send_balanced(env, pick(chance_, {20, 50, 100}));
@@ -30,21 +30,21 @@ class AccessCheck {
   // A request has the text of a tour's step.
   void add(const std::string& request, const Grants& grants) { uses_.push_back({request, grants}); }
   // These two send one request, and leave its answer to the caller.
-  tours::Answer ask(std::size_t node, const std::string& text, int patience_ms = 5000) {
+  tours::Answer ask(NodeId node, const std::string& text, int patience_ms = 5000) {
     tours::Answer answer;
     hold({}, [&](Env& env) { answer = send(env, node, text, patience_ms); });
     await_requests();
     return answer;
   }
-  tours::Answer send(Env& env, std::size_t node, const std::string& text, int patience_ms = 5000) {
+  tours::Answer send(Env& env, NodeId node, const std::string& text, int patience_ms = 5000) {
     tours::Request request = tours::read_tours({"", "tour a\n" + text})->at(0).steps.at(0).request;
     if (request.service == tours::Service::admin) request.path.insert(0, "/admin/api/v1");
     if (request.style == tours::Style::presigned) std::swap(request.parameters, request.headers);
     const int port = pick(chance_, {port_of(request.service), kSharedPort});
-    const std::pair key(Cluster::address(node, port), s_.machine(node).incarnation());
+    const std::pair key(Cluster::address(s_.number_of(node), port), s_.starts_of(node));
     const tours::Sender sender{key.first, request.keys.value_or(S3Keys()), "", env.clock.wall_ms()};
     std::unique_ptr<HttpClient> connection = std::move((*idle_)[key]);
-    const Exchange got = send_request(env, {s_.world(), node, port}, encode(request, sender),
+    const Exchange got = send_request(env, s_.endpoint(node, port), encode(request, sender),
                                       Deadline::in(env.clock, Milliseconds(patience_ms)),
                                       {{}, &connection, tours::cut(text, "\n").first});
     (*idle_)[key] = std::move(connection);
@@ -60,7 +60,7 @@ class AccessCheck {
 
   // Requests may get either answer during the operation.
   void revoke(const std::string& grant, const std::function<void()>& operation) {
-    for (const std::size_t node : nodes_) try_at(node, grant);  // This fills the nodes' caches.
+    for (const NodeId node : nodes_) try_at(node, grant);  // This fills the nodes' caches.
     ends_[grant] = kNotYet;
     operation();
     ends_[grant] = s_.now();
@@ -68,13 +68,13 @@ class AccessCheck {
       s_.require(!grants.contains(grant), "revocation", "held", "a connection outlasts " + grant);
     // Requests that come together meet a cache while the first of them renews it.
     const bool is_together = s_.stream("planned/together").chance(700'000);
-    for (const std::size_t node : nodes_) try_at(node, grant, is_together);
+    for (const NodeId node : nodes_) try_at(node, grant, is_together);
   }
   // While a node has no credentials on purpose, only the admin API must refuse.
   void set_open(bool is_open) { closed_at_ = is_open ? kNotYet : s_.now(); }
 
   // Sends the node every request with this grant, or else a drawn part of all requests.
-  void try_at(std::size_t node, const std::string& grant = {}, bool is_together = false) {
+  void try_at(NodeId node, const std::string& grant = {}, bool is_together = false) {
     for (const Use& use : uses_) {
       if (grant.empty() ? chance_.chance(200'000) : use.grants.contains(grant))
         hold({}, [&](Env& env) { check(env, node, use); });
@@ -88,7 +88,7 @@ class AccessCheck {
       machine_.spawn("burst", [this, ms](Env& env) { send_balanced(env, ms); });
     s_.sleep_up_to(Milliseconds(5));
   }
-  std::size_t any_node() { return nodes_[chance_.choose(nodes_.size())]; }
+  NodeId any_node() { return nodes_[chance_.choose(nodes_.size())]; }
 
  private:
   struct Use {
@@ -104,13 +104,13 @@ class AccessCheck {
   }
 
   void send_balanced(Env& env, int age_of_probe_ms) {
-    const std::size_t node = any_node();
+    const NodeId node = any_node();
     const bool is_ready = send(env, node, "s3 GET /healthz/ready\n  anonymous", 100).status == 200;
     env.scheduler.sleep_for(Milliseconds(age_of_probe_ms));
     if (is_ready && !uses_.empty()) check(env, node, Use(uses_[chance_.choose(uses_.size())]));
   }
 
-  void check(Env& env, std::size_t node, const Use& use) {
+  void check(Env& env, NodeId node, const Use& use) {
     const sim::TrueTime began = s_.now();
     const tours::Answer got = send(env, node, use.text);
     const auto has_ended_by = [&](sim::TrueTime time) {
@@ -118,18 +118,19 @@ class AccessCheck {
       return std::ranges::any_of(use.grants, has_ended);
     };
     const auto fail = [&](const char* oracle, const char* kind) {
-      s_.fail(oracle, kind, fmt::format("{:?} at n{} got {}", use.text, node, got.summary()));
+      s_.fail(oracle, kind,
+              fmt::format("{:?} at {} got {}", use.text, to_string(node), got.summary()));
     };
     const bool is_served = got.status / 100 == 2;
     const bool is_guarded = use.text.starts_with("admin") || closed_at_ <= began;
     if (got.kind != tours::Answer::Kind::final) fail("planned operation", "failed");
     if (!is_served && !has_ended_by(kNotYet)) fail("planned operation", "refused");
     if (is_served && is_guarded && has_ended_by(began)) fail("revocation", "served");
-    s_.context().report.count(is_served ? "planned requests served" : "planned requests refused");
+    s_.report().count(is_served ? "planned requests served" : "planned requests refused");
   }
 
   ClusterScript& s_;
-  const std::vector<std::size_t>& nodes_;
+  const std::vector<NodeId>& nodes_;
   sim::ChoiceStream& chance_ = s_.stream("planned/clients");
   sim::Machine& machine_ = s_.world().add_machine("clients");
   std::vector<Use> uses_;

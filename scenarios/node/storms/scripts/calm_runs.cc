@@ -11,7 +11,7 @@
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/requests/client.h"
 #include "scenarios/node/requests/loss_audit.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 #include "scenarios/node/tours/tour_workload.h"
 #include "sim/disk/sim_disk.h"
 
@@ -26,6 +26,10 @@ constexpr const char* kCalmClient = "a client without faults did not finish";
 constexpr Duration kCalmBound = 5min;
 constexpr GroupId kKeptGroup(0);
 constexpr GroupId kLostGroup(1);
+// In a run with a loss, the first two lead those groups. The third has the copy that survives.
+constexpr NodeId kKeptNode(1);
+constexpr NodeId kLostNode(2);
+constexpr NodeId kCopyNode(3);
 
 // A repair leaves such data as it is, so every later one reports it again.
 bool is_about_kept_data(const recovery::Finding& finding) {
@@ -81,10 +85,10 @@ NodeConfig draw_calm_config(sim::ChoiceStream& chance, std::size_t nodes) {
 
 void await_service(ClusterScript& s, const TourOptions& options) {
   s.run_client(kCalmClient, kCalmBound, [&](Env& env) {
-    tours::TourClient probe(s.world(), s.context().report, options, env, s.client_machine(),
+    tours::TourClient probe(s.world(), s.report(), options, env, s.client_machine(),
                             requests::kNever);
-    for (std::size_t node = 1; node <= s.size(); ++node) {
-      while (!probe.serves(node, requests::kJobInterval))
+    for (const NodeId node : s.nodes()) {
+      while (!probe.serves(s.number_of(node), requests::kJobInterval))
         env.scheduler.sleep_for(requests::kJobInterval);
     }
     env.scheduler.sleep_for(2s);
@@ -100,7 +104,7 @@ class CalmRequests {
     s_.options().own_cluster = draw_config();
     s_.options().keeps_writes = course_ != Course::loss;
     if (s_.stream("requests/knobs").chance(400'000)) knobs_.emplace(s_.context(), true);
-    s_.cluster().set_flags([this](NodeConfig& config) {
+    s_.set_flags([this](NodeConfig& config) {
       configure(config, options_);
       if (config.node_id == NodeId(2)) obey_hold(config.batch_hook);
       if (do_jobs_lag_) obey_job_holds(config.node_id.value, config.batch_hook);
@@ -163,7 +167,7 @@ class CalmRequests {
 
   void work(Env& env) {
     const bool is_stopping = false;
-    requests::Client client(s_.world(), s_.context().report, options_, env, s_.client_machine(),
+    requests::Client client(s_.world(), s_.report(), options_, env, s_.client_machine(),
                             is_stopping,
                             /*is_calm=*/true);
     client_ = &client;
@@ -189,8 +193,8 @@ class CalmRequests {
     for (auto moves = chance_.choose(5); moves > 0; --moves) move_rows();
     const requests::Account earlier = client_->account();
     client_->end_leaps();
-    s_.sleep(500ms);       // Transactions end, and n3 catches up.
-    s_.machine(3).kill();  // The copy that will survive ends here.
+    s_.sleep(500ms);     // Transactions end, and n3 catches up.
+    s_.kill(kCopyNode);  // The copy that will survive ends here.
     take_steps(10 + chance_.choose(100));
     if (!client_->knows_account()) return;
     const requests::Account later = client_->account();
@@ -199,7 +203,7 @@ class CalmRequests {
     // The collectors get the time to remove what the repair should have kept from them.
     s_.sleep(8 * requests::kJobInterval);
     s_.run_client(kCalmClient, kCalmBound, [&](Env& env) {
-      tours::TourClient sender(s_.world(), s_.context().report, options_, env, s_.client_machine(),
+      tours::TourClient sender(s_.world(), s_.report(), options_, env, s_.client_machine(),
                                requests::kNever);
       const std::string objection = audit_loss(sender, earlier, later);
       s_.require(objection.empty(), "requests", "loss", "after a recovery, " + objection);
@@ -225,12 +229,12 @@ class CalmRequests {
   }
 
   void restart() {
-    const std::size_t number = 1 + turns_.choose(s_.size());
+    const NodeId id = s_.draw_node(turns_);
     // Without a compaction, the rows come back from the log.
-    if (turns_.chance(500'000)) s_.compact(number);
-    s_.machine(number).kill();
-    s_.cluster().start();
-    for (std::size_t each = 1; each <= s_.size(); ++each) {
+    if (turns_.chance(500'000)) s_.compact(id);
+    s_.kill(id);
+    s_.start_nodes();
+    for (const NodeId each : s_.nodes()) {
       s_.achieve(each, "a group did not serve after a restart", [](Node& node, Deadline deadline) {
         kv::GroupClient& groups = node.coordinator().client();
         return groups.read(kKeptGroup, {.keys = {Bytes(kv::kOwnershipRow)}}, deadline) &&
@@ -243,15 +247,16 @@ class CalmRequests {
   std::vector<kv::Row> read_rows(kv::ShardMap& map) {
     std::vector<kv::Row> all;
     // The last node has a replica of both groups.
-    s_.achieve(s_.size(), "a healthy node did not read its rows", [&](Node& node, Deadline) {
-      map = node.coordinator().shards();
-      for (const GroupId group : {kKeptGroup, kLostGroup}) {
-        const auto rows = node.state().scan(group, kv::first_user_key(""), {}, SIZE_MAX);
-        if (!rows) return false;
-        all.insert(all.end(), rows->begin(), rows->end());
-      }
-      return true;
-    });
+    s_.achieve(s_.nodes().back(), "a healthy node did not read its rows",
+               [&](Node& node, Deadline) {
+                 map = node.coordinator().shards();
+                 for (const GroupId group : {kKeptGroup, kLostGroup}) {
+                   const auto rows = node.state().scan(group, kv::first_user_key(""), {}, SIZE_MAX);
+                   if (!rows) return false;
+                   all.insert(all.end(), rows->begin(), rows->end());
+                 }
+                 return true;
+               });
     return all;
   }
 
@@ -281,8 +286,8 @@ class CalmRequests {
 
   void change_shards(const kv::ShardChange& change) {
     const std::uint64_t before = s_.change_shards(change);
-    for (std::size_t number = 1; number <= s_.size(); ++number) {
-      s_.achieve(number, "a shard did not end its move", [before](Node& node, Deadline) {
+    for (const NodeId id : s_.nodes()) {
+      s_.achieve(id, "a shard did not end its move", [before](Node& node, Deadline) {
         const kv::ShardMap& map = node.coordinator().shards();
         return map.version() > before && !map.move();
       });
@@ -295,7 +300,7 @@ class CalmRequests {
     while (report.state != recovery::RepairReport::State::done) {
       s_.sleep(100ms);
       s_.require(s_.now() <= limit, "unfinished", "a repair did not end");
-      s_.achieve(1, "a healthy cluster did not tell of its repair",
+      s_.achieve(kKeptNode, "a healthy cluster did not tell of its repair",
                  [&](Node& node, Deadline deadline) {
                    const auto read = node.recovery().repairs().report(deadline);
                    if (read) report = *read;
@@ -307,9 +312,10 @@ class CalmRequests {
 
   // Runs a repair. It must find what the repair after a loss has kept, and nothing else.
   void demand_clean_repair() {
-    s_.achieve(1, "a healthy cluster did not begin a repair", [](Node& node, Deadline deadline) {
-      return node.recovery().repairs().request(deadline).has_value();
-    });
+    s_.achieve(kKeptNode, "a healthy cluster did not begin a repair",
+               [](Node& node, Deadline deadline) {
+                 return node.recovery().repairs().request(deadline).has_value();
+               });
     auto unreported = kept_;
     for (const recovery::Finding& finding : await_repair()) {
       if (is_about_kept_data(finding) && unreported.erase({finding.kind, finding.name}) > 0)
@@ -327,20 +333,21 @@ class CalmRequests {
 
   // Only n1 votes in g0 afterwards, and only n2 in g1. The node n3 follows both.
   void separate_groups() {
-    s_.hand_over(kKeptGroup, 1);
-    for (const std::size_t node : {2, 3}) s_.set_role(kKeptGroup, node, MemberRole::learner);
-    s_.hand_over(kLostGroup, 2);
-    s_.set_role(kLostGroup, 1, MemberRole::none);
-    s_.set_role(kLostGroup, 3, MemberRole::learner);
+    s_.hand_over(kKeptGroup, kKeptNode);
+    for (const NodeId node : {kLostNode, kCopyNode})
+      s_.set_role(kKeptGroup, node, MemberRole::learner);
+    s_.hand_over(kLostGroup, kLostNode);
+    s_.set_role(kLostGroup, kKeptNode, MemberRole::none);
+    s_.set_role(kLostGroup, kCopyNode, MemberRole::learner);
   }
 
   // Loses n2, recovers g1 from n3, and waits for the repair. All of g0 stays.
   void lose_and_recover() {
     s_.sleep(500ms);
-    s_.machine(2).kill();
-    s_.machine(3).restart();
+    s_.kill(kLostNode);
+    s_.start_node(kCopyNode);
     const sim::TrueTime limit = s_.now() + 20s;
-    while (s_.recover(1, {kLostGroup}, {2}).status != 200) {
+    while (s_.recover(kKeptNode, {kLostGroup}, {kLostNode}).status != 200) {
       s_.require(s_.now() < limit, "liveness", "a group with a good copy was not recovered");
       s_.sleep(5ms);
     }
@@ -369,8 +376,6 @@ class CalmRequests {
   sim::TrueTime end_;
 };
 
-}  // namespace
-
 void calm_requests(ClusterScript& s) {
   CalmRequests(s).run();
 }
@@ -379,12 +384,12 @@ void calm_requests(ClusterScript& s) {
 void calm_tours(ClusterScript& s) {
   s.options().own_cluster = draw_calm_config(s.stream("requests/cluster"), 2);
   TourOptions options = calm_options(2, /*has_keys=*/false);
-  s.cluster().set_flags([&](NodeConfig& config) {
+  s.set_flags([&](NodeConfig& config) {
     configure_for_tours(config, options);
     s.cluster().renew_admin(config.node_id.value, config.admin_keys);
   });
   const auto take_tours = [&](Env& env) {
-    tours::TourClient client(s.world(), s.context().report, options, env, s.client_machine(),
+    tours::TourClient client(s.world(), s.report(), options, env, s.client_machine(),
                              requests::kNever);
     for (const tours::Tour* const tour : tours_for(options)) {
       const bool fits = tour->needs.contains(tours::Need::no_keys) != options.root.has_value();
@@ -396,15 +401,38 @@ void calm_tours(ClusterScript& s) {
   s.start();
   await_service(s, options);
   s.run_client(kCalmClient, kCalmBound, take_tours);
-  for (const std::size_t node : {1, 2}) s.machine(node).kill();
+  for (const NodeId node : s.nodes()) s.kill(node);
   s.storm().end_epoch();
-  for (const std::size_t node : {1, 2}) s.machine(node).disk().wipe();
+  for (const NodeId node : s.nodes()) s.disk(node).wipe();
   options = calm_options(2, /*has_keys=*/true);
-  s.cluster().start();
+  s.start_nodes();
   await_service(s, options);
   s.run_client(kCalmClient, kCalmBound, take_tours);
   s.reached("tours: every tour has passed");
   s.finish_unhealed();
+}
+
+}  // namespace
+
+ScenarioRows calm_runs_rows() {
+  // clang-format off
+  return {
+    {.name = "calm_requests",
+     .promise = "Between restarts, moves and repairs, every drawn request of every caller gets the "
+                "whole answer that a model predicts. A recovery leaves data that agrees.",
+     .paths = {"requests: all clocks leapt", "requests: a node restarted",
+               "requests: a shard was split at a stored row, and moved",
+               "requests: a repair had findings", "requests: a write overtook a lifecycle rule",
+               "requests: a write overtook a backfill"},
+     .options = {.probes = false},
+     .script = calm_requests},
+    {.name = "calm_tours",
+     .promise = "Without faults, every step of every tour gets its documented answer.",
+     .paths = {"tours: every tour has passed"},
+     .options = {.probes = false},
+     .script = calm_tours},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -5,8 +5,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 
 namespace keelson::scenarios::scripts {
 
@@ -41,14 +42,17 @@ void short_logs(NodeConfig& config) {
 
 constexpr const char* kFilled = "filled";  // The bucket, the table and the queue have this name.
 
-// Returns the bytes in use on each disk, without the reserve, which a node takes and releases by
-// itself.
-std::vector<std::uint64_t> used_bytes(ClusterScript& s) {
-  std::vector<std::uint64_t> all;
-  for (sim::Machine* const machine : s.cluster().machines()) {
-    const sim::FileBytes* const reserve = machine->disk().visible_file("RESERVED");
-    all.push_back(machine->disk().used_bytes() - (reserve != nullptr ? reserve->size() : 0));
-  }
+using BytesByNode = std::map<NodeId, std::uint64_t>;
+
+// Returns the bytes in use, without the reserve, which a node takes and releases by itself.
+std::uint64_t used_bytes(ClusterScript& s, NodeId node) {
+  const sim::FileBytes* const reserve = s.disk(node).visible_file("RESERVED");
+  return s.disk(node).used_bytes() - (reserve != nullptr ? reserve->size() : 0);
+}
+
+BytesByNode used_bytes(ClusterScript& s) {
+  BytesByNode all;
+  for (const NodeId node : s.nodes()) all[node] = used_bytes(s, node);
   return all;
 }
 
@@ -83,20 +87,20 @@ void delete_all(ClusterClient& client, std::size_t objects) {
     client.sleep_for(100ms);
 }
 
-void demand_space(ClusterScript& s, const std::vector<std::uint64_t>& before,
-                  const std::vector<std::uint64_t>& filled) {
+void demand_space(ClusterScript& s, const BytesByNode& before, const BytesByNode& filled) {
   // A leader that takes very few calls drops some of a job's, and each such pass times out.
   const bool drops_calls = s.config().peer_calls_max < NodeConfig().peer_calls_max;
   const Duration bound = kSpaceBound * (drops_calls ? 10 : 1);
   const sim::TrueTime limit = s.now() + bound;
-  for (std::size_t i = 0; i < s.size(); ++i) {
-    const auto left = [&] { return std::max(used_bytes(s)[i], before[i]) - before[i]; };
-    const std::uint64_t added = filled[i] - before[i];
+  for (const NodeId node : s.nodes()) {
+    const std::uint64_t first = before.at(node);
+    const auto left = [&] { return std::max(used_bytes(s, node), first) - first; };
+    const std::uint64_t added = filled.at(node) - first;
     if (s.holds_by(limit, [&] { return left() <= added / 4; })) continue;
     s.fail(
         "free space", "the disks",
-        fmt::format("{} after everything was deleted, n{} uses {} of the {} bytes that were added",
-                    say(bound), i + 1, left(), added));
+        fmt::format("{} after everything was deleted, {} uses {} of the {} bytes that were added",
+                    say(bound), to_string(node), left(), added));
   }
   s.reached("deleted space: the disks have it back");
 }
@@ -110,20 +114,20 @@ void fill_and_delete(ClusterScript& s, bool fills_disks) {
     client.until_done([&] { return client.create_table(kFilled); });
     client.until_done([&] { return client.create_queue(kFilled); });
   });
-  const std::vector<std::uint64_t> before = used_bytes(s);
+  const BytesByNode before = used_bytes(s);
   const auto limit_disks = [&] {
-    for (std::size_t i = 0; fills_disks && i < s.size(); ++i)
-      s.machine(i + 1).disk().set_capacity(before[i] + kRoom);
+    if (!fills_disks) return;
+    for (const auto& [node, bytes] : before) s.disk(node).set_capacity(bytes + kRoom);
   };
   limit_disks();
   std::size_t objects = 0;
   s.as_client("not everything was stored", kFillBound,
               [&](ClusterClient& client) { objects = store_much(client, chance, fills_disks); });
-  const std::vector<std::uint64_t> filled = used_bytes(s);
+  const BytesByNode filled = used_bytes(s);
   if (fills_disks) s.reached("deleted space: a full disk refused a write");
   if (fills_disks && chance.choose(2) != 0) {
     // A log file, a backup or another program's data takes the rest.
-    for (sim::Machine* const machine : s.cluster().machines()) machine->disk().leave_free(0);
+    for (const NodeId node : s.nodes()) s.disk(node).leave_free(0);
     s.reached("deleted space: nothing at all was free");
   }
   s.sleep(1ms * chance.choose(2000));
@@ -136,14 +140,39 @@ void fill_and_delete(ClusterScript& s, bool fills_disks) {
   });
 }
 
-}  // namespace
-
 void deleted_space(ClusterScript& s) {
   fill_and_delete(s, /*fills_disks=*/false);
 }
 
 void full_disks(ClusterScript& s) {
   fill_and_delete(s, /*fills_disks=*/true);
+}
+
+}  // namespace
+
+ScenarioRows deleted_space_rows() {
+  const StormOptions beside_filler{.nodes = 3,
+                                   .probe_interval = 500ms,
+                                   .s3_clients = 1,
+                                   .s3_interval = 500ms,
+                                   .plan = FaultPlan()};
+  // clang-format off
+  return {
+    {.name = "deleted_space",
+     .promise = "What is deleted gives its space back to all disks soon, and waits for no snapshot "
+                "and no unfinished upload.",
+     .paths = {"deleted space: the disks have it back"},
+     .options = beside_filler,
+     .script = deleted_space},
+    {.name = "full_disks",
+     .promise = "Whatever frees space can always be written: when everything is deleted from disks "
+                "that are full, they have the space back, and small writes succeed again.",
+     .paths = {"deleted space: a full disk refused a write",
+               "deleted space: nothing at all was free", "deleted space: the disks have it back"},
+     .options = beside_filler,
+     .script = full_disks},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

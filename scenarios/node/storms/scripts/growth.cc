@@ -4,13 +4,26 @@
 #include "core/kv/spread.h"
 #include "core/placement/placement.h"
 #include "scenarios/node/oracles/placement_checks.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 
 namespace keelson::scenarios::scripts {
 
 using namespace std::chrono_literals;
 
 namespace {
+
+struct GrowthStory {
+  enum class Fate { stays, is_lost, leaves };
+  enum class Groups { fixed, follow_machines, follow_load };
+
+  std::size_t founders = 3;
+  std::size_t joiners = 0;
+  bool has_zones = false;
+  Fate fate = Fate::stays;  // This happens to one founder.
+  Groups groups = Groups::fixed;
+  bool has_small_disk = false;  // The last joiner has room for one group.
+  std::size_t cores = 1;
+};
 
 // An operator turns placement on just before the storm. After the storm the cluster must come to
 // rest, with every group in a right place.
@@ -49,7 +62,7 @@ class GrowthStorm {
   static constexpr std::uint64_t kGroupBytes = 256 << 10;
 
   NodeId last_machine() const { return NodeId(story_.founders + story_.joiners); }
-  sim::SimDisk& small_disk() { return s_.machine(last_machine().value).disk(); }
+  sim::SimDisk& small_disk() { return s_.disk(last_machine()); }
 
   std::size_t draw_groups() {
     if (story_.has_small_disk) return kGroups;
@@ -142,11 +155,10 @@ class GrowthStorm {
 
   void give_orders() {
     std::vector<placement::Order> orders;
-    for (std::size_t number = 1; number <= s_.cluster().size(); ++number) {
-      const NodeId id = s_.cluster().id_of(number);
+    for (const NodeId id : s_.nodes()) {
       zones_[id] = story_.has_zones ? fmt::format("zone-{}", machine_of(id).value % 3) : "";
       if (core_of(id) > 0) continue;  // The planner admits it.
-      if (number > story_.founders) s_.set_role(GroupId(0), number, MemberRole::learner);
+      if (id.value > story_.founders) s_.set_role(GroupId(0), id, MemberRole::learner);
       if (story_.has_zones) orders.emplace_back(placement::ConfigureMachine{id, zones_[id]});
     }
     placement::Configure settings{.is_on = true, .lost_after_ms = kLostAfterMs};
@@ -190,9 +202,9 @@ class GrowthStorm {
       s_.fail("placement", "leaving", to_string(chosen_) + " is still in the cluster");
     }
     for (const auto& [id, zone] : zones_) {
-      Node* const node = s_.cluster().node(s_.cluster().number_of(id));
-      for (GroupId group(0); node != nullptr && group.value < s_.storm().group_count();
-           group = group.next()) {
+      Node* const node = s_.serving_node(id);
+      if (node == nullptr) continue;
+      for (const GroupId group : s_.groups()) {
         if (checks_.is_member(group, id) || node->state().label(group).index.value == 0) continue;
         s_.fail("placement", "data left behind",
                 fmt::format("{} has left {} and keeps its data", to_string(id), to_string(group)));
@@ -204,15 +216,58 @@ class GrowthStorm {
   const GrowthStory story_;
   const NodeId chosen_{1 + s_.stream("growth/machine").choose(story_.founders)};
   const std::size_t first_groups_ = draw_groups();
-  PlacementChecks checks_{s_.context().report, first_groups_, story_.founders};
+  PlacementChecks checks_{s_.report(), first_groups_, story_.founders};
   std::map<NodeId, std::string> zones_;
   std::uint64_t small_capacity_ = 0;
 };
 
-}  // namespace
-
 std::function<void(ClusterScript&)> growth(const GrowthStory& story) {
   return [story](ClusterScript& s) { GrowthStorm(s, story).run(); };
+}
+
+}  // namespace
+
+ScenarioRows growth_rows() {
+  using Fate = GrowthStory::Fate;
+  using Groups = GrowthStory::Groups;
+  // clang-format off
+  return {
+    {.name = "grow",
+     .promise = "New machines take their share of the groups under faults, and nothing is lost.",
+     .paths = {"growth: a replica was replaced", "kv: a shard has moved"},
+     .script = growth({.joiners = 2})},
+    {.name = "machine_lost",
+     .promise = "The replicas of a machine that never comes back are rebuilt on the others.",
+     .paths = {"growth: a replica was replaced"},
+     .script = growth({.founders = 5, .fate = Fate::is_lost})},
+    {.name = "machine_leaves",
+     .promise = "A machine that is told to leave gives away all its replicas under faults.",
+     .paths = {"growth: a replica was replaced"},
+     .script = growth({.joiners = 1, .fate = Fate::leaves})},
+    {.name = "nine_to_three",
+     .promise = "Nine copies become three under faults, one in each zone.",
+     .paths = {"raft: log of a group forgotten after a removal",
+               "kv: stamped without the default group"},
+     .script = growth({.founders = 9, .has_zones = true})},
+    {.name = "split_and_merge",
+     .promise = "Groups are created, split and merged under faults until each machine has one.",
+     .paths = {"growth: a group was created", "growth: two groups were merged",
+               "node: added a group while it ran"},
+     .script = growth({.joiners = 1, .groups = Groups::follow_machines})},
+    {.name = "hot_key",
+     .promise = "Busy groups are split between buckets, never inside one, and come to rest.",
+     .paths = {"growth: a busy group was split at a bucket"},
+     .script = growth({.groups = Groups::follow_load})},
+    {.name = "nearly_full",
+     .promise = "A machine with a small disk gets no more replicas than it has room for.",
+     .paths = {"growth: a small disk took what it had room for"},
+     .script = growth({.joiners = 2, .has_small_disk = true})},
+    {.name = "shared_port",
+     .promise = "Any node answers the leader probe for its machine, never 200 for a stale one.",
+     .paths = {"growth: a replica went to a sibling", "probe: a sibling answered 200"},
+     .script = growth({.has_zones = true, .cores = 2})},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -1,11 +1,13 @@
-// Scripts about elections.
+// Elections, and the time for which a cluster lacks a leader.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <set>
 
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/model/model.h"
+#include "scenarios/node/storms/scripts/rows.h"
+#include "scenarios/node/workloads/operation_paths.h"
 
 namespace keelson::scenarios::scripts {
 
@@ -24,10 +26,10 @@ struct SplitVotes {
   void begin_round() {
     chance.begin_item();
     const FaultKind loss = chance.chance(600'000) ? FaultKind::kill : FaultKind::isolate;
-    s.strike(loss, {s.leader()}, kTimeout + up_to(kTimeout));
+    s.strike(loss, s.latest_leader(), kTimeout + up_to(kTimeout));
     s.after(kTimeout * 3 / 4, [this] {
-      for (std::size_t from = 1; from <= s.size(); ++from) {
-        for (std::size_t to = 1; to <= s.size(); ++to) {
+      for (const NodeId from : s.nodes()) {
+        for (const NodeId to : s.nodes()) {
           if (from != to) s.strike(FaultKind::clog, {from, to}, kTimeout * 3 / 2, kTimeout / 4);
         }
       }
@@ -43,7 +45,7 @@ struct SplitVotes {
     chance.begin_item();
     if (!chance.chance(350'000)) return;
     s.after(up_to(kTimeout / 2), [this] {
-      for (std::size_t node = 1; node <= s.size(); ++node) restart(node, kTimeout / 2);
+      for (const NodeId node : s.nodes()) restart(node, kTimeout / 2);
     });
   }
 
@@ -52,9 +54,9 @@ struct SplitVotes {
     const auto share = pick<std::uint32_t>(chance, {0, 0, 400'000, 1'000'000});
     const bool spares_leader = chance.chance(600'000);
     const raft::Term term = s.storm().claim().latest().value_or(Reign{}).term;
-    for (std::size_t node = 1; node <= s.size(); ++node) {
+    for (const NodeId node : s.nodes()) {
       chance.begin_item();
-      const bool leads = node == s.leader();
+      const bool leads = node == s.latest_leader();
       const bool has_lost = !leads && candidates[term].contains(node);
       if (has_lost) s.reached("storm: the loser of an election restarted");
       if (has_lost || (chance.chance(share) && !(leads && spares_leader))) restart(node, {});
@@ -62,20 +64,20 @@ struct SplitVotes {
   }
 
   // A node takes no shortcut until all peers have answered it, and those notice a kill sooner.
-  void restart(std::size_t node, Duration down_for) {
+  void restart(NodeId node, Duration down_for) {
     chance.begin_item();
     const FaultKind kind = chance.chance(250'000) ? FaultKind::crash : FaultKind::kill;
-    s.strike(kind, {node}, down_for + 1ms + up_to(kTimeout / 30));
+    s.strike(kind, node, down_for + 1ms + up_to(kTimeout / 30));
   }
 
   void watch_candidates() {
-    for (std::size_t number = 1; number <= s.size(); ++number) {
-      Node* const node = s.cluster().node(number);
+    for (const NodeId id : s.nodes()) {
+      Node* const node = s.serving_node(id);
       if (node == nullptr) continue;
       const raft::Raft& core = node->raft().core(GroupId(0));
       if (core.role() != raft::Role::candidate) continue;
-      std::set<std::size_t>& rivals = candidates[core.current_term()];
-      if (rivals.insert(number).second && rivals.size() == 2) on_split_vote();
+      std::set<NodeId>& rivals = candidates[core.current_term()];
+      if (rivals.insert(id).second && rivals.size() == 2) on_split_vote();
     }
     if (!s.storm().nemesis().is_over()) s.after(kTimeout / 30, [this] { watch_candidates(); });
   }
@@ -84,7 +86,7 @@ struct SplitVotes {
 
   ClusterScript& s;
   sim::ChoiceStream& chance = s.stream("split_votes/script");
-  std::map<raft::Term, std::set<std::size_t>> candidates = {};
+  std::map<raft::Term, std::set<NodeId>> candidates = {};
 };
 
 // It holds the times at which probes began that were answered 200.
@@ -94,11 +96,10 @@ using Greens = std::set<sim::TrueTime>;
 void probe_all(ClusterScript& s, Env& env, Greens& greens) {
   const Duration timeout = s.config().election_timeout;
   for (TaskGroup probes(env.scheduler);; env.scheduler.sleep_for(timeout / 25)) {
-    for (std::size_t node = 1; node <= s.size(); ++node) {
+    for (const NodeId node : s.nodes()) {
       probes.spawn("balancer's probe", [&, node, start = s.now()] {
-        const Exchange got =
-            send_request(env, {s.world(), node, kS3Port}, {.target = leader_target("s3")},
-                         Deadline::in(env.clock, timeout));
+        const Exchange got = send_request(env, s.endpoint(node), {.target = leader_target("s3")},
+                                          Deadline::in(env.clock, timeout));
         if (got.status == 200) greens.insert(start);
       });
     }
@@ -111,8 +112,8 @@ void demand_leader(ClusterScript& s, Greens& greens, const Reign& before, const 
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime begin = s.now();
   greens = {begin};
-  const bool was_full = s.holds_by(begin + 2 * timeout, [&s, leader = s.leader()] {
-    Node* const node = s.cluster().node(leader);
+  const bool was_full = s.holds_by(begin + 2 * timeout, [&s, leader = s.latest_leader()] {
+    Node* const node = s.serving_node(leader);
     return node != nullptr && node->raft().disk_is_full();
   });
   s.sleep_until(begin + 4 * timeout);
@@ -132,8 +133,6 @@ void demand_leader(ClusterScript& s, Greens& greens, const Reign& before, const 
                         say(longest), since_when, say(bound)));
 }
 
-}  // namespace
-
 void split_votes(ClusterScript& s) {
   SplitVotes story{s};
   StormOptions& options = s.options();
@@ -148,7 +147,7 @@ void split_votes(ClusterScript& s) {
   };
   // The followers of a leader without leases need not wait for it when it is killed.
   const NodeId without_lease(s.stream("split_votes/leases").rarely(300'000, 3));
-  s.cluster().set_flags([without_lease](NodeConfig& config) {
+  s.set_flags([without_lease](NodeConfig& config) {
     if (config.node_id == without_lease) config.lease = Duration::zero();
   });
   s.start();
@@ -174,24 +173,76 @@ void without_leader(ClusterScript& s) {
     const Reign before = *s.storm().claim().latest();
     if (turn % 3 == 0) {
       const Duration cut = timeout / 100 * static_cast<std::int64_t>(80 + chance.choose(100));
-      s.strike(FaultKind::isolate, {s.leader()}, cut);
+      s.strike(FaultKind::isolate, s.latest_leader(), cut);
       s.sleep(cut);
       demand_leader(s, greens, before, "its leader could reach the others again after a short cut");
       s.reached("without leader: a cut was over");
     } else if (turn % 3 == 1) {
       s.storm().nemesis().strike({.kind = FaultKind::full_disk,
                                   .duration = 6 * timeout,
-                                  .targets = {s.leader() - 1},
+                                  .targets = {s.number_of(s.latest_leader()) - 1},
                                   .bytes = s.config().disk_reserve_bytes * 3 / 4});
       demand_leader(s, greens, before, "its leader's disk was full");
       s.reached("without leader: a disk was full");
     } else {
-      s.strike(FaultKind::stop, {s.leader()}, 6 * timeout);
+      s.strike(FaultKind::stop, s.latest_leader(), 6 * timeout);
       demand_leader(s, greens, before, "its leader was told to stop");
       s.reached("without leader: one was stopped");
     }
   }
   end_process(s.client_machine());
+}
+
+}  // namespace
+
+ScenarioRows leaders_rows() {
+  using enum FaultKind;
+  // clang-format off
+  return {
+    {.name = "election_storm",
+     .promise = "Leaders that die as soon as they win lose nothing and never share a term.",
+     .paths = {"raft: conflicting suffix truncated"},
+     .options = {.profile = only(
+                     {{isolate, 700}, {crash, 900}, {kill, 500}, {partition, 500}},
+                     {.leader_aim_per_thousand = 1000, .may_be_calm = false, .slot = 200ms}),
+                 .leases = false}},
+    // Figure 8 of the Raft paper: leaders are struck as soon as they begin to replicate, entries of
+    // old terms wait in logs, and each goes by itself.
+    {.name = "figure_eight",
+     .promise = "An entry of an earlier term is never taken for committed by counting its copies, "
+                "however leaders come and go.",
+     .paths = {"raft: conflicting suffix truncated"},
+     .options = {.nodes = 3, .groups = 1, .safety_span = 10s,
+                 .profile = only(
+                     {{slow_disk, 800}},
+                     {.bad_network_per_thousand = 900, .leader_aim_per_thousand = 0,
+                      .strike_leaders_per_thousand = 950, .may_be_calm = false}),
+                 .leases = false, .probes = false, .s3_clients = 4, .s3_interval = 5ms,
+                 .adjust = single_entries}},
+    {.name = "split_votes",
+     .promise = "Nodes that restart around a split vote never cut a lease short.",
+     .paths = together({"storm: two nodes stood in one term",
+                        "storm: the loser of an election restarted",
+                        "raft: the last leader leads again at once"},
+                       {model::kStepPaths.begin(), model::kStepPaths.end()}),
+     .options = {.groups = 1,
+                 .profile = only(
+                     {{hold_and_release, 500}, {cut_one_way, 500}, {slow_disk, 400},
+                      {wiped_disk, 200}},
+                     {.drift_ppm_most = 40'000}),
+                 .operations = OperatorOptions{.interval = 200ms}, .probe_interval = 800ms,
+                 .s3_interval = 150ms},
+     .script = split_votes},
+    {.name = "without_leader",
+     .promise = "After a short partition, and when a leader stops or runs out of space, there is a "
+                "leader within half an election timeout, unless votes are split.",
+     .paths = {"without leader: a cut was over", "without leader: a disk was full",
+               "without leader: one was stopped", "raft: heard that the leader gave up",
+               "raft: leader without space handed over"},
+     .options = {.groups = 1, .probe_interval = 300ms, .s3_clients = 1, .plan = FaultPlan()},
+     .script = without_leader},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

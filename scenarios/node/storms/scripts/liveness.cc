@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <map>
 
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 #include "sim/network/sim_network.h"
 
 namespace keelson::scenarios::scripts {
@@ -91,7 +91,7 @@ class LivenessStorm {
     s_.rage();
     s_.storm().nemesis().heal_everything();
     s_.client_machine().start([this](Env& env) {
-      ClusterClient client(env, s_.client_machine(), s_.context().report, nodes_);
+      ClusterClient client(env, s_.client_machine(), s_.report(), nodes_);
       churn_.work(env, client, write_bytes_per_second_);
     });
     s_.await("no progress", "a healed cluster did not store the data", kBound,
@@ -157,7 +157,7 @@ class LivenessStorm {
   void break_minority() {
     s_.world().trace().remark("the liveness phase begins");
     s_.machine(victim_).crash();
-    if (nodes_ == 5) s_.machine(number_after_victim(1)).crash();
+    if (nodes_ == 5) s_.machine(after_victim(1)).crash();
     const std::uint64_t enough = churn_.written_bytes + s_.config().wal_bytes_max;
     s_.await("no progress", "a majority took no writes", kBound,
              [&] { return churn_.written_bytes > enough && all_groups_are_led(); });
@@ -167,12 +167,11 @@ class LivenessStorm {
   void bring_victim_back() {
     if (fate_ == Fate::returns_wiped) s_.lose_disk(victim_);
     s_.storm().nemesis().heal_everything();
-    if (nodes_ == 5) s_.machine(number_after_victim(1)).crash();
+    if (nodes_ == 5) s_.machine(after_victim(1)).crash();
     const sim::LinkConditions slow{.bytes_per_second = link_bytes_per_second_,
                                    .window_bytes = 64 << 10};
     for (std::size_t i = 1; i < nodes_; ++i) {
-      s_.world().network().set_conditions(s_.machine(number_after_victim(i)), s_.machine(victim_),
-                                          slow);
+      s_.network().set_conditions(s_.machine(after_victim(i)), s_.machine(victim_), slow);
     }
     if (!choices_.chance(600'000)) return;
     has_small_disk_ = true;
@@ -183,11 +182,11 @@ class LivenessStorm {
   void size_victims_disk(std::uint64_t percent_full) {
     std::uint64_t copy = UINT64_MAX;  // A leader's disk has a backlog, too.
     for (std::size_t steps = 1; steps < nodes_; ++steps) {
-      sim::Machine& other = s_.machine(number_after_victim(steps));
-      if (other.is_running()) copy = std::min(copy, other.disk().used_bytes());
+      const NodeId other = after_victim(steps);
+      if (s_.is_running(other)) copy = std::min(copy, s_.disk(other).used_bytes());
     }
     capacity_ = std::max(capacity_, copy * 100 / percent_full);
-    s_.machine(victim_).disk().set_capacity(capacity_);
+    s_.disk(victim_).set_capacity(capacity_);
   }
 
   void demand_catch_up() {
@@ -202,9 +201,9 @@ class LivenessStorm {
       if (victim_votes_and_has(due)) return s_.reached("liveness: a replica caught up under load");
     }
     s_.fail("liveness", "no catch-up",
-            fmt::format("n{} did not catch up and vote within {}, over a link of {} KiB/s "
+            fmt::format("{} did not catch up and vote within {}, over a link of {} KiB/s "
                         "and with writes of {} KiB/s",
-                        victim_, say(bound), link_bytes_per_second_ >> 10,
+                        to_string(victim_), say(bound), link_bytes_per_second_ >> 10,
                         write_bytes_per_second_ >> 10));
   }
 
@@ -212,24 +211,21 @@ class LivenessStorm {
   void demand_space() {
     churn_.object_bytes_max /= 8;
     churn_.keeps_table = false;
-    std::vector<std::size_t> owing;
-    for (std::size_t number = 1; number <= nodes_; ++number) {
-      if (s_.machine(number).is_running()) owing.push_back(number);
+    std::vector<NodeId> owing;
+    for (const NodeId id : s_.nodes()) {
+      if (s_.is_running(id)) owing.push_back(id);
     }
     const sim::TrueTime limit = s_.now() + kBound;
     while (!owing.empty() && s_.now() < limit) {
       s_.sleep(100ms);
       if (churn_.item_bytes > 0) continue;
-      std::erase_if(owing, [&](std::size_t number) {
-        return s_.machine(number).disk().used_bytes() <= allowed_bytes();
-      });
+      std::erase_if(owing, [&](NodeId id) { return s_.disk(id).used_bytes() <= allowed_bytes(); });
     }
     if (owing.empty()) return s_.reached("liveness: space returned under load");
-    s_.fail(
-        "free space", "under load",
-        fmt::format("{} after most data was deleted, n{} uses {} KiB for {} KiB of data",
-                    say(kBound), owing.front(), s_.machine(owing.front()).disk().used_bytes() >> 10,
-                    churn_.object_bytes >> 10));
+    s_.fail("free space", "under load",
+            fmt::format("{} after most data was deleted, {} uses {} KiB for {} KiB of data",
+                        say(kBound), to_string(owing.front()),
+                        s_.disk(owing.front()).used_bytes() >> 10, churn_.object_bytes >> 10));
   }
 
   // --- what it looks at ---
@@ -246,8 +242,8 @@ class LivenessStorm {
   bool all_groups_are_led() {
     return std::ranges::all_of(newest_, [this](const auto& group) {
       bool is_led = false;
-      for (std::size_t number = 1; number <= nodes_; ++number) {
-        Node* const node = s_.cluster().node(number);
+      for (const NodeId id : s_.nodes()) {
+        Node* const node = s_.serving_node(id);
         if (node == nullptr) continue;
         const raft::Raft& core = node->raft().core(group.first);
         if (core.current_term() != group.second.term) return false;
@@ -259,22 +255,22 @@ class LivenessStorm {
 
   // The storm's oracles compare what the victim applies with what the others have applied.
   bool victim_votes_and_has(const std::map<GroupId, raft::LogStart>& due) {
-    Node* const node = s_.cluster().node(victim_);
+    Node* const node = s_.serving_node(victim_);
     return node != nullptr && std::ranges::all_of(due, [&](const auto& group) {
              return node->state().applied_index(group.first) >= group.second.index &&
                     node->raft().core(group.first).may_stand();
            });
   }
 
-  std::size_t number_after_victim(std::size_t steps) const {
-    return 1 + (victim_ - 1 + steps) % nodes_;
+  NodeId after_victim(std::size_t steps) const {
+    return NodeId(1 + (victim_.value - 1 + steps) % nodes_);
   }
 
   ClusterScript& s_;
   sim::ChoiceStream& choices_ = s_.stream("liveness/shape");
   // A cluster of five loses a second node besides the victim.
   const std::size_t nodes_ = choices_.chance(150'000) ? 5 : 3;
-  const std::size_t victim_ = 1 + choices_.choose(nodes_);
+  const NodeId victim_{1 + choices_.choose(nodes_)};
   const Fate fate_ = static_cast<Fate>(choices_.choose_weighted({1, 2, 2}));
   const std::uint64_t link_bytes_per_second_ = (500 + choices_.choose(500)) << 10;
   const std::uint64_t write_bytes_per_second_ =
@@ -283,13 +279,31 @@ class LivenessStorm {
   bool must_leaders_stay_ = false;
   bool has_small_disk_ = false;
   std::uint64_t capacity_ = 0;
-  Churn churn_{s_.stream("churn/requests"), number_after_victim(2)};
+  Churn churn_{s_.stream("churn/requests"), after_victim(2).value};
 };
-
-}  // namespace
 
 void liveness(ClusterScript& s) {
   LivenessStorm(s).run();
+}
+
+}  // namespace
+
+ScenarioRows liveness_rows() {
+  using enum FaultKind;
+  // clang-format off
+  return {
+    {.name = "liveness",
+     .promise = "While clients write and a minority stays broken, replicas catch up over slow "
+                "links and on small disks, deleted data frees its space, and the leaders stay.",
+     .paths = {"liveness: a replica caught up under load", "liveness: space returned under load",
+               "raft: entries sent from a backlog",
+               "raft: state dropped to make room for a snapshot"},
+     .options = {.safety_span = 1s,
+                 .profile = only({{crash, 500}, {partition, 500}}, {.bad_clocks_per_thousand = 0}),
+                 .leases = false, .probes = false, .s3_clients = 1, .s3_interval = 200ms},
+     .script = liveness},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

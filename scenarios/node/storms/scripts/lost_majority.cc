@@ -10,7 +10,7 @@
 #include "core/kv/spread.h"
 #include "scenarios/node/oracles/probe_protocol.h"
 #include "scenarios/node/oracles/recovery_checks.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/network/sim_network.h"
 
@@ -31,7 +31,7 @@ class LostMajority {
     shape_groups();
     write_for(600ms);
     if (chance_.choose(2) == 0) begin_move();
-    for (const std::size_t number : lost_) s_.storm().claim().given_up(NodeId(number));
+    for (const NodeId id : lost_) s_.storm().claim().given_up(id);
     if (twist_ == Twist::haste) {
       kill_machines();
     } else {
@@ -51,7 +51,8 @@ class LostMajority {
   // Either a survivor misses the last writes, or the operator is faster than an election timeout.
   enum class Twist { none, laggard, haste };
 
-  static constexpr std::size_t kMachines = 5;
+  static constexpr std::array kAll{NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)};
+  static constexpr std::size_t kMachines = kAll.size();
   static constexpr std::size_t kGroups = 4;
   static constexpr std::size_t kRanges = 2 * kGroups;  // Range 2g + 1 is the upper half of group g.
 
@@ -66,26 +67,26 @@ class LostMajority {
     return range == kRanges ? Bytes() : kv::nth_spread(kv::kSpreads * range / kRanges);
   }
 
-  std::set<std::size_t> some_machines(std::size_t count) {
-    std::set<std::size_t> numbers;
-    for (std::size_t number = 1; number <= kMachines; ++number) {
-      if (chance_.choose(kMachines + 1 - number) < count - numbers.size()) numbers.insert(number);
+  std::set<NodeId> some_machines(std::size_t count) {
+    std::set<NodeId> ids;
+    for (const NodeId id : kAll) {
+      if (chance_.choose(kMachines + 1 - id.value) < count - ids.size()) ids.insert(id);
     }
-    return numbers;
+    return ids;
   }
-  std::vector<std::size_t> survivors() const {
-    std::vector<std::size_t> numbers;
-    for (std::size_t number = 1; number <= kMachines; ++number) {
-      if (!lost_.contains(number)) numbers.push_back(number);
+  std::vector<NodeId> survivors() const {
+    std::vector<NodeId> ids;
+    for (const NodeId id : kAll) {
+      if (!lost_.contains(id)) ids.push_back(id);
     }
-    return numbers;
+    return ids;
   }
   std::set<std::string> names_of_survivors() const {
     std::set<std::string> names;
-    for (const std::size_t number : survivors()) names.insert(to_string(NodeId(number)));
+    for (const NodeId id : survivors()) names.insert(to_string(id));
     return names;
   }
-  std::size_t any_survivor() { return survivors()[chance_.choose(kMachines - lost_.size())]; }
+  NodeId any_survivor() { return survivors()[chance_.choose(kMachines - lost_.size())]; }
   std::size_t surviving_voters(std::size_t group) const {
     return static_cast<std::size_t>(
         std::ranges::count_if(voters_[group], [this](auto id) { return !lost_.contains(id); }));
@@ -114,8 +115,8 @@ class LostMajority {
       voters_[group] = some_machines(may_be_large && chance_.choose(2) == 0 ? kMachines : 3);
       // Every machine stays a member of the default group, as with placement.
       const MemberRole others = group == 0 ? MemberRole::learner : MemberRole::none;
-      for (std::size_t number = 1; number <= kMachines; ++number) {
-        if (!voters_[group].contains(number)) s_.set_role(GroupId(group), number, others);
+      for (const NodeId id : kAll) {
+        if (!voters_[group].contains(id)) s_.set_role(GroupId(group), id, others);
       }
     }
   }
@@ -142,26 +143,26 @@ class LostMajority {
       std::vector<std::size_t> ranges{chance_.choose(kRanges)};
       const bool has_two_keys = chance_.choose(3) == 0;
       if (has_two_keys) ranges.push_back(chance_.choose(kRanges));
-      write(1 + chance_.choose(kMachines), ranges);
+      write(s_.draw_node(chance_), ranges);
       s_.sleep_until(std::min(end, s_.now() + 15ms));
     } while (s_.now() < end);
   }
 
-  void write(std::size_t number, const std::vector<std::size_t>& ranges) {
+  void write(NodeId id, const std::vector<std::size_t>& ranges) {
     kv::Batch batch{.token = fmt::format("token-{}", writes_)};
     for (const std::size_t range : ranges) {
       batch.mutations.push_back(
           {first_key(range) + fmt::format("key-{}", ++writes_), "written once"});
     }
-    const bool is_safe = is_recovered_ && (!lost_.contains(number) || are_all_told_);
+    const bool is_safe = is_recovered_ && (!lost_.contains(id) || are_all_told_);
     const bool is_healthy = std::ranges::none_of(ranges, [this](std::size_t range) {
       return is_lost(range / 2) || (range == 2 * source_ + 1 && is_lost(target_));
     });
-    (void)s_.cluster().spawn_client(number, [=, this](Env& env, Node& node) {
+    (void)s_.spawn_in(id, [=, this](Env& env, Node& node) {
       const auto done = node.coordinator().execute(batch, Deadline::in(env.clock, 1s));
       if (!done || !done->applied) return;
       if (is_healthy && is_down_) s_.reached("recovery: a healthy group kept serving");
-      if (!is_healthy && !is_safe && is_cut_off_ && lost_.contains(number)) {
+      if (!is_healthy && !is_safe && is_cut_off_ && lost_.contains(id)) {
         s_.reached("recovery: the old majority acknowledged a write");
       }
       for (const kv::Mutation& mutation : batch.mutations) {
@@ -173,9 +174,9 @@ class LostMajority {
 
   // Connections are reset, so no survey waits for these machines. Their leaders still lead.
   void kill_machines() {
-    for (const std::size_t number : lost_) {
-      s_.machine(number).kill();
-      if (fate_ == Fate::loses_disk) s_.machine(number).disk().wipe();
+    for (const NodeId id : lost_) {
+      s_.kill(id);
+      if (fate_ == Fate::loses_disk) s_.disk(id).wipe();
     }
     is_down_ = true;
     write_for(100ms);
@@ -188,10 +189,10 @@ class LostMajority {
       write_for(500ms);
     }
     std::vector<sim::Machine*> sides[2];
-    for (std::size_t number = 1; number <= kMachines; ++number) {
-      sides[lost_.contains(number) ? 1 : 0].push_back(&s_.machine(number));
+    for (const NodeId id : kAll) {
+      sides[lost_.contains(id) ? 1 : 0].push_back(&s_.machine(id));
     }
-    s_.world().network().partition(sides[0], sides[1]);
+    s_.network().partition(sides[0], sides[1]);
     is_cut_off_ = true;
     const bool goes_on = chance_.choose(2) == 0;
     if (goes_on) write_for(std::chrono::milliseconds(chance_.choose(900)));
@@ -199,7 +200,7 @@ class LostMajority {
       if (fate_ != Fate::keeps_running) machine->crash();
       if (fate_ == Fate::loses_disk) machine->disk().wipe();
     }
-    if (fate_ != Fate::keeps_running) s_.world().network().heal_all();
+    if (fate_ != Fate::keeps_running) s_.network().heal_all();
     is_down_ = true;
     write_for(600ms);
     if (twist_ == Twist::laggard) {
@@ -213,9 +214,9 @@ class LostMajority {
   void note_surviving_logs() {
     for (GroupId group(0); group.value < kGroups; group = group.next()) {
       std::set<raft::LogIndex> ends;
-      for (const std::size_t number : survivors()) {
-        Node* const node = s_.cluster().node(number);
-        if (node == nullptr || !voters_[group.value].contains(number)) continue;
+      for (const NodeId id : survivors()) {
+        Node* const node = s_.serving_node(id);
+        if (node == nullptr || !voters_[group.value].contains(id)) continue;
         const raft::Raft& core = node->raft().core(group);
         checks_.note_surviving_log(group, core.last_log_term(), core.last_log_index());
         ends.insert(core.last_log_index());
@@ -229,7 +230,7 @@ class LostMajority {
   // --- the operator ---
 
   // Repeats a request at any survivor while clients write, and returns the body of its 200.
-  Bytes until_done(const char* what, const std::function<HttpResponse(std::size_t)>& ask) {
+  Bytes until_done(const char* what, const std::function<HttpResponse(NodeId)>& ask) {
     for (int tries = 0;; ++tries) {
       s_.require(tries < 40, "liveness", what);
       HttpResponse response = ask(any_survivor());
@@ -239,7 +240,7 @@ class LostMajority {
   }
 
   void check_survey_and_backup() {
-    const JsonText survey(until_done("no survey was taken", [this](std::size_t node) {
+    const JsonText survey(until_done("no survey was taken", [this](NodeId node) {
       return s_.ask_admin(node, {.target = kRecoveryRoute});
     }));
     std::vector<std::string> named;
@@ -250,7 +251,7 @@ class LostMajority {
     s_.require(named == lost, "recovery", "wrong survey",
                fmt::format("it names {} as lost, not {}", named, lost));
     if (named.empty() || named.size() == kGroups || chance_.choose(2) == 0) return;
-    const Bytes file = until_done("no partial backup was taken", [this](std::size_t node) {
+    const Bytes file = until_done("no partial backup was taken", [this](NodeId node) {
       return s_.ask_admin(node, {.target = "/admin/api/v1/cluster/backup?partial=true"});
     });
     admin::backup::Reader reader(nullptr);
@@ -264,11 +265,13 @@ class LostMajority {
   void check_refusal() {
     const std::size_t group = s_.stream("lost_majority/mistake").choose(2 * kGroups);
     if (group >= kGroups) return;
-    std::set<std::size_t> machines = lost_;
+    std::set<NodeId> machines = lost_;
     if (is_lost(group) && (group == 0 || !is_lost(0))) machines.clear();
     const int status = s_.recover(survivors().front(), {GroupId(group)}, machines).status;
+    std::vector<std::string> names;
+    for (const NodeId id : machines) names.push_back(to_string(id));
     s_.require(status == 409, "recovery", "not refused",
-               fmt::format("the recovery of g{} without {} got {}", group, machines, status));
+               fmt::format("the recovery of g{} without {} got {}", group, names, status));
   }
 
   void recover() {
@@ -288,7 +291,7 @@ class LostMajority {
       victim.restart();
     }
     until_done("the recovery did not succeed",
-               [this](std::size_t node) { return s_.recover(node, lost_groups(), lost_); });
+               [this](NodeId node) { return s_.recover(node, lost_groups(), lost_); });
     if (is_lost(0)) s_.reached("recovery: of the default group");
     if (moves_ && !checks_.has_switched()) s_.reached("recovery: during a move");
     if (!is_lost(target_) || !checks_.has_switched()) checks_.require_keys_from_before_move();
@@ -301,13 +304,13 @@ class LostMajority {
 
   // Every survivor answers and no fault strikes, so the first attempt must succeed.
   void recover_at_a_leader() {
-    for (const std::size_t number : survivors()) {
-      if (!old_group_led_by(*s_.cluster().node(number))) continue;
+    for (const NodeId id : survivors()) {
+      if (!old_group_led_by(*s_.serving_node(id))) continue;
       s_.reached("recovery: a survivor still led a lost group");
-      const HttpResponse response = s_.recover(number, lost_groups(), lost_);
+      const HttpResponse response = s_.recover(id, lost_groups(), lost_);
       return s_.require(response.status == 200, "recovery", "refused",
-                        fmt::format("n{} still led a lost group, and did not recover it: {} {}",
-                                    number, response.status, response.body));
+                        fmt::format("{} still led a lost group, and did not recover it: {} {}",
+                                    to_string(id), response.status, response.body));
     }
   }
 
@@ -333,14 +336,14 @@ class LostMajority {
   // Machines that restart are tried from their first moment. Those that kept running are promised
   // nothing until they are connected again.
   void bring_back() {
-    s_.world().network().heal_all();
+    s_.network().heal_all();
     if (fate_ == Fate::keeps_running) await_connections();
-    for (const std::size_t number : lost_) {
-      if (fate_ != Fate::keeps_running) s_.machine(number).restart();
+    for (const NodeId id : lost_) {
+      if (fate_ != Fate::keeps_running) s_.start_node(id);
     }
     are_all_told_ = true;
     for (int round = 0; round < 24; ++round) {
-      for (const std::size_t number : lost_) try_returned(number);
+      for (const NodeId id : lost_) try_returned(id);
       write_for(std::chrono::milliseconds(1 + 2 * round));
     }
   }
@@ -348,14 +351,14 @@ class LostMajority {
   // A survivor tells of the recovery before it answers a call. So a node has heard of it as soon as
   // a survivor has answered, whatever the node says of itself.
   void await_connections() {
-    for (const std::size_t number : lost_) {
-      s_.cluster().spawn_client(number, [number, this](Env& env, Node& node) {
-        const NodeId survivor(survivors().front());
+    for (const NodeId id : lost_) {
+      s_.spawn_in(id, [id, this](Env& env, Node& node) {
+        const NodeId survivor = survivors().front();
         while (!node.call_admin(survivor, {}, Deadline::in(env.clock, 1s))) {
           env.scheduler.sleep_for(2ms);
         }
         ++connected_;
-        try_read(number, env, node);
+        try_read(id, env, node);
       });
     }
     s_.await("recovery", "an old replica reached no survivor", 20s,
@@ -363,28 +366,27 @@ class LostMajority {
   }
 
   // REQUIRES: the node has heard of the recovery, or has restarted since.
-  void try_read(std::size_t number, Env& env, Node& node) {
+  void try_read(NodeId id, Env& env, Node& node) {
     if (const auto group = old_group_led_by(node)) {
       return s_.fail("recovery", "stale leader",
-                     fmt::format("n{} leads the old {} although it was told of the recovery",
-                                 number, to_string(*group)));
+                     fmt::format("{} leads the old {} although it was told of the recovery",
+                                 to_string(id), to_string(*group)));
     }
     const Bytes key = first_key(chance_.choose(kRanges)) + "mark";
     const auto values = node.coordinator().get({key}, Deadline::in(env.clock, 1s));
     if (!values) return;
     s_.reached("recovery: a returned machine answered a read");
     if (values->front()) return;
-    s_.fail("recovery", "stale read", fmt::format("n{} read from an old replica", number));
+    s_.fail("recovery", "stale read", fmt::format("{} read from an old replica", to_string(id)));
   }
 
-  void try_returned(std::size_t number) {
-    const bool serves =
-        s_.cluster().spawn_client(number, std::bind_front(&LostMajority::try_read, this, number));
+  void try_returned(NodeId id) {
+    const bool serves = s_.spawn_in(id, std::bind_front(&LostMajority::try_read, this, id));
     if (!serves || !is_lost(0) || chance_.choose(3) != 0) return;
-    const int status = s_.ask_admin(number, {.target = leader_target("admin")}).status;
-    if (status == 200 && !checks_.has_new_state(s_.machine(number), GroupId(0))) {
+    const int status = s_.ask_admin(id, {.target = leader_target("admin")}).status;
+    if (status == 200 && !checks_.has_new_state(s_.machine(id), GroupId(0))) {
       s_.fail("recovery", "stale leader",
-              fmt::format("n{} answered 200 as leader of the old default group", number));
+              fmt::format("{} answered 200 as leader of the old default group", to_string(id)));
     }
   }
 
@@ -419,8 +421,8 @@ class LostMajority {
       return true;
     };
     s_.sleep(100ms);
-    for (std::size_t number = 1; number <= kMachines; ++number) {
-      s_.achieve(number, "a node did not serve all keys after the recovery", read_all);
+    for (const NodeId id : kAll) {
+      s_.achieve(id, "a node did not serve all keys after the recovery", read_all);
     }
   }
 
@@ -429,9 +431,9 @@ class LostMajority {
   const Fate fate_ = static_cast<Fate>(chance_.choose_weighted({3, 2, 1}));
   const Twist twist_ =
       fate_ == Fate::keeps_running ? Twist::none : static_cast<Twist>(chance_.choose(3));
-  const std::set<std::size_t> lost_ =
+  const std::set<NodeId> lost_ =
       some_machines(twist_ == Twist::laggard ? 3 : 2 + chance_.choose(2));
-  std::set<std::size_t> voters_[kGroups];
+  std::set<NodeId> voters_[kGroups];
   const std::size_t source_ = chance_.choose(kGroups);
   const std::size_t target_ = (source_ + 1 + chance_.choose(kGroups - 1)) % kGroups;
   bool moves_ = false;
@@ -444,10 +446,31 @@ class LostMajority {
   RecoveryChecks checks_{s_.context(), names_of_survivors()};
 };
 
-}  // namespace
-
 void lost_majority(ClusterScript& s) {
   LostMajority(s).run();
+}
+
+}  // namespace
+
+ScenarioRows lost_majority_rows() {
+  // clang-format off
+  return {
+    {.name = "lost_majority",
+     .promise = "A recovery keeps all that healthy groups and surviving replicas have, and "
+                "replicas that return never serve as the old group.",
+     .paths = {"recovery: a healthy group kept serving",
+               "recovery: the old majority acknowledged a write",
+               "recovery: a partial backup was taken", "recovery: it was interrupted",
+               "recovery: of the default group", "recovery: during a move",
+               "recovery: of a group without a replica",
+               "recovery: a returned machine answered a read",
+               "recovery: an old replica was overwritten",
+               "recovery: one surviving replica was behind another",
+               "recovery: a survivor still led a lost group"},
+     .options = {.probe_interval = 400ms, .keeps_writes = false},
+     .script = lost_majority},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -10,7 +10,7 @@
 #include "scenarios/node/storms/harm/overwrites.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/scripts/manual_check.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios::scripts {
@@ -26,7 +26,7 @@ class LostSettings {
   void run() {
     if (one_in(3)) knobs_.emplace(s_.context(), /*differ=*/true, CostlyKnobs{.losses = true});
     s_.start();
-    for (std::size_t node = 1; node <= s_.size(); ++node) manual_.await_ready("set-up", {node});
+    manual_.await_ready("set-up", s_.nodes());
     write_saved_rows();
     if (!lose_writes([this] { write_logged_rows(); })) return s_.finish_unhealed();
     check_losses_are_told();
@@ -45,7 +45,7 @@ class LostSettings {
   static constexpr const char* kQueue = R"("QueueUrl":"http://n1/000000000000/jobs")";
 
   bool one_in(std::uint32_t count) { return s_.choices().chance(1'000'000 / count); }
-  std::size_t any_node() { return 1 + s_.choices().choose(s_.size()); }
+  NodeId any_node() { return s_.draw_node(s_.choices()); }
   void demand(Text promise, Text step) { manual_.demand(promise, any_node(), step); }
   void write(Text step) { demand("a healthy cluster takes writes", step); }
 
@@ -114,7 +114,7 @@ class LostSettings {
 
   void demand_of_overwrites(Text promise, bool (Overwrite::*step)(ClusterClient&), bool result) {
     s_.run_client("a client did not finish", 2min, [&](Env& env) {
-      ClusterClient client(env, s_.client_machine(), s_.context().report, s_.size());
+      ClusterClient client(env, s_.client_machine(), s_.report(), s_.size());
       for (Overwrite& row : overwrites_) {
         s_.require((row.*step)(client) == result, "manual", promise,
                    fmt::format("{}, but not for {}", promise, row.name()));
@@ -128,15 +128,15 @@ class LostSettings {
   void save() {
     if (one_in(2)) return s_.sleep(6s);
     s_.sleep(200ms);
-    for (std::size_t node = 1; node <= s_.size(); ++node) s_.compact(node);
+    for (const NodeId node : s_.nodes()) s_.compact(node);
   }
 
   // Returns false, and loses nothing, if a node happens to save its state meanwhile.
   bool lose_writes(const std::function<void()>& writes) {
     const auto read_states = [this] {
       Bytes all;
-      for (sim::Machine* const machine : s_.cluster().machines())
-        all += machine->disk().read_visible("state/state.db-wal").value_or("");
+      for (const NodeId node : s_.nodes())
+        all += s_.disk(node).read_visible("state/state.db-wal").value_or("");
       return all;
     };
     save();
@@ -159,15 +159,15 @@ class LostSettings {
   }
 
   void lose_logs() {
-    for (std::size_t node = 1; node <= s_.size(); ++node) {
-      s_.machine(node).set_on_ended({});
-      s_.machine(node).kill();
-      erase_log(s_.machine(node).disk());
+    s_.end_supervision();
+    for (const NodeId node : s_.nodes()) {
+      s_.kill(node);
+      erase_log(s_.disk(node));
     }
     const sim::TrueTime limit = s_.now() + 30s;
     while (const auto trouble = find_trouble(s_.cluster(), s_.config().group_count)) {
       s_.require(s_.now() < limit, "manual", trouble->kind, trouble->message);
-      s_.cluster().start();  // A damaged node may exit once.
+      s_.start_nodes();  // A damaged node may exit once.
       s_.sleep(500ms);
       manual_.recover_lost_groups(any_node());
     }
@@ -277,9 +277,12 @@ class LostSettings {
     put_item("events", "last");
     s_.sleep(150ms);
     // A handover would leave a vote at the very end of the log, which no node need survive losing.
-    for (std::size_t node = 2; node <= s_.size(); ++node) s_.machine(node).kill();
-    s_.machine(1).request_stop();
-    s_.await("drain", "a node did not stop", 10s, [this] { return !s_.machine(1).is_running(); });
+    const NodeId last(1);
+    for (const NodeId node : s_.nodes()) {
+      if (node != last) s_.kill(node);
+    }
+    s_.request_stop(last);
+    s_.await("drain", "a node did not stop", 10s, [&] { return !s_.is_running(last); });
     lose_logs();
     demand("a node saves its state when it stops", get_event("last") + " | has last");
   }
@@ -291,14 +294,27 @@ class LostSettings {
   std::list<Overwrite> overwrites_;
 };
 
-}  // namespace
-
 void lost_settings(ClusterScript& s) {
   const auto nodes = pick<std::size_t>(s.choices(), {1, 1, 1, 3});
   NodeConfig& config =
       s.options().own_cluster.emplace(scenario_config(nodes, 1 + s.choices().choose(2)));
   config.admin_token = kOperatorToken;
   LostSettings(s).run();
+}
+
+}  // namespace
+
+ScenarioRows lost_settings_rows() {
+  // clang-format off
+  return {
+    {.name = "lost_settings",
+     .promise = "The loss of all logs costs only the unsaved writes, brings no old value back, and "
+                "lifts no protection of a bucket, table or queue.",
+     .paths = {"manual: lost settings were checked"},
+     .options = {.probes = false, .keeps_writes = false},
+     .script = lost_settings},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -15,24 +15,24 @@ namespace keelson::scenarios {
 class ManualCheck {
  public:
   using Text = const std::string&;
-  using Nodes = std::vector<std::size_t>;
+  using Nodes = std::vector<NodeId>;
 
   explicit ManualCheck(ClusterScript& s) : s_(s) {}
 
   // Sends the request once, and leaves its answer to the caller.
-  tours::Answer ask(std::size_t node, Text step);
+  tours::Answer ask(NodeId node, Text step);
   // Demands the step's answer. Like an SDK, it repeats a request that gets 503.
-  void demand(Text promise, std::size_t node, Text step);
+  void demand(Text promise, NodeId node, Text step);
   // Repeats the step until it gets its answer.
-  void await(Text promise, std::size_t node, Text step);
+  void await(Text promise, NodeId node, Text step);
   void await_ready(Text promise, const Nodes& nodes);
 
   // Asks the node for a recovery of the groups that it calls lost. Returns true if it was done.
-  bool recover_lost_groups(std::size_t node, const std::set<std::size_t>& lost_machines = {});
+  bool recover_lost_groups(NodeId node, const std::set<NodeId>& lost_machines = {});
 
  private:
   tours::Step read_step(Text step) const;
-  void repeat(Text promise, std::size_t node, Text step, bool waits);
+  void repeat(Text promise, NodeId node, Text step, bool waits);
 
   ClusterScript& s_;
   tours::Variables variables_;

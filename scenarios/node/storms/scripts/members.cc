@@ -1,9 +1,7 @@
-// Scripts in which the members of a healthy cluster move, or are upgraded.
-#include <fmt/format.h>
-
+// Members join, leave and move, and leadership is handed over.
 #include <set>
 
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 
 namespace keelson::scenarios::scripts {
 
@@ -13,9 +11,9 @@ namespace {
 
 struct WanderingGroup {
   // Returns a follower, or a node outside the group.
-  std::size_t draw_node(bool is_voter) {
-    std::vector<std::size_t> nodes;
-    for (std::size_t node = 1; node <= s.size(); ++node) {
+  NodeId draw_node(bool is_voter) {
+    std::vector<NodeId> nodes;
+    for (const NodeId node : s.nodes()) {
       if (outside.contains(node) != is_voter && node != leader) nodes.push_back(node);
     }
     return nodes[s.stream("wandering").choose(nodes.size())];
@@ -35,67 +33,9 @@ struct WanderingGroup {
 
   ClusterScript& s;
   GroupId id;
-  std::size_t leader = 0;
-  std::set<std::size_t> outside = {};
+  NodeId leader = {};
+  std::set<NodeId> outside = {};
 };
-
-struct NewSetting {
-  HttpRequest put;
-  std::string read_at;  // A GET of this target shows `sign` if the setting was made.
-  std::string sign;
-};
-
-std::vector<NewSetting> new_settings() {
-  const auto document = [](const std::string& name, const Bytes& body, const std::string& sign) {
-    const std::string target = "/bucket?" + name;
-    return NewSetting{{.method = "PUT", .target = target, .body = body}, target, sign};
-  };
-  const auto header = [](const std::string& target, const HttpField& field) {
-    return HttpRequest{.method = "PUT", .target = target, .headers = {field}};
-  };
-  return {
-      {header("/locked", {"x-amz-bucket-object-lock-enabled", "true"}), "/", "locked"},
-      {header("/bucket/open", {"x-amz-acl", "public-read"}), "/bucket/open?acl", "AllUsers"},
-      document("versioning",
-               "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>",
-               "Enabled"),
-      document("lifecycle",
-               "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/>"
-               "<Expiration><Days>9</Days></Expiration></Rule></LifecycleConfiguration>",
-               "<Days>"),
-      document(
-          "policy",
-          R"({"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:Del*","Resource":"*"}})",
-          "Deny"),
-      document("publicAccessBlock",
-               "<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls>"
-               "</PublicAccessBlockConfiguration>",
-               "true"),
-      document("ownershipControls",
-               "<OwnershipControls><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership>"
-               "</Rule></OwnershipControls>",
-               "Enforced"),
-  };
-}
-
-void try_settings(ClusterScript& s, std::size_t old_node, std::string_view when, bool is_upgraded) {
-  // Asks either of the two new nodes.
-  const auto ask = [&](const HttpRequest& request) {
-    return s.ask(1 + (old_node + s.stream("s3_upgrade/story").choose(2)) % s.size(), request);
-  };
-  s.sleep(3s);
-  ask({"PUT", "/bucket"});
-  for (const NewSetting& setting : new_settings()) {
-    const HttpResponse put = ask(setting.put);
-    const bool is_refused = put.status == 503 && put.body.find("earlier release") != Bytes::npos;
-    const bool is_set = ask({"GET", setting.read_at}).body.find(setting.sign) != Bytes::npos;
-    s.require(is_set == is_upgraded && is_refused != is_upgraded, "s3 upgrade", when,
-              fmt::format("{}, PUT {} got {} and is {}in force", when, setting.put.target,
-                          put.status, is_set ? "" : "not "));
-  }
-}
-
-}  // namespace
 
 // Groups of three voters move over six nodes, one replica at a time, and return to nodes that they
 // have left. Clients are quiet meanwhile, because each request would refresh a node's hints. After
@@ -121,23 +61,84 @@ void wandering_groups(ClusterScript& s) {
   s.rage();
 }
 
-// One of three nodes speaks the peer protocol of an earlier release. The other two must refuse each
-// setting that it would violate, also while it is down, and accept them all once it is upgraded.
-void s3_upgrade(ClusterScript& s) {
-  sim::ChoiceStream& chance = s.stream("s3_upgrade/story");
-  s.options().own_cluster = scenario_config(3, 1 + chance.choose(2));
-  const std::size_t old_node = 1 + chance.choose(s.size());
-  const auto newer = chance.choose(raft::kVersionOfBucketSettings - raft::kProtocolVersionMin);
-  s.cluster().set_protocol_version(old_node,
-                                   raft::kProtocolVersionMin + static_cast<std::uint32_t>(newer));
+// The cut falls anywhere between the first entry of the change and its commit.
+void cut_while_adding(ClusterScript& s) {
   s.start();
-  try_settings(s, old_node, "beside an older node", /*is_upgraded=*/false);
-  const auto start = s.strike_until(FaultKind::kill, {old_node}, "for its upgrade");
-  try_settings(s, old_node, "while the older node was down", /*is_upgraded=*/false);
-  s.cluster().set_protocol_version(old_node, raft::kProtocolVersionMax);
-  start();
-  try_settings(s, old_node, "after the upgrade", /*is_upgraded=*/true);
-  s.reached("s3 upgrade: refused settings were accepted in the end");
+  s.sleep_up_to(500ms);
+  const NodeId leader = s.latest_leader();
+  const NodeId joiner(4);
+  bool is_added = false;
+  s.after(1us * s.choices().choose(3000), [&] {
+    if (!is_added) s.reached("members: the leader was cut off during a change");
+    s.strike(FaultKind::isolate, leader, 2s);
+  });
+  s.set_role(GroupId(0), joiner, MemberRole::voter);
+  is_added = true;
+  s.sleep(2s);
+  s.hand_over(GroupId(0), joiner);  // Only a voter can lead.
+  s.finish();
+}
+
+}  // namespace
+
+ScenarioRows members_rows() {
+  using enum FaultKind;
+  // clang-format off
+  return {
+    {.name = "membership_change",
+     .promise = "Nodes join, vote, are demoted, replaced and removed under faults, and nothing "
+                "that was acknowledged is lost.",
+     .paths = {"operator: learner added", "operator: learner promoted", "operator: voter demoted",
+               "operator: member removed", "operator: voter replaced",
+               "raft: configuration rolled back", "raft: log of a group forgotten after a removal",
+               "kv: served for a group that the node does not belong to"},
+     .options = {.nodes = 3, .safety_span = 5s, .profile = whole_fault_model(),
+                 .operations = OperatorOptions{.interval = 120ms, .transfers_per_thousand = 100},
+                 .joiners = 3}},
+    // Members are only replaced, by joint consensus. Leaders are cut off on either side of the line
+    // between the old members and the new, and nodes lose their disks, which replacements are for.
+    {.name = "replace_node",
+     .promise = "While one node takes another's place, what is decided has the majority of both "
+                "configurations.",
+     .paths = {"operator: voter replaced"},
+     .options = {.nodes = 3, .safety_span = 5s,
+                 .profile = only(
+                     {{partition, 700}, {isolate, 500}, {crash, 700}, {kill, 300},
+                      {hold_and_release, 300}, {slow_disk, 300}, {wiped_disk, 300}},
+                     {.leader_aim_per_thousand = 700}),
+                 .operations = OperatorOptions{
+                     .interval = 80ms, .transfers_per_thousand = 0, .voters_most = 3},
+                 .joiners = 2}},
+    {.name = "transfer",
+     .promise = "Leadership that is handed over, or meant to be, leaves no stale leader behind "
+                "that answers reads or probes.",
+     .paths = {"operator: leadership handed over"},
+     .options = {.profile = {.leader_aim_per_thousand = 700, .slot = 300ms},
+                 .operations = OperatorOptions{
+                     .interval = 60ms, .transfers_per_thousand = 1000, .changes_membership = false},
+                 .probe_interval = 30ms}},
+    {.name = "cut_while_adding",
+     .promise = "A node that is added while its leader is cut off becomes a voter, and no promise "
+                "breaks.",
+     .paths = {"members: the leader was cut off during a change"},
+     .options = {.nodes = 3, .groups = 1, .joiners = 1, .plan = FaultPlan(),
+                 .has_old_nodes = false},
+     .script = cut_while_adding},
+    {.name = "wandering_groups",
+     .promise = "Every node finds every leader, however often the groups have moved.",
+     .paths = {"kv: a hint was corrected for an admin request",
+               "kv: served for a group that the node does not belong to"},
+     .options = {.nodes = 6, .groups = 3, .safety_span = 2s,
+                 .profile = only(
+                     {{partition, 500}, {isolate, 500}, {crash, 500}, {pause, 500},
+                      {reset_connections, 500}},
+                     {.bad_network_per_thousand = 0}),
+                 .probes = false, .s3_interval = 4s,
+                 .adjust = [](NodeConfig& config) { config.balance_interval = {}; },
+                 .places_groups = true},
+     .script = wandering_groups},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -2,7 +2,7 @@
 #include "core/http/http.h"
 #include "scenarios/node/storms/parts/adders.h"
 #include "scenarios/node/storms/scripts/access_check.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 
 namespace keelson::scenarios::scripts {
 
@@ -35,7 +35,7 @@ class Runbooks {
     AdminRole role = AdminRole::full;
     bool allows_unsigned = false;
   };
-  static constexpr std::size_t kSpare = 4;
+  static constexpr NodeId kSpare{4};
   static constexpr const char* kRequests[] = {
       "s3 GET /kept/a", "s3 GET /kept/a\n  presigned", "s3 PUT /kept/a text\n  chunks",
       "streams ListStreams {}", "sqs-query ListQueues", "sns ListTopics",
@@ -49,23 +49,23 @@ class Runbooks {
   Text secret(File file) const { return wanted_.files[file].front(); }
 
   void set_up() {
-    s_.cluster().set_flags([this](NodeConfig& config) {
-      const std::size_t node = config.node_id.value;
-      config.bootstrap = node != kSpare && s_.machine(node).incarnation() == 1;
+    s_.set_flags([this](NodeConfig& config) {
+      const NodeId node = config.node_id;
+      config.bootstrap = node != kSpare && s_.starts_of(node) == 1;
       if (one_in(2)) redraw_settings(s_.choices(), {}, config);
       read_files(config);
-      s_.cluster().renew_admin(node, config.admin_keys);
+      s_.cluster().renew_admin(node.value, config.admin_keys);
       if (node != kSpare || !spare_joins_) return;
       config.peers = {{config.node_id, config.raft_listen}};
-      config.join = {Cluster::address(members_[members_[0] == kSpare ? 1 : 0], kRaftPort)};
+      config.join = {Cluster::address(members_[members_[0] == kSpare ? 1 : 0].value, kRaftPort)};
       config.asks_for_admission = true;
     });
-    for (std::size_t node = 1; node <= kSpare; ++node) {
-      s_.machine(node).set_on_ended({});  // Only the operator starts a node.
-      if (one_in(4)) s_.cluster().set_protocol_version(node, raft::kProtocolVersionMax - 1);
+    s_.end_supervision();  // Only the operator starts a node.
+    for (const NodeId node : s_.nodes()) {
+      if (one_in(4)) s_.set_protocol_version(node, raft::kProtocolVersionMax - 1);
     }
     s_.start();
-    s_.machine(kSpare).kill();
+    s_.kill(kSpare);
     await_ready();
     admin(R"(POST /s3/buckets {"bucket_name":"kept"})");
     admin("PUT /s3/buckets/kept/objects/YQ text");
@@ -95,9 +95,9 @@ class Runbooks {
   std::string filled(Text text) const { return tours::substitute(text, variables_); }
   std::string by_token(Text request) const { return filled("admin " + request + bearer_); }
   void admin(Text request, Text pattern = {}) { demand(by_token(request), pattern); }
-  tours::Answer ask(std::size_t node, Text text) { return clients_.ask(node, by_token(text)); }
+  tours::Answer ask(NodeId node, Text text) { return clients_.ask(node, by_token(text)); }
   void forbid(bool has_happened, Text what) { s_.require(!has_happened, "revocation", what); }
-  bool serves(std::size_t node, Text request = "s3 GET /healthz/ready") {
+  bool serves(NodeId node, Text request = "s3 GET /healthz/ready") {
     return clients_.ask(node, request + "\n  " + root_, 100).status == 200;
   }
 
@@ -124,24 +124,24 @@ class Runbooks {
   }
   void await_overview() { await_text("/overview", R"("well":true)"); }
 
-  void stop(std::size_t node) {
+  void stop(NodeId node) {
     clients_.begin_burst();
     const auto drains = [&] { return ask(node, "POST /cluster/drain {}").status == 202; };
     const bool is_asked = std::ranges::count(members_, node) > 0 && one_in(2);
-    is_asked ? poll("a drain is refused", drains) : s_.machine(node).request_stop();
-    s_.await("drain", "a node did not stop", 5s, [&] { return !s_.machine(node).is_running(); });
+    is_asked ? poll("a drain is refused", drains) : s_.request_stop(node);
+    s_.await("drain", "a node did not stop", 5s, [&] { return !s_.is_running(node); });
   }
 
-  void restart(std::size_t node) {
+  void restart(NodeId node) {
     stop(node);
-    settings_[node] = wanted_;
-    s_.machine(node).restart();
+    settings_[node.value] = wanted_;
+    s_.start_node(node);
     await_ready();
     if (std::ranges::count(members_, node) > 0) clients_.try_at(node);
   }
 
-  void reload(std::size_t node) {
-    settings_[node] = wanted_;
+  void reload(NodeId node) {
+    settings_[node.value] = wanted_;
     s_.achieve(node, "a reload had the wrong result", [this](Node& at, Deadline) {
       NodeConfig renewed = at.config();
       read_files(renewed);
@@ -153,7 +153,7 @@ class Runbooks {
   void roll_out(bool restarts, Text reason = {}) {
     std::swap(members_.front(), members_[s_.choices().choose(members_.size())]);
     clients_.begin_burst();
-    for (const std::size_t node : members_) {
+    for (const NodeId node : members_) {
       restarts ? restart(node) : reload(node);
       if (node == members_.back() || !one_in(2)) continue;
       reason.empty() ? s_.sleep(150ms) : await_reason(reason);
@@ -234,20 +234,21 @@ class Runbooks {
       hand_out(file);
     }
     const std::vector<Bytes> both = {padded(old), padded(next)};
-    for (const std::size_t node : members_) {
+    for (const NodeId node : members_) {
       const Duration lag = one_in(2) ? 200ms : 0ms;
-      if (file == kPeer) clients_.hold({old}, [=](Env& at) { visit_as_peer(at, node, both, lag); });
+      if (file == kPeer)
+        clients_.hold({old}, [=](Env& at) { visit_as_peer(at, node.value, both, lag); });
     }
     clients_.revoke(old, [&] {
       step({next}, "secrets");
       s_.sleep(1s);
     });
     if (is_abused) hand_out(file);
-    for (const std::size_t node : members_) {
+    for (const NodeId node : members_) {
       forbid(file == kOperator && clients_.ask(node, login_with(old)).status != 401, "old login");
-      if (file == kPeer) demand_peer_refused(s_, node, both);
+      if (file == kPeer) demand_peer_refused(s_, node.value, both);
     }
-    forbid(file == kPeer && removed_ != 0 && serves(removed_, kRequests[0]), "removed node");
+    forbid(file == kPeer && removed_ && serves(*removed_, kRequests[0]), "removed node");
     s_.reached("planned: a secret was replaced");
   }
 
@@ -296,33 +297,33 @@ class Runbooks {
     wanted_.allows_unsigned = true;
     roll_out(/*restarts=*/true, "keys");
     wanted_.allows_unsigned = false;
-    if (removed_ != 0 && s_.machine(removed_).is_running()) stop(removed_);
+    if (removed_ && s_.is_running(*removed_)) stop(*removed_);
     if (one_in(2)) roll_out(/*restarts=*/true);
     demand("s3 GET /kept/a\n  anonymous");
     add_session(root_, {kNoGrant});
     wanted_.files[kRoot] = keys;
     roll_out(/*restarts=*/true, "keys");
     clients_.set_open(false);
-    for (const std::size_t node : members_) clients_.try_at(node, kNoGrant);
+    for (const NodeId node : members_) clients_.try_at(node, kNoGrant);
   }
 
   void upgrade() {
     await_text("/cluster/backup", "kept");  // No backup begins while a shard moves.
-    for (auto node : members_) s_.cluster().set_protocol_version(node, raft::kProtocolVersionMax);
+    for (auto node : members_) s_.set_protocol_version(node, raft::kProtocolVersionMax);
     roll_out(/*restarts=*/true);
   }
 
   // The machine may first get a wrong file, which must open nothing and cost no request.
-  void install(std::size_t node, const std::function<void()>& admit) {
+  void install(NodeId node, const std::function<void()>& admit) {
     std::erase(members_, node);
-    auto& files = (settings_[node] = wanted_).files;
+    auto& files = (settings_[node.value] = wanted_).files;
     const File wrong = pick(s_.choices(), {kNoFile, kRoot, kRoot, kPeer});
     const bool is_missing = wrong != kNoFile && one_in(2);
     if (wrong == kRoot) files[kRoot] = {name_in(secret(kRoot)) + "/other"};
     // This node accepts its peers' proofs, so they must refuse it, whichever side dials.
     if (wrong == kPeer) files[kPeer] = {secret(kPeer) == "peer" ? "other" : "peer", secret(kPeer)};
     if (is_missing) files[wrong].clear();
-    s_.machine(node).restart();
+    s_.start_node(node);
     if (wrong != kPeer) admit();
     for (auto pause = 1ms; wrong != kNoFile && pause < 400ms; s_.sleep(pause *= 3)) {
       forbid(serves(node, pick(s_.choices(), kRequests)), "a node with a wrong file serves");
@@ -338,9 +339,9 @@ class Runbooks {
   }
 
   void reinstall() {
-    const std::size_t node = clients_.any_node();
+    const NodeId node = clients_.any_node();
     stop(node);
-    if (!one_in(3)) s_.machine(node).disk().wipe();
+    if (!one_in(3)) s_.disk(node).wipe();
     install(node, [] {});
   }
 
@@ -357,8 +358,9 @@ class Runbooks {
   }
 
   void replace() {
-    if (removed_ != 0) return;
-    variables_["node"] = to_string(NodeId(removed_ = members_.back()));
+    if (removed_) return;
+    const NodeId old = removed_.emplace(members_.back());
+    variables_["node"] = to_string(old);
     install(kSpare, [this] {
       if (!spare_joins_) change_members("learners", R"("node":"n4","address":"n4:7000")");
     });
@@ -371,10 +373,10 @@ class Runbooks {
       if (one_in(2)) change_members("demote", R"("node":"$node")");
       change_members("remove", R"("node":"$node")");
     }
-    poll("a removed node stays ready", [&] { return !serves(removed_); });
-    std::erase(members_, removed_);
+    poll("a removed node stays ready", [&] { return !serves(old); });
+    std::erase(members_, old);
     if (has_placement_) await_text("/growth", filled(R"("id":"$node")"), /*is_wanted=*/false);
-    one_in(2) ? stop(removed_) : restart(removed_);
+    one_in(2) ? stop(old) : restart(old);
   }
 
   void move() {
@@ -383,7 +385,7 @@ class Runbooks {
     clients_.begin_burst();
     s_.hand_over(group, clients_.any_node());
     await_text("/cluster/shards", R"("move":null)");
-    const kv::ShardMap map = s_.cluster().node(s_.leader())->coordinator().shards();
+    const kv::ShardMap map = s_.serving_node(s_.latest_leader())->coordinator().shards();
     const kv::Shard& shard = map.shards()[s_.choices().choose(map.shards().size())];
     if (has_placement_ || s_.config().group_count == 1) return;
     clients_.begin_burst();
@@ -394,24 +396,36 @@ class Runbooks {
   ClusterScript& s_;
   const bool has_placement_ = s_.config().group_count > 1 && one_in(3);
   const bool spare_joins_ = has_placement_ && one_in(2);
-  std::vector<std::size_t> members_ = {1, 2, 3};
-  std::size_t removed_ = 0;  // This node may still run, with the files of that time.
+  std::vector<NodeId> members_ = {NodeId(1), NodeId(2), NodeId(3)};
+  std::optional<NodeId> removed_;  // This node may still run, with the files of that time.
   AccessCheck clients_{s_, members_};
   Settings wanted_{{{{"root"}, {"operator"}, {"session"}, {"token"}, {"peer"}}}};
-  std::vector<Settings> settings_{kSpare + 1, wanted_};  // The index is the node's number.
+  std::vector<Settings> settings_{kSpare.value + 1, wanted_};  // The index is the node's number.
   tours::Variables variables_;
   // These lines of a request present the latest secrets.
   std::string root_ = "anonymous", bearer_ = "\n  Authorization: Bearer token", login_;
   int serial_ = 0;
 };
 
-}  // namespace
-
 void planned_operations(ClusterScript& s) {
   auto& config = s.options().own_cluster.emplace(scenario_config(3, 1 + s.choices().choose(2)));
   config.shared_listen = Cluster::address(1, kSharedPort);
   if (s.choices().chance(300'000)) config.lease = config.election_timeout * 9 / 10;
   Runbooks(s).run();
+}
+
+}  // namespace
+
+ScenarioRows planned_operations_rows() {
+  // clang-format off
+  return {
+    {.name = "planned_operations",
+     .promise = "A planned operation costs no request, and what it revokes opens nothing.",
+     .paths = {"planned: a secret was replaced"},
+     .options = {.joiners = 1, .probes = false},
+     .script = planned_operations},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -7,7 +7,7 @@
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/cluster/shipped_timeouts.h"
 #include "scenarios/node/storms/scripts/manual_check.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios::scripts {
@@ -36,23 +36,23 @@ class RestoredCluster {
  private:
   using Nodes = ManualCheck::Nodes;
   using Text = ManualCheck::Text;
-  static constexpr std::size_t kLearner = 4;
+  static constexpr NodeId kLearner{4};
 
   bool one_in(std::uint32_t count) { return s_.choices().chance(1'000'000 / count); }
-  std::size_t any_voter() { return voters_[s_.choices().choose(voters_.size())]; }
+  NodeId any_voter() { return voters_[s_.choices().choose(voters_.size())]; }
 
   void set_up() {
-    s_.cluster().set_flags([this](NodeConfig& config) {
-      const std::size_t node = config.node_id.value;
+    s_.set_flags([this](NodeConfig& config) {
+      const NodeId node = config.node_id;
       config.asks_for_admission = node == kLearner;
-      config.bootstrap = node != kLearner && s_.machine(node).incarnation() == 1;
+      config.bootstrap = node != kLearner && s_.starts_of(node) == 1;
     });
-    for (sim::Machine* const machine : s_.cluster().machines()) machine->set_on_ended({});
+    s_.end_supervision();
     s_.start();
-    s_.machine(kLearner).kill();
+    s_.kill(kLearner);
     manual_.await_ready("set-up", voters_);
     for (const char* const bucket : kBuckets)
-      manual_.demand("set-up", 1, concat({"s3 PUT /", bucket}));
+      manual_.demand("set-up", voters_.front(), concat({"s3 PUT /", bucket}));
     for (std::size_t last = 2; last > 0; --last)
       std::swap(voters_[last], voters_[s_.choices().choose(last + 1)]);
   }
@@ -67,12 +67,12 @@ class RestoredCluster {
     // A refusal must outlast the disks of the nodes that first made it.
     const bool is_known = one_in(2);
     if (is_known) demand_refusal_of(kLearner);
-    if (one_in(2)) s_.machine(kLearner).kill();
+    if (one_in(2)) s_.kill(kLearner);
     const std::size_t replaced = s_.choices().choose(is_known || are_apart_ ? 4 : 2);
     for (std::size_t turn = 0; turn < replaced; ++turn) replace_disk(voters_[turn]);
     s_.hand_over(GroupId(0), voters_.front());
     demand_refusal_of(kLearner);
-    for (const std::size_t node : voters_) start(node);
+    for (const NodeId node : voters_) start(node);
     demand_refusal_of(kLearner);
     replace_disk(kLearner);
   }
@@ -80,12 +80,12 @@ class RestoredCluster {
   void old_disk_returns() {
     take_images();
     write_what_is_given_up();
-    const std::size_t node = any_voter();
-    const sim::DiskContent old = s_.machine(node).disk().visible_content();
+    const NodeId node = any_voter();
+    const sim::DiskContent old = s_.disk(node).visible_content();
     restore_voters();
-    s_.machine(node).kill();
-    const sim::DiskContent restored = s_.machine(node).disk().visible_content();
-    s_.machine(node).disk().fill(old);
+    s_.kill(node);
+    const sim::DiskContent restored = s_.disk(node).visible_content();
+    s_.disk(node).fill(old);
     std::erase(voters_, node);
     demand_refusal_of(node);
     manual_.demand("a diverged member is unhealthy", any_voter(),
@@ -104,11 +104,11 @@ class RestoredCluster {
     write_objects();
     s_.sleep(4 * timeout_);
     stop_all();
-    for (const std::size_t node : voters_) start_from(node, images_[node]);
+    for (const NodeId node : voters_) start_from(node, images_[node]);
     if (s_.config().group_count == 1) {
       s_.sleep_up_to(4 * timeout_);
       start(kLearner);
-      return manual_.await_ready("the nodes wait for a learner's image", {1, 2, 3, kLearner});
+      return manual_.await_ready("the nodes wait for a learner's image", s_.nodes());
     }
     value_ = before;
     manual_.await_ready("the nodes go on without a learner", voters_);
@@ -121,7 +121,7 @@ class RestoredCluster {
     take_images();
     stop_all();
     images_[voters_.front()] = {};
-    for (const std::size_t node : voters_) start_from(node, images_[node]);
+    for (const NodeId node : voters_) start_from(node, images_[node]);
     demand_no_service("an empty disk among the images needs an operator");
     manual_.await("the overview says why the nodes wait", voters_.back(),
                   "admin GET /overview | has has lost its disk");
@@ -139,23 +139,23 @@ class RestoredCluster {
     restore_voters();
     stop_all();
     start(kLearner);
-    for (const std::size_t node : voters_) {
+    for (const NodeId node : voters_) {
       start(node);
       s_.sleep(4 * timeout_);
     }
     manual_.await("no recovery chooses between two timelines", any_voter(),
                   "admin GET /overview | has two timelines");
-    s_.machine(kLearner).kill();
+    s_.kill(kLearner);
     manual_.await_ready("the nodes go on once the other timeline is stopped", voters_);
   }
 
   // The peers' replicas from before a recovery are like images. Their damage would otherwise make
   // them recover by themselves.
   void founder_loses_state() {
-    const std::size_t founder = voters_.front();
+    const NodeId founder = voters_.front();
     write_objects();
     s_.sleep(timeout_);
-    for (const std::size_t node : voters_) s_.compact(node);
+    for (const NodeId node : voters_) s_.compact(node);
     stop_all();
     start(founder);
     s_.sleep(4 * timeout_);
@@ -164,8 +164,8 @@ class RestoredCluster {
     manual_.demand("one machine takes writes", founder, "s3 PUT /bucket-a/young text");
     s_.compact(founder);
     stop_all();
-    for (const std::size_t node : voters_) {
-      sim::DiskContent left = s_.machine(node).disk().visible_content();
+    for (const NodeId node : voters_) {
+      sim::DiskContent left = s_.disk(node).visible_content();
       if (node == founder) left.files.erase("state/state.db");
       left.files["state/state.db-wal"].replace(0, 32, 32, '\0');
       start_from(node, left);
@@ -180,24 +180,24 @@ class RestoredCluster {
 
   // --- the operator ---
 
-  void start(std::size_t node) {
-    s_.machine(node).kill();
-    s_.machine(node).restart();
+  void start(NodeId node) {
+    s_.kill(node);
+    s_.start_node(node);
   }
-  void start_from(std::size_t node, const sim::DiskContent& image) {
-    s_.machine(node).kill();
-    s_.machine(node).disk().fill(image);
-    s_.machine(node).restart();
+  void start_from(NodeId node, const sim::DiskContent& image) {
+    s_.kill(node);
+    s_.disk(node).fill(image);
+    s_.start_node(node);
   }
   void stop_all() {
-    for (sim::Machine* const machine : s_.cluster().machines()) machine->kill();
+    for (const NodeId node : s_.nodes()) s_.kill(node);
     s_.end_logs();
   }
   void add_learner() {
     start(kLearner);
     manual_.await_ready("a new machine joins", {kLearner});
   }
-  void replace_disk(std::size_t node) {
+  void replace_disk(NodeId node) {
     start_from(node, {});
     manual_.await_ready("an emptied machine rejoins", {node});
     s_.sleep(2 * timeout_);
@@ -205,24 +205,24 @@ class RestoredCluster {
 
   // If they are apart, each image has writes that the earlier ones lack.
   void take_images() {
-    for (const std::size_t node : voters_) {
+    for (const NodeId node : voters_) {
       if (are_apart_ || images_.empty()) {
         for (int round = 0; round < 3; ++round) write_objects();
         s_.sleep(3 * timeout_);
       }
-      images_[node] = s_.machine(node).disk().visible_content();
+      images_[node] = s_.disk(node).visible_content();
     }
   }
 
   void restore_voters() {
     stop_all();
-    const std::size_t late = are_apart_ && one_in(3) ? any_voter() : 0;
-    for (const std::size_t node : voters_) {
+    const auto late = are_apart_ && one_in(3) ? std::optional(any_voter()) : std::nullopt;
+    for (const NodeId node : voters_) {
       if (node != late) start_from(node, images_[node]);
     }
-    if (late != 0) {
+    if (late) {
       demand_no_service("images of different ages wait for every voter");
-      start_from(late, images_[late]);
+      start_from(*late, images_[*late]);
     }
     manual_.await_ready("images serve without an operator", voters_);
     check_objects();
@@ -259,23 +259,23 @@ class RestoredCluster {
 
   void demand_no_service(Text promise) {
     s_.sleep(10 * timeout_);
-    for (const std::size_t node : voters_)
+    for (const NodeId node : voters_)
       s_.require(manual_.ask(node, "s3 GET /healthz/leader | anonymous").status != 200, "manual",
                  promise);
   }
 
-  void demand_refusal_of(std::size_t node) {
-    if (!s_.machine(node).is_running()) start(node);
+  void demand_refusal_of(NodeId node) {
+    if (!s_.is_running(node)) start(node);
     s_.sleep(5 * timeout_);
     manual_.await_ready("a late machine costs no vote", voters_);
     manual_.await("the overview names a late machine", any_voter(),
-                  fmt::format(R"(admin GET /overview | has "diverged":["n{}"])", node));
+                  fmt::format(R"(admin GET /overview | has "diverged":["{}"])", to_string(node)));
     manual_.demand("a late machine does not serve", node,
                    "s3 GET /healthz/ready | anonymous | gets 503");
     check_objects();
     write_objects();
     // Only a peer's log or snapshot could bring it that value.
-    const sim::DiskContent content = s_.machine(node).disk().visible_content();
+    const sim::DiskContent content = s_.disk(node).visible_content();
     for (const auto& [path, bytes] : content.files)
       s_.require(bytes.find(value_) == Bytes::npos, "manual", "a late machine keeps its data");
   }
@@ -286,14 +286,12 @@ class RestoredCluster {
   ManualCheck manual_{s_};
   std::optional<DrawnKnobs> knobs_;
   const Duration timeout_ = s_.config().election_timeout;
-  Nodes voters_ = {1, 2, 3};  // Their images are taken in this order.
+  Nodes voters_ = {NodeId(1), NodeId(2), NodeId(3)};  // Their images are taken in this order.
   bool are_apart_ = one_in(2);
-  std::map<std::size_t, sim::DiskContent> images_;
+  std::map<NodeId, sim::DiskContent> images_;
   std::string value_;  // Every object must have it.
   int writes_ = 1000;
 };
-
-}  // namespace
 
 void restored_cluster(ClusterScript& s) {
   NodeConfig& config =
@@ -301,6 +299,23 @@ void restored_cluster(ClusterScript& s) {
   config.admin_token = kOperatorToken;
   if (s.choices().chance(500'000)) set_shipped_timeouts(config, 5);
   RestoredCluster(s).run();
+}
+
+}  // namespace
+
+ScenarioRows restored_cluster_rows() {
+  // clang-format off
+  return {
+    {.name = "restored_cluster",
+     .promise = "A cluster that starts from images goes on from the newest, and refuses a machine "
+                "that remembers more.",
+     .paths = {"manual: a cluster served from its images"},
+     .options = {.joiners = 1, .probes = false, .keeps_writes = false},
+     .script = restored_cluster,
+     .without = {{Oracle::logs, "After the restore, one index may have two committed entries."},
+                 {Oracle::model, "The model assumes that a majority keeps its promises."}}},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -8,7 +8,7 @@
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/cluster/shipped_timeouts.h"
 #include "scenarios/node/storms/scripts/manual_check.h"
-#include "scenarios/node/storms/scripts/scripts.h"
+#include "scenarios/node/storms/scripts/rows.h"
 
 namespace keelson::scenarios::scripts {
 
@@ -39,34 +39,39 @@ class WatchedCluster {
   using Text = ManualCheck::Text;
   static constexpr int kMetricsPort = 9100;
   static constexpr std::size_t kBuckets = 5;
+  static constexpr std::array kMachines{NodeId(1), NodeId(2), NodeId(3)};
 
   bool one_in(std::uint32_t count) { return s_.choices().chance(1'000'000 / count); }
-  std::size_t any_node() { return 1 + s_.choices().choose(3); }
-  static std::size_t next_to(std::size_t node) { return 1 + node % 3; }
+  NodeId any_node() { return kMachines[s_.choices().choose(kMachines.size())]; }
+  static NodeId next_to(NodeId node) { return kMachines[node.value % kMachines.size()]; }
   static std::string bucket(std::size_t number) { return fmt::format("bucket-{}", number); }
 
   void set_up() {
-    s_.cluster().set_flags([this](NodeConfig& config) {
-      const std::size_t node = config.node_id.value;
-      config.metrics_listen = Cluster::address(node, kMetricsPort);
-      if (moved_.contains(node))
-        config.peers[config.node_id] = config.raft_listen = Cluster::address(node, kRaftPort + 1);
+    s_.set_flags([this](NodeConfig& config) {
+      const auto number = config.node_id.value;
+      config.metrics_listen = Cluster::address(number, kMetricsPort);
+      if (moved_.contains(config.node_id))
+        config.peers[config.node_id] = config.raft_listen = Cluster::address(number, kRaftPort + 1);
     });
-    for (sim::Machine* const machine : s_.cluster().machines()) machine->set_on_ended({});
+    s_.end_supervision();
     s_.start();
-    manual_.await_ready("set-up", {1, 2, 3});
+    await_ready("set-up");
     for (std::size_t each = 0; each < kBuckets; ++each)
       manual_.demand("set-up", any_node(), "s3 PUT /" + bucket(each));
   }
 
+  void await_ready(Text promise) {
+    manual_.await_ready(promise, {kMachines.begin(), kMachines.end()});
+  }
+
   void start_all(Text promise = "a node starts again") {
-    s_.cluster().start();
-    manual_.await_ready(promise, {1, 2, 3});
+    s_.start_nodes();
+    await_ready(promise);
   }
 
   // --- the metrics ---
 
-  Bytes scrape(std::size_t node, Text query = {}) {
+  Bytes scrape(NodeId node, Text query = {}) {
     HttpResponse got = s_.ask(node, {.target = "/metrics" + query}, kMetricsPort);
     s_.require(got.status == 200, "manual", "a running node serves its metrics");
     std::set<std::string> seen;
@@ -93,7 +98,7 @@ class WatchedCluster {
   }
 
   // Nobody else uses the node's listener meanwhile.
-  void count_requests(std::size_t node, Text failing) {
+  void count_requests(NodeId node, Text failing) {
     const Bytes before = scrape(node);
     std::int64_t requests = 0;
     std::int64_t failures = 0;
@@ -117,7 +122,7 @@ class WatchedCluster {
   // A core that is in no group dials seldom.
   void await_cores() {
     const sim::TrueTime limit = s_.now() + 20 * timeout_;
-    for (const std::size_t node : {1, 2, 3}) {
+    for (const NodeId node : kMachines) {
       for (; sum_of(scrape(node), "silent_cores") > 0; s_.sleep(timeout_))
         s_.require(s_.now() < limit, "manual", "a running core gives its metrics");
     }
@@ -126,8 +131,8 @@ class WatchedCluster {
   // All elections so far came from timeouts.
   void count_handover() {
     s_.await("set-up", "no node leads", 10 * timeout_,
-             [this] { return s_.cluster().leader_of(GroupId(0)).has_value(); });
-    const std::size_t leader = s_.leader();
+             [this] { return s_.leader_of(GroupId(0)).has_value(); });
+    const NodeId leader = s_.latest_leader();
     s_.hand_over(GroupId(0), next_to(leader));
     demand_sum(scrape(leader), "raft_handovers_total", 0);
     const Bytes metrics = scrape(next_to(leader));
@@ -137,7 +142,7 @@ class WatchedCluster {
   }
 
   void silence_core() {
-    const std::size_t node = any_node();
+    const NodeId node = any_node();
     const auto has_label = [](Text metrics, Text label) {
       return metrics.find(label) != Bytes::npos;
     };
@@ -145,7 +150,7 @@ class WatchedCluster {
     s_.require(has_label(all, R"(core="1")") && !has_label(all, R"(core="0")") &&
                    !has_label(scrape(node, "?core=1"), "core="),
                "manual", "the metrics of a machine label its further cores");
-    sim::Machine& sibling = s_.machine(node + s_.cluster().first_nodes());
+    sim::Machine& sibling = s_.machine(node_on_core(node, 1));
     sibling.pause();
     const sim::TrueTime limit = s_.now() + s_.config().probe_timeout + 100ms;
     demand_sum(scrape(node), "silent_cores", 1);
@@ -158,8 +163,8 @@ class WatchedCluster {
   // --- the machines ---
 
   void change_setting_beside_dead_node() {
-    const std::size_t dead = any_node();
-    s_.machine(dead).kill();
+    const NodeId dead = any_node();
+    s_.kill(dead);
     s_.sleep(3 * timeout_);
     manual_.demand("a node that is down blocks no setting", next_to(dead),
                    "s3 PUT /bucket-0?versioning "
@@ -169,32 +174,32 @@ class WatchedCluster {
 
   // Each machine is told only its own new address.
   void move_machines() {
-    for (std::size_t node = any_node(); moved_.insert(node).second; node = next_to(node)) {
+    for (NodeId node = any_node(); moved_.insert(node).second; node = next_to(node)) {
       s_.sleep(2 * timeout_);  // The nodes store the addresses that they have learned.
-      s_.machine(node).kill();
+      s_.kill(node);
       start_all("a machine that has moved tells the others");
     }
     s_.sleep(2 * timeout_);
-    for (const std::size_t node : moved_) s_.machine(node).kill();
+    for (const NodeId node : moved_) s_.kill(node);
     start_all("the nodes remember where the others have moved");
   }
 
   // The upload outlasts the grace period, and ends well before the timeout of the drain.
   void drain_during_upload() {
-    const std::size_t node = any_node();
+    const NodeId node = any_node();
     const Duration grace = s_.config().drain_grace;
     sim::Machine& uploader = s_.world().add_machine("uploader");
     uploader.start([this, node, grace](Env& env) {
       const Manners slowly{
           .kind = Manners::Kind::slow_sender, .pause = grace / 4, .piece_bytes = 500};
-      const Exchange got = send_request(
-          env, {s_.world(), node, kS3Port}, {"PUT", "/bucket-1/slow", {}, Bytes(7000, 'x')},
-          Deadline::in(env.clock, s_.config().drain_timeout), {.manners = slowly});
+      const Exchange got =
+          send_request(env, s_.endpoint(node), {"PUT", "/bucket-1/slow", {}, Bytes(7000, 'x')},
+                       Deadline::in(env.clock, s_.config().drain_timeout), {.manners = slowly});
       s_.require(got.status == 200, "manual", "a drain lets a request end");
       s_.require(!got.keeps_connection, "manual", "a draining node closes each connection");
     });
     s_.sleep(grace / 2);
-    s_.machine(node).request_stop();
+    s_.request_stop(node);
     s_.sleep(grace / 2);
     demand_sum(scrape(node), "ready", 0);
     s_.sleep(3 * grace / 2);
@@ -203,13 +208,13 @@ class WatchedCluster {
     s_.await("drain", "an upload did not end", s_.config().drain_timeout,
              [&] { return !uploader.is_running(); });
     s_.await("drain", "a node did not stop after its last request", 2 * grace,
-             [&] { return !s_.machine(node).is_running(); });
+             [&] { return !s_.is_running(node); });
     start_all();
   }
 
   // The client has its answer, but the node cannot know that before the connection ends.
   void drain_after_download() {
-    const std::size_t node = any_node();
+    const NodeId node = any_node();
     const Duration grace = s_.config().drain_grace;
     const int stored = s_.insist({"PUT", "/bucket-1/large", {}, Bytes(384 << 10, 'x')}).status;
     s_.require(stored == 200, "manual", "set-up");
@@ -217,29 +222,27 @@ class WatchedCluster {
     downloader.start([this, node, grace](Env& env) {
       std::unique_ptr<HttpClient> kept;
       const Deadline deadline = Deadline::in(env.clock, s_.config().request_timeout);
-      const Exchange got =
-          send_request(env, {s_.world(), node, kS3Port}, {"GET", "/bucket-1/large"}, deadline,
-                       {.connection = &kept});
+      const Exchange got = send_request(env, s_.endpoint(node), {"GET", "/bucket-1/large"},
+                                        deadline, {.connection = &kept});
       s_.require(got.status == 200, "manual", "set-up");
-      s_.after({}, [this, node] { s_.machine(node).request_stop(); });
+      s_.after({}, [this, node] { s_.request_stop(node); });
       env.scheduler.sleep_for(3 * grace);
-      const Exchange probed =
-          send_request(env, {s_.world(), node, kS3Port}, {"GET", "/healthz"}, deadline);
+      const Exchange probed = send_request(env, s_.endpoint(node), {"GET", "/healthz"}, deadline);
       s_.require(probed.status == 200, "manual",
                  "a draining node answers probes until its answers have arrived");
     });
     s_.await("drain", "a download did not end", 2 * s_.config().request_timeout,
              [&] { return !downloader.is_running(); });
     s_.await("drain", "a node did not stop after its last answer", 2 * grace,
-             [&] { return !s_.machine(node).is_running(); });
+             [&] { return !s_.is_running(node); });
     start_all();
   }
 
   // The first request waits out an election, and the others hardly wait.
   void cut_node_off() {
-    const std::size_t node = any_node();
+    const NodeId node = any_node();
     std::vector<std::function<void()>> heals;
-    for (const std::size_t other : {next_to(node), next_to(next_to(node))}) {
+    for (const NodeId other : {next_to(node), next_to(next_to(node))}) {
       heals.push_back(s_.strike_until(FaultKind::cut_one_way, {node, other}, "for its requests"));
       heals.push_back(s_.strike_until(FaultKind::cut_one_way, {other, node}, "for its requests"));
     }
@@ -249,11 +252,11 @@ class WatchedCluster {
       manual_.demand(promise, node, concat({"s3 ", method, " /bucket-1/slow | gets 503"}));
     s_.require(s_.now() < limit, "manual", promise);
     for (const auto& heal : heals) heal();
-    manual_.await_ready("a node serves again after a cut", {1, 2, 3});
+    await_ready("a node serves again after a cut");
   }
 
-  kv::ShardMap move_list_to_default_group(std::size_t node) {
-    const kv::Coordinator& store = s_.cluster().node(node)->coordinator();
+  kv::ShardMap move_list_to_default_group(NodeId node) {
+    const kv::Coordinator& store = s_.serving_node(node)->coordinator();
     const Bytes behind_list = api::s3::bucket_entries().to;
     const Bytes from = store.shards().range_of(behind_list).from;
     s_.change_shards(kv::SplitShard{behind_list});
@@ -264,17 +267,16 @@ class WatchedCluster {
 
   // The group that lacks the list of buckets ends up on one machine, which dies.
   void lose_group() {
-    const std::size_t dead = any_node();
-    const std::size_t node = next_to(dead);
+    const NodeId dead = any_node();
+    const NodeId node = next_to(dead);
     manual_.demand("a list with a parameter has regions", node,
                    "s3 GET /?max-buckets=9 | has bucket-4<...<BucketRegion>");
     const kv::ShardMap map = move_list_to_default_group(node);
     const GroupId group(1);
     s_.hand_over(group, dead);
-    for (const std::size_t other : {node, next_to(node)})
-      s_.set_role(group, other, MemberRole::learner);
+    for (const NodeId other : {node, next_to(node)}) s_.set_role(group, other, MemberRole::learner);
     s_.hand_over(GroupId(0), next_to(node));
-    s_.machine(dead).kill();
+    s_.kill(dead);
     std::size_t away = 0;
     while (map.group_of(api::s3::bucket_record_key(bucket(away))) != group) ++away;
     CHECK(away < kBuckets);
@@ -291,10 +293,8 @@ class WatchedCluster {
   ManualCheck manual_{s_};
   std::optional<DrawnKnobs> knobs_;
   const Duration timeout_ = s_.config().election_timeout;
-  std::set<std::size_t> moved_;  // These listen to their peers at another port.
+  std::set<NodeId> moved_;  // These listen to their peers at another port.
 };
-
-}  // namespace
 
 void watched_cluster(ClusterScript& s) {
   NodeConfig& config = s.options().own_cluster.emplace(scenario_config(3, 2));
@@ -304,6 +304,21 @@ void watched_cluster(ClusterScript& s) {
   set_shipped_timeouts(config, pick(s.choices(), {1, 4}));
   config.balance_interval = Duration::zero();  // The script counts the handovers.
   WatchedCluster(s).run();
+}
+
+}  // namespace
+
+ScenarioRows watched_cluster_rows() {
+  // clang-format off
+  return {
+    {.name = "watched_cluster",
+     .promise = "While machines move, drain and die, the metrics and the probes say what the "
+                "clients see.",
+     .paths = {"manual: the metrics were checked"},
+     .options = {.probes = false},
+     .script = watched_cluster},
+  };
+  // clang-format on
 }
 
 }  // namespace keelson::scenarios::scripts

@@ -2,6 +2,7 @@
 #include "scenarios/node/storms/user/storm_recipe.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -13,6 +14,7 @@
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/user/node_settings.h"
+#include "scenarios/node/storms/user/user_client.h"
 
 namespace keelson::scenarios {
 
@@ -96,9 +98,57 @@ Result<void> fit_parts_to_settings(StormRecipe& recipe) {
   return {};
 }
 
+// A faster clock would give up a long poll before its answer.
+Result<void> check_client_clocks(const ClientClocks& clocks) {
+  if (clocks.drift_ppm_most < 0 || clocks.drift_ppm_most > 100'000)
+    return bad_options("client_clocks.drift_ppm_most must be from 0 to 100,000");
+  if (clocks.skew_most != Duration::zero() &&
+      (clocks.skew_most < std::chrono::milliseconds(1) || clocks.skew_most > std::chrono::years(1)))
+    return bad_options("client_clocks.skew_most must be 0, or from 1 ms to a year");
+  return {};
+}
+
+using Steps = std::span<const programs::ScriptStep>;
+
+// `word` is in the line that follows `earlier`.
+bool means_client(const std::string& word, Steps earlier) {
+  const auto meant = programs::step_meant_by(word, earlier.size());
+  if (!meant || earlier[*meant].machines.empty()) return word.starts_with("user");
+  return means_client(earlier[*meant].machines.front(), earlier.first(*meant));
+}
+
+// Returns the line without its clients, or nothing if it strikes only clients.
+std::optional<programs::ScriptStep> without_clients(programs::ScriptStep step, Steps earlier) {
+  const auto is_client = [&](const std::string& word) { return means_client(word, earlier); };
+  if (std::erase_if(step.machines, is_client) > 0 && step.machines.empty()) return std::nullopt;
+  return step;
+}
+
+Result<void> check_clients(const programs::ScriptStep& step, Steps earlier,
+                           const std::vector<std::string>& clients) {
+  std::vector<std::string_view> possible;
+  for (std::size_t row = 0; row < kFaultKinds; ++row) {
+    const auto kind = static_cast<FaultKind>(row);
+    if (UserClient::can_suffer(kind)) possible.push_back(name_of(kind));
+  }
+  for (const std::string& word : step.machines) {
+    if (!means_client(word, earlier)) continue;
+    if (std::ranges::count(possible, step.fault) == 0) {
+      return bad_options("'{}' strikes only nodes; the faults of a client are {}", step.fault,
+                         fmt::join(possible, ", "));
+    }
+    if (std::ranges::count(step.machines, word) > 1) return bad_options("'{}' is repeated", word);
+    if (means_client(word, {}) && std::ranges::count(clients, word) == 0) {
+      return bad_options("no client '{}' runs while faults strike{}{}", word,
+                         clients.empty() ? "" : "; those that do are ", fmt::join(clients, ", "));
+    }
+  }
+  return {};
+}
+
 // The named parts decide which machines there are, and which faults are fair. So the lines are
 // checked against a storm of those parts, which never runs.
-Result<void> add_script(StormRecipe& recipe) {
+Result<void> add_script(StormRecipe& recipe, bool may_get_clients) {
   recipe.parts.needs |= kUsualShape;
   sim::Choices zeros{sim::ChoicesByStream()};
   sim::World world(zeros, {});
@@ -113,12 +163,16 @@ Result<void> add_script(StormRecipe& recipe) {
   };
   Storm storm(context, draft.options);
   for (const std::string& line : recipe.options.script) {
-    const auto step = step_for_cluster(line, recipe.script, storm.cluster());
+    std::vector<std::string> clients;
+    if (const auto parsed = programs::parse_step(in_lower_case(line)); parsed && may_get_clients)
+      clients = parsed->machines;
+    const auto step = step_for_cluster(line, recipe.script, storm.cluster(), clients);
     if (!step) return bad_options("the script has '{}': {}", line, step.error().message);
     const auto kind = programs::nemesis_kind(step->fault).value_or(FaultKind());
     if (recipe.unwanted_faults.contains(step->fault))
       return bad_options("the script has '{}', which is left out", step->fault);
-    if (fair.on_per_thousand[static_cast<std::size_t>(kind)] == 0) {
+    if (fair.on_per_thousand[static_cast<std::size_t>(kind)] == 0 &&
+        without_clients(*step, recipe.script)) {
       return bad_options(
           "the script has '{}', which a cluster with these parts and settings need not survive",
           step->fault);
@@ -129,6 +183,79 @@ Result<void> add_script(StormRecipe& recipe) {
   if (!span) return bad_options("the script {}", span.error().message);
   recipe.options.faults.span = std::max(recipe.options.faults.span, span->end);
   return {};
+}
+
+// Two clocks may drift in opposite directions. The lease must still end before an election can.
+bool leases_survive(std::int64_t drift_ppm, Duration lease, Duration election_timeout) {
+  constexpr std::int64_t kMillion = 1'000'000;
+  constexpr std::chrono::microseconds kUnit(1);
+  drift_ppm = std::abs(drift_ppm);
+  return lease / kUnit * (kMillion + drift_ppm) <=
+         election_timeout / kUnit * (kMillion - drift_ppm);
+}
+
+NodeConfig config_with(const ClusterOptions& options) {
+  NodeConfig config = scenario_config(1, 1);
+  apply_settings(options.settings, config);
+  if (options.configure) options.configure(config);
+  return config;
+}
+
+Result<void> check_drift(const ClusterOptions& options) {
+  const std::int32_t drift = options.faults.drift_ppm_most;
+  if (!options.faults.bad_conditions || drift == PlanBounds().drift_ppm_most) return {};
+  const NodeConfig config = config_with(options);
+  if (leases_survive(drift, config.lease, config.election_timeout)) return {};
+  return bad_options("a read lease of {} need not survive clocks that drift by {} ppm",
+                     say(config.lease), drift);
+}
+
+Result<void> check_machines(const programs::ScriptStep& step,
+                            const std::vector<programs::ScriptStep>& earlier,
+                            const Cluster& cluster) {
+  std::vector<std::string> names;
+  for (const sim::Machine* const machine : cluster.machines()) names.push_back(machine->name());
+  return programs::check_targets(step, earlier, names);
+}
+
+// Returns "crash n1 n2".
+std::string fault_and_machines(const programs::ScriptStep& step) {
+  return fmt::format("{}{}{}", step.fault, step.machines.empty() ? "" : " ",
+                     fmt::join(step.machines, " "));
+}
+
+// The tests of earlier releases may give a verb arguments that its fault has no use for. Such a
+// verb strikes as it did there, and gets a warning where a line is refused.
+programs::ScriptStep without_surplus(programs::ScriptStep step, std::size_t nodes, Report& report) {
+  const FaultRow& row = fault_named(step.fault);
+  if (row.name == name_of(FaultKind::partition) && nodes > 1 && step.machines.size() == nodes) {
+    step.machines.resize(1);
+    report.warn("'partition' takes one side and got all nodes, so it cuts off only the first");
+  }
+  if (row.machines == FaultRow::Machines::two && step.machines.size() > 2) {
+    step.machines.resize(2);
+    report.warn(fmt::format("'{}' takes two machines, so it spares the others", row.name));
+  }
+  if (row.machines == FaultRow::Machines::none && !std::exchange(step.machines, {}).empty())
+    report.warn(fmt::format("'{}' strikes all nodes, so its targets have no effect", row.name));
+  if (!row.has(FaultRow::delays | FaultRow::jumps) && std::exchange(step.amount, std::nullopt))
+    report.warn(fmt::format("'{}' takes no amount, so its amount has no effect", row.name));
+  return step;
+}
+
+const StormRecipe& empty_recipe() {
+  static const StormRecipe recipe;
+  return recipe;
+}
+
+const ClientGround& no_clients() {
+  static const ClientGround ground;
+  return ground;
+}
+
+const FaultProfile& all_faults() {
+  static const FaultProfile profile;
+  return profile;
 }
 
 // A report keeps only a view of a count's name.
@@ -147,13 +274,15 @@ std::string_view count_of_fault(std::string_view prefix, std::string_view fault)
 
 Result<programs::ScriptStep> step_for_cluster(const std::string& line,
                                               const std::vector<programs::ScriptStep>& earlier,
-                                              const Cluster& cluster) {
+                                              const Cluster& cluster,
+                                              const std::vector<std::string>& clients) {
   TRY(programs::ScriptStep step, programs::parse_step(in_lower_case(line)));
+  TRY(check_clients(step, earlier, clients));
+  const std::optional<programs::ScriptStep> for_nodes = without_clients(step, earlier);
+  if (!for_nodes) return step;
   const FaultRow& row = fault_named(step.fault);
   TRY(check_strikes_cluster(row));
-  std::vector<std::string> names;
-  for (const sim::Machine* const machine : cluster.machines()) names.push_back(machine->name());
-  TRY(programs::check_targets(step, earlier, names));
+  TRY(check_machines(*for_nodes, earlier, cluster));
   // The oracles allow for no more.
   const Duration most = std::max<Duration>(row.most, std::chrono::seconds(1));
   if (step.amount && std::chrono::abs(*step.amount) > most)
@@ -161,33 +290,38 @@ Result<programs::ScriptStep> step_for_cluster(const std::string& line,
   return step;
 }
 
-Result<StormRecipe> StormRecipe::from(const ClusterOptions& options) {
+Result<StormRecipe> StormRecipe::from(const ClusterOptions& options, bool may_get_clients) {
   if (options.faults.span < std::chrono::milliseconds(10) ||
       options.faults.span > std::chrono::days(1))
     return bad_options("the length of a storm must be from 10 ms to a day");
+  TRY(check_client_clocks(options.client_clocks));
   StormRecipe recipe{options, {.draws_others = options.draws_parts}};
   TRY(recipe.options.settings, checked_settings(options.settings));
   TRY(add_names(recipe));
   TRY(fit_parts_to_settings(recipe));
-  if (!options.script.empty()) TRY(add_script(recipe));
+  TRY(check_drift(recipe.options));
+  if (!options.script.empty()) TRY(add_script(recipe, may_get_clients));
   return recipe;
 }
 
 Duration StormRecipe::election_timeout() const {
-  NodeConfig config = scenario_config(1, 1);
-  apply_settings(options.settings, config);
-  if (options.configure) options.configure(config);
-  return config.election_timeout;
+  return config_with(options).election_timeout;
 }
 
 void StormRecipe::apply_to(StormDraft& draft) const {
   draft.options.safety_span = options.faults.span;
   draft.options.liveness_bound = options.liveness_bound;
   draft.options.profile.drift_ppm_most = std::abs(options.faults.drift_ppm_most);
-  // A run with a lease could not have this fault.
-  const std::string_view freeze = name_of(FaultKind::freeze_clock);
-  if (std::ranges::count(script, freeze, &programs::ScriptStep::fault) > 0)
+  // A run with a lease could not have these faults.
+  const Duration timeout = std::chrono::seconds(1);
+  if (!leases_survive(options.faults.drift_ppm_most, raft::lease_max(timeout), timeout) &&
+      !draft.has_rules_of_0_10)
     draft.options.leases = false;
+  const std::string_view freeze = name_of(FaultKind::freeze_clock);
+  for (std::size_t line = 0; line < script.size(); ++line) {
+    if (script[line].fault == freeze && without_clients(script[line], Steps(script).first(line)))
+      draft.options.leases = false;
+  }
   draft.configure(std::bind_front(apply_settings, options.settings));
   if (options.configure) draft.configure(options.configure);
 }
@@ -223,51 +357,153 @@ FaultPlan StormRecipe::draw_plan(sim::Choices& choices, std::size_t nodes,
 
 class ChosenFaults::Runner : public programs::ScriptRunner {
  public:
-  Runner(ChosenFaults& owner, const std::vector<programs::ScriptStep>& steps)
-      : ScriptRunner(owner.storm_.context(), steps, owner.storm_.nemesis(), owner.fair_,
+  Runner(ChosenFaults& owner, RunContext& context, const std::vector<programs::ScriptStep>& steps)
+      : ScriptRunner(context, steps, owner.storm_.nemesis(), owner.fair_,
                      owner.storm_.cluster().size()),
         owner_(owner) {}
+
+ protected:
+  // The storm lasts until the fault has had its whole length.
+  virtual void begin(const FaultAction& action) {
+    if (!row_of(action.kind).has(FaultRow::instant))
+      owner_.end_ = std::max(owner_.end_, owner_.world_.now() + action.duration);
+    nemesis().strike(action);
+  }
+  virtual void begin_at(UserClient& client, const FaultAction& action) { client.strike(action); }
+  Nemesis& nemesis() const { return owner_.storm_.nemesis(); }
 
  private:
   Nodes nodes_named(const std::string& word) const override { return owner_.nodes_named(word); }
 
   void strike(const FaultAction& action) override {
     std::uint64_t& count = owner_.struck_[step().fault];
-    Nemesis& nemesis = owner_.storm_.nemesis();
-    if (owner_.fair_.on_per_thousand[static_cast<std::size_t>(action.kind)] == 0 ||
-        !nemesis.may_begin(action) ||
-        (row_of(action.kind).has(FaultRow::damages) &&
-         !nemesis.budget().may_harm(action.targets[0])))
+    UserClient* const client = owner_.client_among(action.targets);
+    if (client != nullptr && !client->is_busy())
+      return warn("was skipped, because " + client->name() + " had finished");
+    if (client == nullptr && !is_survivable(action))
       return warn("was skipped, because the cluster of that run need not survive it");
     const auto is_vacant = [this](const std::string& word) { return nodes_meant_by(word).empty(); };
-    if (std::ranges::none_of(step().machines, is_vacant)) ++count;
-    if (!row_of(action.kind).has(FaultRow::instant))
-      owner_.end_ = std::max(owner_.end_, owner_.world_.now() + action.duration);
-    nemesis.strike(action);
+    // A line that names several machines counts once.
+    const bool is_new = std::exchange(counted_, &step()) != &step();
+    if (is_new && std::ranges::none_of(step().machines, is_vacant)) ++count;
+    client != nullptr ? begin_at(*client, action) : begin(action);
+  }
+
+  bool is_survivable(const FaultAction& action) const {
+    return owner_.is_fair(action.kind) && nemesis().may_begin(action) &&
+           (!row_of(action.kind).has(FaultRow::damages) ||
+            nemesis().budget().may_harm(action.targets[0]));
   }
 
   ChosenFaults& owner_;
+  const programs::ScriptStep* counted_ = nullptr;
 };
 
-ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultProfile& fair)
-    : storm_(storm), recipe_(recipe), fair_(fair) {}
+class ChosenFaults::VerbRunner : public Runner {
+ public:
+  VerbRunner(ChosenFaults& owner, RunContext& context,
+             const std::vector<programs::ScriptStep>& steps, std::optional<std::string> until)
+      : Runner(owner, context, steps), until_(std::move(until)) {}
+
+  std::function<void()> take_end() {
+    return [ends = std::move(ends_)] {
+      for (const auto& end : ends) end();
+    };
+  }
+
+ private:
+  std::string name_of_step() const override { return "'" + fault_and_machines(step()) + "'"; }
+
+  // A verb says "until the healing" by a very long duration. But no healing thaws a clock.
+  void begin(const FaultAction& action) override {
+    constexpr Duration kLongestAwaited = std::chrono::minutes(1);
+    if (until_) return ends_.push_back(nemesis().strike_until(action, *until_));
+    if (action.duration > kLongestAwaited && action.kind != FaultKind::freeze_clock)
+      return nemesis().strike(action);
+    Runner::begin(action);
+  }
+  void begin_at(UserClient& client, const FaultAction& action) override {
+    until_ ? ends_.push_back(client.strike_until(action, *until_)) : client.strike(action);
+  }
+
+  const std::optional<std::string> until_;
+  std::vector<std::function<void()>> ends_;
+};
+
+ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultProfile& fair,
+                           const ClientGround& clients)
+    : storm_(storm), recipe_(recipe), fair_(fair), clients_(clients) {
+  for (std::size_t line = 0; line < recipe.script.size(); ++line) {
+    const Steps earlier = Steps(recipe.script).first(line);
+    if (const auto fits = check_clients(recipe.script[line], earlier, names_of_clients()); !fits) {
+      misuse(fmt::format("the script has '{}': {}", recipe.options.script[line],
+                         fits.error().message));
+    }
+  }
+}
+
+ChosenFaults::ChosenFaults(Storm& storm)
+    : ChosenFaults(storm, empty_recipe(), all_faults(), no_clients()) {}
 
 ChosenFaults::~ChosenFaults() = default;
 
 void ChosenFaults::start() {
   last_strike_ = world_.now() + recipe_.options.faults.span;
   watch_roles();
-  script_ = std::make_unique<Runner>(*this, recipe_.script);
+  script_ = std::make_unique<Runner>(*this, storm_.context(), recipe_.script);
   script_->start();
 }
 
 bool ChosenFaults::strike(const std::string& fault) {
-  const auto step = step_for_cluster("at 0s: " + fault, {}, storm_.cluster());
+  const auto step = step_for_cluster("at 0s: " + fault, {}, storm_.cluster(), names_of_clients());
   if (!step) misuse(fmt::format("strike() got '{}': {}", fault, step.error().message));
   const std::uint64_t before = struck_[step->fault];
   // A client that strikes in a loop must not prolong the storm for ever.
-  if (storm_.is_raging() && world_.now() <= last_strike_) Runner(*this, {*step}).play();
+  const bool is_in_time = is_script_running_ || world_.now() <= last_strike_ + clients_.stood_still;
+  if (storm_.is_raging() && is_in_time) Runner(*this, storm_.context(), {*step}).play();
   return struck_[step->fault] > before;
+}
+
+std::function<void()> ChosenFaults::strike_verb(const programs::ScriptStep& step,
+                                                const std::optional<std::string>& until) {
+  const programs::ScriptStep line =
+      without_surplus(step, storm_.cluster().size(), storm_.context().report);
+  if (const auto checked = check_verb(line, until.has_value()); !checked) {
+    misuse(fmt::format("the script strikes '{}': {}", fault_and_machines(line),
+                       checked.error().message));
+  }
+  struck_.try_emplace(line.fault);
+  if (!until && (storm_.nemesis().is_over() || storm_.nemesis().is_held())) return [] {};
+  // A verb draws nothing. Whatever it leaves open gets the simplest value.
+  sim::Choices zeros{sim::ChoicesByStream()};
+  RunContext context{world_, zeros, storm_.context().report};
+  const std::vector steps{line};
+  VerbRunner runner(*this, context, steps, until);
+  runner.play_now();
+  return runner.take_end();
+}
+
+bool ChosenFaults::is_fair(FaultKind kind) const {
+  return fair_.on_per_thousand[static_cast<std::size_t>(kind)] > 0;
+}
+
+Result<void> ChosenFaults::check_verb(programs::ScriptStep step, bool has_no_length) const {
+  using enum FaultKind;
+  const FaultKind kind = programs::nemesis_kind(step.fault).value_or(FaultKind());
+  // Unlike a line, a verb always has a duration. It may be zero.
+  if (std::exchange(step.length, std::nullopt) < Duration::zero())
+    return bad_options("its duration must not be negative");
+  if (has_no_length && (kind == swizzle || kind == crash_loop || kind == freeze_clock))
+    return bad_options("it needs a duration, so use strike() and not strike_until()");
+  TRY(programs::check_step(step));
+  const std::optional<programs::ScriptStep> for_nodes = without_clients(step, {});
+  if (for_nodes != step && !script_)
+    return bad_options("the clients begin with the faults, so use add_script_under_load()");
+  TRY(check_clients(step, {}, names_of_clients()));
+  if (!for_nodes) return {};
+  if (kind == freeze_clock && !is_fair(kind) && storm_.config().lease > Duration::zero())
+    return bad_options("the test has asked for read leases, which need not survive that");
+  return check_machines(*for_nodes, {}, storm_.cluster());
 }
 
 bool ChosenFaults::are_over() const {
@@ -324,7 +560,23 @@ std::vector<std::size_t> ChosenFaults::nodes_named(const std::string& word) cons
         (word == programs::kLastStarted && node == last_started_))
       nodes.push_back(node);
   }
+  for (std::size_t client = 0; client < clients_.under_faults.size(); ++client) {
+    if (word == clients_.under_faults[client]->name())
+      nodes.push_back(storm_.cluster().size() + client);
+  }
   return nodes;
+}
+
+UserClient* ChosenFaults::client_among(const std::vector<std::size_t>& targets) const {
+  const std::size_t nodes = storm_.cluster().size();
+  return targets.empty() || targets[0] < nodes ? nullptr
+                                               : clients_.under_faults[targets[0] - nodes];
+}
+
+std::vector<std::string> ChosenFaults::names_of_clients() const {
+  std::vector<std::string> names(clients_.under_faults.size());
+  std::ranges::transform(clients_.under_faults, names.begin(), &UserClient::name);
+  return names;
 }
 
 }  // namespace keelson::scenarios

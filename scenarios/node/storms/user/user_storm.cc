@@ -2,215 +2,21 @@
 #include "scenarios/node/storms/user/user_storm.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <deque>
-#include <map>
 
-#include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/faults/fault_names.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
+#include "scenarios/node/storms/user/user_client.h"
 #include "sim/stream_table.h"
 
 namespace keelson::scenarios {
-
-namespace {
-
-std::string as_short_line(std::string_view bytes) {
-  constexpr std::size_t kLongest = 300;
-  std::string text = printable_text(bytes.substr(0, kLongest));
-  std::ranges::replace(text, '\n', ' ');
-  return bytes.size() > kLongest ? text + "..." : text;
-}
-
-}  // namespace
-
-// The simplest comes first.
-enum class CallFault : std::uint8_t {
-  lost_answer,
-  pause_after,
-  pause_before,
-  kill_after,
-  kill_before
-};
-
-// All clients of a run share this.
-struct ClientGround {
-  Storm* storm = nullptr;
-  std::vector<CallFault> faults = {};
-  std::uint32_t faults_per_million = 0;  // This share of the calls gets one.
-  Evidence::Counts counts = {};          // scenarios/base/test_events.h has their names.
-  std::shared_ptr<std::vector<OwnCallSite>> sites = std::make_shared<std::vector<OwnCallSite>>();
-};
-
-// UserClient: the machine of one script of a test. It records the script's calls, and strikes it at
-// them, because that is where the bugs of an application are.
-class UserClient : private CallWatcher {
- public:
-  using Script = std::function<void(ClusterClient& client)>;
-
-  // Sleeps extend the time limit of a script by at most this. SQS can delay a message for 15
-  // minutes.
-  static constexpr Duration kLongestSleep = std::chrono::minutes(20);
-
-  // The calls count for `workload`.
-  UserClient(ClientGround& ground, sim::Machine& machine, std::string workload, Script script)
-      : ground_(ground),
-        machine_(machine),
-        workload_(std::move(workload)),
-        script_(std::move(script)) {}
-
-  // The first call goes to this node.
-  void start(std::size_t node) {
-    machine_.start([this, node](Env& env) {
-      Storm& storm = *ground_.storm;
-      ClusterClient client(env, machine_, storm.context().report, storm.cluster().size(), this);
-      client.use_node(node);
-      // A killed client forgets what the script has captured by value.
-      const Script fresh = script_;  // NOLINT(performance-unnecessary-copy-initialization)
-      fresh(client);
-    });
-  }
-
-  bool is_busy() const { return machine_.is_running() || is_killed_; }
-  bool is_calling() const { return machine_.world().running() == &machine_; }
-  // Notes that its workload has done something to the cluster.
-  void note_activity() {
-    const auto count = ground_.counts.find(concat({kCountOfActiveRuns, workload_}));
-    if (count != ground_.counts.end()) count->second = 1;
-  }
-
-  // The faults of the next calls belong to the operation of this time. So they stay with it when
-  // shrinking removes others.
-  void begin_operation(Duration at) { operation_at_ = at; }
-  // Returns how long it has slept on purpose. Short pauses, as between polls, do not count.
-  Duration slept() const { return slept_; }
-
- private:
-  bool is_due(CallFault fault) const { return fault_ == fault && ground_.storm->is_raging(); }
-
-  void before_call(std::string_view operation, const std::string& arguments) override {
-    operation_ = as_short_line(operation);
-    call_ = operation_ + " " + as_short_line(arguments);
-    note_activity();
-    draw_fault();
-    if (is_due(CallFault::pause_before)) pause("before");
-    if (is_due(CallFault::kill_before)) kill("before");
-    world_.trace().note(0, OwnCallEvent{machine_.name(), call_});
-  }
-
-  // The draws are in the order that the table of streams expects of an aimed fault.
-  void draw_fault() {
-    using std::chrono::milliseconds;
-    fault_.reset();
-    site_.reset();
-    if (ground_.faults.empty() || !ground_.storm->is_raging()) return;
-    const std::string name =
-        stream_name(sim::StreamKind::aimed_fault,
-                    fmt::format("{}/{}", machine_.name(), operation_at_ / milliseconds(1)));
-    sim::ChoiceStream& stream = world_.choices().stream(name);
-    stream.begin_item();
-    site_ = ground_.sites->size();
-    ground_.sites->push_back(
-        {name, ++items_[name], world_.now().ns, operation_, machine_.name() + ": " + call_});
-    if (!stream.chance(ground_.faults_per_million)) return;
-    fault_ = ground_.faults[stream.choose(ground_.faults.size())];
-    const std::uint64_t step_ms = pick<std::uint64_t>(stream, {1, 3, 10, 30});
-    fault_length_ = milliseconds(step_ms * (1 + stream.choose(100)));
-  }
-
-  void on_answer(const std::string& said) override {
-    said_ = as_short_line(said);
-    if (site_) (*ground_.sites)[*site_].details += " -> " + said_;
-  }
-
-  void before_sleep(Duration span) override {
-    constexpr Duration kShortPause = std::chrono::milliseconds(100);
-    if (span > kShortPause && span - kShortPause <= kLongestSleep - slept_)
-      slept_ += span - kShortPause;
-  }
-
-  bool loses_answer() override {
-    if (!is_due(CallFault::lost_answer)) return false;
-    fault_length_ /= 2;  // The client would not wait longer.
-    record(programs::kAimedReset, "it gets no answer to");
-    world_.ledger().injected("client.lost_answer");
-    world_.ledger().effective("client.lost_answer");
-    machine_.scheduler().sleep_for(fault_length_);
-    return true;
-  }
-
-  void after_call(Outcome outcome, const std::string& refusal, const std::string& value) override {
-    const std::string_view ending = outcome == Outcome::ok     ? kCallDone
-                                    : outcome != Outcome::fail ? kCallUnknown
-                                    : refusal.empty()          ? kCallFailed
-                                                               : kCallRefused;
-    std::string detail = as_short_line(refusal + value);
-    if (!refusal.empty() && !said_.empty()) detail += ": " + said_;
-    const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
-    world_.trace().note(0, OwnCallEvent{machine_.name(), call_, answer});
-    const auto expected =
-        ground_.counts.find(concat({kCountOfExpectedRefusal, refusal.empty() ? ending : refusal}));
-    if (expected != ground_.counts.end()) ++expected->second;
-    ++ground_
-          .counts[concat({kCountOfCalls, workload_, "|", ending, "|", refusal, "|", operation_})];
-    if (is_due(CallFault::pause_after)) pause("after");
-    if (is_due(CallFault::kill_after)) kill("after");
-  }
-
-  // The call is only a remark, so a stored failure still has its fault when a fix reorders the
-  // calls.
-  void record(const char* fault, std::string_view when) {
-    ++world_.ledger().plans().begun[fault];
-    record_fault(world_, {.name = fault,
-                          .machines = {machine_.name()},
-                          .length = fault_length_,
-                          .remark = concat({when, " ", operation_})});
-  }
-
-  // A machine pauses or ends as soon as its fiber suspends.
-  void pause(std::string_view when) {
-    record(programs::kAimedPause, when);
-    world_.at(world_.now() + fault_length_, [this] { machine_.resume(); });
-    machine_.pause();
-    machine_.scheduler().sleep_for(std::chrono::microseconds(1));
-  }
-
-  void kill(std::string_view when) {
-    record(programs::kAimedKill, when);
-    ++ground_.counts[concat({kCountOfWantedFault, programs::kAimedKill})];
-    is_killed_ = true;
-    world_.at(world_.now() + fault_length_, [this] {
-      is_killed_ = false;
-      if (!machine_.is_running()) machine_.restart();
-    });
-    machine_.kill();
-    machine_.scheduler().sleep_for(fault_length_);
-  }
-
-  ClientGround& ground_;
-  sim::Machine& machine_;
-  sim::World& world_ = machine_.world();
-  const std::string workload_;
-  const Script script_;
-  bool is_killed_ = false;
-  Duration operation_at_{};
-  Duration slept_{};
-  std::map<std::string, std::uint64_t> items_;  // It counts the calls by their stream.
-
-  // These describe the present call.
-  std::string operation_;
-  std::string call_;
-  std::string said_;
-  std::optional<std::size_t> site_;  // A position in ClientGround::sites.
-  std::optional<CallFault> fault_;
-  Duration fault_length_{};
-};
 
 namespace {
 
@@ -228,9 +34,41 @@ void allow_ordinary_data(NodeConfig& config) {
 }
 
 StormRecipe recipe_or_misuse(const ClusterOptions& options) {
-  Result<StormRecipe> recipe = StormRecipe::from(options);
+  Result<StormRecipe> recipe = StormRecipe::from(options, /*may_get_clients=*/true);
   if (!recipe) misuse(recipe.error().message);
   return *std::move(recipe);
+}
+
+// A script may change the members, so no seed draws a part that counts on them. A part that the
+// test has named stays, unless spare nodes show that the members will change.
+void fit_parts_to_verbs(PartWishes& wishes, bool has_spare_nodes) {
+  sim::Choices zeros{sim::ChoicesByStream()};
+  const auto named = select_parts(zeros, wishes);
+  if (!named) return;  // The draft names the cause.
+  for (const StormPart& part : storm_parts()) {
+    if (std::ranges::count(*named, &part) == 0) {
+      if ((part.needs & (kFixedMembers | kThreeVoters)) != 0) wishes.odds.push_back({part.name, 0});
+    } else if (has_spare_nodes && (part.needs & kFixedMembers) != 0) {
+      misuse(
+          fmt::format("the part '{}' needs fixed members, so it does not fit a script with "
+                      "spare nodes",
+                      part.name));
+    }
+  }
+}
+
+// A part would blame the cluster for the voters that a script has taken away.
+void check_voters_of_parts(ClusterScript& s, const std::vector<const StormPart*>& parts) {
+  const auto part =
+      std::ranges::find_if(parts, [](auto* one) { return one->needs & kThreeVoters; });
+  if (part == parts.end()) return;
+  for (const GroupId group : s.groups()) {
+    const std::optional<NodeId> leader = s.leader_of(group);
+    if (leader && s.serving_node(*leader)->raft().core(group).configuration().voters_count() < 3) {
+      misuse(fmt::format("the part '{}' needs three voters, but the script has left {} with fewer",
+                         (*part)->name, to_string(group)));
+    }
+  }
 }
 
 // Leaves out the faults that the parts of this run forbid, or that its cluster is too small for.
@@ -260,7 +98,16 @@ std::vector<CallFault> call_faults_of(const StormRecipe& recipe) {
     faults.insert(faults.end(), {CallFault::pause_after, CallFault::pause_before});
   if (options.client_faults == ClientFaults::kills)
     faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
+  if (options.client_clocks.skew_most > Duration::zero()) faults.push_back(CallFault::clock_step);
   return faults;
+}
+
+// A run has at most one long pause. The high rate finds a test with few calls, and the low one
+// reaches its later calls. A third of the runs have next to none. Their rate is not 0, so that a
+// stored pause strikes whatever rate its run has.
+std::uint32_t draw_rate_of_long_pauses(sim::ChoiceStream& stream) {
+  constexpr std::uint32_t kPerMillion[] = {16, 80'000, 500'000};
+  return kPerMillion[stream.choose_weighted({7, 5, 8})];
 }
 
 }  // namespace
@@ -291,32 +138,62 @@ struct UserStorm::State {
   }
 
   void prepare_clients() {
+    for (UserClient& client : during) ground.under_faults.push_back(&client);
+    ground.totals.awaits_long_polls = !has_rules_of_0_10;
+    ground.clocks = recipe.options.client_clocks;
     ground.faults = call_faults_of(recipe);
-    ground.faults_per_million =
-        pick<std::uint32_t>(context.choices.stream(stream_name(sim::StreamKind::aimed_rate)),
-                            {10'000, 50'000, 100'000, 200'000});
+    sim::ChoiceStream& rates = context.choices.stream(stream_name(sim::StreamKind::aimed_rate));
+    ground.faults_per_million = pick<std::uint32_t>(rates, {10'000, 50'000, 100'000, 200'000});
+    const bool has_pauses = std::ranges::count(ground.faults, CallFault::pause_before) > 0;
+    if (has_pauses && recipe.options.long_pauses && !during.empty() && !has_rules_of_0_10)
+      ground.long_pauses_per_million = draw_rate_of_long_pauses(rates);
     if (recipe.options.client_faults == ClientFaults::kills)
-      ground.counts[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
+      counts()[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
   }
+
+  Evidence::Counts& counts() { return ground.totals.counts; }
+  bool has_verbs() const { return !with_verbs.empty() || !under_load.empty(); }
 
   void make_draft() {
     // Such a script chooses the members, and spends the fault budget.
-    if (!with_verbs.empty()) recipe.parts.needs |= kNeedsOfTest | kNeedsOfVerbs;
+    if (has_verbs()) recipe.parts.needs |= kNeedsOfTest | kNeedsOfVerbs;
     StormOptions base = small_storm();
     for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
-    base.draws_refusals = base.clients.empty() && with_verbs.empty();
+    has_other_machines = base.clients.size() > before.size() + during.size() + after.size();
+    base.draws_refusals = base.clients.empty() && !has_verbs();
+    const bool has_own_code = !base.draws_refusals || !invariants.empty();
+    const bool has_own_subject = !base.draws_refusals && !has_rules_of_0_10;
+    if (has_own_subject && !recipe.options.draws_parts.is_set()) recipe.parts.draws_others = false;
+    if (has_verbs() && !has_rules_of_0_10) fit_parts_to_verbs(recipe.parts, spare_nodes > 0);
+    recipe.parts.has_rules_of_0_10 = has_rules_of_0_10;
     const bool has_own_data = !base.clients.empty() && !has_rules_of_0_9;
     if (!base.clients.empty() || !invariants.empty()) recipe.parts.needs |= kNeedsOfTest;
     if (has_own_data) recipe.parts.needs |= kLargeChunks;
+    // The script's own machine is cut off with the other clients.
+    if (has_verbs() && !has_rules_of_0_10 && context.world.find_machine("script") == nullptr)
+      base.clients.push_back(&context.world.add_machine("script"));
     if (recipe.options.client_faults == ClientFaults::none) base.clients.clear();
     draft = std::make_unique<StormDraft>(context, std::move(base), recipe.parts);
     if (has_own_data && !draft->has("small_chunks")) draft->configure(allow_ordinary_data);
     recipe.apply_to(*draft);
-    if (!with_verbs.empty()) draft->spare_durable_data();
+    // A lease rests on running clocks, and a test's own code may stop one at any time.
+    if (has_own_code && !draft->has_rules_of_0_10) draft->options.leases = false;
+    if (has_verbs() && draft->has_rules_of_0_10) draft->spare_durable_data();
     draft->options.joiners += spare_nodes;
+    // The episodes of parts may need the storm's own clients.
+    may_go_quiet = has_own_subject && draft->additions.empty();
     if (!has_rules_of_0_9) election_timeout = recipe.election_timeout();
     if (recipe.options.liveness_bound == ClusterOptions().liveness_bound)
       draft->options.liveness_bound = stretched(recipe.options.liveness_bound, election_timeout);
+  }
+
+  // Keelson's own clients rest while the run only waits for those of the test. A minute would
+  // otherwise cost as much as several seeds.
+  void set_quiet(bool is_wanted) {
+    if (!may_go_quiet || is_quiet == is_wanted) return;
+    is_quiet = is_wanted;
+    running().let_clients_rest(is_quiet);
+    is_quiet ? running().probes().stop() : running().probes().start();
   }
 
   Duration script_bound() const {
@@ -334,11 +211,16 @@ struct UserStorm::State {
   std::deque<UserClient> after = {};
   std::vector<std::pair<std::string, std::function<bool()>>> invariants = {};
   std::vector<std::function<void(ClusterScript&)>> with_verbs = {};
+  std::vector<std::function<void(ClusterScript&)>> under_load = {};
   std::size_t spare_nodes = 0;
   std::size_t workloads = 0;
   bool has_rules_of_0_9 = false;
+  bool has_rules_of_0_10 = false;
 
   // run() sets these.
+  bool may_go_quiet = false;
+  bool is_quiet = false;
+  bool has_other_machines = false;  // The test has added some by hand.
   Duration election_timeout = {};
   FaultProfile fair = {};
   std::unique_ptr<StormDraft> draft = {};
@@ -349,16 +231,14 @@ struct UserStorm::State {
 // It is the first episode, so that the test's clients and the script meet all others.
 class UserStorm::Scripts : public Episode {
  public:
-  explicit Scripts(State& state) : state_(state), context_(state.context) {}
+  explicit Scripts(State& state) : state_(state), context_(state.context) {
+    if (!state.draft->has_rules_of_0_10) verbs_.strike_through(*state.faults);
+    verbs_.tell_calls_to(calls_of_verbs_);
+  }
 
   void before_faults() override {
     run_in_turn(state_.before);
-    for (const auto& script : state_.with_verbs) {
-      verbs_.unwind_if_failed();
-      state_.running().oracles().start();
-      state_.running().oracles().follow_members();
-      script(verbs_);
-    }
+    run_with_verbs(state_.with_verbs);
   }
   void play() override {
     state_.faults_began = context_.world.now();
@@ -366,12 +246,35 @@ class UserStorm::Scripts : public Episode {
     std::size_t node = state_.before.size();
     for (UserClient& client : state_.during) client.start(++node);
     if (!state_.invariants.empty()) check_invariants();
+    state_.faults->set_script_running(true);
+    run_with_verbs(state_.under_load);
+    state_.faults->set_script_running(false);
+    if (state_.has_verbs() && !state_.has_rules_of_0_10 && !context_.report.failed())
+      check_voters_of_parts(verbs_, state_.draft->parts);
+    // A script may wait for the clients, so they do not stand still while it runs.
+    state_.ground.awaits_long_pause = state_.ground.long_pauses_per_million > 0;
+  }
+  void after_healing() override {
+    for (UserClient& client : state_.during) client.end_open_faults();
   }
   void at_rest() override {
+    state_.set_quiet(true);
     if (await(state_.during)) run_in_turn(state_.after);
+    state_.set_quiet(false);
   }
 
  private:
+  void run_with_verbs(const std::vector<std::function<void(ClusterScript&)>>& scripts) {
+    for (const auto& script : scripts) {
+      verbs_.unwind_if_failed();
+      state_.running().oracles().start();
+      state_.running().oracles().follow_members();
+      run_script([&] { script(verbs_); });
+      if (context_.report.failed() && calls_of_verbs_.is_repeating())
+        context_.report.add_to_failure("; " + calls_of_verbs_.say_last_call());
+    }
+  }
+
   void run_in_turn(std::deque<UserClient>& clients) {
     for (UserClient& client : clients) {
       // Outside the faults, a script should not meet a node that has left or is yet to join.
@@ -382,22 +285,32 @@ class UserStorm::Scripts : public Episode {
 
   bool await(const std::deque<UserClient>& clients) {
     const auto have_ended = [&] { return std::ranges::none_of(clients, &UserClient::is_busy); };
-    const auto limit = [&] {
-      Duration slept{};
-      for (const UserClient& client : clients) slept = std::max(slept, client.slept());
-      return state_.script_bound() + slept;
+    // One client may wait for another, so all get the time of the slowest.
+    const auto limit = [&, begun = context_.world.now()] {
+      sim::TrueTime latest = begun;
+      for (const UserClient& client : clients)
+        latest = std::max(latest, std::max(begun, client.time_limit_begins()) + client.waited());
+      return latest + state_.script_bound();
     };
-    const sim::TrueTime begun = context_.world.now();
-    for (Duration granted{}; granted < limit() && !context_.report.failed();) {
-      granted = limit();
-      if (context_.run_until(have_ended, begun + granted)) return true;
-    }
-    context_.report.fail("liveness", "script",
-                         fmt::format("in a healthy cluster, a client of the test did not finish "
-                                     "within {}; if it needs longer, raise script_bound",
-                                     say(limit())),
-                         context_.world.now());
+    do {
+      if (context_.run_until(have_ended, limit())) return true;
+    } while (context_.world.now() < limit() && !context_.report.failed());
+    context_.report.fail("liveness", "script", say_unfinished(clients), context_.world.now());
     return false;
+  }
+
+  std::string say_unfinished(const std::deque<UserClient>& clients) const {
+    std::vector<std::string> clauses;
+    for (const UserClient& client : clients) {
+      if (client.is_busy()) clauses.push_back(client.say_last_call());
+    }
+    const auto repeats = [](const auto& client) {
+      return client.is_busy() && client.is_repeating();
+    };
+    if (std::ranges::none_of(clients, repeats))
+      clauses.emplace_back("if it needs longer, raise script_bound");
+    return fmt::format("in a healthy cluster, a client of the test did not finish within {}: {}",
+                       say(state_.script_bound()), fmt::join(clauses, "; "));
   }
 
   void check_invariants() {
@@ -410,21 +323,45 @@ class UserStorm::Scripts : public Episode {
 
   State& state_;
   RunContext& context_;
+  CallRecorder calls_of_verbs_{context_.world, state_.ground.totals, "script", kScriptsWithVerbs};
   ClusterScript verbs_{*state_.draft, "script"};
 };
 
-// It keeps the storm going until each chosen fault has had its whole length.
+// It keeps the storm going until each chosen fault and a long pause have had their whole length.
 class UserStorm::Ending : public Episode {
  public:
   explicit Ending(State& state) : state_(state) {}
 
   Turn turn() const override { return Turn::together; }
   void play() override {
-    while (!state_.faults->are_over() && state_.context.run_for(std::chrono::milliseconds(10)))
-      continue;
+    const sim::World& world = state_.context.world;
+    while (!state_.faults->are_over() || world.now() < state_.ground.healing_not_before) {
+      state_.set_quiet(state_.faults->are_over());
+      if (state_.is_quiet && !state_.has_other_machines) skip_idle_time();
+      if (!state_.context.run_for(std::chrono::milliseconds(10))) return;
+    }
+    state_.ground.awaits_long_pause = false;
+    state_.set_quiet(false);
   }
 
  private:
+  // An idle minute of the nodes costs as much as several seeds. So they stand still while all
+  // clients do, and wake in time to elect their leaders. A node that starts or stops has deadlines.
+  void skip_idle_time() {
+    Storm& storm = state_.running();
+    const sim::TrueTime wake_at = state_.ground.still_until + -5 * storm.config().election_timeout;
+    if (state_.context.world.now() >= wake_at) return;
+    for (std::size_t number = 1; number <= storm.cluster().size(); ++number) {
+      Node* const node = storm.cluster().node(number);
+      if (node == nullptr || node->coordinator().is_draining()) return;
+      if (storm.cluster().machine(number).is_paused()) return;
+    }
+    state_.context.world.trace().remark("the nodes stand still with the clients");
+    for (sim::Machine* const machine : storm.cluster().machines()) machine->pause();
+    (void)state_.context.run_until(wake_at);
+    for (sim::Machine* const machine : storm.cluster().machines()) machine->resume();
+  }
+
   State& state_;
 };
 
@@ -455,7 +392,7 @@ std::vector<std::string> UserStorm::names_of_next_clients(std::size_t count) con
 
 void UserStorm::add_clients_of_workload(std::vector<Script> scripts) {
   const std::string name = fmt::format("workload {}", ++state_before_run().workloads);
-  state_->ground.counts[concat({kCountOfActiveRuns, name})] = 0;
+  state_->counts()[concat({kCountOfActiveRuns, name})] = 0;
   for (Script& script : scripts) state_->add(state_->during, name, std::move(script));
 }
 
@@ -485,6 +422,12 @@ void UserStorm::add_script(std::function<void(ClusterScript&)> script, std::size
   state_->spare_nodes += spare_nodes;
 }
 
+void UserStorm::add_script_under_load(std::function<void(ClusterScript&)> script,
+                                      std::size_t spare_nodes) {
+  state_before_run().under_load.push_back(std::move(script));
+  state_->spare_nodes += spare_nodes;
+}
+
 void UserStorm::add_invariant(std::string name, std::function<bool()> holds) {
   state_before_run().invariants.emplace_back(std::move(name), std::move(holds));
 }
@@ -492,7 +435,7 @@ void UserStorm::add_invariant(std::string name, std::function<bool()> holds) {
 void UserStorm::expect_refusal(const std::string& error) {
   if (error.empty())
     misuse("expect_refusal() needs the name of an error, such as \"NoSuchBucket\"");
-  state_before_run().ground.counts[concat({kCountOfExpectedRefusal, error})] = 0;
+  state_before_run().counts()[concat({kCountOfExpectedRefusal, error})] = 0;
 }
 
 bool UserStorm::run() {
@@ -501,14 +444,15 @@ bool UserStorm::run() {
   state.prepare_clients();
   state.make_draft();
   StormDraft& draft = *state.draft;
-  draft.options.make_plan = [&state](std::size_t nodes, const FaultProfile& fair) {
+  draft.options.make_plan = [&state](std::size_t nodes, FaultProfile fair) {
     state.fair = fair;
+    if (state.has_verbs()) spare_durable_data(fair);  // The budget is the script's.
     if (!state.make_plan) return state.recipe.draw_plan(state.context.choices, nodes, fair);
     return state.make_plan(nodes, bounds_within(state.recipe.options.faults, nodes, fair));
   };
   draft.additions.emplace(draft.additions.begin(), [&state](Storm& storm) {
     state.ground.storm = &storm;
-    state.faults = std::make_unique<ChosenFaults>(storm, state.recipe, state.fair);
+    state.faults = std::make_unique<ChosenFaults>(storm, state.recipe, state.fair, state.ground);
     storm.add(std::make_unique<Scripts>(state));
   });
   draft.additions.emplace_back(
@@ -544,7 +488,9 @@ std::size_t UserStorm::leader() const {
 
 bool UserStorm::strike(const std::string& fault) {
   if (!state_->faults_began || std::ranges::any_of(state_->after, &UserClient::is_busy))
-    misuse("strike() works only during the faults: call it from add_client() or add_workload()");
+    misuse(
+        "strike() works only during the faults: call it from add_client(), add_workload() or "
+        "add_script_under_load()");
   state_->note_activity();
   return state_->faults->strike(fault);
 }
@@ -567,19 +513,25 @@ std::optional<std::size_t> UserStorm::await_new_leader(ClusterClient& client,
 
 void UserStorm::keep_rules_of_0_9() {
   state_before_run().has_rules_of_0_9 = true;
+  keep_rules_of_0_10();
+}
+
+void UserStorm::keep_rules_of_0_10() {
+  state_before_run().has_rules_of_0_10 = true;
 }
 
 Duration UserStorm::length() const {
   return state_->recipe.options.faults.span;
 }
 
-void UserStorm::await_operation(ClusterClient& client, Duration at) {
-  client.sleep_for(std::max(at - elapsed(), Duration::zero()));
-  std::ranges::find_if(state_->during, &UserClient::is_calling)->begin_operation(at);
+void UserStorm::await_operation(ClusterClient& /*client*/, Duration at) {
+  UserClient& caller = *std::ranges::find_if(state_->during, &UserClient::is_calling);
+  caller.await_operation(state_->faults_began.value_or(sim::TrueTime()), at);
+  if (!state_->has_rules_of_0_10) caller.renew_time_limit();
 }
 
 const Evidence::Counts& UserStorm::counts() const {
-  return state_->ground.counts;
+  return state_->counts();
 }
 
 std::shared_ptr<const std::vector<OwnCallSite>> UserStorm::call_sites() const {

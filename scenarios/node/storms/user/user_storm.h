@@ -1,5 +1,5 @@
 // UserStorm: the one storm, with all its oracles, and with clients and invariants that a test adds.
-// Tests use it as ClusterStorm (tools/gtest/storm.h), which brings the generators.
+// Tests use it as ClusterStorm (<keelson/storm.h>), which brings the generators.
 #pragma once
 
 #include <functional>
@@ -38,6 +38,9 @@ class UserStorm {
   // This script has the verbs of <keelson/cluster.h>. It follows those of before_faults(), and the
   // random faults wait for its end. `spare_nodes` more machines run, and wait to be added.
   void add_script(std::function<void(ClusterScript&)> script, std::size_t spare_nodes = 0);
+  // The same, but it begins with the clients and the random faults. The healing waits for its end.
+  void add_script_under_load(std::function<void(ClusterScript&)> script,
+                             std::size_t spare_nodes = 0);
   // `holds` is called every millisecond, from the first fault on. It must not wait.
   void add_invariant(std::string name, std::function<bool()> holds);
   // A call with this `error` counts as evidence, as a success does. "failed" and "unknown"
@@ -56,8 +59,9 @@ class UserStorm {
   // Returns the number of the node that was elected last, or 0 if none is known.
   std::size_t leader() const;
 
-  // Strikes now. `fault` is a line of a script without its time: "isolate leader for 1s". Returns
-  // false if the storm is calm or over, or if the cluster of this run need not survive the fault.
+  // Strikes now. `fault` is a line of a script without its time: "isolate leader for 1s", or
+  // "pause user2 for 40s". Returns false if the storm is calm or over, if the cluster of this run
+  // need not survive the fault, or if the named client has finished.
   bool strike(const std::string& fault);
   // Suspends the client until another node than `former` is elected, and returns that node.
   // It gives up after `within`, by default 5 s, or more with a long election timeout.
@@ -70,6 +74,8 @@ class UserStorm {
 
   // For a stored run: any part and any size may be drawn.
   void keep_rules_of_0_9();
+  // For a stored run: parts are drawn by default, no pause is long, and each call has 1.5 s.
+  void keep_rules_of_0_10();
   Duration length() const;
   std::vector<std::string> names_of_next_clients(std::size_t count) const;
   // REQUIRES: the operations are in the order of their times.

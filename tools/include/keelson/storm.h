@@ -1,5 +1,5 @@
-// Simulated tests of Keelson's own cluster. Other projects include this file as <keelson/storm.h>,
-// and link keelson::gtest, keelson::cluster and GoogleTest. docs/testing/cluster.md is the manual.
+// Simulated tests of Keelson's own cluster. Link keelson::gtest, keelson::cluster and GoogleTest.
+// docs/testing/cluster.md is the manual.
 //
 // Every test compiles this file, so it includes no header of the node, and its templates only hand
 // their values to the libraries. cluster.h adds the rest.
@@ -16,8 +16,9 @@ namespace keelson::scenarios {
 class ClusterStorm : public UserStorm {
  public:
   explicit ClusterStorm(RunContext& context, const ClusterOptions& options = {})
-      : UserStorm(context, options, gtest::plans_of_stored_run()) {
+      : UserStorm(gtest::context_for_storm(context), options, gtest::plans_of_stored_run()) {
     if (gtest::replays_file_up_to_0_9()) keep_rules_of_0_9();
+    if (gtest::replays_file_up_to_0_10()) keep_rules_of_0_10();
     gtest::share_call_sites(call_sites());
   }
   ~ClusterStorm() { gtest::add_counts(counts()); }

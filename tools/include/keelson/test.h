@@ -1,5 +1,5 @@
-// Simulations as GoogleTest tests. Other projects include this file as <keelson/test.h>, and link
-// keelson::gtest and GoogleTest. docs/testing/library.md is the tutorial.
+// Simulations as GoogleTest tests. Link keelson::gtest and GoogleTest. docs/testing/library.md is
+// the tutorial.
 //
 //   KEELSON_TEST(Counter, OnlyGrows) {
 //     context.world.add_machine("server").start([](keelson::Env& env) { EXPECT_EQ(...); });
