@@ -30,9 +30,14 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
 
+add_executable(keelson-training EXCLUDE_FROM_ALL training/main.cc)
+target_link_libraries(keelson-training PRIVATE keelson_scenarios)
+target_link_options(keelson-training PRIVATE -fprofile-arcs)
+keelson_program(keelson-training cold)
+
 # What a node is made of: the recording of one is replayed by the same object code alone.
 set(made_of base digest runtime storage raft transport kv state coordinator placement http access aws probe s3 dynamodb sqs sns
-            events recovery node backup admin console recorder)
+            events recovery repair node backup admin console recorder)
 list(TRANSFORM made_of PREPEND keelson_)
 set(made_of_files ${made_of})
 list(TRANSFORM made_of_files REPLACE "(.+)" "$<TARGET_FILE:\\1>")

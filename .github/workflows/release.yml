@@ -1,4 +1,4 @@
-# A tag such as v0.5.0 publishes the tester's archive and image.
+# A tag such as v0.5.0 publishes the packages with their symbols, the tester's archive, and both images.
 name: release
 on:
   push:
@@ -18,13 +18,19 @@ jobs:
         run: |
           git config --global --add safe.directory "$PWD"
           tools/setup --all
-          cmake --preset release
-          cmake --build --preset release --target keelson-sim keelson-check
-          test "$(build/bin/keelson-sim --version)" = "keelson-sim ${GITHUB_REF_NAME#v}"
+          tools/production
+          test "$(build-production/bin/keelson-sim --version)" = "keelson-sim ${GITHUB_REF_NAME#v}"
       - name: test
-        run: tools/pytest tests/package/test_archive.py --programs=build/bin
+        run: |
+          tools/pytest tests/package/test_archive.py --programs=build-production/bin
+          tests/package/production_test.py build-production
       - name: pack
-        run: tools/package/release --out out/release
+        run: |
+          tools/package/release --programs build-production/bin --out out/release
+          tools/package/image build-production/keelson_*.deb --out out/release/keelson-image.tar
+          cp build-production/*.deb build-production/*.ddeb out/release
+          cd out/release
+          sha256sum keelson-image.tar ./*.deb ./*.ddeb >>SHA256SUMS
       - uses: actions/upload-artifact@v6
         with:
           name: release

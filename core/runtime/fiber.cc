@@ -18,6 +18,14 @@ extern "C" {
 [[gnu::weak]] void __asan_unpoison_memory_region(const volatile void* begin, size_t size);
 }
 
+// These are null in a program without ThreadSanitizer.
+extern "C" {
+[[gnu::weak]] void* __tsan_get_current_fiber();
+[[gnu::weak]] void* __tsan_create_fiber(unsigned flags);
+[[gnu::weak]] void __tsan_destroy_fiber(void* fiber);
+[[gnu::weak]] void __tsan_switch_to_fiber(void* fiber, unsigned flags);
+}
+
 namespace keelson {
 
 namespace {
@@ -65,6 +73,36 @@ const char* bottom_of(const boost::context::stack_context& stack) {
   return static_cast<const char*>(stack.sp) - stack.size;
 }
 
+bool has_tsan() {
+  return __tsan_switch_to_fiber != nullptr;
+}
+
+// ThreadSanitizer's state of the stack's latest fiber. It is kept in the lowest word of the stack,
+// which is null in a new mapping.
+void*& tsan_fiber_of(const boost::context::stack_context& stack) {
+  return *reinterpret_cast<void**>(static_cast<char*>(stack.sp) - stack.size);
+}
+
+// A state cannot be used again, because it lists the calls from which its fiber never returned.
+void replace_tsan_fiber(const boost::context::stack_context& stack, void* next) {
+  if (void* const old = std::exchange(tsan_fiber_of(stack), next)) __tsan_destroy_fiber(old);
+}
+
+// Calls `jump`, which goes to the stack and comes back. ThreadSanitizer lists the open calls of
+// each fiber, so both of its switches must be made in one function.
+template <typename Jump>
+void visit_stack(const boost::context::stack_context& stack, Jump jump) {
+  void* visitor = nullptr;
+  if (has_tsan()) [[unlikely]] {
+    visitor = __tsan_get_current_fiber();
+    __tsan_switch_to_fiber(tsan_fiber_of(stack), 0);
+  }
+  jump();
+  if (visitor != nullptr) [[unlikely]] {
+    __tsan_switch_to_fiber(visitor, 0);
+  }
+}
+
 }  // namespace
 
 StackPool::StackPool(std::size_t stack_size) : stack_size_(stack_size) {
@@ -73,6 +111,7 @@ StackPool::StackPool(std::size_t stack_size) : stack_size_(stack_size) {
 
 StackPool::~StackPool() {
   for (const auto& stack : free_) {
+    if (has_tsan()) replace_tsan_fiber(stack, nullptr);
     char* bottom = static_cast<char*>(stack.sp) - stack.size;
     munmap(bottom - kGuardSize, stack.size + kGuardSize);
   }
@@ -109,10 +148,13 @@ void StackPool::give_back(boost::context::stack_context stack) {
 
 Fiber::Fiber(StackPool& stacks, std::string name, Task body)
     : stacks_(stacks), name_(std::move(name)), body_(std::move(body)), stack_(stacks.take()) {
-  context_ = boost::context::fiber(
-      std::allocator_arg,
-      boost::context::preallocated(stack_.sp, stack_.size, stack_), PooledStack{&stacks_},
-      [this](boost::context::fiber&& resumer) { return run(std::move(resumer)); });
+  if (has_tsan()) replace_tsan_fiber(stack_, __tsan_create_fiber(0));
+  visit_stack(stack_, [this] {
+    context_ = boost::context::fiber(
+        std::allocator_arg, boost::context::preallocated(stack_.sp, stack_.size, stack_),
+        PooledStack{&stacks_},
+        [this](boost::context::fiber&& resumer) { return run(std::move(resumer)); });
+  });
 }
 
 Fiber::~Fiber() { kill(); }
@@ -147,7 +189,7 @@ void Fiber::switch_to() {
   current_fiber = this;
   void* fake_stack = nullptr;
   leave_stack(&fake_stack, bottom_of(stack_), stack_.size);
-  context_ = std::move(context_).resume();
+  visit_stack(stack_, [this] { context_ = std::move(context_).resume(); });
   arrive_on_stack(fake_stack, nullptr, nullptr);
   current_fiber = previous;
 }
@@ -182,7 +224,7 @@ void Fiber::suspend() {
     self->state_ = State::suspended;
     const auto depth = reinterpret_cast<std::uintptr_t>(self->stack_.sp) -
                        reinterpret_cast<std::uintptr_t>(__builtin_frame_address(0));
-    self->deepest_suspend_ = std::max(self->deepest_suspend_, static_cast<std::uint32_t>(depth));
+    self->deepest_suspend_ = static_cast<std::uint32_t>(depth);
     void* fake_stack = nullptr;
     leave_stack(&fake_stack, self->resumer_stack_bottom_, self->resumer_stack_size_);
     self->resumer_ = std::move(self->resumer_).resume();

@@ -80,7 +80,7 @@ class Fiber {
   boost::context::fiber run(boost::context::fiber&& resumer);
   void switch_to();
 
-  // Asks the processor to cache the part of the stack that the fiber is likely to use next.
+  // Asks the processor to cache the frames to which the fiber will return.
   void prefetch_stack() const;
 
   StackPool& stacks_;
@@ -90,7 +90,7 @@ class Fiber {
   boost::context::fiber context_;  // Valid while suspended or fresh.
   boost::context::fiber resumer_;  // Valid while running.
   State state_ = State::fresh;
-  std::uint32_t deepest_suspend_ = 0;  // The most bytes of stack in use at any suspend().
+  std::uint32_t deepest_suspend_ = 0;  // The depth of the stack at the latest suspend(), in bytes.
 
   // What AddressSanitizer wants to know about the resumer's stack.
   const void* resumer_stack_bottom_ = nullptr;

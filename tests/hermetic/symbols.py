@@ -31,7 +31,7 @@ ALLOWED_C = [
      r"__tls_get_addr|_ITM_\w+|__gmon_start__|abort|__u?(div|mod)ti3|__u?divmodti4|__popcountdi2", "what compilers emit"),
     (r"__libc_single_threaded", "whether std::shared_ptr may count without atomics"),
     (r"__cpu_model", "chooses between two ways to the same CRC"),
-    (r"__(asan|ubsan|lsan|sanitizer)_\w+", "the sanitizers' build"),
+    (r"__(asan|ubsan|lsan|tsan|sanitizer)_\w+", "the sanitizers' build"),
     (r"__assert_fail", "assert() in libraries we include"),
     (r"pthread_(mutex_(un|)lock|once|key_create|getspecific|setspecific)|__pthread_key_create",
      "locks that inline code of libstdc++, protobuf and prometheus takes; with one thread they never wait"),

@@ -15,6 +15,8 @@ from page_commands import commands_of, matches, save_files
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PATH_OF_A_PUT = "docs/internals/path-of-a-put.md"
+# Page -> the least number of steps in which it follows a request through the code.
+PATHS = {PATH_OF_A_PUT: 12, "docs/internals/architecture.md": 10}
 HOW_TO_ADD = ["docs/internals/how-to-add.md", "core/s3/README.md", "core/dynamodb/README.md", "core/sqs/README.md",
               "core/kv/README.md", "scenarios/base/README.md", "scenarios/node/README.md", "tools/README.md"]
 # Page -> the least number of commands that it has. Those that need packaged programs run in tests/scenarios/programs.
@@ -42,9 +44,12 @@ def defines(text, function):
 class Pages(unittest.TestCase):
     programs = ""
 
-    def test_every_function_of_the_path_is_in_the_file_beside_it(self):
-        rows = [line for line in read(PATH_OF_A_PUT).splitlines() if re.match(r"\| \d+\. ", line)]
-        self.assertGreaterEqual(len(rows), 12)
+    def test_every_function_of_a_path_is_in_the_file_beside_it(self):
+        rows = []
+        for page, least in PATHS.items():
+            steps = [line for line in read(page).splitlines() if re.match(r"\| \d+\. ", line)]
+            self.assertGreaterEqual(len(steps), least, page)
+            rows += steps
         for row in rows:
             functions, files = names_of("|".join(row.split("|")[2:4]))
             self.assertTrue(functions and files, row)

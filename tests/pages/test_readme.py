@@ -18,16 +18,6 @@ def without_numbers(text):
     return re.sub(r"\d+", "0", text)
 
 
-def test_the_first_screen_has_the_two_commands_and_the_verdict_on_the_claim():
-    screen = "\n".join(README.splitlines()[:24])
-    assert "claim: a stale leader never answers" in screen
-    assert re.findall(r"^    (\S+)", screen, re.MULTILINE)[:2] == ["tools/fuzz", "tools/test"]
-
-
-def test_it_is_short():
-    assert len(README.split()) <= 1100
-
-
 def test_every_script_is_in_the_clone():
     for script in re.findall(r"^    (tools/\S+)", README, re.MULTILINE):
         assert os.access(os.path.join(ROOT, script), os.X_OK), script

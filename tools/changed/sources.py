@@ -3,7 +3,7 @@
 import os
 import re
 
-INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]+)"', re.MULTILINE)
+INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"|<(?=keelson/))([^">]+)', re.MULTILINE)
 IMPORT = re.compile(r"^\s*(?:from ([\w.]+) import (\([^)]*\)|.*)|import ([\w.]+))", re.MULTILINE)
 
 
@@ -36,8 +36,9 @@ class Sources:
     def _uses(self, path: str) -> set[str]:
         if path not in self._used:
             names = INCLUDE.findall(self.text(path)) if path.endswith((".cc", ".h")) else self._imports(path)
-            folders = ("", os.path.dirname(path), "build/generated")
-            candidates = {os.path.normpath(os.path.join(folder, name)) for name in names for folder in folders}
+            candidates = {os.path.normpath(os.path.join(folder, name)) for name in names for folder in
+                          (["tools/include"] if name.startswith("keelson/") else
+                           ["", os.path.dirname(path), "build/generated"])}
             self._used[path] = set(filter(self._exists, candidates))
         return self._used[path]
 

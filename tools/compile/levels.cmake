@@ -1,4 +1,5 @@
-# How hard the compiler works on each library. There is one build, so CI tests what ships.
+# How hard the compiler works on each library. These levels keep the first build short. The preset production gives
+# -O2 to all, and profile.cmake adds its level.
 #
 #   hot    Every request or simulated event passes through these libraries. They get -O2.
 #   usual  This is the rest of the node and of the simulator. -O1 compiles it in three quarters of the time of -O2.
@@ -32,10 +33,14 @@ function(keelson_level level)
 endfunction()
 
 function(keelson_use_level name level)
-  get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_${level})
-  target_compile_options(${name} PRIVATE ${options})
   get_property(batch GLOBAL PROPERTY KEELSON_BATCH_${level})
   set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE ${batch})
+  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
+  if(KEELSON_PROFILE AND folder MATCHES "${KEELSON_PROFILED_FOLDERS}")
+    set(level profiled)
+  endif()
+  get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_${level})
+  target_compile_options(${name} PRIVATE ${options})
   if(TARGET keelson_headers_${level})
     target_link_libraries(${name} PRIVATE $<BUILD_INTERFACE:fmt::fmt>)
     target_precompile_headers(${name} REUSE_FROM keelson_headers_${level})

@@ -56,9 +56,9 @@ foreach(move ${moves})
   string(REPLACE " " ";" move "${move}")
   keelson_moved_header(${move})
 endforeach()
-keelson_moved_header(keelson/test.h tools/gtest/test.h)  # Users know these three names.
-keelson_moved_header(keelson/storm.h tools/gtest/storm.h)
-keelson_moved_header(keelson/cluster.h tools/gtest/cluster.h)
+# A test that is compiled by hand needs only two folders of headers: the root of the tree, and this one.
+file(REMOVE_RECURSE ${PROJECT_BINARY_DIR}/generated/keelson)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/tools/include/keelson ${PROJECT_BINARY_DIR}/generated/keelson SYMBOLIC)
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/admin/tls_network.h CONTENT
      "#pragma once\n#include \"core/transport/tls_network.h\"\nnamespace keelson::admin { using raft::TlsNetwork; }\n")
 
@@ -80,7 +80,13 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CPACK_PACKAGE_VENDOR Keelson)
   set(CPACK_PACKAGE_CONTACT "Keelson maintainers <maintainers@keelson.invalid>")
   set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
-  set(CPACK_STRIP_FILES ON)
+  if(KEELSON_HARDEN)
+    # CPack moves the symbols of these programs into packages of their own, which strips the programs.
+    set(CPACK_DEBIAN_KEELSON_DEBUGINFO_PACKAGE ON)
+    set(CPACK_DEBIAN_KEELSON-SIM_DEBUGINFO_PACKAGE ON)
+  else()
+    set(CPACK_STRIP_FILES ON)
+  endif()
   set(CPACK_COMPONENTS_ALL keelson keelson-sim development)
   set(CPACK_DEB_COMPONENT_INSTALL ON)
   set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)

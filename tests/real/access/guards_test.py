@@ -16,6 +16,7 @@ import subprocess
 import sys
 import time
 
+from tests.support import sanitizers
 from tests.support.clients import OPERATORS
 from tests.support.cluster import LISTENERS, Cluster, loopback_nodes
 from tests.support.processes import RealTest, main, require_programs, wait_until
@@ -94,7 +95,8 @@ class Guards(RealTest):
         """`spare`: descriptors that come and go by themselves, as segments of the log do."""
         for node, (count, mib) in self.before.items():
             wait_until(f"{node} has given back its descriptors", lambda: descriptors(node) <= count + spare, 20)
-            self.assertLess(resident_mib(node), mib + MEMORY_MIB, node)
+            if not sanitizers.ARE_ON:
+                self.assertLess(resident_mib(node), mib + MEMORY_MIB, node)
             self.assertEqual(node.request("s3", "GET", "/healthz").status, 200)
 
     # --- requests that come slowly, or half ---

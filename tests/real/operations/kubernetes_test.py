@@ -21,7 +21,7 @@ import subprocess
 import threading
 import time
 
-from tests.support import ROOT
+from tests.support import ROOT, sanitizers
 from tests.support.clients import signature_of
 from tests.support.cluster import Cluster
 from tests.support.commands import run
@@ -170,6 +170,11 @@ class Kubernetes(RealTest):
         shutil.chown(data, pod["securityContext"]["runAsUser"], pod["securityContext"]["fsGroup"])
         sources = {"data": data, "secrets": self.secrets}
         mounts = [(sources[each["name"]], each["mountPath"]) for each in container["volumeMounts"]]
+        if sanitizers.ARE_ON:
+            variables.update(sanitizers.OPTIONS)
+            for path in ("/proc", sanitizers.REPORTS):
+                os.makedirs(self.root + path, exist_ok=True)
+                mounts.append((path, path))
         binds = "".join(f"mount --bind {source} {self.root}{path} && "
                         for source, path in [*mounts, (self.names, "/etc/hosts")])
         return [*node.prefix, find_program("unshare"), "--mount", "sh", "-c", binds + 'exec "$@"', "sh",

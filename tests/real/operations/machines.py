@@ -13,7 +13,7 @@ import shutil
 import subprocess
 import tempfile
 
-from tests.support import ROOT
+from tests.support import ROOT, sanitizers
 from tests.support.commands import run
 from tests.support.http_client import request
 from tests.support.processes import find_program, skip, wait_until
@@ -188,7 +188,8 @@ class Machine:
             [find_program("nsenter"), "--target", self._inside, "--net", "--mount", "--pid", "--wd=/",
              "bash", "-c", command],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=timeout,
-            env={"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": "/", "LANG": "C.UTF-8"}, check=False)
+            env={"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": "/", "LANG": "C.UTF-8",
+                 **sanitizers.OPTIONS}, check=False)
         return done.returncode, done.stdout
 
     def s3(self, method, path, body=None, timeout=15.0):

@@ -105,11 +105,12 @@ class Runbooks(RealTest):
         is_older = options.released and not self.HAS_PLACEMENT
         self.begin("bootstrap = true\n" if is_older else "", all={"release": "released" if is_older else ""})
         steps = self.steps_of("upgrade")
-        if is_older:  # The older release's admin listener knows no overview yet.
+        if is_older:  # The admin listener of an early release knows no overview.
             self.machines["n1"].type(f"install {self.site.packages['']}/keelsonctl /usr/local/bin")
         self.assertEqual([machines for _, machines, _ in steps], [["n1"], ["every"]])
-        told = self.follow(steps)
-        self.assertEqual(told.count("all is well"), len(self.NAMES) + (0 if is_older else 1), told)
+        before, told = self.follow(steps[:1]), self.follow(steps[1:])
+        self.assertTrue(is_older or "all is well" in before, before)
+        self.assertEqual(told.count("all is well"), len(self.NAMES), told)
         self.expect_all_kept(*self.NAMES)
 
     def test_2_replace_node(self):
