@@ -77,11 +77,13 @@ Result<Source> try_to_open(const BackupGround& ground, const recovery::Survey& s
 Result<Source> open_backup_without_lost_groups(const BackupGround& ground, bool may_be_partial,
                                                Deadline deadline) {
   constexpr Duration kPause = std::chrono::milliseconds(50);
-  while (true) {
+  for (bool is_first = true;; is_first = false) {
     const recovery::Survey survey = ground.recovery.survey(deadline);
     const auto is_lost = [&survey](GroupId group) { return survey.is_lost(group); };
     // A node of an earlier release does not report, and may be the vote that seems to be missing.
     if (!survey.unable().empty() || std::ranges::none_of(survey.groups(), is_lost)) return Source();
+    // A node that was just connecting has missed the question, so it is asked once more.
+    if (is_first && !survey.silent_for(survey.groups()).empty()) continue;
     auto source = try_to_open(ground, survey, may_be_partial, deadline);
     if (source || source.error().code != ErrorCode::conflict) return source;
     if (ground.env.clock.now() + kPause >= deadline.at) {
