@@ -15,8 +15,8 @@ struct Exit {
   // One of its processes has last got an error of the disk then. Only sim/kernel sets it.
   std::optional<sim::TrueTime> disk_error_at = {};
   std::string disk_error = {};  // It names that call, its file and its time.
-  // It names the error with which a connection that the program had opened has failed in its last
-  // second. It is empty if the program has heard from anybody since.
+  // It says how a connection that the program had opened has failed, or has stayed without an
+  // answer, just before the end. It is empty if something else has led to the end since.
   std::string peer_error = {};
 };
 

@@ -130,6 +130,13 @@ struct Service {
   // If it still runs this long after its stop signal, it is killed. Empty: it is never killed.
   std::optional<Duration> stop_grace_period = {};
   bool is_server = false;  // Its description names a TCP port, so the storm waits until it listens.
+  bool names_restart =
+      false;  // Its description sets `restart`, and does not only take the default.
+
+  // True if the user expects that it exits now and then.
+  bool has_restart_policy() const {
+    return restart != Restart::never && (names_restart || may_exit_at_start);
+  }
 };
 
 // A machine.

@@ -325,6 +325,9 @@ class SystemRun : public Deployment {
     supervision_.signs_of_actions = [this](const std::string& name) {
       return storm_ ? storm_->operator_faults().signs_of_actions(name) : scenarios::Signs();
     };
+    supervision_.was_disturbed = [this](const Supervisor& node, sim::TrueTime since) {
+      return storm_ && storm_->has_just_disturbed(node, since);
+    };
     supervision_.prepare = std::bind_front(&Sabotage::prepare, &sabotage_);
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) client_machines_.push_back(add(client.host));

@@ -16,6 +16,7 @@
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/caller.h"
 #include "sim/kernel/calls/call_text.h"
+#include "sim/kernel/calls/peer_errors.h"
 #include "sim/kernel/calls/sites.h"
 #include "sim/kernel/calls/table.h"
 #include "sim/kernel/core/calls.h"
@@ -23,7 +24,6 @@
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/core/memory_use.h"
 #include "sim/kernel/files/walk.h"
-#include "sim/kernel/network/socket.h"
 #include "sim/kernel/tracing/memory.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -222,37 +222,6 @@ void note_disk_error(Thread& thread, const Arguments& call, Outcome outcome, sim
   process.disk_error = process.job.disk_error = say_error(thread, call, outcome);
 }
 
-// Only a connection that the program has opened leads to a peer that it may need. A server must
-// outlive its clients.
-void note_peer_error(Thread& thread, const Arguments& call, Outcome outcome, sim::TrueTime began) {
-  constexpr long kReceives[] = {SYS_read,     SYS_readv,  SYS_recvfrom, SYS_recvmsg,
-                                SYS_recvmmsg, SYS_accept, SYS_accept4};
-  constexpr long kOthers[] = {SYS_write,   SYS_writev,  SYS_sendto,
-                              SYS_sendmsg, SYS_connect, SYS_getsockopt};
-  constexpr Outcome kErrors[] = {-ECONNREFUSED, -ECONNRESET,   -ECONNABORTED, -EPIPE,
-                                 -ETIMEDOUT,    -EHOSTUNREACH, -ENETUNREACH};
-  constexpr Duration kSilence = std::chrono::milliseconds(100);
-  const bool receives = std::ranges::count(kReceives, call.number) > 0;
-  if (!receives && std::ranges::count(kOthers, call.number) == 0) return;
-  const auto socket = thread.process.descriptors.find_as<Socket>(call.as_int(0));
-  if (!socket) return;
-  Job& job = thread.process.job;
-  const sim::TrueTime now = thread.kernel.machine.world().now();
-  socket->is_outgoing |= call.number == SYS_connect;
-  if (call.number == SYS_getsockopt && call[1] == SOL_SOCKET && call[2] == SO_ERROR && outcome == 0)
-    outcome = -read_value<int>(thread.tracee(), call[3]).value_or(0);
-  if (outcome > 0) job.heard_at = receives ? std::optional(now) : std::nullopt;
-  if (outcome > 0 && receives) job.peer_error.clear();
-  // A reply may well end with the end of its connection.
-  const bool is_closed =
-      receives && outcome == 0 && (!job.heard_at || now - *job.heard_at > kSilence);
-  const bool is_late = (outcome == -EAGAIN || outcome == -EINPROGRESS) && now - began > kSilence;
-  if (!socket->is_outgoing || !(is_closed || is_late || std::ranges::count(kErrors, outcome) > 0))
-    return;
-  job.peer_error = say_error(thread, call, outcome);
-  job.peer_error_at = now;
-}
-
 void record(Thread& thread, const Arguments& call, Outcome outcome,
             const std::string& text_before) {
   // Registers that are no arguments may hold anything.
@@ -353,9 +322,11 @@ Outcome dispatch_call(Thread& thread, const Arguments& call) {
   account_before(thread, call);
   const sim::TrueTime began = thread.kernel.machine.world().now();
   thread.kernel.disk_error_of_caller = thread.process.job.disk_error_at;
+  note_waiting_for_peers(thread, call);
   const Outcome outcome = handle_watched_call(thread, call);
   note_disk_error(thread, call, outcome, began);
-  note_peer_error(thread, call, outcome, began);
+  note_answer_of_peer(thread, call, outcome, began,
+                      [&](Outcome error) { return say_error(thread, call, error); });
   account_after(thread, call, outcome);
   record(thread, call, outcome, text_before);
   return outcome;

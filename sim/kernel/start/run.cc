@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kernel/calls/peer_errors.h"
 #include "sim/kernel/channel.h"
 #include "sim/kernel/container.h"
 #include "sim/kernel/core/job.h"
@@ -257,8 +258,7 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   job.exit.is_disk_fault = start_error == EIO;
   job.exit.disk_error_at = job.disk_error_at;
   job.exit.disk_error = job.disk_error;
-  if (machine.world().now() - job.peer_error_at <= std::chrono::seconds(1))
-    job.exit.peer_error = job.peer_error;
+  job.exit.peer_error = last_trouble_with_peer(job, machine.world().now());
   return std::move(job.exit);
 }
 

@@ -52,6 +52,7 @@ void read_restart(const Keys& keys, Service& service) {
   if (keys.has("restart_delay")) service.restart_delay = keys.time("restart_delay", {});
   if (keys.has("stop_grace_period")) service.stop_grace_period = keys.time("stop_grace_period", {});
   const std::string policy = keys.word("restart", service.once ? "never" : "always");
+  service.names_restart = keys.has("restart");
   if (policy == "on_failure") {
     service.restart = Restart::on_failure;
     service.may_exit_at_start = true;

@@ -32,8 +32,6 @@ constexpr std::string_view kUncaughtMarks[] = {"\nNode.js v", "Unhandled excepti
 // With these, a program says that it has a bug. No other word of the message can excuse that.
 constexpr std::string_view kBugMarks[] = {"assert", "panic", "check failed", "fatal error",
                                           "trap: "};
-// Those words are too common for a line that is no panic. A program may say this and just exit.
-constexpr std::string_view kBugMarkOfAnyLine = "invariant";
 
 // C libraries and runtimes say this when a program has misused memory, which is never on purpose.
 constexpr std::string_view kMemoryMarks[] = {"double free",          "free(): ",
@@ -77,34 +75,17 @@ constexpr std::string_view kNetworkErrors[] = {"connection refused",
                                                "connection closed",
                                                "lost connection",
                                                "connection lost",
-                                               "can't connect"};
-
-// A program that exits on purpose with one of these in its last line has lost a peer, or the time
-// that it shares with its peers.
-constexpr std::string_view kPeerMarks[] = {
-    "connect",   "econn",   "epipe",     "broken pipe", "timed out",      "timeout",     "timedout",
-    "deadline",  "unreach", "no route",  "unavailable", "unexpected eof", ": eof",       "resolve",
-    "heartbeat", "expired", "gone away", "went away",   "not respond",    "no response", "clock"};
-// These two name a peer's loss only beside a word of lack: "two leaders" reports a bug.
-constexpr std::string_view kConsensusMarks[] = {"leader", "quorum"};
-constexpr std::string_view kLackMarks[] = {"no ",    "not ",    "n't ", "lost",    "lose",
-                                           "losing", "loss",    "miss", "without", "unable",
-                                           "failed", "changed", "stepp"};
-// These may as well be about the program's own data, so such an exit keeps its warning.
-constexpr std::string_view kVaguePeerMarks[] = {"heartbeat", "expired", "clock"};
+                                               "can't connect",
+                                               "gone away",
+                                               "unexpected eof",
+                                               ": eof"};
 
 constexpr std::string_view kErrorMarks[] = {"error", "fatal", "fail", "cannot", "could not"};
-constexpr std::string_view kFarewells[] = {"exit", "shut", "stop", "bye", "giving up", "terminat"};
 
 template <std::size_t kSize>
 bool has_any(std::string_view text, const std::string_view (&marks)[kSize]) {
   return std::ranges::any_of(
       marks, [&](std::string_view mark) { return text.find(mark) != std::string_view::npos; });
-}
-
-bool names_lost_peer(std::string_view words) {
-  return has_any(words, kPeerMarks) ||
-         (has_any(words, kConsensusMarks) && has_any(words, kLackMarks));
 }
 
 // The name of a type ends with "Error" or "Exception", or begins the reason, as in Python.
@@ -139,17 +120,6 @@ std::string wrapped_errors_in(std::string_view last_words) {
     is_cause = line.starts_with("The above exception was the direct cause");
   }
   return errors;
-}
-
-// A program may name its error, and then say bye.
-std::string last_lines_with_reason(std::string_view last_words) {
-  std::string lines;
-  for (const std::string& line : last_lines_in(last_words, 4)) {
-    const std::string words = scenarios::in_lower_case(line);
-    lines += words + "\n";
-    if (!has_any(words, kFarewells) || has_any(words, kErrorMarks)) break;
-  }
-  return lines;
 }
 
 bool admits_bug(const scenarios::StatedReason& reason) {
@@ -215,17 +185,15 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
   for (const std::string& line :
        last_lines_in(last_words, exit_code == 0 || exit_code > 128 ? 100 : 1))
     last_lines += "\n" + line;
-  const std::string said = is_uncaught ? "" : last_lines_with_reason(last_words);
+  std::string errors = error + wrapped_errors_in(last_words);  // A farewell may follow its cause.
+  for (const std::string& line : last_lines_in(last_words, is_uncaught ? 0 : 2)) errors += line;
   scenarios::Finding read;
   read.note(Sign::uncaught, is_uncaught);
-  read.note(Sign::admits_bug, admits_bug(reason) || said.find(kBugMarkOfAnyLine) != said.npos ||
-                                  is_by({SIGABRT, SIGILL, SIGTRAP}));
+  read.note(Sign::admits_bug, admits_bug(reason) || is_by({SIGABRT, SIGILL, SIGTRAP}));
   read.note(Sign::memory_error,
             has_any(in_lower_case(last_lines), kMemoryMarks) || is_by({SIGSEGV, SIGBUS, SIGFPE}));
-  read.note(Sign::blames_disk,
-            has_any(in_lower_case(error + wrapped_errors_in(last_words)) + said, kDiskMarks));
-  read.note(Sign::blames_network,
-            is_uncaught ? is_network_exception(error) : names_lost_peer(said));
+  read.note(Sign::blames_disk, has_any(in_lower_case(errors), kDiskMarks));
+  read.note(Sign::blames_network, is_network_exception(error));
   read.note(Sign::killed, is_by({SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM}));
   return read.signs;
 }
@@ -244,20 +212,16 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
   finding.signs.merge(signs_in(exit.last_words, exit.code));
   finding.note(Sign::exit);
   finding.note(Sign::after_fault, exit.follows_fault);
-  finding.note(Sign::may_retry_start, exit.service.may_exit_at_start);
+  finding.note(Sign::restart_policy, exit.service.has_restart_policy());
   const scenarios::Rule rule = record_finding(context, system, finding);
   // Without a signal, only the moment says that an action has stopped it.
   const bool is_unsure = rule == scenarios::Rule::action && !finding.has(Sign::killed);
   if (rule != scenarios::Rule::restart && !is_unsure) return;
-  if (exit.service.restart == Restart::never) {
-    context.report.warn(fmt::format(
-        "{}{}. It has no restart policy, so it stayed down until the fault phase ended.", what,
-        gist));
-  } else if (finding.has(Sign::uncaught) || !finding.has(Sign::blames_network) ||
-             !exit.follows_fault ||
-             has_any(last_lines_with_reason(exit.last_words), kVaguePeerMarks)) {
-    context.report.warn(fmt::format("{}{}. It was restarted.", what, gist));
-  }
+  context.report.warn(
+      fmt::format("{}{}. {}", what, gist,
+                  exit.service.restart == Restart::never
+                      ? "It has no restart policy, so it stayed down until the fault phase ended."
+                      : "It was restarted."));
 }
 
 std::string reason_for(const packaged::ProcessCrash& crash, const Printed& printed) {

@@ -52,7 +52,7 @@ bool ends_with_network_error(std::string_view output);
 // Returns what the words say, and the exit code as a shell has it.
 scenarios::Signs signs_in(std::string_view last_words, int exit_code = 0);
 
-// Records the exit. If it is excused for a restart that no lost peer explains, it adds a warning.
+// Records the exit. If it is excused for a restart, it adds a warning.
 void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const System& system = {});
 
 // Tells one crash from another.

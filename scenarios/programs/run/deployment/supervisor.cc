@@ -330,6 +330,8 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   if (shared_.signs_of_actions) signs = shared_.signs_of_actions(host_.name);
   if (exit.had_disk_error) signs.insert(Sign::disk_error);
   if (exit.has_lost_peer) signs.insert(Sign::lost_peer);
+  if (shared_.was_disturbed && shared_.was_disturbed(*this, state.started_at))
+    signs.insert(Sign::disturbed);
   if (state.is_restart && state.short_lives > 0) signs.insert(Sign::just_restarted);
   if (shared_.explains_exit && shared_.explains_exit(*this)) signs.insert(Sign::damaged_disk);
   report_exit(context,

@@ -47,6 +47,8 @@ struct Supervision {
   std::function<void(sim::Machine&, packaged::Program&)> prepare = {};
   // Returns the signs of operators' actions for an exit on the machine. It may be empty.
   std::function<scenarios::Signs(const std::string& machine)> signs_of_actions = {};
+  // See Sign::disturbed. It takes the start of the service's life, and may be empty.
+  std::function<bool(const Supervisor&, sim::TrueTime)> was_disturbed = {};
 };
 
 class Supervisor {

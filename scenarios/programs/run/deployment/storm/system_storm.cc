@@ -259,6 +259,13 @@ bool SystemStorm::has_damaged(const Supervisor& node) {
   return position && nemesis_.budget().is_harmed(*position);
 }
 
+bool SystemStorm::has_just_disturbed(const Supervisor& node, sim::TrueTime since) const {
+  since.ns = std::max(since.ns + 1, world_.now().ns - Duration(2s).count());
+  const std::optional<std::size_t> position = position_of(node);
+  return nemesis_.disturbances().touched(node.machine().name(), since, world_.now()) ||
+         (position && clocks_ && clocks_->stepped_at(*position) >= since);
+}
+
 std::optional<std::size_t> SystemStorm::position_of(const Supervisor& node) const {
   const auto found = std::ranges::find(targets_.nodes, &node);
   if (found == targets_.nodes.end()) return std::nullopt;

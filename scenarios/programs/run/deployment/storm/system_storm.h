@@ -97,6 +97,8 @@ class SystemStorm {
   // True if a fault has destroyed durable data of the node. It may then need an operator.
   bool has_damaged(const Supervisor& node);
   bool explains_exit_on(const Supervisor& node) { return has_damaged(node); }
+  // See Sign::disturbed. Faults up to `since` do not count.
+  bool has_just_disturbed(const Supervisor& node, sim::TrueTime since) const;
   const OperatorFaults& operator_faults() const { return operator_faults_; }
 
  private:

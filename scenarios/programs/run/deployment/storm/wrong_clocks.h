@@ -25,12 +25,16 @@ class WrongClocks {
   // Returns how far any clock has been ahead. What a program has dated then lies in the future
   // for that long, and the program may have to wait for it.
   Duration furthest_ahead() const;
+  // Returns when the node's wall clock has last jumped, also to be set right.
+  sim::TrueTime stepped_at(std::size_t node) const { return clocks_[node].stepped_at; }
 
  private:
   struct Disturbed {
     sim::SimClock& clock;
+    sim::World& world;
     std::int64_t offset_ms = 0;
     std::int64_t steps_ms = 0;
+    sim::TrueTime stepped_at = {};
   };
 
   std::vector<Disturbed> clocks_;

@@ -1,0 +1,23 @@
+// Notes whether a program was in trouble with a peer, so that its exit can be judged by that.
+//
+// Only a connection that the program has opened leads to a peer that it may need. A server must
+// outlive its clients.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "sim/kernel/core/calls.h"
+#include "sim/kernel/core/job.h"
+
+namespace keelson::packaged {
+
+// A process may be killed while it waits in the call, so this comes before each call.
+void note_waiting_for_peers(Thread& thread, const Arguments& call);
+// `say` describes the error of the call.
+void note_answer_of_peer(Thread& thread, const Arguments& call, Outcome outcome,
+                         sim::TrueTime began, const std::function<std::string(Outcome)>& say);
+// Returns posix::Exit::peer_error for a job that ends now.
+std::string last_trouble_with_peer(const Job& job, sim::TrueTime now);
+
+}  // namespace keelson::packaged
