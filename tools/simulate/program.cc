@@ -296,6 +296,8 @@ void add_images_flag(cli::Command& program, std::string& folder) {
 void add_known_flags(cli::Command& program, Policy& given) {
   program.add("--known FILE", given.path_of_list, "The list of known failures, or none")
       .by_default("keelson-known.txt, if the repository has one");
+  program.add_switch("--allow-undecided", given.allows_undecided,
+                     "Only warn of failures that may not be new, instead of exiting with 4");
   if (this_program().read_scenario == nullptr) return;
   const auto store = [&given](const std::string& test) -> Result<void> {
     if (test.empty()) return bad_input("the name of the test is empty");

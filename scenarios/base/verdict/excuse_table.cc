@@ -65,10 +65,10 @@ class Hearing {
   bool relies_on_restart() const {
     if (has(Sign::early_exit)) return has(Sign::may_retry_start);
     if (!has(Sign::exit) || !is_orderly(Sign::blames_network)) return false;
-    const bool has_lost_peer = has(Sign::blames_network) || has(Sign::lost_peer);
-    return (has(Sign::after_fault) && (has_lost_peer || has(Sign::blames_disk))) ||
-           (has(Sign::after_action) && has_lost_peer) ||
-           (has(Sign::may_retry_start) && (has_lost_peer || has(Sign::just_restarted)));
+    const bool follows_fault = has(Sign::after_fault) || has(Sign::after_action);
+    const bool was_reached = has(Sign::lost_peer) || has(Sign::disturbed);
+    if (!has(Sign::restart_policy)) return follows_fault && was_reached;
+    return follows_fault || was_reached || has(Sign::just_restarted);
   }
 
   bool passes_on_reset() const {
@@ -124,9 +124,8 @@ class Hearing {
   bool is_left_to_seeds() const { return has(Sign::beside_stored) && may_assume_timing(); }
 
   bool is_older_than_change() const {
-    const EarlierResult& before = finding_.before;
-    return policy_.has_earlier_build && ask(Question::earlier_build) && before.is_found &&
-           before.can_pass && !is_far_more_frequent(before.now, before.then, before.is_divided);
+    return policy_.has_earlier_build && ask(Question::earlier_build) &&
+           age_of(finding_.before) == Age::older;
   }
 
  private:
@@ -204,8 +203,8 @@ constexpr ExcuseRow kExcuseRows[] = {
     {Rule::action, "action", &Hearing::was_stopped_by_action,
      "an orderly exit of a service that an `[[action]]` has stopped"},
     {Rule::restart, "restart", &Hearing::relies_on_restart,
-     "an orderly exit of a service whose [own words or errors](deployments.md#alive) tie it to a "
-     "fault, and a retry of its start"},
+     "an orderly exit of a service that [has a restart policy, or that a fault has "
+     "reached](deployments.md#alive), and a retry of its start"},
     {Rule::reset, "reset", &Hearing::passes_on_reset,
      "a command that only passes on [a reset connection](scenario-file.md#lost-replies)"},
     {Rule::list, "list", &Hearing::is_listed,
@@ -233,12 +232,6 @@ const ExcuseRow& row_of_rule(Rule rule) {
   return *row;
 }
 
-// A long delay also loses the race that a short one does.
-bool has_same_need(const Finding& earlier, const Finding& now) {
-  return earlier.need == now.need ||
-         (!is_narrow(earlier.need) && (!is_narrow(now.need) || now.need == need::kLongDelay));
-}
-
 double log_of_choices(std::uint64_t all, std::uint64_t chosen) {
   const auto log_factorial = [](std::uint64_t n) {
     return std::lgamma(static_cast<double>(n) + 1);
@@ -247,6 +240,25 @@ double log_of_choices(std::uint64_t all, std::uint64_t chosen) {
 }
 
 }  // namespace
+
+// This is Fisher's exact test, for one side.
+double chance_of_rise(sim::Rate now, sim::Rate then) {
+  const std::uint64_t failed = now.failed + then.failed;
+  double chance = 0;
+  for (std::uint64_t k = now.failed; k <= std::min(failed, now.runs); ++k) {
+    chance += std::exp(log_of_choices(now.runs, k) + log_of_choices(then.runs, failed - k) -
+                       log_of_choices(now.runs + then.runs, failed));
+  }
+  return chance;
+}
+
+// A checkout that was not built, or lacks a file, fails in every run. And one failure there does
+// not explain many here.
+Age age_of(const EarlierResult& result) {
+  if (chance_of_rise(result.now, result.then) < 0.01) return Age::newer;
+  const bool is_as_rare = result.now.failed <= 4 * std::max<std::uint64_t>(result.then.failed, 1);
+  return result.is_found && result.can_pass && is_as_rare ? Age::older : Age::unknown;
+}
 
 Ruling decide(const Finding& finding, const Policy& policy) {
   Ruling decision;
@@ -263,39 +275,19 @@ bool can_be_excused(const Finding& finding) {
   return finding.scenario != "canary" && finding.oracle != kSimulatorFault;
 }
 
-bool is_among(std::span<const Finding> earlier, const Finding& finding, const Policy& policy) {
-  // A worker can die for many reasons, so its death says nothing about another.
-  if (finding.oracle == promise::kProcess) return false;
-  return std::ranges::all_of(policy.unlisted(finding), [&](const KnownCause& entry) {
-    return std::ranges::any_of(earlier, [&](const Finding& old) {
-      return has_same_need(old, finding) &&
-             (entry.cause.empty() || std::ranges::count(old.facts.causes, entry.cause) > 0) &&
-             is_listed_as(old.fingerprint, finding.fingerprint);
-    });
-  });
-}
-
 bool may_be_skipped(const Finding& finding, const Policy& policy) {
   return accepts_bug(finding.decision.rule) && !finding.facts.test.empty() &&
          std::ranges::none_of(finding.decision.entries,
                               [&](const std::string& each) { return policy.is_flaky(each); });
 }
 
-// This is Fisher's exact test, for one side.
 bool is_far_more_frequent(sim::Rate now, sim::Rate then, bool is_divided) {
   if (now.runs == 0 || then.runs == 0) return false;
   const auto share = [](sim::Rate rate) {
     return static_cast<double>(rate.failed) / static_cast<double>(rate.runs);
   };
   const double factor = now.failed == now.runs ? 1.5 : is_divided ? 4 : 2.5;
-  if (share(now) < factor * share(then)) return false;
-  const std::uint64_t failed = now.failed + then.failed;
-  double chance = 0;
-  for (std::uint64_t k = now.failed; k <= std::min(failed, now.runs); ++k) {
-    chance += std::exp(log_of_choices(now.runs, k) + log_of_choices(then.runs, failed - k) -
-                       log_of_choices(now.runs + then.runs, failed));
-  }
-  return chance < 0.001;
+  return share(now) >= factor * share(then) && chance_of_rise(now, then) < 0.001;
 }
 
 std::string_view name_of_rule(Rule rule) {

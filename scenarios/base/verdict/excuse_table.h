@@ -1,7 +1,7 @@
 // The one place that decides whether a failure counts. All of these functions are pure.
 #pragma once
 
-#include <span>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -17,15 +17,21 @@ Ruling decide(const Finding& finding, const Policy& policy);
 // No rule excuses a limit of the simulator, or the canary.
 bool can_be_excused(const Finding& finding);
 
-// True if each cause of the finding is listed, or is that of an `earlier` one with the same need.
-bool is_among(std::span<const Finding> earlier, const Finding& finding, const Policy& policy);
+// Returns how likely `now` has at least so many of the failures, if both have the same true rate.
+double chance_of_rise(sim::Rate now, sim::Rate then);
+
+// This compares a failure with a change. It is newer only if chance explains that in under 1 of
+// 100.
+enum class Age : std::uint8_t { older, unknown, newer };
+Age age_of(const EarlierResult& result);
 
 // Takes a failure of a baseline. True if it is accepted, and its test is not known to be flaky. A
 // flaky one must run, so that its rate can show a change that makes it always fail.
 bool may_be_skipped(const Finding& finding, const Policy& policy);
 
-// True if `now` is several times `then`, and chance explains that in under 1 of 1,000 cases. In a
-// divided suite, a rate also depends on which seeds the test got, so it takes more.
+// It compares with a listed rate. True if `now` is several times `then`, and chance explains that
+// in under 1 of 1,000 cases. In a divided suite, a rate also depends on which seeds the test got,
+// so it takes more.
 bool is_far_more_frequent(sim::Rate now, sim::Rate then, bool is_divided);
 
 // REQUIRES: it is not Rule::none.

@@ -59,8 +59,13 @@ enum class Sign : std::uint8_t {
   may_end_steps,    // Only the reports of 0.9.0 have it.
 
   // --- how a service came to exit ---
-  lost_peer,       // Its last contact with the network was an error of a connection of its own.
+  lost_peer,       // A connection of its own has just failed, or has stayed without an answer.
   just_restarted,  // It has hardly begun another life.
+  restart_policy,  // Its file says that it is to be restarted.
+  disturbed,       // A fault has just paused or slowed its machine, or has changed its clock.
+
+  // The command has failed only while accepted tests were skipped, and has named no test.
+  beside_skipped,
 };
 using Signs = std::set<Sign>;
 
@@ -96,12 +101,13 @@ struct Ruling {
 
 // The answer to Question::earlier_build.
 struct EarlierResult {
-  bool is_found = false;   // It fails there for the same cause, and with the same need.
+  bool is_found = false;   // It fails there for the same cause.
   bool can_pass = false;   // Not every run there fails so.
-  std::uint64_t runs = 0;  // The search has taken so many.
-  sim::Rate then = {};     // These three are for is_far_more_frequent().
+  std::uint64_t runs = 0;  // So many runs were made there.
+  sim::Rate then = {};     // These two count the same seeds on both builds.
   sim::Rate now = {};
-  bool is_divided = false;
+  bool is_divided = false;    // Some of those have run only a part of the suite.
+  bool is_undecided = false;  // These figures show neither that it is new, nor that it is old.
 };
 
 struct Finding : Failure {
@@ -117,6 +123,10 @@ struct Finding : Failure {
     if (is_so) signs.insert(sign);
   }
   bool is_excused() const { return decision.rule != Rule::none; }
+  // True if it is neither excused, nor known to be the fault of the tested code.
+  bool is_undecided() const {
+    return !is_excused() && (before.is_undecided || has(Sign::beside_skipped));
+  }
   bool awaits(Question question) const { return decision.open.contains(question); }
   bool is_timing_assumption() const { return diagnosis.delay_ns > 0 && diagnosis.fault.empty(); }
   // Returns "seed 3" or "the baseline".
@@ -135,7 +145,8 @@ struct Finding : Failure {
   // --- for a tested command ---
   bool fails_anyway = false;   // The baseline has the same failure.
   bool is_unfinished = false;  // It hung or crashed.
-  std::string short_name;      // Earlier releases called the test so.
+  std::string short_name;      // A filter knows the test so, and so did earlier releases.
+  std::string format;          // It is that of the test's runner, as TestFormat::name.
   std::string symptom;         // Seeds with the same symptom share a diagnosis.
   std::uint64_t effort = 0;    // The seed with the least is the one to explain.
   std::int64_t request_delay_ns = 0;

@@ -34,17 +34,19 @@ BOOST_DESCRIBE_ENUM(Sign, tested_command, inside_command, crash, early_exit, exi
                     does_not_compile, killed, disk_error, damaged_disk, reset, after_fault,
                     after_action, during_action, after_timeout, slow_requests, passes_when_fast,
                     may_retry_start, one_power_loss, trial, beside_stored, ends_run, may_end_steps,
-                    lost_peer, just_restarted)
+                    lost_peer, just_restarted, restart_policy, disturbed, beside_skipped)
 BOOST_DESCRIBE_ENUM(Question, slowness, need, diagnosis, earlier_build)
 BOOST_DESCRIBE_ENUM(Rule, none, trial, exit_code, may_crash, disk_error, stop, damage, action,
                     restart, reset, list, accept, slow_requests, timing, left_to_seeds, before)
 BOOST_DESCRIBE_STRUCT(Ruling, (), (rule, entries, open))
-BOOST_DESCRIBE_STRUCT(EarlierResult, (), (is_found, can_pass, runs, then, now, is_divided))
+BOOST_DESCRIBE_STRUCT(EarlierResult, (),
+                      (is_found, can_pass, runs, then, now, is_divided, is_undecided))
 BOOST_DESCRIBE_STRUCT(Finding, (Failure),
                       (scenario, origin, seed, is_first, signs, fails_anyway, is_unfinished,
-                       symptom, effort, request_delay_ns, answered, need, diagnosis, before,
-                       decision, key, seeds))
-BOOST_DESCRIBE_STRUCT(Ledger::Book, (), (findings, seen, too_frequent, as_frequent_before))
+                       short_name, format, symptom, effort, request_delay_ns, answered, need,
+                       diagnosis, before, decision, key, seeds))
+BOOST_DESCRIBE_STRUCT(Ledger::Book, (),
+                      (findings, seen, too_frequent, as_frequent_before, undecided))
 BOOST_DESCRIBE_STRUCT(KnownCause, (), (fingerprint, cause, need))
 BOOST_DESCRIBE_STRUCT(Policy, (), (list, rates, accepted))
 BOOST_DESCRIBE_STRUCT(Coverage, (), (wording, chances, outcomes, seeds_for_all, struck))
@@ -97,6 +99,10 @@ void tag_invoke(json::value_from_tag, json::value& out, const Diagnosis& diagnos
 }
 Diagnosis tag_invoke(json::value_to_tag<Diagnosis>, const json::value& in) {
   return read_members<Diagnosis>(in);
+}
+
+EarlierResult tag_invoke(json::value_to_tag<EarlierResult>, const json::value& in) {
+  return read_members<EarlierResult>(in);
 }
 
 void tag_invoke(json::value_from_tag, json::value& out, const Finding& finding) {

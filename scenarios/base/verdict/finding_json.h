@@ -15,6 +15,8 @@ FailureFacts tag_invoke(boost::json::value_to_tag<FailureFacts>, const boost::js
 void tag_invoke(boost::json::value_from_tag, boost::json::value& out, const Diagnosis& diagnosis);
 Diagnosis tag_invoke(boost::json::value_to_tag<Diagnosis>, const boost::json::value& in);
 
+EarlierResult tag_invoke(boost::json::value_to_tag<EarlierResult>, const boost::json::value& in);
+
 void tag_invoke(boost::json::value_from_tag, boost::json::value& out, const Finding& finding);
 Finding tag_invoke(boost::json::value_to_tag<Finding>, const boost::json::value& in);
 

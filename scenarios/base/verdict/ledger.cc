@@ -24,7 +24,8 @@ auto rank_to_show(const Finding& finding) {
 auto rank_to_keep(const Finding& finding) {
   const bool is_examined = finding.answered.contains(Question::diagnosis) ||
                            finding.answered.contains(Question::earlier_build);
-  return std::tuple(!is_examined, finding.is_excused(), rank_to_show(finding));
+  return std::tuple(!is_examined, finding.is_excused(), is_examined && finding.is_undecided(),
+                    rank_to_show(finding));
 }
 
 void insert_by_seed(std::vector<Finding>& findings, const Finding& finding) {
@@ -83,7 +84,11 @@ void Ledger::add(const Ledger& other) {
     known->second = std::move(red);
   }
   for (const auto& [keys, seeds] : more.runs) book_.runs[keys] += seeds;
-  book_.too_frequent.insert(more.too_frequent.begin(), more.too_frequent.end());
+  for (const auto& [entry, rate] : more.too_frequent) {
+    const bool is_new = book_.too_frequent.emplace(entry, rate).second;
+    if (!more.undecided.contains(entry)) book_.undecided.erase(entry);
+    if (is_new && more.undecided.contains(entry)) book_.undecided.insert(entry);
+  }
   book_.as_frequent_before.insert(more.as_frequent_before.begin(), more.as_frequent_before.end());
   for (const Finding& each : other.examples_) add_example(each);
   if (policy_.list.empty()) policy_ = other.policy_;
@@ -113,6 +118,8 @@ void Ledger::review(const Policy& policy) {
   policy_ = policy;
   for (auto& [key, finding] : book_.findings) {
     if (!finding.is_excused()) finding.decision = decide(finding, policy_);
+    // The gate may end before the experiment begins.
+    finding.before.is_undecided |= finding.awaits(Question::earlier_build);
   }
 }
 
@@ -123,18 +130,17 @@ void Ledger::learn(const std::string& key, const std::function<void(Finding&)>& 
 }
 
 void Ledger::compare_rate(const std::string& entry, sim::Rate now, bool is_divided) {
-  book_.too_frequent.erase(entry);
-  if (is_far_more_frequent(now, policy_.rates.at(entry), is_divided) &&
-      !book_.as_frequent_before.contains(entry))
-    book_.too_frequent[entry] = now;
+  const bool was_known = book_.too_frequent.erase(entry) > 0;
+  if (!is_far_more_frequent(now, policy_.rates.at(entry), is_divided) ||
+      book_.as_frequent_before.contains(entry))
+    return static_cast<void>(book_.undecided.erase(entry));
+  book_.too_frequent[entry] = now;
+  if (!was_known && policy_.has_earlier_build) book_.undecided.insert(entry);
 }
 
-// The list's rate has already shown a rise, so only as high a rate before excuses it.
-void Ledger::compare_earlier_rate(const std::string& entry, sim::Rate then) {
-  const bool can_pass = then.failed < then.runs;
-  if (then.failed < 3 || !can_pass ||
-      5 * then.percent() < 2 * book_.too_frequent.at(entry).percent())
-    return;
+void Ledger::learn_age(const std::string& entry, Age age) {
+  if (age != Age::unknown) book_.undecided.erase(entry);
+  if (age != Age::older) return;
   book_.as_frequent_before.insert(entry);
   book_.too_frequent.erase(entry);
 }
@@ -144,7 +150,9 @@ std::vector<Finding> Ledger::all(const Filter& is_wanted) const {
   for (const auto& [key, finding] : book_.findings) {
     if (is_wanted(finding)) found.push_back(finding);
   }
-  std::ranges::stable_sort(found, {}, rank_to_show);
+  std::ranges::stable_sort(found, {}, [](const Finding& each) {
+    return std::pair(each.is_undecided(), rank_to_show(each));
+  });
   return found;
 }
 
@@ -163,7 +171,8 @@ std::vector<Finding> Ledger::red_examples() const {
   std::vector<Finding> shown;
   for (const Finding& each : examples_) {
     const Finding& known = book_.findings.at(each.key);
-    if (!known.is_excused()) shown.push_back(known.seed == each.seed ? known : each);
+    if (!known.is_excused())
+      shown.emplace_back(known.seed == each.seed ? known : each).before = known.before;
   }
   std::vector<Finding> kinds = red_kinds();
   std::ranges::stable_sort(

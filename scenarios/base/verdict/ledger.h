@@ -24,9 +24,10 @@ class Ledger {
     // It counts the seeds by the keys of their findings, the run's own failure first.
     std::map<std::vector<std::string>, std::uint64_t> runs = {};
     std::uint64_t seen = 0;  // Invariant: it is the sum of Finding::seeds.
-    // These two have entries of the list, whose failures are far above their rates.
+    // These three have entries of the list, whose failures are far above their rates.
     std::map<std::string, sim::Rate> too_frequent = {};
     std::set<std::string> as_frequent_before = {};
+    std::set<std::string> undecided = {};  // These are also in `too_frequent`.
   };
   // Returns nothing unless the book adds up.
   static std::optional<Ledger> of(Book book);
@@ -44,9 +45,10 @@ class Ledger {
   void review(const Policy& policy);
   // `answer` adds the result of an experiment, and the finding is then decided again.
   void learn(const std::string& key, const std::function<void(Finding&)>& answer);
-  // Both take how often a listed failure is now, or was before the change.
+  // Takes how often a listed failure is now.
   void compare_rate(const std::string& entry, sim::Rate now, bool is_divided);
-  void compare_earlier_rate(const std::string& entry, sim::Rate then);
+  // Takes whether a listed failure has become too frequent by the change.
+  void learn_age(const std::string& entry, Age age);
 
   // --- these read it ---
 

@@ -58,6 +58,7 @@ struct Policy {
   std::vector<KnownCause> list = {};
   std::map<std::string, sim::Rate> rates = {};  // By the text of an entry.
   bool has_earlier_build = false;
+  bool allows_undecided = false;
   std::vector<programs::AcceptedFailure> accepted = {};  // A scenario file adds its own.
 
   // --- from a scenario file ---

@@ -214,23 +214,67 @@ class BaselineRuns {
   RunRecord& record_ = state_.record;
 };
 
-// A filter may remove other tests of a similar name too, and some runners fail if none is left.
-bool lacks_only(const std::vector<SkippedTest>& tests, const RunRecord& before,
-                const RunRecord& after) {
-  const auto is_left = [&](const scenarios::Finding& each) {
-    return std::ranges::count(tests, each.facts.test, &SkippedTest::name) > 0;
-  };
-  const auto is_new = [&](const auto& each) {
-    return !each.second.facts.test.empty() && !before.failures.contains(each.first);
-  };
-  // No further test has run, so one that fails only now needs what a skipped test leaves behind.
-  if (after.tests.count < before.tests.count && std::ranges::any_of(after.failures, is_new))
-    return false;
-  const bool are_counted = before.tests.is_count_known || after.tests.is_count_known;
-  return after.has_ended && std::ranges::none_of(after.found, is_left) &&
-         after.tests.left_out <= before.tests.left_out + tests.size() &&
-         (!are_counted ||
-          (after.tests.count > 0 && after.tests.count + tests.size() >= before.tests.count));
+// SkipTrial: compares a baseline with its repeat, which was told to skip the accepted `tests`.
+struct SkipTrial {
+  const std::vector<SkippedTest>& tests;
+  const RunRecord& before;
+  const RunRecord& after;
+
+  bool is_of_tests(const scenarios::Finding& finding) const {
+    return std::ranges::count(tests, finding.facts.test, &SkippedTest::name) > 0;
+  }
+
+  bool has_skipped() const {
+    const auto is_new = [&](const auto& each) {
+      return !each.second.facts.test.empty() && !before.failures.contains(each.first);
+    };
+    // No further test has run, so one that fails only now needs what a skipped test leaves behind.
+    if (after.tests.count < before.tests.count && std::ranges::any_of(after.failures, is_new))
+      return false;
+    return after.has_ended &&
+           std::ranges::none_of(after.found, std::bind_front(&SkipTrial::is_of_tests, this));
+  }
+
+  // A filter may remove other tests of a similar name too.
+  bool lacks_only_them() const {
+    const bool are_counted = before.tests.is_count_known || after.tests.is_count_known;
+    return after.tests.left_out <= before.tests.left_out + tests.size() &&
+           (!are_counted ||
+            (after.tests.count > 0 && after.tests.count + tests.size() >= before.tests.count));
+  }
+
+  // The tests may have hidden this failure. But skipping them may as well cause it, for example by
+  // lowering the coverage.
+  const scenarios::Finding* doubtful_failure() const {
+    const auto found = std::ranges::find_if(after.found, [](const scenarios::Finding& each) {
+      return each.has(scenarios::Sign::tested_command) && each.facts.test.empty() &&
+             !each.is_unfinished;
+    });
+    return found == after.found.end() || after.tests.has_error_of_compiler ? nullptr : &*found;
+  }
+
+  // Some runners fail if no test is left. Only a script or a launcher then has further steps.
+  bool shows_nothing_behind_them() const {
+    const std::uint64_t removed =
+        std::max<std::uint64_t>(tests.size(), after.tests.left_out - before.tests.left_out);
+    return before.tests.is_count_known && after.tests.count + removed <= before.tests.count &&
+           after.processes <= before.processes && (after.has_run_tests() || !after.has_launcher);
+  }
+};
+
+// Puts back the baseline that has all tests, with what its repeat has shown.
+void give_up_skipping(const SkipTrial& trial, RunRecord& kept) {
+  const scenarios::Finding* const doubtful = trial.doubtful_failure();
+  if (trial.shows_nothing_behind_them() &&
+      (doubtful != nullptr || trial.after.all_failures.fingerprints.empty()))
+    kept.all_failures.may_hide_others = false;
+  if (doubtful == nullptr || !trial.after.has_run_tests()) return;
+  scenarios::Finding& failure = kept.found.emplace_back(*doubtful);
+  failure.note(scenarios::Sign::beside_skipped);
+  add_to_message(failure,
+                 fmt::format("\n  It fails so only without the accepted test '{}'. If that is why, "
+                             "as with a threshold of coverage, accept this failure too.",
+                             trial.tests.front().name));
 }
 
 // An accepted test that fails would explain the exit code, whatever else is wrong. So the baseline
@@ -243,28 +287,25 @@ std::vector<scenarios::Finding> skip_accepted_tests(const CommandState& fresh, C
   for (int round = 0; round < kMostRounds && state.record.all_failures.may_hide_others; ++round) {
     std::vector<SkippedTest> more;
     for (const scenarios::Finding& each : state.record.found) {
-      if (!may_be_skipped(each, policy)) continue;
-      const TestResults::Test test = test_of(state.record, each);
-      more.push_back({test.name, test.short_name.empty() ? test.name : test.short_name,
-                      std::string(test.format)});
+      if (may_be_skipped(each, policy)) more.push_back(name_for_filter(each));
     }
     // A test of ctest may be a whole program, whose other tests must stay.
     if (std::ranges::count(more, "ctest", &SkippedTest::format) < std::ssize(more))
       std::erase_if(more, [](const SkippedTest& each) { return each.format == "ctest"; });
     if (more.empty()) break;
-    const CommandState before = std::exchange(state, fresh);
+    CommandState before = std::exchange(state, fresh);
     state.test = before.test;
     state.test.skipped.insert(state.test.skipped.end(), more.begin(), more.end());
     skip_by_variables(state.test.program, more);
     repeat();
-    if (!lacks_only(more, before.record, state.record)) {
-      state = before;
+    const SkipTrial trial{more, before.record, state.record};
+    if (!trial.has_skipped() || !trial.lacks_only_them() || trial.doubtful_failure() != nullptr) {
+      if (trial.has_skipped()) give_up_skipping(trial, before.record);
+      state = std::move(before);
       break;
     }
     std::ranges::copy_if(before.record.found, std::back_inserter(failures),
-                         [&](const scenarios::Finding& each) {
-                           return std::ranges::count(more, each.facts.test, &SkippedTest::name) > 0;
-                         });
+                         std::bind_front(&SkipTrial::is_of_tests, &trial));
   }
   return failures;
 }
@@ -309,8 +350,10 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
         record.all_failures.may_hide_others && accepts_bug(each.decision.rule);
   for (const scenarios::Finding& each : of_skipped) {
     baseline.failures.push_back(each);
+    baseline.all_failures.fingerprints.insert(each.fingerprint);
     baseline.summary.warnings.push_back(fmt::format(
-        "the accepted test '{}' is skipped, since it fails without faults", each.facts.test));
+        "the accepted test '{}' is skipped in most seeds, since it fails without faults",
+        each.facts.test));
   }
   for (scenarios::Finding& each : baseline.failures) {
     each.fails_anyway = each.has(scenarios::Sign::tested_command);

@@ -347,6 +347,7 @@ class CommandRun final : public Extension {
     record_.tests = watch_->output.finish();
     record_.processes = watch_->processes.count();
     record_.tool_processes = watch_->processes.tools();
+    record_.has_launcher = watch_->processes.only_waits(test_.program.path, "");
     record_.has_changed_files = power_loss_ && power_loss_->has_changed_files();
     record_.seems_to_buffer = watch_->writes == 1 && std::ranges::count(watch_->printed, '\n') > 1;
   }
@@ -406,17 +407,6 @@ class CommandRun final : public Extension {
 };
 
 }  // namespace
-
-TestResults::Test test_of(const RunRecord& record, const scenarios::Finding& finding) {
-  const std::string& name = finding.facts.test;
-  for (const auto* tests :
-       {&record.tests.failed, &record.tests.unfinished, &record.tests.parents}) {
-    const auto test = std::ranges::find(*tests, name, &TestResults::Test::name);
-    if (test != tests->end()) return *test;
-  }
-  // The only other source of a name is the stack of a goroutine.
-  return {.name = name, .short_name = name, .format = "Go"};
-}
 
 std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,
                                             RunOrders& orders, RunRecord& record) {

@@ -47,6 +47,7 @@ struct RunRecord {
   std::vector<scenarios::Finding> found = {};  // A baseline keeps all of its findings here.
   std::uint64_t processes = 0;
   std::uint64_t tool_processes = 0;
+  bool has_launcher = false;  // The command itself is a shell or a launcher.
   bool has_ended = false;
   bool has_changed_files = false;
   bool seems_to_buffer = false;  // All lines of standard output came in one write.
@@ -65,7 +66,10 @@ struct RunRecord {
 };
 
 // REQUIRES: the finding names a test.
-TestResults::Test test_of(const RunRecord& record, const scenarios::Finding& finding);
+inline SkippedTest name_for_filter(const scenarios::Finding& finding) {
+  return {finding.facts.test, finding.short_name.empty() ? finding.facts.test : finding.short_name,
+          finding.format};
+}
 
 // The arguments outlive the result.
 std::unique_ptr<Extension> make_command_run(Deployment& deployment, const TestedCommand& test,

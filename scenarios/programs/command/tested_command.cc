@@ -117,6 +117,9 @@ class CommandSearch final : public scenarios::Search {
   void look_first(std::uint64_t seed, bool is_hasty, const Run& run) override {
     suite_.turn_to_seed(seed, is_hasty, run);
   }
+  void narrow_to(const std::string& format, const std::string& test, const Run& run) override {
+    (void)suite_.turn_to_test({test, test, format}, run);
+  }
   bool gives_way(const Run& run) override { return suite_.gives_way(run); }
   std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
                                          const Run& run) override {
@@ -259,7 +262,7 @@ class CommandSearch final : public scenarios::Search {
   bool turn_to_failed_test(const RunRecord& whole, const std::string& fingerprint, const Run& run) {
     const scenarios::Finding& failure = whole.failures.at(fingerprint);
     if (failure.facts.test.empty() || whole.has_aws || whole.system_calls < kCallsOfLongSuite ||
-        suite_.present().is_filtered || !suite_.turn_to_test(test_of(whole, failure), run))
+        suite_.present().is_filtered || !suite_.turn_to_test(name_for_filter(failure), run))
       return false;
     const CommandBaseline& baseline = suite_.present().baseline;
     return baseline.failing_anyway.empty() && 2 * baseline.calls <= whole.system_calls;

@@ -33,6 +33,8 @@ struct TestedCommand {
   int exit_code_of_failure = 0;
   bool has_own_timeout = false;  // Otherwise a run also ends far beyond its baseline.
   std::vector<SkippedTest> skipped = {};
+  // Without it, only failed tests, crashes and hangs count. A few tests alone may lack coverage.
+  bool exit_code_counts = true;
 };
 
 // Adds the test with its machine, and the search (scenarios/base/search.h) that aims its faults.

@@ -185,6 +185,7 @@ Finding failure_of_test(const TestResults::Test& test, const Ending& ending, Cau
   facts.causes = reader.causes_of(test);
   Finding finding(ending.promise, "test " + test.name, message, facts);
   finding.short_name = test.short_name;
+  finding.format = test.format;
   finding.symptom = symptom_in(test.output);
   finding.note(Sign::timed_out, has_run_into_limit(test.output, test.was_waiting));
   finding.note(Sign::reset, passes_on_reset(test, ending));
@@ -237,7 +238,8 @@ std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
       const auto is_it = [&](const auto& each) {
         return each.name.find(name) != std::string::npos;
       };
-      if (std::ranges::none_of(tests.failed, is_it)) tests.unfinished.push_back({name});
+      if (std::ranges::none_of(tests.failed, is_it))
+        tests.unfinished.push_back({.name = name, .format = "Go"});
     }
   }
   if (tests.unfinished.size() <= kMaxUnfinishedTests) {
@@ -247,6 +249,7 @@ std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
           fmt::format("in the test '{}', {}", test.name, whole.message), whole.facts);
       finding.facts.test = test.name;
       finding.short_name = test.short_name;
+      finding.format = test.format;
       finding.is_unfinished = true;
       finding.note(Sign::timed_out, whole.has(Sign::timed_out));
     }
@@ -310,6 +313,8 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
     each.facts.clean(cleaned);
     for (std::string* const text : {&each.fingerprint, &each.message}) *text = cleaned(*text);
     each.note(Sign::tested_command);
+    each.note(Sign::trial,
+              !test.exit_code_counts && each.facts.test.empty() && !each.is_unfinished);
     each.note(Sign::gave_up, test.check && !is_check && !each.is_unfinished);
     each.note(Sign::ends_run, test.check && !is_check);
   }

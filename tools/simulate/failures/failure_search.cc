@@ -54,10 +54,8 @@ sim::Script script_to_play(const sim::Repro& repro, const Outcome& replayed) {
 
 class FailureSearch {
  public:
-  FailureSearch(const sim::Repro& repro, const Outcome& replayed, std::uint64_t first_seed,
-                const Recognize& is_it)
+  FailureSearch(const sim::Repro& repro, const Outcome& replayed, std::uint64_t first_seed)
       : repro_(repro),
-        is_it_(is_it),
         new_runs_(repro, replayed),
         bounds_(replayed.script.bounds),
         first_seed_(first_seed),
@@ -111,7 +109,6 @@ class FailureSearch {
     Job job = turn.kind == kVariantRuns ? new_runs_.scripted(variant(turn.nth), seed)
                                         : new_runs_.of_kind(turn.kind, seed);
     job.wants_faults = true;
-    job.wants_needs = is_it_ != nullptr;
     return job;
   }
 
@@ -125,8 +122,7 @@ class FailureSearch {
 
   // Returns false when the failure is found.
   bool take(const Turn& turn, const Outcome& outcome) {
-    const bool is_found =
-        is_it_ ? is_it_(outcome) : likeness_to(repro_, outcome) != scenarios::Likeness::different;
+    const bool is_found = likeness_to(repro_, outcome) != scenarios::Likeness::different;
     const bool is_cut_off =
         outcome.failure && (outcome.failure->oracle == scenarios::promise::kStuck ||
                             outcome.failure->oracle == scenarios::kSimulatorFault);
@@ -167,7 +163,6 @@ class FailureSearch {
   }
 
   const sim::Repro& repro_;
-  const Recognize& is_it_;
   const NewRuns new_runs_;
   const scenarios::StormBounds bounds_;
   const std::uint64_t first_seed_;
@@ -182,9 +177,9 @@ class FailureSearch {
 }  // namespace
 
 SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outcome& replayed,
-                                std::uint64_t first_seed, const Recognize& is_it) {
+                                std::uint64_t first_seed) {
   if (scenario_of(repro).is_described()) repro.script = script_to_play(repro, replayed);
-  return FailureSearch(repro, replayed, first_seed, is_it).run(runs);
+  return FailureSearch(repro, replayed, first_seed).run(runs);
 }
 
 std::uint64_t fewest_useful_runs(const sim::Repro& repro) {

@@ -24,11 +24,9 @@ struct SearchResult {
   bool has_struck = false;  // True if some run has met all the stored faults.
 };
 
-// `replayed` is the outcome of the file's own choices, with the faults that struck. If `is_it` is
-// given, it recognizes the failure in place of the fingerprint, and gets the needs of each run.
-using Recognize = std::function<bool(const Outcome&)>;
+// `replayed` is the outcome of the file's own choices, with the faults that struck.
 SearchResult search_for_failure(OrderedRuns& runs, sim::Repro repro, const Outcome& replayed,
-                                std::uint64_t first_seed, const Recognize& is_it = {});
+                                std::uint64_t first_seed);
 
 // A search with fewer runs than this would probably miss a failure that is still there.
 std::uint64_t fewest_useful_runs(const sim::Repro& repro);

@@ -2,33 +2,23 @@
 #include "tools/simulate/gate/earlier_build.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/base/faults/fault_families.h"
 #include "scenarios/base/fingerprint.h"
+#include "scenarios/base/promise_table.h"
 #include "scenarios/base/search.h"
 #include "sim/shrinking/shrink.h"
-#include "tools/simulate/failures/failure_search.h"
 #include "tools/simulate/gate/other_checkout.h"
 #include "tools/simulate/reports/turns.h"
-#include "tools/simulate/reruns/diagnoses.h"
-#include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 
 namespace {
 
 constexpr std::int64_t kSearchMsBefore = 120'000;
-// The rest of the time is for explaining what is new.
-constexpr std::int64_t kPercentToSearchBefore = 25;
-constexpr std::uint64_t kFailuresToCompareRates = 4;
-constexpr std::uint64_t kMostRunsOfRate = 100;
-constexpr std::uint64_t kMostRunsToPass = 20;
 
 // The paths and offsets in a fingerprint differ between two builds.
 bool is_same_kind(const scenarios::Failure& earlier, const scenarios::Failure& now) {
@@ -46,22 +36,27 @@ bool is_moved_assertion(const scenarios::Failure& earlier, const scenarios::Fail
   return now.oracle == scenarios::promise::kAssertion && facts_of(earlier) == facts_of(now);
 }
 
-// A fault without a family only shapes the others, or needs no storm.
-std::set<const scenarios::FaultFamily*> families_among(const scenarios::NeededFaults& needs) {
-  std::set<const scenarios::FaultFamily*> families;
-  for (const auto& each : needs.faults) families.insert(scenarios::family_of_fault(each.name));
-  families.erase(nullptr);
-  return families;
+// A new cause outweighs an undecided one, and that an old one.
+scenarios::EarlierResult worst_of(const std::vector<Experiment::Suspect*>& suspects) {
+  const auto age = [](const Experiment::Suspect* each) { return age_of(each->result()); };
+  return std::ranges::max(suspects, {}, age)->result();
 }
 
-// A search that was cut short has left faults that may be needless.
-bool may_be_same_need(const scenarios::NeededFaults& one, const scenarios::NeededFaults& other) {
-  const auto may_be_none = [](const scenarios::NeededFaults& needs) {
-    return needs.proof != scenarios::NeededFaults::Proof::needed || families_among(needs).empty();
-  };
-  const auto families = families_among(one);
-  return (may_be_none(one) && may_be_none(other)) ||
-         std::ranges::find_first_of(families, families_among(other)) != families.end();
+void answer(const scenarios::Finding& finding, const scenarios::EarlierResult& result,
+            scenarios::Ledger& ledger) {
+  ledger.learn(finding.key, [&](scenarios::Finding& asked) {
+    asked.before = result;
+    asked.answered.insert(scenarios::Question::earlier_build);
+  });
+}
+
+// All is then as red as it is without --before.
+void excuse_nothing(const std::vector<scenarios::Finding>& findings, const Error& why,
+                    Summary& summary) {
+  summary.notes.insert("--before excuses nothing: " + why.message);
+  for (const scenarios::Finding& each : findings) answer(each, {}, summary.ledger);
+  for (const std::string& entry : std::set(summary.ledger.book().undecided))
+    summary.ledger.learn_age(entry, scenarios::Age::newer);
 }
 
 }  // namespace
@@ -81,248 +76,135 @@ std::string EarlierBuild::folder() const {
   return search != nullptr ? search->folder() : "";
 }
 
+// If the time is up, it can be called again.
 void EarlierBuild::start() {
-  if (!scenario_ || std::exchange(has_started_, true)) return;
+  if (!scenario_ || experiment_) return;
   const Outcome outcome =
       run_one(pool_, {.scenario = *scenario_, .times = options_.times, .wants_build = true});
-  note_failures(outcome);
+  if (outcome.is_cut_off) return;
   Result<void> checked;
   if (outcome.build.empty()) {
-    checked = Error{ErrorCode::not_found,
-                    outcome.is_cut_off        ? "no time was left to run it; raise --time"
-                    : present_.is_described() ? "its baseline did not end"
+    checked = Error{ErrorCode::not_found, present_.is_described()
+                                              ? "its baseline did not end"
                                               : fmt::format("{} cannot run the scenario '{}'",
                                                             options_.before, present_.name())};
   } else if (present_.is_described()) {
     checked = check_is_other_code(present_, *scenario_, options_.before, outcome.files_of_baseline);
   }
-  if (!checked) scenario_ = checked.error();
-}
-
-Job EarlierBuild::job_of(std::uint64_t seed) const {
-  return {.scenario = *scenario_, .seed = seed, .times = options_.times, .wants_needs = true};
-}
-
-bool EarlierBuild::is_old(const Finding& finding) const {
-  return is_among(found_, finding, options_.policy);
-}
-
-std::vector<scenarios::Finding> EarlierBuild::findings_in(const Outcome& outcome) const {
-  std::vector<Finding> findings = findings_of(outcome);
-  for (Finding& each : findings) {
-    if (moved_.contains(each.fingerprint)) each.fingerprint = moved_.at(each.fingerprint);
-  }
-  return findings;
+  if (!checked) return static_cast<void>(scenario_ = checked.error());
+  found_ = bugs_in(outcome);
+  const auto bugs = std::bind_front(&EarlierBuild::bugs_in, this);
+  experiment_.emplace(Experiment::Build{present_, present_pool_, bugs},
+                      Experiment::Build{*scenario_, pool_, bugs},
+                      options_.search_ms.value_or(kSearchMsBefore));
 }
 
 // An exit that a fault explains there must not excuse one that nothing explains here.
-void EarlierBuild::note_failures(const Outcome& outcome) {
-  for (Finding& each : findings_in(outcome)) {
-    each.key = each.identity();
-    const bool is_bug = !each.is_excused() || accepts_bug(each.decision.rule);
-    if (is_bug && std::ranges::count(found_, each.key, &Finding::key) == 0)
-      found_.push_back(std::move(each));
+std::vector<scenarios::Finding> EarlierBuild::bugs_in(const Outcome& outcome) const {
+  std::vector<Finding> bugs = findings_of(outcome);
+  (void)review_run(bugs, options_.policy);  // An earlier release ignores the job's policy.
+  std::erase_if(bugs, [](const Finding& each) {
+    return each.is_excused() && !accepts_bug(each.decision.rule);
+  });
+  for (Finding& each : bugs) {
+    if (moved_.contains(each.fingerprint)) each.fingerprint = moved_.at(each.fingerprint);
   }
+  return bugs;
 }
 
-// A change elsewhere mostly leaves a seed as it was.
-void EarlierBuild::repeat_seeds(const std::vector<Finding>& findings) {
-  std::vector<Job> jobs;
-  std::set<std::vector<scenarios::KnownCause>> causes;
-  for (const Finding& each : findings) {
-    if (is_old(each) || !causes.insert(entries_for(each)).second) continue;
-    searched_runs_[each.fingerprint] += is_time_up() ? 0 : 1;
-    if (std::ranges::count(jobs, each.seed, &Job::seed) == 0) jobs.push_back(job_of(each.seed));
-  }
-  for (const Outcome& each : run_all(pool_, jobs, "")) {
-    const auto is_in_place = [&](const Finding& one) { return is_same_kind(*each.failure, one); };
-    for (const Finding& present : findings) {
-      if (!each.failure) break;
-      const bool has_moved = present_.is_test() && each.seed == present.seed &&
-                             is_moved_assertion(*each.failure, present) &&
-                             std::ranges::none_of(findings, is_in_place);
-      if (has_moved) moved_.try_emplace(each.failure->fingerprint, present.fingerprint);
-      if (has_moved || is_in_place(present))
-        failing_jobs_.try_emplace(present.fingerprint, job_of(each.seed));
-    }
-    note_failures(each);
-  }
+// A change elsewhere often leaves a seed as it was. That finds even a very rare failure again.
+void EarlierBuild::repeat_seed(const Finding& finding, const std::vector<Finding>& all) {
+  if (finding.origin != scenarios::Origin::seed || repeated_seeds_.contains(finding.seed)) return;
+  const Outcome there =
+      run_one(pool_, {.scenario = *scenario_, .seed = finding.seed, .times = options_.times});
+  if (there.is_cut_off) return;
+  repeated_seeds_.insert(finding.seed);
+  const auto is_in_place = [&](const Finding& one) { return is_same_kind(*there.failure, one); };
+  if (present_.is_test() && there.failure && is_moved_assertion(*there.failure, finding) &&
+      std::ranges::none_of(all, is_in_place))
+    moved_.try_emplace(there.failure->fingerprint, finding.fingerprint);
+  std::ranges::move(bugs_in(there), std::back_inserter(found_));
 }
 
-// A checkout that was not built, or lacks a file, fails in every run. A test that has not failed in
-// the baseline there has passed in it.
-bool EarlierBuild::can_pass(const Finding& finding) {
-  const auto may_always_fail = [&](const Finding& old) {
-    return is_same_kind(old, finding) &&
-           (old.fails_anyway || !old.has(scenarios::Sign::tested_command));
-  };
-  if (std::ranges::none_of(found_, may_always_fail)) return true;
-  if (can_pass_.contains(finding.fingerprint)) return can_pass_.at(finding.fingerprint);
-  const auto stops_it = [&](const Finding& old) {
-    return old.origin == scenarios::Origin::seed &&
-           (is_same_kind(old, finding) ||
-            (!old.is_excused() && (old.is_unfinished || old.facts.test.empty())));
-  };
-  bool& has_passed = can_pass_[finding.fingerprint];
-  OrderedRuns runs(pool_);
-  runs.set_budget(kSearchMsBefore);
-  runs.run(
-      [&](std::size_t nth) {
-        return job_of(scenarios::seed_in_part_of(finding.seed, finding.seed + 1 + nth));
-      },
-      [&](std::size_t nth, const Outcome& outcome) {
-        has_passed = std::ranges::none_of(findings_in(outcome), stops_it);
-        return !has_passed && nth + 1 < kMostRunsToPass;
-      });
-  return has_passed;
-}
-
-// Returns the number of its runs.
-std::uint64_t EarlierBuild::search(const Finding& finding) {
-  Outcome failed = run_one(present_pool_, {.scenario = present_,
-                                           .seed = finding.seed,
-                                           .times = options_.times,
-                                           .wants_choices = true,
-                                           .wants_faults = true});
-  if (failed.is_cut_off) return 0;
+// A failed test also runs alone, and the faults of a failed storm are also played as a script.
+std::vector<Job> EarlierBuild::searches_for(const Finding& finding) {
+  const Job plain{.scenario = present_,
+                  .seed = finding.seed,
+                  .times = options_.times,
+                  .wants_needs = !finding.need.empty() && !finding.is_unfinished};
+  Job aimed = plain;
+  if (finding.has(scenarios::Sign::tested_command)) {
+    aimed.only_test = finding.format.empty() ? "" : finding.short_name;
+    aimed.format_of_test = finding.format;
+    return {aimed, plain};
+  }
+  Job recorded = plain;
+  recorded.wants_choices = recorded.wants_faults = true;
+  Outcome failed = run_one(present_pool_, recorded);
+  if (!failed.script.drafts.empty()) aimed.played = {failed.script.drafts.front()};
+  // Its choices may outlast a change that its seed does not.
   failed.scenario = *scenario_;
-  sim::Repro repro = repro_of(failed, sim::by_stream(failed.choices), options_.out_directory + "/");
-  // Without a rate, the search would leave the plain seeds of a built-in scenario to a gate.
-  if (!present_.is_described()) repro.rates[kPlainRuns] = {1, kMostRunsOfRate};
-  OrderedRuns runs(pool_);
-  runs.set_budget(options_.search_ms.value_or(kSearchMsBefore));
-  runs.set_activity("searching before the change");
-  Job again = job_of(repro.seed);
-  again.fixed = repro.choices;
-  again.wants_faults = true;
-  const Outcome replayed = runs.run_alone(again);
-  const auto is_it = [&](const Outcome& outcome) {
-    note_failures(outcome);
-    return is_old(finding);
-  };
-  if (replayed.is_cut_off) return 0;
-  const SearchResult result =
-      is_it(replayed) ? SearchResult{.failing = again}
-                      : search_for_failure(runs, repro, replayed, repro.seed + 1, is_it);
-  if (is_old(finding) && result.failing)
-    failing_jobs_.try_emplace(finding.fingerprint, *result.failing);
-  return 1 + result.runs;
+  Job replay = job_like(failed, sim::by_stream(failed.choices));
+  replay.times = options_.times;
+  std::ranges::move(bugs_in(run_one(pool_, replay)), std::back_inserter(found_));
+  return {aimed, plain};
 }
 
-// A test's own need does not cover the faults of a storm. Those take many runs to find, which are
-// spared if the same seed fails there at the same moment.
-bool EarlierBuild::needs_same_faults(const Finding& finding) {
-  const auto old = std::ranges::find_if(found_, [&](const Finding& each) {
-    return is_same_kind(each, finding) && each.origin == scenarios::Origin::seed;
-  });
-  if (old == found_.end() || finding.origin != scenarios::Origin::seed || !finding.need.empty() ||
-      !failing_jobs_.contains(finding.fingerprint) ||
-      (old->seed == finding.seed && old->at == finding.at))
-    return true;
-  OrderedRuns runs(pool_);
-  runs.set_budget(options_.search_ms.value_or(kSearchMsBefore));
-  const auto needs_of = [&](const Job& job, const Finding& failed) {
-    const bool is_open = failed.facts.needs.proof == scenarios::NeededFaults::Proof::struck;
-    return is_open ? find_needs_of_run(runs, job, failed) : failed.facts.needs;
-  };
-  old->facts.needs = needs_of(failing_jobs_.at(finding.fingerprint), *old);
-  return may_be_same_need(
-      old->facts.needs,
-      needs_of({.scenario = present_, .seed = finding.seed, .times = options_.times}, finding));
+Experiment::Suspect& EarlierBuild::suspect(const std::string& name, const Finding& example,
+                                           const scenarios::Ledger::Filter& has_cause) {
+  Experiment::Suspect*& known = suspects_[name];
+  if (known == nullptr) known = &experiment_->add({example, has_cause}, searches_for(example));
+  for (const Finding& each : found_) known->compare_with(each);
+  return *known;
 }
 
-// It stops once so many runs have failed that the rate cannot be far below `now`. A later call for
-// the same thing goes on from there.
-sim::Rate EarlierBuild::measure(const std::string& what, std::uint64_t like, sim::Rate now,
-                                const scenarios::Ledger::Filter& is_it) {
-  sim::Rate& then = rates_[what];
-  const std::uint64_t first = like + 1 + then.runs;
-  const TimeLimit limit(time_left_ms() / 2);
-  OrderedRuns runs(pool_);
-  runs.set_budget(kSearchMsBefore);
-  const auto job = [&](std::size_t nth) {
-    return job_of(scenarios::seed_in_part_of(like, first + nth));
-  };
-  const auto goes_on = [&] {
-    return then.runs < kMostRunsOfRate &&
-           scenarios::is_far_more_frequent(now, {then.failed, kMostRunsOfRate}, false);
-  };
-  if (!goes_on()) return then;
-  runs.run(job, [&](std::size_t, const Outcome& outcome) {
-    std::vector<Finding> found = findings_in(outcome);
-    (void)review_run(found, options_.policy);  // An earlier release ignores the job's policy.
-    const bool has_it = std::ranges::any_of(found, [&](const Finding& each) {
-      return each.origin == scenarios::Origin::seed && is_it(each);
-    });
-    then = {then.failed + (has_it ? 1 : 0), then.runs + 1};
-    return goes_on();
-  });
-  return then;
-}
-
-void EarlierBuild::compare_listed_rates(scenarios::Ledger& ledger) {
-  for (const auto& entry : std::map(ledger.book().too_frequent)) {
-    const auto is_its = [&](const Finding& each) {
-      return each.decision.entries.contains(entry.first);
+std::vector<Experiment::Suspect*> EarlierBuild::suspects_in(const Finding& finding,
+                                                            const Summary& summary) {
+  std::vector<Experiment::Suspect*> all;
+  for (const scenarios::KnownCause& entry : options_.policy.unlisted(finding)) {
+    const auto has_cause = [finding, cause = entry.cause](const Finding& each) {
+      return is_same_kind(each, finding) &&
+             (cause.empty() || std::ranges::count(each.facts.causes, cause) > 0);
     };
-    ledger.compare_earlier_rate(
-        entry.first, measure(entry.first, ledger.all(is_its).at(0).seed, entry.second, is_its));
+    Experiment::Suspect& its = *all.emplace_back(&suspect(entry.text(), finding, has_cause));
+    std::uint64_t seeds = 0;
+    for (const Finding& each : summary.ledger.all(has_cause)) seeds += each.seeds;
+    its.in_gate = rate_of_failure(summary, finding.fingerprint, seeds);
+    // No seed skips what the baseline's repeat did. And a diagnosis may excuse a timeout at once.
+    its.wants_turns =
+        !finding.has(scenarios::Sign::beside_skipped) &&
+        !(finding.awaits(scenarios::Question::diagnosis) &&
+          finding.need == scenarios::need::kLongDelay && !finding.diagnosis.is_cut_short);
   }
-}
-
-// A rate counts all seeds with the same causes, whatever they need.
-void EarlierBuild::compare_rates(const Summary& summary, const Finding& finding,
-                                 const std::vector<Finding>& all,
-                                 scenarios::EarlierResult& result) {
-  const auto is_alike = [&](const Finding& each) {
-    return each.origin == scenarios::Origin::seed && each.facts.causes == finding.facts.causes &&
-           is_same_kind(each, finding);
-  };
-  std::uint64_t seeds = 0;
-  for (const Finding& each : all) seeds += is_alike(each) && is_old(each) ? each.seeds : 0;
-  if (seeds < kFailuresToCompareRates) return;
-  result.now = rate_of_failure(summary, finding.fingerprint, seeds);
-  result.then = measure(fmt::format("{} {}", finding.fingerprint, finding.facts.causes),
-                        finding.seed, result.now, is_alike);
-  result.is_divided = is_divided(summary);
+  return all;
 }
 
 // A finding that was old is compared again, because later seeds may have raised its rate.
 void EarlierBuild::examine(Summary& summary) {
-  const std::vector<Finding> findings = summary.ledger.all([](const Finding& each) {
+  scenarios::Ledger& ledger = summary.ledger;
+  const std::vector<Finding> findings = ledger.all([](const Finding& each) {
     return each.is_excused() ? each.decision.rule == scenarios::Rule::before : can_be_excused(each);
   });
-  if (!findings.empty() || summary.has_too_frequent()) start();
-  if (!scenario_) {
-    summary.notes.insert("--before excuses nothing: " + scenario_.error().message);
-    return;
-  }
-  repeat_seeds(findings);
-  std::map<std::vector<scenarios::KnownCause>, Finding> sought;
+  const std::map<std::string, sim::Rate> too_frequent = ledger.book().too_frequent;
+  if (!findings.empty() || !too_frequent.empty()) start();
+  if (!scenario_) return excuse_nothing(findings, scenario_.error(), summary);
+  if (!experiment_) return;
+  std::map<std::string, std::vector<Experiment::Suspect*>> suspects;  // By key.
   for (const Finding& each : findings) {
-    if (!each.is_excused() && !is_old(each) && can_pass(each))
-      sought.emplace(entries_for(each), each);
+    const auto is_known = [&](const auto& entry) { return suspects_.contains(entry.text()); };
+    if (!std::ranges::all_of(options_.policy.unlisted(each), is_known)) repeat_seed(each, findings);
+    suspects[each.key] = suspects_in(each, summary);
   }
-  const std::int64_t share_ms =
-      time_left_ms() * kPercentToSearchBefore / 100 / std::max<std::int64_t>(std::ssize(sought), 1);
-  for (const auto& [causes, each] : sought) {
-    const TimeLimit limit(share_ms);
-    if (!is_old(each)) searched_runs_[each.fingerprint] += search(each);
+  for (const auto& [entry, rate] : too_frequent) {
+    const auto is_its = [text = entry](const Finding& each) {
+      return each.decision.entries.contains(text);
+    };
+    suspect(entry, ledger.all(is_its).at(0), is_its).in_gate = rate;
   }
-  for (const Finding& each : findings) {
-    scenarios::EarlierResult result = each.before;
-    if (!each.is_excused()) {
-      result = {.can_pass = can_pass(each), .runs = searched_runs_[each.fingerprint]};
-      const TimeLimit limit(time_left_ms() * kPercentToSearchBefore / 100);
-      result.is_found = is_old(each) && needs_same_faults(each);
-    }
-    if (result.is_found && result.can_pass) compare_rates(summary, each, findings, result);
-    summary.ledger.learn(each.key, [&](Finding& asked) {
-      asked.before = result;
-      asked.answered.insert(scenarios::Question::earlier_build);
-    });
-  }
-  compare_listed_rates(summary.ledger);
+  experiment_->run();
+  for (const Finding& each : findings) answer(each, worst_of(suspects.at(each.key)), ledger);
+  for (const auto& [entry, rate] : too_frequent)
+    ledger.learn_age(entry, age_of(suspects_.at(entry)->result()));
 }
 
 }  // namespace keelson::simulate

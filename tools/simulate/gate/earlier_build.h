@@ -2,12 +2,14 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "tools/simulate/gate/experiment.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/reports/summary.h"
-#include "tools/simulate/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 
@@ -26,19 +28,12 @@ class EarlierBuild {
   using Finding = scenarios::Finding;
 
   void start();
-  bool is_old(const Finding& finding) const;
-  std::vector<Finding> findings_in(const Outcome& outcome) const;
-  void note_failures(const Outcome& outcome);
-  void repeat_seeds(const std::vector<Finding>& findings);
-  bool can_pass(const Finding& finding);
-  std::uint64_t search(const Finding& finding);
-  bool needs_same_faults(const Finding& finding);
-  sim::Rate measure(const std::string& what, std::uint64_t like, sim::Rate now,
-                    const scenarios::Ledger::Filter& is_it);
-  void compare_rates(const Summary& summary, const Finding& finding,
-                     const std::vector<Finding>& all, scenarios::EarlierResult& result);
-  void compare_listed_rates(scenarios::Ledger& ledger);
-  Job job_of(std::uint64_t seed) const;
+  std::vector<Finding> bugs_in(const Outcome& outcome) const;
+  void repeat_seed(const Finding& finding, const std::vector<Finding>& all);
+  std::vector<Job> searches_for(const Finding& finding);
+  Experiment::Suspect& suspect(const std::string& name, const Finding& example,
+                               const scenarios::Ledger::Filter& has_cause);
+  std::vector<Experiment::Suspect*> suspects_in(const Finding& finding, const Summary& summary);
 
   const GateOptions& options_;
   Result<ScenarioSpec> scenario_;  // An error says why this build can excuse nothing.
@@ -46,14 +41,11 @@ class EarlierBuild {
   WorkerPool& present_pool_;
   WorkerPool own_pool_;  // Built-in scenarios run in the earlier program.
   WorkerPool& pool_;
-  bool has_started_ = false;
-  std::vector<Finding> found_;
-  // These four are by fingerprint.
-  std::map<std::string, std::string> moved_;  // It gives an assertion's present one.
-  std::map<std::string, Job> failing_jobs_;
-  std::map<std::string, bool> can_pass_;
-  std::map<std::string, std::uint64_t> searched_runs_;
-  std::map<std::string, sim::Rate> rates_;  // By entry.
+  std::optional<Experiment> experiment_;                  // It is set once the build has started.
+  std::map<std::string, Experiment::Suspect*> suspects_;  // By the text of an entry.
+  std::vector<Finding> found_;                            // They are from outside the experiment.
+  std::set<std::uint64_t> repeated_seeds_;
+  std::map<std::string, std::string> moved_;  // It gives an assertion's present fingerprint.
 };
 
 }  // namespace keelson::simulate

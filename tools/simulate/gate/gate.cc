@@ -384,6 +384,9 @@ class ShardRun {
 
   void explain_lack_of_seeds() {
     if (!build_.failed.empty()) report_.scenarios = build_.failed;
+    for (Summary& each : report_.scenarios) {
+      if (build_.compiles) each.review(options_.policy);
+    }
     const bool has_taken_time = build_.took_ms > time_after_build_ms_;
     if (has_taken_time && build_.compiles && !was_told_to_stop() && specs_.front().is_described())
       report_.shards.front().baseline_ms = build_.took_ms;

@@ -139,7 +139,9 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
                                 ? kTooFrequent
                                 : "not deterministic or vacuous";
   add_failure(test,
-              summary.has_failed() ? summary.kinds_of_failures().front().failure->message : other,
+              summary.has_failed()      ? summary.kinds_of_failures().front().failure->message
+              : summary.has_undecided() ? kUndecided
+                                        : other,
               to_text(summary) + excuses);
   const std::string scenario = scenarios::printable_text(summary.scenario.name());
   for (const TestCase& each : failed_test_cases(summary)) {
@@ -285,7 +287,7 @@ ExitCode exit_code(const GateReport& report) {
   if (std::ranges::any_of(report.regressions, broken)) return ExitCode::broken;
   if (std::ranges::any_of(report.scenarios, has_ignored_damage, &Summary::controls))
     return ExitCode::broken;
-  if (all.has_failed() || all.has_too_frequent()) return all.exit_code();
+  if (all.is_broken() || all.has_too_frequent()) return all.exit_code();
   if (!std::ranges::all_of(report.regressions, &Regression::is_deterministic)) {
     return ExitCode::not_deterministic;
   }

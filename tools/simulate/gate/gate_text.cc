@@ -48,10 +48,15 @@ Summary without_walk(Summary all, const GateReport& report) {
 
 // The seeds of one scenario, or of all, have held only if the whole gate has.
 std::string bound(const Summary& each, const GateReport& report, ExitCode whole) {
-  if (each.failure_count() > 0) return "BROKEN in " + counted(each.failure_count(), "seed");
-  if (each.has_failed()) return "BROKEN in " + each.ledger.red_kinds().front().where();
+  if (each.is_broken()) {
+    return "BROKEN in " + (each.failure_count() > 0 ? counted(each.failure_count(), "seed")
+                                                    : each.ledger.red_kinds().front().where());
+  }
   if (each.has_too_frequent()) return fmt::format("BROKEN: {}", kTooFrequent);
   if (!each.divergences.empty()) return "NOT DETERMINISTIC";
+  if (each.has_undecided() && each.ledger.policy().allows_undecided)
+    return "no failure is known to be new; warning: --allow-undecided lets undecided ones pass";
+  if (each.has_undecided()) return fmt::format("UNDECIDED: {}", kUndecided);
   if (whole == ExitCode::vacuous) return "no failure, but the gate is VACUOUS";
   if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
   if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
@@ -73,7 +78,9 @@ std::vector<std::string> say_failures(const Summary& all, std::size_t lines_of_f
     const std::string message = each.failure->message + details_of(*each.failure);
     texts.push_back(
         fmt::format(
-            "BROKEN '{}' in {}: {}\n  repeat: {}\n", each.failure->oracle, each.scenario.name(),
+            "{} '{}' in {}: {}\n  repeat: {}\n",
+            each.found.front().is_undecided() ? "UNDECIDED" : "BROKEN", each.failure->oracle,
+            each.scenario.name(),
             lines == SIZE_MAX
                 ? message
                 : first_lines(with_short_output(message, each.failure->facts.output), lines),

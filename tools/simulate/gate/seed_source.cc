@@ -122,7 +122,7 @@ std::optional<Job> SeedSource::next() {
   const std::size_t chosen = furthest_behind();
   ++total_given_;
   const std::uint64_t nth = plans_[chosen].next_position(progress_[chosen].given);
-  progress_[chosen].given = nth + 1;
+  progress_[chosen].given = std::max(progress_[chosen].given, nth + 1);
   progress_[chosen].open.insert(nth);
   return job(chosen, nth);
 }
@@ -164,7 +164,8 @@ std::size_t SeedSource::furthest_behind() const {
 // A gate with --seeds must be the same on every computer, so there every seed costs the same.
 std::uint64_t SeedSource::used_us(std::size_t scenario) const {
   const SeedProgress& so_far = progress_[scenario];
-  if (options_.seeds > 0 || so_far.ended == 0) return so_far.given * kUsualSeedUs;
+  if (options_.seeds > 0) return so_far.given * kUsualSeedUs;
+  if (so_far.ended == 0) return so_far.open.size() * kUsualSeedUs;
   return so_far.spent_us + so_far.open.size() * (so_far.spent_us / so_far.ended);
 }
 

@@ -19,7 +19,6 @@ using scenarios::Ledger;
 using scenarios::Rule;
 
 constexpr std::size_t kExcusesShown = 8;
-constexpr std::uint64_t kRunsToCompare = 100;
 
 std::vector<Finding> excused_by(const Ledger& ledger, Rule rule) {
   return ledger.all([rule](const Finding& each) { return each.decision.rule == rule; });
@@ -57,7 +56,8 @@ std::string say_too_frequent(const Ledger& ledger, const std::string& entry, sim
   const auto& rates = ledger.policy().rates;
   const sim::Rate then = rates.contains(entry) ? rates.at(entry) : sim::Rate();
   const std::vector<Finding> met = excused_by(ledger, entry);
-  return fmt::format("  new: far more frequent: {}: {} of {}, but the list has {} of {}\n{}", entry,
+  return fmt::format("  {}: far more frequent: {}: {} of {}, but the list has {} of {}\n{}",
+                     ledger.book().undecided.contains(entry) ? "undecided" : "new", entry,
                      now.failed, counted(now.runs, "seed"), then.failed, then.runs,
                      met.empty() ? ""
                                  : fmt::format("    To see it, run seed {} with --known none.\n",
@@ -69,27 +69,58 @@ std::string unlisted_entry(const Ledger& ledger, const Finding& finding) {
   return entries.empty() ? finding.fingerprint : entries.front().text();
 }
 
-std::string say_why_new(const scenarios::EarlierResult& before) {
+std::string say_experiment(const scenarios::EarlierResult& before) {
+  if (before.runs == 0)
+    return "undecided, as no time was left to compare it with the earlier build";
   if (!before.can_pass)
-    return "never passes before this change, so that checkout may be incomplete";
-  if (!before.is_found) return "not found before this change in " + counted(before.runs, "run");
+    return "undecided, as it never passes before this change, so that checkout may be incomplete";
+  const std::string since = fmt::format("in {} of {} with it", before.now.failed, before.now.runs);
+  if (!before.is_undecided && !before.is_found)
+    return fmt::format("not found before this change in {}, but {}", counted(before.runs, "run"),
+                       since);
   return fmt::format(
-      "far more frequent than before this change ({} of {} seeds, and then {} of {})",
-      before.then.failed, before.then.runs, before.now.failed, before.now.runs);
+      "{} (in {} of {} without the change, and {})",
+      before.is_undecided ? "undecided" : "far more frequent than before this change",
+      before.then.failed, counted(before.runs, "run"), since);
 }
 
-// A fingerprint has the program's last words.
+// Returns the result of the experiment by entry, for the undecided findings or the other red ones.
+std::map<std::string, std::string> experiments_in(const Ledger& ledger, bool are_undecided) {
+  std::map<std::string, std::string> answers;
+  for (const Finding& each : excused_by(ledger, Rule::none)) {
+    if (each.is_undecided() != are_undecided || (!are_undecided && each.before.runs == 0)) continue;
+    answers.emplace(unlisted_entry(ledger, each),
+                    each.has(scenarios::Sign::beside_skipped)
+                        ? "undecided, as skipping an accepted test may be its cause"
+                        : say_experiment(each.before));
+  }
+  return answers;
+}
+
+bool is_exit(const Finding& finding) {
+  return finding.has(scenarios::Sign::exit) || finding.has(scenarios::Sign::early_exit);
+}
+
+// An excused exit may be a bug all the same, so each is shown, with its last line.
 std::string say_kinds(const std::vector<Finding>& excused) {
-  Ledger::Counts counts;
-  for (const Finding& each : excused) counts[each.fingerprint] += each.seeds;
-  if (counts.size() == 1) return ": " + counts.begin()->first + "\n";
-  std::vector<std::string> lines;
-  for (const auto& [fingerprint, count] : counts)
-    lines.push_back(fmt::format("    {}: {}\n", counted(count, "time"), fingerprint));
   constexpr std::size_t kKindsShown = 3;
-  lines.resize(std::min(lines.size(), kKindsShown));
-  if (counts.size() > kKindsShown) lines.emplace_back("    --json has more\n");
-  return ":\n" + at_most(lines.size(), lines);
+  std::map<std::string, Finding> kinds;
+  for (const Finding& each : excused) {
+    const auto [kind, is_new] = kinds.try_emplace(each.fingerprint, each);
+    if (!is_new) kind->second.seeds += each.seeds;
+  }
+  std::string text;
+  std::size_t others = 0;
+  for (const auto& [fingerprint, kind] : kinds) {
+    if (!is_exit(kind) && ++others > kKindsShown) continue;
+    const std::string& said = kind.facts.reason;
+    const std::string line = !is_exit(kind) || fingerprint.ends_with(": " + said) ? fingerprint
+                             : said.empty() ? fingerprint + "; it printed nothing"
+                                            : fingerprint + "; it printed last: " + said;
+    if (kinds.size() == 1) return ": " + line + "\n";
+    text += fmt::format("    {}: {}\n", counted(kind.seeds, "time"), line);
+  }
+  return ":\n" + text + (others > kKindsShown ? "    --json has more\n" : "");
 }
 
 }  // namespace
@@ -110,16 +141,18 @@ std::string known_as_text(const Summary& summary, bool with_unseen) {
   return text;
 }
 
-// The accepted bugs have lines of their own, and a red report is about its failures.
+// The accepted bugs have lines of their own, and a red report is about its failures and exits.
 std::string rules_as_text(const Summary& summary) {
   std::string text;
   for (const auto& [rule, count] : summary.ledger.totals().excused) {
     // The crash may be the very one that has failed the command.
     if (rule == Rule::exit_code && summary.has_failed()) continue;
     const std::vector<Finding> excused = excused_by(summary.ledger, rule);
+    const bool is_brief =
+        accepts_bug(rule) || (summary.has_failed() && std::ranges::none_of(excused, is_exit));
     text += fmt::format("  the rule '{}' excused {}, as in {}{}", name_of_rule(rule),
                         counted(count, "failure"), excused.front().where(),
-                        accepts_bug(rule) || summary.has_failed() ? "\n" : say_kinds(excused));
+                        is_brief ? "\n" : say_kinds(excused));
   }
   return text;
 }
@@ -130,20 +163,13 @@ std::string excuses_as_text(const Summary& summary) {
   for (const auto& [entry, rate] : ledger.book().too_frequent)
     text += say_too_frequent(ledger, entry, rate);
   std::vector<std::string> lines;
-  for (const auto& [entry, answer] : not_before(ledger))
-    lines.push_back(fmt::format("  {}: {}\n", answer, entry));
+  for (const auto& answers : {not_before(ledger), undecided(ledger)}) {
+    for (const auto& [entry, answer] : answers)
+      lines.push_back(fmt::format("  {}: {}\n", answer, entry));
+  }
   for (const auto& [entry, seeds] : also_before(ledger))
     lines.push_back(
         fmt::format("  also before this change: {}: {}\n", entry, counted(seeds, "seed")));
-  for (const Finding& each : excused_by(ledger, Rule::before)) {
-    const scenarios::EarlierResult& before = each.before;
-    // This holds if more runs there could still have shown a rise.
-    if (before.then.runs < kRunsToCompare &&
-        scenarios::is_far_more_frequent(before.now, {before.then.failed, kRunsToCompare},
-                                        before.is_divided))
-      lines.push_back("  warning: no time was left to compare the rate of " + each.fingerprint +
-                      "\n");
-  }
   for (const std::string& entry : ledger.book().as_frequent_before)
     lines.push_back(
         fmt::format("  more frequent than listed, also before this change: {}\n", entry));
@@ -158,12 +184,11 @@ Ledger::Counts also_before(const Ledger& ledger) {
 }
 
 std::map<std::string, std::string> not_before(const Ledger& ledger) {
-  std::map<std::string, std::string> answers;
-  for (const Finding& each : excused_by(ledger, Rule::none)) {
-    if (each.answered.contains(scenarios::Question::earlier_build))
-      answers.emplace(unlisted_entry(ledger, each), say_why_new(each.before));
-  }
-  return answers;
+  return experiments_in(ledger, false);
+}
+
+std::map<std::string, std::string> undecided(const Ledger& ledger) {
+  return experiments_in(ledger, true);
 }
 
 std::map<std::string, std::set<std::string>> causes_accepted_by_name(const Ledger& ledger) {

@@ -69,6 +69,7 @@ json::object excuses_as_json(const Ledger& ledger) {
           {"too_frequent", json::value_from(ledger.book().too_frequent)},
           {"also_before", json::value_from(also_before(ledger))},
           {"not_before", json::value_from(not_before(ledger))},
+          {"undecided", json::value_from(undecided(ledger))},
           {"as_frequent_before", json::value_from(ledger.book().as_frequent_before)},
           {"timeouts", std::move(timeouts)}};
 }

@@ -193,6 +193,16 @@ std::uint64_t Summary::planned_faults() const {
   return counts.contains(kBegunFaults) ? counts.at(kBegunFaults) : 0;
 }
 
+bool Summary::is_broken() const {
+  return std::ranges::any_of(ledger.book().findings, [](const auto& each) {
+    return !each.second.is_excused() && !each.second.is_undecided();
+  });
+}
+
+bool Summary::has_undecided() const {
+  return !ledger.book().undecided.empty() || !ledger.all(&scenarios::Finding::is_undecided).empty();
+}
+
 bool Summary::has_only_known_endings() const {
   return !evidence.is_counted && seeds > 0 && ledger.totals().ended >= seeds;
 }
@@ -221,7 +231,10 @@ void Summary::add_findings(const std::optional<scenarios::Findings>& more) {
 std::vector<Outcome> Summary::kinds_of_failures() const {
   std::set<std::string> seen;
   std::vector<Outcome> kinds;
-  for (const Outcome& each : failures()) {
+  std::vector<Outcome> runs = failures();
+  std::ranges::stable_sort(runs, {},
+                           [](const Outcome& each) { return each.found.front().is_undecided(); });
+  for (const Outcome& each : runs) {
     if (!seen.insert(each.scenario.name() + each.failure->fingerprint).second) continue;
     Outcome& kind = kinds.emplace_back(each);
     if (const Example* example = example_of(each.scenario.name(), each.failure->fingerprint)) {
@@ -260,12 +273,14 @@ ExitCode exit_code_of(const scenarios::Failure& failure) {
 ExitCode Summary::exit_code() const {
   // A broken promise comes first, even if the run was also vacuous.
   for (const auto& [key, each] : ledger.book().findings) {
-    if (!each.is_excused() && exit_code_of(each) == ExitCode::broken) return ExitCode::broken;
+    if (!each.is_excused() && !each.is_undecided() && exit_code_of(each) == ExitCode::broken)
+      return ExitCode::broken;
   }
   if (has_ignored_damage(controls) || has_too_frequent()) return ExitCode::broken;
-  if (has_failed()) return ExitCode::simulator_fault;
+  if (is_broken()) return ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
-  if (!vacuities.empty()) return ExitCode::vacuous;
+  if (!vacuities.empty() || (has_undecided() && !ledger.policy().allows_undecided))
+    return ExitCode::vacuous;
   return ExitCode::held;
 }
 

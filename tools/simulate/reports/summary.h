@@ -84,11 +84,17 @@ struct Summary {
   // Finds faults without effect, of those that the scenarios draw, and, if `judge_reached`, paths
   // never taken. Call it once, at the end.
   void judge_vacuity(bool judge_reached);
-  // A baseline or a calibration may have failed although no seed has.
-  bool has_failed() const { return ledger.totals().red > 0; }
+  // A baseline or a calibration may be red although no seed is.
+  bool has_red() const { return ledger.totals().red > 0; }
+  // It is the same, but leaves out the undecided failures if those may pass.
+  bool has_failed() const { return ledger.policy().allows_undecided ? is_broken() : has_red(); }
+  bool is_broken() const;  // Some red failure is not undecided.
+  bool has_undecided() const;
   std::uint64_t failure_count() const { return ledger.totals().red_seeds; }
   std::uint64_t planned_faults() const;
-  bool has_too_frequent() const { return !ledger.book().too_frequent.empty(); }
+  bool has_too_frequent() const {
+    return ledger.book().too_frequent.size() > ledger.book().undecided.size();
+  }
   // Returns the ledger's red examples. Each run has only its failure, and that one finding.
   std::vector<Outcome> failures() const;
   // Returns one of those for each fingerprint: its example, or else the first.

@@ -83,6 +83,8 @@ std::string say_verdict(const Summary& summary) {
     return fmt::format("Not deterministic: {} of {} gave two different runs.",
                        summary.divergences.size(), seeds);
   }
+  if (summary.has_undecided() && code != ExitCode::held)
+    return fmt::format("Undecided: {}.", kUndecided);
   const char* const except = say_exceptions(summary);
   if (code == ExitCode::vacuous || !missing_evidence(summary).empty()) {
     return fmt::format("Vacuous: no promise was broken in {}{}, but too little was tested.", seeds,
@@ -170,7 +172,8 @@ std::string news_as_text(const Summary& summary) {
   std::string text;
   for (const scenarios::Finding& kind : summary.ledger.red_kinds()) {
     if (!kind.has(scenarios::Sign::tested_command))
-      text += fmt::format("  new: {}: {}\n", kind.fingerprint, say_rate(kind, summary));
+      text += fmt::format("  {}: {}: {}\n", label_of_news(kind), kind.fingerprint,
+                          say_rate(kind, summary));
   }
   return text;
 }

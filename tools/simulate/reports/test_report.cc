@@ -279,7 +279,8 @@ std::string tests_as_text(const Summary& summary, bool marks_news, bool is_verbo
     if (std::exchange(heading, heading_of(test)) != heading_of(test)) {
       table += fmt::format("  {}:\n", kHeadingsOfFailures[heading_of(test)]);
     }
-    table += marks_news ? "    new: " : "    ";
+    table +=
+        marks_news || test.is_undecided() ? fmt::format("    {}: ", label_of_news(test)) : "    ";
     table += is_grouped
                  ? group_as_text(group, summary)
                  : fmt::format("{}: {}\n{}", title_of(test), say_rate(test, summary),

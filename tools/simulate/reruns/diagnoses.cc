@@ -113,6 +113,26 @@ void diagnose_tests(OrderedRuns& runs, std::size_t workers, Summary& summary, co
   drop_hint_at_variables(summary);
 }
 
+// The run is made once more, to record its choices.
+scenarios::NeededFaults find_needs_of_run(OrderedRuns& runs, Job job,
+                                          const scenarios::Failure& failure) {
+  job.wants_choices = true;
+  const Outcome recorded = runs.run_alone(job);
+  if (!recorded.failure || recorded.failure->fingerprint != failure.fingerprint)
+    return failure.facts.needs;
+  WorkerTrials trials(runs, recorded, {});
+  const auto rerun =
+      [&](const sim::ChoicesByStream& choices) -> std::optional<scenarios::FailingRun> {
+    const auto once = [&](std::size_t number) {
+      return number == 0 ? std::optional(choices) : std::nullopt;
+    };
+    if (!trials.first_failing(once)) return std::nullopt;
+    return scenarios::FailingRun{trials.smallest().choices, trials.struck()};
+  };
+  return scenarios::find_needed_faults({recorded.choices, trials.struck()}, rerun,
+                                       [&] { return runs.is_over(); });
+}
+
 // A failed test gets the same passes in its worker, where its diagnosis goes on from their result.
 void find_needs_of_kinds(OrderedRuns& runs, Summary& summary, const RunTimes& times,
                          DiagnosisBudget budget) {
@@ -148,26 +168,6 @@ void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times
   runs.set_activity("looking for the causes of failures");
   diagnose_tests(runs, pool.size(), summary, times, budget);
   find_needs_of_kinds(runs, summary, times, budget);
-}
-
-// The run is made once more, to record its choices.
-scenarios::NeededFaults find_needs_of_run(OrderedRuns& runs, Job job,
-                                          const scenarios::Failure& failure) {
-  job.wants_choices = true;
-  const Outcome recorded = runs.run_alone(job);
-  if (!recorded.failure || recorded.failure->fingerprint != failure.fingerprint)
-    return failure.facts.needs;
-  WorkerTrials trials(runs, recorded, {});
-  const auto rerun =
-      [&](const sim::ChoicesByStream& choices) -> std::optional<scenarios::FailingRun> {
-    const auto once = [&](std::size_t number) {
-      return number == 0 ? std::optional(choices) : std::nullopt;
-    };
-    if (!trials.first_failing(once)) return std::nullopt;
-    return scenarios::FailingRun{trials.smallest().choices, trials.struck()};
-  };
-  return scenarios::find_needed_faults({recorded.choices, trials.struck()}, rerun,
-                                       [&] { return runs.is_over(); });
 }
 
 }  // namespace keelson::simulate

@@ -22,8 +22,4 @@ DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short);
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
                        DiagnosisBudget budget);
 
-// Returns the faults that the failure of this run needs.
-scenarios::NeededFaults find_needs_of_run(OrderedRuns& runs, Job job,
-                                          const scenarios::Failure& failure);
-
 }  // namespace keelson::simulate

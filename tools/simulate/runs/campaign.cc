@@ -85,6 +85,7 @@ class Campaign {
   std::vector<Summary> run() {
     do {
       run_seeds();
+      while (ask_between_seeds()) run_seeds();
       for (Summary& summary : summaries_) settle(summary);
     } while (resume_seeds());
     if (last_shown_ns_ > 0) show_progress(true);  // The last line has the count of the verdict.
@@ -118,19 +119,34 @@ class Campaign {
     }
   }
 
-  void settle(Summary& summary) {
+  // A new failure is compared with the earlier build at once, since that may take much time. Some
+  // is left, so that an undecided failure does not end the search. Returns true if the seeds go on.
+  bool ask_between_seeds() {
+    if (!std::exchange(has_question_, false) || !is_paused_ || time_left_ms() <= reserve_ms())
+      return false;
+    const TimeLimit limit((time_left_ms() - reserve_ms()) * 2 / 3);
+    for (Summary& summary : summaries_) ask_earlier_build(summary);
+    has_work_after_seeds_ = std::ranges::any_of(summaries_, &Summary::has_red);
+    is_paused_ = source_is_empty_ = false;
+    return true;
+  }
+
+  void ask_earlier_build(Summary& summary) {
     summary.review(policy_);
     if (options_.ask_earlier_build) options_.ask_earlier_build(summary);
+  }
+
+  void settle(Summary& summary) {
+    ask_earlier_build(summary);
     store_uncovered_failures(summary);
     explain(summary);
-    summary.review(policy_);
+    ask_earlier_build(summary);
     store_uncovered_failures(summary);
   }
 
   // If all failures were excused, the seeds get back the time that they have left for those.
   bool resume_seeds() {
-    if (!is_paused_ || !has_work_after_seeds_ ||
-        std::ranges::any_of(summaries_, &Summary::has_failed))
+    if (!is_paused_ || !has_work_after_seeds_ || std::ranges::any_of(summaries_, &Summary::has_red))
       return false;
     is_paused_ = source_is_empty_ = has_work_after_seeds_ = failed_ = false;
     cheapest_failure_ns_.reset();
@@ -221,12 +237,12 @@ class Campaign {
     constexpr std::int64_t kRunsToExplain = 150;
     const std::int64_t start_ms =
         std::max(options_.start_of_earlier_build_ms, longest_run_ns_ / 1'000'000);
-    const std::int64_t to_ask = policy_.has_earlier_build ? time_ms_ / 10 + start_ms : 0;
-    if (!has_work_after_seeds_ && to_ask > 0) return std::min(to_ask, time_ms_ / 3);
+    if (policy_.has_earlier_build && std::ranges::none_of(summaries_, &Summary::is_broken))
+      return std::min(has_work_after_seeds_ ? time_ms_ : time_ms_ / 6 + start_ms, time_ms_ / 3);
     if (!has_work_after_seeds_) return policy_.accepts_timing_assumptions() ? time_ms_ / 7 : 0;
     const bool has_excuses = policy_.has_earlier_build || !policy_.list.empty();
     const std::int64_t needed = kRunsToExplain * cheapest_failure_ns_.value_or(0) / 1'000'000;
-    return std::clamp<std::int64_t>(to_ask + (has_excuses && options_.explain_ms != 0 ? needed : 0),
+    return std::clamp<std::int64_t>(has_excuses && options_.explain_ms != 0 ? needed : 0,
                                     time_ms_ / 3, time_ms_ * 4 / 5);
   }
 
@@ -242,7 +258,8 @@ class Campaign {
     }
     if (must_wait_for_second_runs()) return;
     if (source_is_empty_) return;
-    const bool is_over = (options_.until_failure && failed_) || time_left_ms() <= reserve_ms();
+    const bool is_over =
+        (options_.until_failure && failed_) || has_question_ || time_left_ms() <= reserve_ms();
     auto job = is_over ? std::nullopt : next_job_();
     if (!job) {
       source_is_empty_ = true;
@@ -358,8 +375,18 @@ class Campaign {
     const bool has_work = (outcome.scenario.is_described() && options_.explain_ms != 0) ||
                           options_.leaves_time_to_shrink || policy_.has_earlier_build;
     if (has_work && !has_work_after_seeds_ && (outcome.failure || !outcome.found.empty()))
-      has_work_after_seeds_ = summary_of(outcome.scenario).has_failed();
+      has_work_after_seeds_ = summary_of(outcome.scenario).has_red();
+    if (policy_.has_earlier_build && outcome.failure) note_question(summary_of(outcome.scenario));
     if (on_outcome_) on_outcome_(outcome);
+  }
+
+  void note_question(Summary& summary) {
+    summary.review(policy_);
+    const auto is_open = [](const scenarios::Finding& each) {
+      return each.awaits(scenarios::Question::earlier_build);
+    };
+    has_question_ =
+        time_ms_ != kNoTimeLimit && (has_question_ || !summary.ledger.all(is_open).empty());
   }
 
   void on_cut_off(const InFlight& done) {
@@ -477,6 +504,7 @@ class Campaign {
   std::int64_t longest_run_ns_ = 0;
   std::map<std::string, std::int64_t> longest_of_parts_;
   bool has_work_after_seeds_ = false;
+  bool has_question_ = false;  // The seeds pause for the earlier build's answer.
   std::uint64_t jobs_given_ = 0;
   std::uint64_t jobs_done_ = 0;
   std::int64_t last_shown_ns_ = 0;

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <bit>
 #include <tuple>
 #include <utility>
 
@@ -15,8 +16,7 @@ namespace keelson::simulate {
 namespace {
 
 constexpr std::uint64_t kCountedSeedsForOneWhole = 3;
-// A subset with rivals gets so many seeds early, whatever it costs, and before it is judged by
-// them.
+// In a counted plan, a subset with rivals gets so many seeds early, whatever it costs.
 constexpr std::uint64_t kFirstTurns = 4;
 
 std::uint64_t stride_of(const scenarios::SuitePart& part) {
@@ -32,18 +32,16 @@ SeedPlan::SeedPlan(std::vector<scenarios::SuitePart> parts, Settings settings)
     const std::uint64_t lot =
         hash64(fmt::format("{} {} {}", settings.first_seed, settings.shard, part.first_seed));
     const std::uint64_t due = lot % stride_of(part);
-    shares_.push_back({.part = std::move(part), .due = due});
+    shares_.push_back({.part = std::move(part), .lot = lot, .due = due});
   }
 }
 
-// The first seed runs twice, so a plan for a time begins with the cheapest part. Running all tests
-// together may cost more than the share of a short gate, but must happen all the same.
-SeedPlan::Share& SeedPlan::next_share() {
-  const std::size_t latest_turn_of_all = settings_.is_counted ? 9 : 29;
-  if (seeds_.size() == latest_turn_of_all && shares_.back().given == 0) return shares_.back();
-  if (seeds_.empty() && !settings_.is_counted)
-    return *std::ranges::min_element(shares_, {}, [](const Share& each) { return each.part.cost; });
-  const bool is_for_whole = settings_.is_counted && seeds_.size() % kCountedSeedsForOneWhole == 0;
+// Running all tests together may cost more than the share of few seeds, but must happen all the
+// same.
+SeedPlan::Share& SeedPlan::next_by_count() {
+  constexpr std::size_t kLatestTurnOfAll = 9;
+  if (seeds_.size() == kLatestTurnOfAll && shares_.back().given == 0) return shares_.back();
+  const bool is_for_whole = seeds_.size() % kCountedSeedsForOneWhole == 0;
   const bool is_for_newcomer = seeds_.size() % kCountedSeedsForOneWhole == 1;
   return *std::ranges::min_element(shares_, {}, [&](const Share& each) {
     const bool is_early = is_for_newcomer && each.part.has_rivals && each.given < kFirstTurns;
@@ -52,17 +50,74 @@ SeedPlan::Share& SeedPlan::next_share() {
   });
 }
 
-std::uint64_t SeedPlan::seed_at(std::uint64_t nth) {
-  const auto number = [&](std::uint64_t position) {
-    return settings_.first_seed + position * settings_.shards + settings_.shard;
+// The first seeds of a few slow tests must not take the time of all others, and those of many
+// tests must not take that of the changed ones.
+bool SeedPlan::is_time_for_newcomer() const {
+  double of_slow = 0;
+  std::optional<double> of_changed;
+  for (const Share& each : shares_) {
+    if (each.usual_ns() * static_cast<double>(ended_) > 10 * spent_ns_) of_slow += each.spent_ns;
+    if (each.part.changed_tests > 0) of_changed = of_changed.value_or(0) + each.spent_ns;
+  }
+  return 3 * of_slow <= spent_ns_ && 2 * of_changed.value_or(spent_ns_) >= spent_ns_;
+}
+
+// It may take a third of the time up to its end. The subsets tell how long their calls take.
+bool SeedPlan::can_afford_first_seed(const Share& whole) const {
+  double ns = 0;
+  double calls = 0;
+  for (const Share& each : shares_) {
+    if (each.part.is_whole) continue;
+    if (each.ended == 0) return false;
+    ns += each.usual_ns();
+    calls += static_cast<double>(each.part.cost);
+  }
+  return 2 * ns * static_cast<double>(whole.part.cost) <= spent_ns_ * calls;
+}
+
+// Each subset gets its first seed before the whole suite does. The changed and the cheap ones
+// begin. Then the part that has had the least of its share is next.
+SeedPlan::Share& SeedPlan::next_by_time() {
+  const bool takes_newcomer = is_time_for_newcomer();
+  return *std::ranges::min_element(shares_, {}, [&](const Share& each) {
+    const scenarios::SuitePart& part = each.part;
+    const bool may_begin =
+        each.given == 0 &&
+        (part.is_whole ? can_afford_first_seed(each) : takes_newcomer || part.changed_tests > 0);
+    enum Rank : std::uint8_t { newcomer, measured, under_way, held_back };
+    const Rank rank = may_begin        ? newcomer
+                      : each.ended > 0 ? measured
+                      : each.given > 0 ? under_way
+                                       : held_back;
+    const double used = std::max(each.usual_ns(), 1.0) * static_cast<double>(each.given);
+    return std::tuple(rank, used / static_cast<double>(part.weight), part.changed_tests == 0,
+                      std::bit_width(part.cost), each.lot);
+  });
+}
+
+// In a plan for a time, each round of positions has one for each part.
+std::uint64_t SeedPlan::next_position(std::uint64_t unused) {
+  if (settings_.is_counted || shares_.empty()) return unused;
+  if (!first_round_) first_round_ = (unused + shares_.size() - 1) / shares_.size();
+  Share& next = next_by_time();
+  return (*first_round_ + next.given++) * shares_.size() + (&next - shares_.data());
+}
+
+std::uint64_t SeedPlan::seed_at(std::uint64_t position) {
+  const auto number = [&](std::uint64_t nth) {
+    return settings_.first_seed + nth * settings_.shards + settings_.shard;
   };
-  if (shares_.empty()) return number(nth);
-  while (seeds_.size() <= nth) {
-    Share& next = next_share();
+  if (shares_.empty()) return number(position);
+  if (!settings_.is_counted) {
+    return scenarios::seed_in_part_of(shares_[position % shares_.size()].part.first_seed,
+                                      number(position / shares_.size()));
+  }
+  while (seeds_.size() <= position) {
+    Share& next = next_by_count();
     next.due += stride_of(next.part);
     seeds_.push_back(scenarios::seed_in_part_of(next.part.first_seed, number(next.given++)));
   }
-  return seeds_[nth];
+  return seeds_[position];
 }
 
 std::uint64_t SeedPlan::digest() const {
@@ -75,69 +130,17 @@ std::uint64_t SeedPlan::digest() const {
   return digest;
 }
 
-std::size_t SeedPlan::position_of(std::uint64_t seed) const {
-  return std::ranges::find(shares_, scenarios::seed_in_part_of(seed, 0),
-                           [](const Share& each) { return each.part.first_seed; }) -
-         shares_.begin();
-}
-
-// Returns a factor for each part's weight. It is 1 for a subset whose threads never overtake each
-// other, 4 for the one where they do so most, and 8 after a failure. Changed tests keep their
-// lead, and the parts that run all tests keep their share.
-std::vector<double> SeedPlan::interests() const {
-  const auto rate_of = [](const Share& each) {
-    return static_cast<double>(each.overtakes) / static_cast<double>(each.ended + 1);
-  };
-  double best = 0;
-  for (const Share& each : shares_) best = std::max(best, each.part.has_rivals ? rate_of(each) : 0);
-  std::vector<double> all(shares_.size());
-  double sum = 0;
-  double weights = 0;
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    const Share& each = shares_[i];
-    if (!each.part.has_rivals) continue;
-    const bool is_judged = each.ended >= kFirstTurns && best > 0 && each.part.changed_tests == 0;
-    all[i] = each.has_failed ? 8 : is_judged ? 1 + 3 * rate_of(each) / best : 4;
-    sum += all[i] * static_cast<double>(each.part.weight);
-    weights += static_cast<double>(each.part.weight);
-  }
-  std::ranges::replace(all, 0.0, weights > 0 ? sum / weights : 1);
-  return all;
-}
-
-std::uint64_t SeedPlan::next_position(std::uint64_t nth) {
-  if (settings_.is_counted || shares_.empty()) return nth;
-  const std::vector<double> factors = interests();
-  const double highest = std::ranges::max(factors);
-  const auto weight_at = [&](std::size_t i) {
-    return factors[i] * static_cast<double>(shares_[i].part.weight);
-  };
-  double weights = 0;
-  for (std::size_t i = 0; i < shares_.size(); ++i) weights += weight_at(i);
-  for (;; ++nth) {
-    const std::size_t at = position_of(seed_at(nth));
-    Share& share = shares_[at];
-    if (static_cast<double>(share.spent_us) * weights >
-        2 * static_cast<double>(spent_us_) * weight_at(at))
-      continue;
-    share.credit += share.ended == 0 ? 1 : factors[at] / highest;
-    if (share.credit < 1) continue;
-    --share.credit;
-    return nth;
-  }
-}
-
 void SeedPlan::on_outcome(const Outcome& outcome) {
   if (shares_.empty()) return;
-  Share& share = shares_[position_of(outcome.seed)];
-  share.spent_us += outcome.wall_ns / 1000;
-  spent_us_ += outcome.wall_ns / 1000;
+  Share& share = *std::ranges::find(shares_, scenarios::seed_in_part_of(outcome.seed, 0),
+                                    [](const Share& each) { return each.part.first_seed; });
+  // A worker that has died reports no processor time.
+  const auto ns =
+      static_cast<double>(outcome.processor_ns > 0 ? outcome.processor_ns : outcome.wall_ns);
+  share.spent_ns += ns;
+  spent_ns_ += ns;
   ++share.ended;
-  if (outcome.findings) share.overtakes += outcome.findings->overtakes;
-  share.has_failed |= std::ranges::any_of(outcome.found, [](const scenarios::Finding& each) {
-    return each.origin == scenarios::Origin::seed && each.has(scenarios::Sign::tested_command) &&
-           !each.fails_anyway && !each.has(scenarios::Sign::timed_out);
-  });
+  ++ended_;
 }
 
 void SeedPlan::complete(Summary& summary) const {

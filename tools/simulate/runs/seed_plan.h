@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "tools/simulate/reports/summary.h"
@@ -22,13 +23,12 @@ class SeedPlan {
   SeedPlan(std::vector<scenarios::SuitePart> parts, Settings settings);
 
   // It depends only on the arguments of the constructor, and so does the digest.
-  std::uint64_t seed_at(std::uint64_t nth);
+  std::uint64_t seed_at(std::uint64_t position);
   std::uint64_t digest() const;
 
-  // Faults make some tests far slower than their baseline. So a plan for a time skips the seeds of
-  // a part that has had twice its share. It also skips some seeds of the parts that show fewer
-  // races than others. Returns the first position from `nth` on that is left.
-  std::uint64_t next_position(std::uint64_t nth);
+  // Returns the position of the next seed. `unused` is above all positions that have been used,
+  // also by an earlier start. A plan for a time goes by the processor time that its parts have had.
+  std::uint64_t next_position(std::uint64_t unused);
   void on_outcome(const Outcome& outcome);
 
   // Adds the tests that got no seed, so that the report can name them.
@@ -37,22 +37,25 @@ class SeedPlan {
  private:
   struct Share {
     scenarios::SuitePart part;
+    std::uint64_t lot = 0;
     std::uint64_t given = 0;
-    std::uint64_t due = 0;  // The part with the lowest is next.
-    std::int64_t spent_us = 0;
+    std::uint64_t due = 0;  // In a counted plan, the part with the lowest is next.
     std::uint64_t ended = 0;
-    std::uint64_t overtakes = 0;
-    bool has_failed = false;
-    double credit = 0;  // A seed is run when this has reached 1.
+    double spent_ns = 0;
+
+    double usual_ns() const { return ended == 0 ? 0 : spent_ns / static_cast<double>(ended); }
   };
-  Share& next_share();
-  std::size_t position_of(std::uint64_t seed) const;
-  std::vector<double> interests() const;
+  Share& next_by_count();
+  Share& next_by_time();
+  bool is_time_for_newcomer() const;
+  bool can_afford_first_seed(const Share& whole) const;
 
   Settings settings_;
   std::vector<Share> shares_;
-  std::vector<std::uint64_t> seeds_;
-  std::int64_t spent_us_ = 0;
+  std::vector<std::uint64_t> seeds_;          // They are those of a counted plan.
+  std::optional<std::uint64_t> first_round_;  // An earlier start has used the rounds before it.
+  std::uint64_t ended_ = 0;
+  double spent_ns_ = 0;
 };
 
 }  // namespace keelson::simulate

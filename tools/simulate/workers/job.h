@@ -64,6 +64,8 @@ struct Job {
   bool wants_needs = false;             // See Search::examine().
   // If set, the run ends when it has generated the value of this number, and names its cuts.
   std::optional<std::size_t> cuts_of = {};
+  std::string only_test = {};  // If it is set, these two are the arguments of Search::narrow_to().
+  std::string format_of_test = {};
   Policy policy = {};  // A pool that has one sets it.
 };
 

@@ -147,4 +147,18 @@ std::vector<SuitePart> with_weights(std::vector<SuitePart> parts,
   return parts;
 }
 
+PartKey key_of_accepted_tests() {
+  return {key_of_file("the accepted tests"), 0};
+}
+
+void add_accepted_tests(std::vector<SuitePart>& parts, std::uint64_t calls_of_command) {
+  if (parts.empty())
+    parts.push_back({.weight = kWeightOfActive, .cost = calls_of_command + kCallsOfAnyRun});
+  const SuitePart accepted{.first_seed = key_of_accepted_tests().first_seed(),
+                           .is_whole = false,
+                           .weight = kWeightOfActive / (parts.size() + 1),
+                           .cost = std::ranges::min(parts, {}, &SuitePart::cost).cost};
+  parts.insert(parts.begin(), accepted);
+}
+
 }  // namespace keelson::programs

@@ -44,4 +44,8 @@ std::vector<scenarios::SuitePart> with_weights(std::vector<scenarios::SuitePart>
                                                std::uint64_t calls_of_command,
                                                const TestPrograms& programs);
 
+// This part runs the accepted tests that all others skip. It comes first in its plan.
+scenarios::PartKey key_of_accepted_tests();
+void add_accepted_tests(std::vector<scenarios::SuitePart>& parts, std::uint64_t calls_of_command);
+
 }  // namespace keelson::programs

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "scenarios/programs/command/suite/division.h"
@@ -56,7 +57,8 @@ Suite::Suite(TestedCommand test, std::shared_ptr<KeptResults> kept)
 
 void Suite::make_first_baseline(const scenarios::ChangedLines& changes, const Run& run) {
   CommandState& state = whole_->state;
-  if (std::exchange(has_baseline_, true)) return;
+  if (given_) return;
+  given_ = state.test;
   if (state.test.may_be_divided)
     state.orders.survey = {.changes = changes, .store = kept_->store.get()};
   whole_->baseline =
@@ -81,9 +83,18 @@ bool Suite::can_divide() const {
          });
 }
 
+bool Suite::skips_accepted_tests() const {
+  return whole_->baseline.skipped.size() > given_->skipped.size();
+}
+
 void Suite::turn_to_seed(std::uint64_t seed, bool is_hasty, const Run& run) {
   make_first_baseline({}, run);
-  if (scenarios::names_part(seed) && can_divide()) {
+  const PartKey accepted = key_of_accepted_tests();
+  if (scenarios::seed_in_part_of(seed, 0) == accepted.first_seed() && skips_accepted_tests()) {
+    PartPtr& part = parts_[accepted.first_seed()];
+    if (!part) part = part_of_accepted_tests(run);
+    if (enter(part)) return;
+  } else if (scenarios::names_part(seed) && can_divide()) {
     const PartKey key = PartKey::of_seed(seed);
     for (const PartKey each : {key, PartKey{key.file, 0}}) {
       const PartPtr part = part_for(each, run);
@@ -102,12 +113,42 @@ bool Suite::gives_way(const Run& run) {
   return !works_alone(*part, run) || !enter(part);
 }
 
-bool Suite::turn_to_test(const TestResults::Test& test, const Run& run) {
+bool Suite::turn_to_test(const SkippedTest& test, const Run& run) {
+  const PartPtr wider = present_;
   const PartPtr part = unfiltered(present_->program);
+  if (!wider->state.test.exit_code_counts) part->state.test = *given_;
   const auto filtered = with_only_tests(part->state.test.program, test.format, {test.short_name});
   if (!filtered || (whole_->state.test.may_be_divided && !can_divide())) return false;
   part->state.test.program = *filtered;
-  return with_baseline(part, run) != nullptr;
+  part->tests.clear();
+  if (with_baseline(part, run)) return true;
+  if (!part->baseline.has_run_tests) (void)enter(wider);
+  return false;
+}
+
+// The other parts skip these tests, which may still crash or hang.
+Suite::PartPtr Suite::part_of_accepted_tests(const Run& run) {
+  const auto tests = std::span(whole_->baseline.skipped).subspan(given_->skipped.size());
+  std::vector<std::string> names;
+  for (const SkippedTest& each : tests) {
+    if (each.format == tests.front().format) names.push_back(each.short_name);
+  }
+  const auto part_with = [&](const packaged::Program& command) {
+    PartPtr part = unfiltered(nullptr);
+    part->state.test = *given_;
+    part->state.test.program = command;
+    part->state.test.exit_code_counts = false;
+    part->tests.clear();
+    part->works_alone = true;
+    return part;
+  };
+  const auto filtered = with_only_tests(given_->program, tests.front().format, names);
+  if (filtered && names.size() == tests.size() && can_divide()) {
+    if (PartPtr alone = with_baseline(part_with(*filtered), run)) return alone;
+  }
+  PartPtr among_others = part_with(given_->program);
+  (void)with_baseline(among_others, run);
+  return among_others;
 }
 
 // The command itself builds again, since its build may be what is tested. It gets only the caches.
@@ -309,6 +350,13 @@ std::vector<SuitePart> Suite::plan(const std::function<scenarios::ChangedLines()
   const bool uses_filters = changes && test.may_be_divided && !test.has_other_machines;
   const scenarios::ChangedLines changed = uses_filters ? changes() : scenarios::ChangedLines();
   make_first_baseline(changed, run);
+  std::vector<SuitePart> parts = divide(uses_filters, changed, run);
+  if (skips_accepted_tests()) add_accepted_tests(parts, whole_->baseline.calls);
+  return parts;
+}
+
+std::vector<SuitePart> Suite::divide(bool uses_filters, const scenarios::ChangedLines& changed,
+                                     const Run& run) {
   // The tests behind a failure that ends the baseline are not known.
   if (!can_divide() || whole_->baseline.all_failures.have_ended_run) return {};
   if (!programs_.empty()) return plan_programs(uses_filters, changed, run);

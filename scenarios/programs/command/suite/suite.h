@@ -37,8 +37,9 @@ class Suite {
   void turn_to_seed(std::uint64_t seed, bool is_hasty, const Run& run);
   // See Search::gives_way().
   bool gives_way(const Run& run);
-  // Narrows the present part. Returns false if that does not work.
-  bool turn_to_test(const TestResults::Test& test, const Run& run);
+  // Narrows the present part, unless the test does not run alone. Returns false then, and also if
+  // the test fails in a new way when it is alone.
+  bool turn_to_test(const SkippedTest& test, const Run& run);
   // See Search::plan().
   std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
                                          const Run& run);
@@ -48,13 +49,17 @@ class Suite {
 
   void make_first_baseline(const scenarios::ChangedLines& changes, const Run& run);
   bool can_divide() const;
+  bool skips_accepted_tests() const;
   bool enter(const PartPtr& part);
   PartPtr unfiltered(const TestProgram* program) const;
   PartPtr with_baseline(const PartPtr& part, const Run& run);
   bool works_alone(Part& part, const Run& run);
   PartPtr heir(const TestProgram* program) const;
+  PartPtr part_of_accepted_tests(const Run& run);
   PartPtr make_part(scenarios::PartKey key, const Run& run);
   PartPtr part_for(scenarios::PartKey key, const Run& run);
+  std::vector<scenarios::SuitePart> divide(bool uses_filters,
+                                           const scenarios::ChangedLines& changed, const Run& run);
   std::vector<scenarios::SuitePart> plan_programs(bool uses_filters,
                                                   const scenarios::ChangedLines& changes,
                                                   const Run& run);
@@ -68,7 +73,7 @@ class Suite {
   const std::shared_ptr<KeptResults> kept_;
   const PartPtr whole_;
   PartPtr present_;
-  bool has_baseline_ = false;
+  std::optional<TestedCommand> given_;                    // The first baseline has begun with it.
   std::map<std::uint64_t, const TestProgram*> programs_;  // By PartKey::file.
   std::map<std::uint64_t, PartPtr> parts_;  // By first seed. One without tests is null.
   std::optional<TestProgram> all_at_once_;

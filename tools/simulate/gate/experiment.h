@@ -1,0 +1,90 @@
+// Experiment: runs the same new seeds on the builds before and after a change, in turns, and counts
+// how often each has a failure. The seed that has found a failure does not count, since it was
+// chosen for failing here.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "scenarios/base/verdict/ledger.h"
+#include "tools/simulate/reruns/ordered_runs.h"
+
+namespace keelson::simulate {
+
+class Experiment {
+ public:
+  using Finding = scenarios::Finding;
+
+  struct Build {
+    ScenarioSpec scenario;
+    WorkerPool& pool;
+    std::function<std::vector<Finding>(const Outcome&)> bugs_in;
+  };
+
+  // One cause of a failure, which may be new.
+  class Suspect {
+   public:
+    Suspect(Finding example, scenarios::Ledger::Filter has_cause)
+        : example_(std::move(example)), has_cause_(std::move(has_cause)) {}
+
+    // Takes a bug of the earlier build, also from outside the experiment.
+    void compare_with(const Finding& earlier);
+    scenarios::EarlierResult result() const;
+
+    sim::Rate in_gate;        // The gate's own seeds have had it so often.
+    bool wants_turns = true;  // Otherwise it is only looked for.
+
+   private:
+    friend class Experiment;
+    struct Counts {
+      sim::Rate now;
+      sim::Rate then;
+    };
+    // Returns how many of the two runs have it.
+    std::uint64_t count(const std::vector<Finding>& now, const std::vector<Finding>& then);
+    bool is_open(std::int64_t budget_ms) const;
+
+    const Finding example_;
+    const scenarios::Ledger::Filter has_cause_;
+    scenarios::EarlierResult seen_;  // It lacks the rates.
+    Counts of_cause_;
+    // An old timeout must not drown a new race that has the same words.
+    Counts of_same_need_;
+    std::int64_t spent_ns_ = 0;
+    std::vector<std::string> searches_;
+  };
+
+  // Each suspect may take `budget_ms` of processor time.
+  Experiment(Build present, Build earlier, std::int64_t budget_ms)
+      : present_(std::move(present)), earlier_(std::move(earlier)), budget_ms_(budget_ms) {}
+
+  // Each search is a job whose seed the experiment varies, within its part. It must favour neither
+  // build, so it cannot keep the choices of a failed run. The result lasts as long as this object.
+  Suspect& add(Suspect suspect, const std::vector<Job>& searches);
+  // Goes on until no suspect needs further runs, or the time is up.
+  void run();
+
+ private:
+  struct Search {
+    Job job;
+    std::uint64_t turns = 0;
+    std::uint64_t failures = 0;
+    std::int64_t spent_ns = 0;
+    bool is_void = false;  // The earlier build cannot take part in it.
+  };
+  std::vector<Suspect*> open_suspects();
+  void take_turns(Search& search, const std::vector<Suspect*>& suspects);
+
+  const Build present_;
+  const Build earlier_;
+  const std::int64_t budget_ms_;
+  std::deque<Suspect> suspects_;
+  std::map<std::string, Search> searches_;
+  std::int64_t last_turn_ns_ = 0;
+};
+
+}  // namespace keelson::simulate
