@@ -5,6 +5,7 @@ import shutil
 import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
+from tests.tools.gate_support import build, report_of
 from tests.tools.suite_support import LIST, build_suite, gate_flags, gate_over
 from tests.tools.test_one_verdict import COIN
 from tests.tools.test_verdicts import CLIENT
@@ -28,9 +29,62 @@ def test_an_old_timeout_excuses_no_new_race(sim, words):
     build_suite(sim.folder, is_hasty=True, is_racy=True, words=words)
     summary = gate_over(sim, *BEFORE, "--", "./suite", expect=1)
     answer = summary["excuses"]["not_before"][f"command/test S.adds; says: {words}; needs: a short delay"]
-    assert answer.startswith("not found before this change in ")
+    assert answer.startswith("far more frequent than before" if words == "too late" else "not found before this change")
     assert summary["command"]["failures"]["command/test S.adds"]["diagnosis"]["text"].startswith("A race")
     sim("replay", max(sim.folder.glob("out/*.repro"), key=lambda each: each.stat().st_mtime), expect=1)
+
+
+# It fails in one of RARITY runs. Each DRAWS gives the seeds other runs, as an edit of compiled code does.
+RARE = r"""
+#include <pthread.h>
+#include <stdio.h>
+#include <sys/random.h>
+static unsigned luck;
+static void* draw(void* unused) {
+  for (int i = 0; i < DRAWS; ++i) getrandom(&luck, sizeof luck, 0);
+  return unused;
+}
+int main(void) {
+  pthread_t thread;
+  pthread_create(&thread, 0, draw, 0);
+  pthread_join(thread, 0);
+  printf("%sok 1 - orders\n", luck % RARITY ? "" : "not ");
+  return luck % RARITY == 0;
+}
+"""
+
+
+def gate_of_rare_failure(sim, rarity_before, rarity):
+    """Returns the arguments of a gate."""
+    for folder, draws, each in (sim.folder / "old", 1, rarity_before), (sim.folder, 2, rarity):
+        folder.mkdir(exist_ok=True)
+        build(folder, RARE.replace("DRAWS", str(draws)).replace("RARITY", str(each)))
+    return (*gate_flags(40), "--explain", "0", *BEFORE, "--junit", "out.xml", "--", "./suite")
+
+
+@pytest.mark.parametrize("rarity_before, rarity, code, words", [
+    (7, 7, 0, "also before this change"), (1_000_003, 7, 1, "not found before this change in "),
+    (3, 1, 1, "far more frequent than before this change"), (1, 1, 4, "never passes before this change")])
+def test_only_a_significant_difference_blames_the_change(sim, rarity_before, rarity, code, words):
+    assert words in sim(*gate_of_rare_failure(sim, rarity_before, rarity), expect=code).stdout
+
+
+def test_an_undecided_failure_keeps_its_file_and_passes_only_with_the_flag(sim):
+    gate = gate_of_rare_failure(sim, 1_000_003, 37)
+    text = sim(*gate, expect=4).stdout
+    assert "UNDECIDED 'command'" in text and "BROKEN" not in text and "new:" not in text
+    assert "<failure" in (sim.folder / "out.xml").read_text()
+    [stored] = (sim.folder / "out").glob("keelson-seed-*.repro")
+    sim("replay", stored, expect=1)
+    assert report_of(sim, "merge", "out", expect=4)["excuses"]["undecided"]
+    sim("merge", "--allow-undecided", "out")
+    assert "warning: --allow-undecided" in sim(gate[0], "--allow-undecided", *gate[1:]).stdout
+    assert "<failure" not in (sim.folder / "out.xml").read_text() and stored.exists()
+
+
+def test_the_flag_lets_no_new_failure_pass(sim):
+    gate = gate_of_rare_failure(sim, 1_000_003, 3)
+    sim(gate[0], "--allow-undecided", *gate[1:], expect=1)
 
 
 def test_an_outdated_rate_is_not_the_fault_of_the_change(sim):

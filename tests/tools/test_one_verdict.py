@@ -122,7 +122,7 @@ def test_a_checkout_in_which_a_test_cannot_pass_excuses_nothing(sim, passes):
     for folder, condition in (sim.folder, passes), (sim.folder / "old", "test -e built"):
         (folder / "suite").write_text(f"{condition} || {{ echo 'not ok 1 - a'; exit 1; }}")
     gate = (*GATE, *QUICK, "--seeds", "6", "--before", "old", "--", "sh", "suite")
-    assert "never passes before this change" in sim(*gate, expect=1).stdout
+    assert "never passes before this change" in sim(*gate, expect=4).stdout
 
 
 BUGS = {"crash": "kill -SEGV $$", "hang": "sleep 10000", "wrong": "exit 1", "none": "true"}
@@ -188,7 +188,7 @@ def test_a_drawn_gate_is_never_green_with_a_bug_and_never_red_without(sim, drawn
     ends = [sim(*flags, "--shard", f"{shard}/{shards}", *arguments, expect=None) for shard in range(shards)]
     merged = sim("merge", "out", expect=None)
     # Only `merge` knows whether shards are vacuous. An accepted test that fails in each seed may hide the bug.
-    hides_bug = "fix or skip" in merged.stdout
+    hides_bug = "fix or skip" in merged.stdout or "skipping an accepted test may be its cause" in merged.stdout
     for done in [merged] if has_bug and shards > 1 else [*ends, merged]:
         assert done.returncode in ([4 if hides_bug else 1] if has_bug else [0, 4]), done.output
 

@@ -104,7 +104,47 @@ def test_a_test_that_needs_the_accepted_one_is_not_blamed(sim):
 
 def test_the_skip_gets_through_make_and_its_later_steps_count(sim):
     write(sim, {"CTestTestfile.cmake": "add_test(a true)\nadd_test(b false)", "Makefile": "all:\n\tctest\n\texit 7"})
-    assert "Error 7" in sim("run", *QUICK, "--accept", "b", "--", "make", expect=1).stdout
+    assert "Error 7" in sim("run", *QUICK, "--accept", "b", "--", "make", expect=4).stdout
+
+
+# The suite is a script, so it can stand for a runner that checks its coverage.
+COVERED = """
+case $GTEST_FILTER in *-S.b*) ;; *) printf '[ RUN      ] S.b\\n[  FAILED  ] S.b (0 ms)\\n'; ran=1;; esac
+printf '[ RUN      ] S.a\\n[       OK ] S.a (0 ms)\\n[==========] %d tests ran.\\n' $((ran + 1))
+true & wait
+[ "$ran" ] || echo the coverage is too low
+exit 1
+"""
+
+
+def test_a_failure_that_skipping_may_cause_is_undecided_until_it_is_accepted(sim):
+    write(sim, {"suite": COVERED})
+    gate = (*GATE, *QUICK, "--seeds", "6", "--accept", "S.b", "--", "sh", "suite")
+    assert "the coverage is too low" in sim(*gate, expect=4).stdout
+    sim("merge", "--allow-undecided", "out")
+    assert "Added 1 line" in sim("accept", "out").stdout
+    sim(*gate)
+
+
+@pytest.mark.parametrize("shell, code", [((), 0), (("sh", "-c", '"$@" && false', "sh"), 4)])
+def test_a_test_may_begin_the_name_of_another(sim, shell, code):
+    write(sim, {"test_a.py": "import threading\ndef test_put(): assert 0\n"
+                             "def test_put_nowait(): threading.Thread(target=list).start()\n"})
+    sim(*GATE, *QUICK, "--seeds", "2", "--twice", "0", "--accept", "test_put", "--env",
+        "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "--", *shell, "/usr/bin/python3", "-m", "pytest", expect=code)
+
+
+@pytest.mark.parametrize("end, code", [("false", 0), ("kill -SEGV $$", 1), ("sleep 100", 1)])
+@pytest.mark.parametrize("command", [GATE, ("run",)], ids=["gate", "run"])
+def test_a_skipped_test_gets_seeds_of_its_own(sim, command, end, code):
+    write(sim, {"CTestTestfile.cmake": "add_test(a sh a.t)\nadd_test(b sh b.t)", "a.t": "true & wait",
+                "b.t": f"read usual <usual; luck=$(od -An -N4 -tu4 /dev/urandom)\n"
+                       f"echo luck $luck; [ $luck = $usual ] || [ $usual = none ] || {end}; exit 1", "usual": "none"})
+    ctest = ("--", "ctest", "--timeout", "5", "--output-on-failure")
+    findings = report_of(sim, "run", *QUICK, *ctest, expect=1)["ledger"]["findings"].values()
+    [said] = [each["message"] for each in findings if each["origin"] == "baseline"]
+    write(sim, {"usual": re.search(r"luck (\d+)", said)[1]})
+    assert "'b' is skipped" in sim(*command, *QUICK, "--seeds", "6", "--accept", "b", *ctest, expect=code).stdout
 
 
 def test_a_listed_flake_is_not_skipped_when_it_begins_to_fail_always(sim):

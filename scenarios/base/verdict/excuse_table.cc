@@ -242,20 +242,20 @@ double log_of_choices(std::uint64_t all, std::uint64_t chosen) {
 }  // namespace
 
 // This is Fisher's exact test, for one side.
-double chance_of_rise(sim::Rate now, sim::Rate then) {
+std::uint64_t chance_of_rise(sim::Rate now, sim::Rate then) {
   const std::uint64_t failed = now.failed + then.failed;
   double chance = 0;
   for (std::uint64_t k = now.failed; k <= std::min(failed, now.runs); ++k) {
     chance += std::exp(log_of_choices(now.runs, k) + log_of_choices(then.runs, failed - k) -
                        log_of_choices(now.runs + then.runs, failed));
   }
-  return chance;
+  return static_cast<std::uint64_t>(chance * 1e6);
 }
 
 // A checkout that was not built, or lacks a file, fails in every run. And one failure there does
 // not explain many here.
 Age age_of(const EarlierResult& result) {
-  if (chance_of_rise(result.now, result.then) < 0.01) return Age::newer;
+  if (chance_of_rise(result.now, result.then) < 10'000) return Age::newer;
   const bool is_as_rare = result.now.failed <= 4 * std::max<std::uint64_t>(result.then.failed, 1);
   return result.is_found && result.can_pass && is_as_rare ? Age::older : Age::unknown;
 }
@@ -287,7 +287,7 @@ bool is_far_more_frequent(sim::Rate now, sim::Rate then, bool is_divided) {
     return static_cast<double>(rate.failed) / static_cast<double>(rate.runs);
   };
   const double factor = now.failed == now.runs ? 1.5 : is_divided ? 4 : 2.5;
-  return share(now) >= factor * share(then) && chance_of_rise(now, then) < 0.001;
+  return share(now) >= factor * share(then) && chance_of_rise(now, then) < 1000;
 }
 
 std::string_view name_of_rule(Rule rule) {

@@ -17,8 +17,9 @@ Ruling decide(const Finding& finding, const Policy& policy);
 // No rule excuses a limit of the simulator, or the canary.
 bool can_be_excused(const Finding& finding);
 
-// Returns how likely `now` has at least so many of the failures, if both have the same true rate.
-double chance_of_rise(sim::Rate now, sim::Rate then);
+// Returns in how many of a million cases `now` has so many of the failures, or more, if both have
+// the same true rate.
+std::uint64_t chance_of_rise(sim::Rate now, sim::Rate then);
 
 // This compares a failure with a change. It is newer only if chance explains that in under 1 of
 // 100.

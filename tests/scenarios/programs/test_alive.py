@@ -82,28 +82,46 @@ def test_an_error_without_any_fault_fails_the_run(sim):
     assert "n1 ended by itself with exit code 3, which no fault explains" in message and "giving up" in message
 
 
-@pytest.mark.parametrize("words, keys, fault, warning", [
-    ("connection refused\\ngiving up", "", "slow_machine", None),
-    (PYTHON % "ConnectionResetError: reset", "", "slow_machine", "ConnectionResetError"),
-    ("connection refused", 'restart = "never"\n', "slow_machine", "It has no restart policy"),
-    ("connection refused", "", "slow_machine", None),
-    ("FATAL: the vector clock went back", "", "slow_machine", "clock went back. It was restarted."),
-    ("leader election lost", "", "slow_machine", None),
-], ids=["farewell", "uncaught", "no policy", "lost peer", "vague words", "lost leader"])
-def test_an_exit_that_a_fault_may_explain_is_at_most_a_warning(sim, words, keys, fault, warning):
-    busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
-    done = sim.run(N1 + exits_once(words) + keys + busy + storm(fault))
-    assert done.returncode == 0, done.output
-    assert warning in done.stdout if warning else "ended by itself" not in done.stdout
+BUSY = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
+WORDS = ["connection refused", "FATAL: the connection table is corrupt", "leader election lost", "kaputt 7"]
 
 
-@pytest.mark.parametrize("words, keys", [
-    ("giving up", ""), ("giving up", 'restart = "on_failure"\n'), ("FATAL: invariant violated: two leaders", ""),
-    ("FATAL: two leaders in term 5", ""),
-    ("error: connection reset\\nFATAL: the sum is wrong, exiting", "")])
-def test_a_fault_alone_explains_no_exit(sim, words, keys):
-    busy = PEER.replace(SLEEP, "while sleep 0.1; do :; done")
-    assert sim.failure(N1 + exits_once(words) + keys + busy + storm("slow_machine"))["oracle"] == "program"
+def scripted(*lines):
+    return f'[storm]\nlength = "5s"\nfaults = []\nscript = {list(lines)}\n'
+
+
+# Each row has the keys of a service that exits at 3.9 s, the faults, and the end of the warning if it is excused.
+EXITS = {
+    "a fault elsewhere": ("", ["at 1s: pause n2 for 3s"], None),
+    "an old pause": ("", ["at 0.2s: pause n1 for 1s"], None),
+    "a pause": ("", ["at 2s: pause n1 for 1s"], "It was restarted."),
+    "a step of its clock": ("", ["at 3s: step_wall_clock n1 by 5s", "at 1s: pause n2 for 1s"], "It was restarted."),
+    "no restart": ('restart = "never"\n', ["at 2s: pause n1 for 1s"], "It has no restart policy"),
+    "no restart, and a fault elsewhere": ('restart = "never"\n', ["at 1s: pause n2 for 3s"], None),
+    "a policy": ('restart = "on_failure"\n', ["at 1s: pause n2 for 3s"], "It was restarted."),
+    "the default as a policy": ('restart = "always"\n', ["at 1s: pause n2 for 3s"], "It was restarted."),
+    "a policy without a fault": ('restart = "on_failure"\n', [], None),
+}
+
+
+@pytest.mark.parametrize("keys, faults, warning", EXITS.values(), ids=EXITS)
+def test_facts_decide_an_exit_whatever_its_words_are(sim, keys, faults, warning):
+    for words in WORDS:
+        done = sim.run(N1 + exits_once(words) + keys + BUSY + IDLE_CLIENT + scripted(*faults))
+        assert done.returncode == (0 if warning else 1) and words in done.stdout, done.output
+        assert not warning or warning in done.stdout
+
+
+def test_a_policy_excuses_no_crash(sim):
+    text = N1 + exits_once(PYTHON % "KeyError: 7") + 'restart = "on_failure"\n' + BUSY + IDLE_CLIENT
+    assert sim.failure(text + scripted("at 2s: pause n1 for 1s"))["oracle"] == "program"
+
+
+def test_the_verdict_shows_each_excused_exit_with_its_last_line(sim):
+    workers = "".join(f'[[machine]]\nname = "w{number}"\nrestart = "on_failure"\n' + exits_once(words)
+                      for number, words in enumerate(WORDS))
+    text = sim.run(workers + BUSY + IDLE_CLIENT + scripted("at 1s: pause n2 for 1s")).stdout
+    assert all(words in text[text.index("the rule 'restart' excused 4 failures"):] for words in WORDS)
 
 
 SERVES = "$l = IO::Socket::INET->new(LocalPort => 80, Listen => 5, ReuseAddr => 1); $s = $l->accept; "
@@ -114,13 +132,26 @@ def perl(script):
     return f"program = '/usr/bin/perl'\narguments = ['-MIO::Socket::INET', '-e', '{script}']\nready = 'true'\n"
 
 
-@pytest.mark.parametrize("own, peer, pause, code", [
-    (CALLS % "n2", SERVES, 0, 0), (CALLS % "n2", SERVES, 2, 1), (SERVES, CALLS % "n1", 0, 1),
-], ids=["its peer", "long ago", "its client"])
-def test_an_exit_in_unknown_words_needs_a_failed_connection_of_its_own(sim, own, peer, pause, code):
-    first = f"mkdir q(/srv/ran) or sleep 999; {own} <$s>; sleep {pause}; die qq(kaputt\\n)"
+ECHOES = SERVES + "print $s $_ while <$s>; "
+# Each row has what a program does before it dies, what its peer does, the peer's fault, and the run's exit code.
+PEERS = {
+    "its peer": (CALLS % "n2" + "<$s>;", SERVES, "kill", 0),
+    "long ago": (CALLS % "n2" + "<$s>; sleep 3;", SERVES, "kill", 1),
+    "its client": (SERVES + "<$s>;", CALLS % "n1", "kill", 1),
+    "no reply": (CALLS % "n2" + "sleep 2; print $s qq(a\\n); sleep 1;", ECHOES, "isolate", 0),
+    "a killed wait": (CALLS % "n2" + "sleep 2; fork or alarm(1), print($s qq(a\\n)), <$s>; close $s; wait;",
+                      ECHOES, "isolate", 0),
+    "no connection": ("sleep 2; IO::Socket::INET->new(PeerAddr => q(n2:80), Timeout => 1);", SERVES, "isolate", 0),
+    "a late reply": (CALLS % "n2" + "sleep 2; print $s qq(a\\n); <$s>;", ECHOES, "isolate", 1),
+    "an idle connection": (CALLS % "n2" + "print $s qq(a\\n); <$s>; sleep 3;", ECHOES, "isolate", 1),
+}
+
+
+@pytest.mark.parametrize("own, peer, fault, code", PEERS.values(), ids=PEERS)
+def test_an_exit_needs_a_connection_of_its_own_that_has_failed_or_kept_it_waiting(sim, own, peer, fault, code):
+    first = f"mkdir q(/srv/ran) or sleep 999; {own} die qq(kaputt\\n)"
     done = sim.run(N1 + perl(first) + '[[machine]]\nname = "n2"\n' + perl(peer + "sleep 999") +
-                   '[storm]\nlength = "5s"\nfaults = []\nscript = ["at 1s: kill n2 for 1s"]\n')
+                   scripted(f"at 1s: {fault} n2 for 3s").replace('"5s"', '"12s"'))
     assert done.returncode == code and "kaputt" in done.stdout, done.output
 
 

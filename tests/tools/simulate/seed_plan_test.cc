@@ -2,53 +2,88 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <set>
+
 namespace keelson::simulate {
 namespace {
 
-// The last one is the whole command, which has a fifth of the weight.
-std::vector<scenarios::SuitePart> four_subsets_and_whole() {
-  std::vector<scenarios::SuitePart> parts(5);
-  for (std::uint64_t file = 0; file < 4; ++file) {
+// The last part is the whole command, which has a fifth of the weight.
+std::vector<scenarios::SuitePart> subsets_and_whole(std::uint64_t subsets) {
+  std::vector<scenarios::SuitePart> parts(subsets + 1, {.weight = subsets, .cost = subsets});
+  for (std::uint64_t file = 0; file < subsets; ++file) {
     parts[file] = {.first_seed = scenarios::PartKey{file, 1}.first_seed(),
                    .is_whole = false,
+                   .weight = 4,
                    .has_rivals = true};
   }
   return parts;
 }
 
-// Returns how many seeds each part gets. `play` fills in the outcome of a part's seed.
-std::vector<int> seeds_by_part(std::vector<scenarios::SuitePart> parts, int seeds,
-                               const std::function<void(std::size_t, Outcome&)>& play) {
-  std::vector<int> counts(parts.size());
+// Returns the parts of the seeds that fit into the time. A seed takes `ms` of its part.
+std::vector<std::size_t> turns_within(std::int64_t left_ms, std::vector<scenarios::SuitePart> parts,
+                                      const std::vector<std::int64_t>& ms) {
   SeedPlan plan(std::move(parts), {});
-  for (std::uint64_t nth = 0; seeds-- > 0; ++nth) {
-    nth = plan.next_position(nth);
-    Outcome outcome{.scenario = {}, .seed = plan.seed_at(nth), .wall_ns = 1'000'000};
-    const std::size_t part =
-        scenarios::names_part(outcome.seed) ? scenarios::PartKey::of_seed(outcome.seed).file : 4;
-    outcome.findings.emplace();
-    play(part, outcome);
+  std::vector<std::size_t> turns;
+  while (left_ms > 0) {
+    const std::uint64_t seed = plan.seed_at(plan.next_position(0));
+    const std::size_t part = turns.emplace_back(
+        scenarios::names_part(seed) ? scenarios::PartKey::of_seed(seed).file : ms.size() - 1);
+    Outcome outcome{.scenario = {}, .seed = seed};
+    outcome.processor_ns = ms[part] * 1'000'000;
     plan.on_outcome(outcome);
-    ++counts[part];
+    left_ms -= ms[part];
   }
-  return counts;
+  return turns;
 }
 
-TEST(SeedPlanTest, TestsThatShowRacesGetMoreSeedsAndTheWholeKeepsItsShare) {
-  const std::vector<int> counts =
-      seeds_by_part(four_subsets_and_whole(), 1750, [](std::size_t part, Outcome& outcome) {
-        if (part == 1) outcome.findings->overtakes = 9;
-        if (part == 2) outcome.found.emplace_back().note(scenarios::Sign::tested_command);
-      });
-  const int expected[] = {100, 400, 800, 100, 350};
-  for (std::size_t part = 0; part < counts.size(); ++part)
-    EXPECT_NEAR(counts[part], expected[part], 20) << part;
+TEST(SeedPlanTest, ThePartsShareTheProcessorTimeAndTheWholeBeginsLast) {
+  const std::vector<std::int64_t> ms = {10, 20, 40, 10, 80};
+  const std::vector<std::size_t> turns = turns_within(10'000, subsets_and_whole(4), ms);
+  EXPECT_EQ(std::set(turns.begin(), turns.begin() + 4), (std::set<std::size_t>{0, 1, 2, 3}));
+  for (std::size_t part = 0; part < ms.size(); ++part)
+    EXPECT_NEAR(std::ranges::count(turns, part) * ms[part], 2000, 100) << part;
 }
 
-TEST(SeedPlanTest, ACostlyTestWithThreadsGetsItsFirstTurnsEarly) {
-  std::vector<scenarios::SuitePart> parts = four_subsets_and_whole();
+TEST(SeedPlanTest, AFewSlowTestsLeaveTheOthersTheirSeeds) {
+  std::vector<std::int64_t> ms(101, 30);
+  std::fill_n(ms.begin(), 5, 5000);
+  ms.back() = 28'000;
+  const std::vector<std::size_t> turns = turns_within(120'000, subsets_and_whole(100), ms);
+  for (std::size_t part = 0; part < 100; ++part)
+    EXPECT_GE(std::ranges::count(turns, part), part < 5 ? 1 : 20) << part;
+}
+
+TEST(SeedPlanTest, AChangedTestNeedNotWaitForTheFirstSeedsOfAllOthers) {
+  std::vector<scenarios::SuitePart> parts = subsets_and_whole(100);
+  parts[7].changed_tests = 1;
+  parts[7].weight = 1200;
+  const auto turns = turns_within(60'000, parts, std::vector<std::int64_t>(101, 1000));
+  EXPECT_NEAR(std::ranges::count(turns, 7), 30, 2);
+  EXPECT_NEAR(std::set(turns.begin(), turns.end()).size(), 30, 2);
+}
+
+TEST(SeedPlanTest, ALaterStartRepeatsNoSeed) {
+  std::set<std::uint64_t> seeds;
+  std::uint64_t unused = 0;
+  for (int start = 0; start < 3; ++start) {
+    SeedPlan plan(subsets_and_whole(4), {});
+    for (int i = 0; i < 11; ++i) {
+      const std::uint64_t position = plan.next_position(unused);
+      unused = std::max(unused, position + 1);
+      EXPECT_TRUE(seeds.insert(plan.seed_at(position)).second);
+    }
+  }
+}
+
+TEST(SeedPlanTest, ACostlyTestWithThreadsGetsItsFirstCountedTurnsEarly) {
+  std::vector<scenarios::SuitePart> parts = subsets_and_whole(4);
   parts[3].cost = 1000;
-  EXPECT_EQ(seeds_by_part(parts, 40, [](std::size_t, Outcome&) {})[3], 4);
+  SeedPlan plan(parts, {.is_counted = true});
+  int turns = 0;
+  for (std::uint64_t nth = 0; nth < 40; ++nth)
+    turns += scenarios::seed_in_part_of(plan.seed_at(nth), 0) == parts[3].first_seed ? 1 : 0;
+  EXPECT_EQ(turns, 4);
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ std::vector<ExcusableCase> excusable_cases() {
            [](Policy& policy) { policy.stops_at_disk_error = true; }},
           {Rule::damage, exit, {Sign::damaged_disk}},
           {Rule::action, exit, {Sign::after_action, Sign::during_action}},
-          {Rule::restart, exit, {Sign::after_fault, Sign::may_retry_start, Sign::lost_peer}},
+          {Rule::restart, exit, {Sign::after_fault, Sign::restart_policy, Sign::lost_peer}},
           {Rule::reset, of_test("sum", "connection reset", {Sign::reset})},
           {Rule::list,
            of_test("sum", "`no errors` <- KeyError"),
@@ -101,11 +101,10 @@ std::vector<Finding> unrelated_bugs() {
 }
 
 // The earlier build has only the old race.
-void answer_all(Finding& finding, const Policy& policy) {
-  const Finding old[] = {of_test("sum", "an old race")};
+void answer_all(Finding& finding) {
   finding.answered = {Question::slowness, Question::need, Question::diagnosis,
                       Question::earlier_build};
-  finding.before = {.is_found = is_among(old, finding, policy), .can_pass = true};
+  finding.before = {.is_found = finding.message == "an old race", .can_pass = true};
 }
 
 Finding amid(const ExcusableCase& excusable, Finding finding) {
@@ -114,7 +113,7 @@ Finding amid(const ExcusableCase& excusable, Finding finding) {
 }
 
 Rule rule_after_answers(Finding finding, const Policy& policy) {
-  answer_all(finding, policy);
+  answer_all(finding);
   return decide(finding, policy).rule;
 }
 
@@ -135,20 +134,35 @@ TEST(VerdictTest, EachRuleExcusesItsFailureAndNoBugBesideIt) {
   }
 }
 
-TEST(VerdictTest, AnOldFailureIsRedUntilItCanPassThereAtALikeRate) {
-  const Policy policy{.has_earlier_build = true};
-  Finding race = of_test("sum", "an old race");
-  EXPECT_EQ(decide(race, policy).open, std::set{Question::earlier_build});
-  race.answered = {Question::earlier_build};
-  const std::pair<scenarios::EarlierResult, Rule> table[] = {
-      {{true, true, 1, {20, 100}, {9, 30}}, Rule::before},
-      {{true, true, 1, {2, 100}, {9, 30}}, Rule::none},
-      {{true, false}, Rule::none},
-      {{false, true}, Rule::none}};
-  for (const auto& [result, rule] : table) {
-    race.before = result;
-    EXPECT_EQ(decide(race, policy).rule, rule);
-  }
+TEST(VerdictTest, OnlyASignificantDifferenceBlamesAChange) {
+  using enum scenarios::Age;
+  const std::pair<scenarios::EarlierResult, scenarios::Age> table[] = {
+      {{true, true, 100, {20, 100}, {30, 100}}, older},
+      {{true, true, 100, {2, 100}, {30, 100}}, newer},
+      {{true, true, 40, {1, 40}, {6, 40}}, unknown},
+      {{true, true, 4, {0, 4}, {0, 4}}, older},  // Only its own seed has failed there.
+      {{true, false, 20, {20, 20}, {20, 20}}, unknown},
+      {{false, true, 27, {0, 27}, {1, 27}}, unknown},
+      {{false, true, 900, {0, 900}, {6, 900}}, unknown},
+      {{false, true, 900, {0, 900}, {7, 900}}, newer},
+      {{false, true, 4, {0, 4}, {4, 4}}, unknown},
+      {{false, true, 5, {0, 5}, {5, 5}}, newer}};
+  for (const auto& [result, age] : table)
+    EXPECT_EQ(age_of(result), age) << result.now.failed << " of " << result.runs;
+}
+
+TEST(VerdictTest, AFailureIsUndecidedUntilTheEarlierBuildHasAnswered) {
+  Summary summary;
+  summary.add({.scenario = built_in("pause"), .found = {of_test("sum", "a race")}});
+  summary.review({.has_earlier_build = true});
+  EXPECT_EQ(summary.exit_code(), ExitCode::vacuous);
+  Summary merged = *summary_from_json(to_json(summary));
+  merged.review({});
+  EXPECT_EQ(merged.exit_code(), ExitCode::vacuous);
+  merged.review({.allows_undecided = true});
+  EXPECT_EQ(merged.exit_code(), ExitCode::held);
+  merged.add({.scenario = built_in("pause"), .found = {of_test("mean", "a bug")}});
+  EXPECT_EQ(merged.exit_code(), ExitCode::broken);
 }
 
 // Draws a gate: its rules, its shards, and the seeds that fail.
@@ -204,7 +218,7 @@ class DrawnGate {
     }
     summary.review(policy);
     for (const Finding& each : summary.ledger.all(std::not_fn(&Finding::is_excused)))
-      summary.ledger.learn(each.key, [&](Finding& asked) { answer_all(asked, policy); });
+      summary.ledger.learn(each.key, [&](Finding& asked) { answer_all(asked); });
     return summary;
   }
 

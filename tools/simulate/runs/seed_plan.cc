@@ -62,7 +62,7 @@ bool SeedPlan::is_time_for_newcomer() const {
   return 3 * of_slow <= spent_ns_ && 2 * of_changed.value_or(spent_ns_) >= spent_ns_;
 }
 
-// It may take a third of the time up to its end. The subsets tell how long their calls take.
+// It may take a fifth of the time up to its end. The subsets tell how long their calls take.
 bool SeedPlan::can_afford_first_seed(const Share& whole) const {
   double ns = 0;
   double calls = 0;
@@ -72,7 +72,7 @@ bool SeedPlan::can_afford_first_seed(const Share& whole) const {
     ns += each.usual_ns();
     calls += static_cast<double>(each.part.cost);
   }
-  return 2 * ns * static_cast<double>(whole.part.cost) <= spent_ns_ * calls;
+  return 4 * ns * static_cast<double>(whole.part.cost) <= spent_ns_ * calls;
 }
 
 // Each subset gets its first seed before the whole suite does. The changed and the cheap ones

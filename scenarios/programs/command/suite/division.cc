@@ -16,6 +16,7 @@ using scenarios::PartKey;
 using scenarios::SuitePart;
 
 constexpr std::size_t kMostTestsInPart = 16;
+constexpr std::size_t kManyTests = 32;
 
 // The time is shared in these proportions, among the kinds of parts that there are.
 constexpr std::uint64_t kWeightOfChanged = 1'200'000;
@@ -48,14 +49,19 @@ struct Division {
     });
     if (tests.empty()) return;
     SuitePart part{.first_seed = key.first_seed(), .is_whole = false, .cost = 0};
+    std::uint64_t starts = 0;  // A test that computes for long has few calls, but many of these.
     for (const ListedTest& each : tests) {
       part.cost += each.calls;
+      starts += each.end_of_starts - each.first_start;
       part.tests.push_back(with_package(each, program));
       part.has_rivals |= each.has_rivals;
       part.changed_tests += has_changes && each.reaches_change ? 1 : 0;
     }
-    // Delays make the tests about three times as costly, but not the start.
-    const bool is_small = tests.size() <= kMostTestsInPart && 3 * part.cost <= list.calls_of_start;
+    // Delays make the tests about three times as costly, but not the start. Among many tests, the
+    // unchanged ones also share the start of their machine, or each would get too few seeds.
+    const bool shares_machine = list.tests.size() > kManyTests && part.changed_tests == 0;
+    const std::uint64_t start = list.calls_of_start + (shares_machine ? kCallsOfAnyRun : 0);
+    const bool is_small = tests.size() <= kMostTestsInPart && 3 * (part.cost + starts) <= start;
     if (is_small || key.names == 0 || tests.size() == 1 || key.names >> PartKey::kNameBits != 0) {
       part.cost += list.calls_of_start + kCallsOfAnyRun;
       return parts.push_back(part);

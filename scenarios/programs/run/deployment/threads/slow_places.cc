@@ -114,14 +114,18 @@ packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
   for (std::uint64_t begin = 0; begin < end; begin += kBytesOfBlock) {
     if (!stream.chance(std::max(blind_rate, rate_of_block(code, begin)))) continue;
     for (const std::uint64_t offset : places_in_block(file, begin)) {
-      if (add_if_slow(code, offset)) chosen->second.push_back(offset);
+      if (add_if_slow(code, offset, is_users)) chosen->second.push_back(offset);
     }
   }
   return chosen->second;
 }
 
-bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t offset) {
-  const bool is_wanted = plan_.has_libraries || author_at(code, offset) == packaged::Author::user;
+// `is_users` is about the file. Finding that out for each place would take most of a short run.
+bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t offset,
+                             bool is_users) {
+  const bool is_wanted =
+      plan_.has_libraries ||
+      (is_users && code.file->author_of(*code.file->function_at(offset)) == packaged::Author::user);
   Place place = draw_place(name_of_place(code, offset), plan_, is_wanted ? plan_.share : 0);
   if (place.level == 0) return false;
   place.has_main_thread = !code.file->is_go();

@@ -103,7 +103,7 @@ class SlowPlaces final : public ScopedWatcher {
   std::uint32_t rate_of_stop(Place& place, const packaged::WatchedThread& thread);
 
   Place draw_place(const std::string& name, const PlacePlan& plan, std::uint32_t per_million);
-  bool add_if_slow(const packaged::MappedCode& code, std::uint64_t offset);
+  bool add_if_slow(const packaged::MappedCode& code, std::uint64_t offset, bool is_users);
   // Returns 0 if the thread goes on.
   Duration draw_stop(Place& place, const packaged::WatchedThread& thread, std::uint32_t rate,
                      std::uint64_t task, const std::function<RaceTracer::Spot()>& spot);
