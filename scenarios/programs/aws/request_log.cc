@@ -12,6 +12,7 @@
 #include "core/aws_faults/replies.h"
 #include "core/base/check.h"
 #include "scenarios/base/client_trace.h"
+#include "scenarios/base/contradiction.h"
 #include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/printed_text.h"
 
@@ -29,11 +30,6 @@ std::string on_one_line(const std::string& text) {
   std::string line = printable_text(text);
   std::ranges::replace(line, '\n', ' ');
   return line;
-}
-
-std::string in_seconds(sim::TrueTime time) {
-  const std::int64_t milliseconds = time.ns / 1'000'000;
-  return fmt::format("{}.{:03} s", milliseconds / 1000, milliseconds % 1000);
 }
 
 std::uint64_t hash_of_request(const aws_faults::Call& call) {
@@ -146,7 +142,7 @@ void RequestLog::on_fault(std::uint64_t number, const aws_faults::Call& call,
   std::erase_if(last_struck_, [&](const Struck& each) { return each.kind == kind; });
   last_struck_.push_back(
       {number, kind, call.client,
-       fmt::format("at {}, {} sent {}", in_seconds(context_.world.now()), call.client, text)});
+       fmt::format("at {}, {} sent {}", say_rounded(context_.world.now()), call.client, text)});
   if (fault == aws_faults::Fault::refused)
     last_struck_.back().refused_request = hash_of_request(call);
   if (last_struck_.size() > kRequestsExplained) last_struck_.pop_front();
@@ -204,7 +200,7 @@ void RequestLog::on_late_write(std::uint64_t number, const aws_faults::Call& cal
   const auto struck = std::ranges::find(last_struck_, number, &Struck::number);
   if (struck != last_struck_.end() && !context_.report.failed()) {
     struck->text +=
-        fmt::format(", which was at {}, with status {}", in_seconds(context_.world.now()), status);
+        fmt::format(", which was at {}, with status {}", say_rounded(context_.world.now()), status);
   }
   context_.world.trace().remark(
       fmt::format("aws: the late {} is carried out now: {}", on_one_line(call.label()), status));

@@ -8,7 +8,6 @@
 #include <cctype>
 #include <cstdlib>
 #include <set>
-#include <span>
 #include <sstream>
 
 #include "core/base/text.h"
@@ -30,11 +29,6 @@ constexpr std::string_view kLinesWithoutCause[] = {
     "Node.js v*", "failures:", "duration_ms:*"};
 constexpr std::string_view kLoggingStatements[] = {"*.Log(*", "*.Logf(*", "log.Print*"};
 // clang-format on
-
-bool is_one_of(std::string_view line, std::span<const std::string_view> patterns) {
-  return std::ranges::any_of(patterns,
-                             [&](auto each) { return match_line(each, line).has_value(); });
-}
 
 std::vector<std::string> lines_before_logs(const std::string& output) {
   std::vector<std::string> lines;
@@ -71,9 +65,9 @@ std::string cause_of_pytest(const std::vector<std::string>& lines) {
 std::string likeliest_error(const std::vector<std::string>& lines) {
   std::string last;
   for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (is_one_of(lines[i], kLinesOfErrors)) return lines[i];
+    if (matches_a_line(lines[i], kLinesOfErrors)) return lines[i];
     if (i > 0 && lines[i - 1] == "error: |-") return lines[i];
-    if (!is_one_of(lines[i], kLinesWithoutCause) && !scenarios::gist_of(lines[i]).empty())
+    if (!matches_a_line(lines[i], kLinesWithoutCause) && !scenarios::gist_of(lines[i]).empty())
       last = lines[i];
   }
   return last;
@@ -108,7 +102,7 @@ std::vector<std::string> with_types_of_errors(const std::string& cause,
     // These words begin the next exception of a chain, and only the last one has failed the test.
     if (line.starts_with("During handling of") || line.starts_with("The above exception"))
       types.clear();
-    if (is_one_of(line, kLinesWithValues)) add_types_of_errors(line, types);
+    if (matches_a_line(line, kLinesWithValues)) add_types_of_errors(line, types);
   }
   std::vector<std::string> causes;
   for (const std::string& type : types) {
@@ -146,8 +140,9 @@ std::vector<std::string> CauseReader::causes_of(const TestResults::Test& test) {
 bool CauseReader::has_failed_check(const TestResults::Test& test) {
   constexpr std::string_view kChecks[] = {"*`*.Error*", "*`*.Fatal*", "*`*assert.*",
                                           "*`*require.*"};
-  return std::ranges::any_of(failed_checks(lines_before_logs(test.long_output), test.name),
-                             [&](const std::string& each) { return is_one_of(each, kChecks); });
+  return std::ranges::any_of(
+      failed_checks(lines_before_logs(test.long_output), test.name),
+      [&](const std::string& each) { return matches_a_line(each, kChecks); });
 }
 
 // A test of Go or GoogleTest goes on after a failed check, so a known one must not hide the next.
@@ -158,7 +153,7 @@ CauseReader::Lines CauseReader::failed_checks(const Lines& lines, const std::str
     if (!words) words = match_line("*:@: Failure{}", lines[i]);
     if (!words) continue;
     const std::string statement = statement_at(scenarios::place_in_line(lines[i]), test + lines[i]);
-    if (is_one_of(statement, kLoggingStatements)) continue;
+    if (matches_a_line(statement, kLoggingStatements)) continue;
     std::string error(*words);
     // testify lists its callers before the error.
     for (std::size_t next = i + 1; error.empty() && next < lines.size(); ++next) {

@@ -1,6 +1,8 @@
 // Tested by tests/tools/test_command.py.
 #include "scenarios/programs/command/environment.h"
 
+#include <unistd.h>
+
 #include "scenarios/base/secrets.h"
 
 namespace keelson::programs {
@@ -35,6 +37,16 @@ void add_option(std::string& options, const std::string& option) {
 }
 
 }  // namespace
+
+VariableValues variables_of_caller() {
+  VariableValues variables;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const std::size_t equals = text.find('=');
+    if (equals != text.npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
+  }
+  return variables;
+}
 
 VariableValues variables_of_toolchains(const VariableValues& of_caller) {
   VariableValues passed = of_caller;

@@ -15,6 +15,9 @@ namespace keelson::programs {
 
 using VariableValues = std::map<std::string, std::string>;
 
+// Returns the whole environment of this process.
+VariableValues variables_of_caller();
+
 VariableValues variables_of_toolchains(const VariableValues& of_caller);
 
 // Returns the names that the command lacks, apart from those of the terminal and the session.

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cctype>
 #include <optional>
-#include <span>
 #include <sstream>
 
 #include "core/base/text.h"
@@ -40,11 +39,6 @@ constexpr std::string_view kLinesAfterErrors[] = {
 constexpr std::string_view kStartsOfAppendices[] = {
     "-*- Captured *", "goroutine @ [*", "stack backtrace:"};
 // clang-format on
-
-bool matches_a_line(std::string_view line, std::span<const std::string_view> patterns) {
-  return std::ranges::any_of(patterns,
-                             [&](auto each) { return match_line(each, line).has_value(); });
-}
 
 // A sentence that only mentions such a class, as in "short after TimeoutError", is another error.
 bool is_error_of_timeout(std::string_view line, bool was_waiting) {

@@ -614,4 +614,9 @@ std::optional<std::string_view> match_line(std::string_view pattern, std::string
   return match.marked();
 }
 
+bool matches_a_line(std::string_view line, std::span<const std::string_view> patterns) {
+  return std::ranges::any_of(patterns,
+                             [&](auto each) { return match_line(each, line).has_value(); });
+}
+
 }  // namespace keelson::programs

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -123,5 +124,8 @@ inline constexpr std::string_view kLinesOfRunningTests[][2] = {
 
 // Returns the part between the braces, which may be empty, if the line matches.
 std::optional<std::string_view> match_line(std::string_view pattern, std::string_view line);
+
+// Returns true if the line matches any of the patterns.
+bool matches_a_line(std::string_view line, std::span<const std::string_view> patterns);
 
 }  // namespace keelson::programs

@@ -13,11 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/description/compose/project.h"
 #include "tools/common/files.h"
 #include "tools/simulate/keelson_sim/command_keys.h"
 #include "tools/simulate/keelson_sim/commands.h"
-#include "tools/simulate/keelson_sim/scenario_files.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/scenario_flags.h"
 #include "tools/simulate/specs/scenario_spec.h"
@@ -272,7 +272,8 @@ Result<std::string> describe_compose_file(const InitFlags& flags) {
         "name a Compose file, or a command after \"--\": {} init -- ./run-tests", program_name()));
   }
   if (flags.port != 0) return bad_input("--port is for a command after \"--\"");
-  TRY(const compose::Project project, compose::read_project({file}, process_environment()));
+  TRY(const compose::Project project,
+      compose::read_project({file}, programs::variables_of_caller()));
   return text_for_compose(project, seen_from_file(flags, file));
 }
 

@@ -19,6 +19,7 @@
 #include "core/base/bytes.h"
 #include "scenarios/base/search.h"
 #include "scenarios/programs/aws/extension/with_aws.h"
+#include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/description/compose/description.h"
 #include "scenarios/programs/description/compose/project.h"
 #include "scenarios/programs/description/images/real_files.h"
@@ -176,7 +177,8 @@ InputDigests digest_command(const programs::Host& host) {
 }
 
 Result<compose::Description> describe_scenario(const ScenarioSpec& spec) {
-  if (!spec.is_command()) return compose::read_description(spec.source, process_environment());
+  if (!spec.is_command())
+    return compose::read_description(spec.source, programs::variables_of_caller());
   TRY(programs::System system, system_of(spec.command));
   auto digest = [host = system.machines.front()] { return digest_command(host); };
   return compose::Description{std::move(system), std::move(digest)};
@@ -187,7 +189,7 @@ std::string id_of_this_call() {
   constexpr const char* kVariable = "KEELSON_CALL";
   static const std::string own = fmt::format("{} {}", getpid(), std::random_device()());
   setenv(kVariable, own.c_str(), this_program().is_worker ? 0 : 1);
-  return process_environment()[kVariable];
+  return programs::variables_of_caller()[kVariable];
 }
 
 // After a reboot, the kernel or the processor may be another. The files of a scenario's other
@@ -205,7 +207,7 @@ std::string context_of_baselines(const ScenarioSpec& spec, const programs::Syste
 }
 
 void set_up_search(const ScenarioSpec& spec, const programs::System& system) {
-  const auto cache = compose::cache_folder(process_environment());
+  const auto cache = compose::cache_folder(programs::variables_of_caller());
   system.search->set_up(
       {.store = open_baseline_folder(cache ? *cache : "", context_of_baselines(spec, system)),
        .list_sources = list_sources,
@@ -214,7 +216,7 @@ void set_up_search(const ScenarioSpec& spec, const programs::System& system) {
 }
 
 Result<int> print_normal_form(const std::vector<std::string>& files) {
-  const compose::Variables environment = process_environment();
+  const compose::Variables environment = programs::variables_of_caller();
   TRY(const std::vector<std::string> all,
       files.size() == 1 ? compose::with_override_files(files.front(), environment) : files);
   TRY(const compose::Project project, compose::read_project(all, environment));
@@ -235,16 +237,6 @@ void warn_of_tight_limits() {
 
 std::string missing_abilities() {
   return packaged::missing(packaged::check_abilities());
-}
-
-compose::Variables process_environment() {
-  compose::Variables variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text = *entry;
-    const std::size_t equals = text.find('=');
-    if (equals != text.npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
-  }
-  return variables;
 }
 
 Result<scenarios::Scenario> read_scenario_file(const ScenarioSpec& spec) {

@@ -2,7 +2,6 @@
 // a file. Only keelson-sim has these.
 #pragma once
 
-#include <map>
 #include <string>
 
 #include "core/base/result.h"
@@ -11,8 +10,6 @@
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
-
-std::map<std::string, std::string> process_environment();
 
 // See ThisProgram::read_scenario.
 Result<scenarios::Scenario> read_scenario_file(const ScenarioSpec& spec);

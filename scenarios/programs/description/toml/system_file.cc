@@ -376,16 +376,6 @@ void read_aws(const Keys& file, System& system) {
   for (const Client& client : system.clients) refuse_names_of_aws(file, client.host);
 }
 
-VariableValues variables_of_caller() {
-  VariableValues variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text = *entry;
-    const std::size_t equals = text.find('=');
-    if (equals != text.npos) variables.emplace(text.substr(0, equals), text.substr(equals + 1));
-  }
-  return variables;
-}
-
 std::string read_test_folder(const Keys& keys, const std::filesystem::path& beside) {
   const std::filesystem::path given = beside / keys.text("folder");
   std::error_code error;
