@@ -23,8 +23,7 @@ raft_snapshot* to_library(const StoredSnapshot& stored) {
   snapshot->configuration = *Reader(stored.configuration).configuration();
   snapshot->n_bufs = 1;
   snapshot->bufs = static_cast<raft_buffer*>(raft_malloc(sizeof(raft_buffer)));
-  snapshot->bufs[0] = {.base = raft_malloc(stored.data.size()), .len = stored.data.size()};
-  stored.data.copy(static_cast<char*>(snapshot->bufs[0].base), stored.data.size());
+  snapshot->bufs[0] = to_buffer(stored.data);
   return snapshot;
 }
 
@@ -72,7 +71,7 @@ void EnvIo::set_functions() {
   io_.bootstrap = [](raft_io* io, const raft_configuration* configuration) {
     raft_buffer encoded = {};
     CHECK(raft_configuration_encode(configuration, &encoded) == 0);
-    const Bytes content(static_cast<const char*>(encoded.base), encoded.len);
+    const Bytes content(view(encoded));
     raft_free(encoded.base);
     of(io).storage_.set_term(1, 0);
     of(io).storage_.append({{.term = 1, .type = RAFT_CHANGE, .content = content}});
@@ -204,9 +203,7 @@ void EnvIo::append(raft_io_append* request, const raft_entry* entries, unsigned 
   std::deque<StoredEntry> stored;
   for (unsigned i = 0; i < count; ++i) {
     const raft_entry& entry = entries[i];
-    stored.push_back({.term = entry.term,
-                      .type = entry.type,
-                      .content = Bytes(static_cast<const char*>(entry.buf.base), entry.buf.len)});
+    stored.push_back({.term = entry.term, .type = entry.type, .content = Bytes(view(entry.buf))});
   }
   on_disk([this, request, done, stored = std::move(stored)] {
     if (options_.reports_before_sync) {
@@ -228,7 +225,7 @@ void EnvIo::put_snapshot(unsigned trailing, raft_io_snapshot_put* request,
                         .data = {}};
   append_configuration(stored.configuration, snapshot.configuration);
   for (unsigned i = 0; i < snapshot.n_bufs; ++i) {
-    stored.data.append(static_cast<const char*>(snapshot.bufs[i].base), snapshot.bufs[i].len);
+    stored.data += view(snapshot.bufs[i]);
   }
   const bool is_install = trailing == 0;
   installing_ += is_install ? 1 : 0;

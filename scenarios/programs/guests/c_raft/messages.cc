@@ -56,8 +56,7 @@ Result<void> read(Reader& in, raft_install_snapshot& m) {
   TRY(read(in, m.term, m.last_index, m.last_term, m.conf_index));
   TRY(m.conf, in.configuration());
   TRY(const Bytes data, in.bytes());
-  m.data = {.base = raft_malloc(data.size()), .len = data.size()};
-  data.copy(static_cast<char*>(m.data.base), data.size());
+  m.data = to_buffer(data);
   return {};
 }
 

@@ -13,6 +13,13 @@ inline BytesView view(const raft_buffer& buffer) {
   return {static_cast<const char*>(buffer.base), buffer.len};
 }
 
+// Returns a copy in the library's own memory.
+inline raft_buffer to_buffer(BytesView bytes) {
+  raft_buffer buffer{.base = raft_malloc(bytes.size()), .len = bytes.size()};
+  bytes.copy(static_cast<char*>(buffer.base), bytes.size());
+  return buffer;
+}
+
 // A configuration, for messages and for snapshots on a disk.
 void append_configuration(Bytes& out, const raft_configuration& configuration);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/programs/guests/c_raft/messages.h"
 
 namespace keelson::c_raft {
 
@@ -11,12 +12,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kWriteInterval = 10ms;
-
-raft_buffer copy(BytesView bytes) {
-  raft_buffer buffer{.base = raft_malloc(bytes.size()), .len = bytes.size()};
-  bytes.copy(static_cast<char*>(buffer.base), bytes.size());
-  return buffer;
-}
 
 void trace_nothing(raft_tracer*, const char*, int, const char*) {}
 
@@ -63,7 +58,7 @@ void Server::set_functions() {
     Bytes content;
     append_u64(content, of(fsm).digest_);
     *buffers = static_cast<raft_buffer*>(raft_malloc(sizeof(raft_buffer)));
-    **buffers = copy(content);
+    **buffers = to_buffer(content);
     *count = 1;
     return 0;
   };
@@ -114,7 +109,7 @@ void Server::write() {
   write.server = this;
   write.number = writes_begun_;
   write.request.data = &write;
-  const raft_buffer buffer = copy(env_.random.identifier());  // No two commands are equal.
+  const raft_buffer buffer = to_buffer(env_.random.identifier());  // No two commands are equal.
   const int refused = raft_apply(&raft_, &write.request, &buffer, 1,
                                  [](struct raft_apply* request, int status, void*) {
                                    auto& done = *static_cast<Write*>(request->data);
