@@ -8,6 +8,7 @@
 #include "core/base/text.h"
 #include "tools/common/files.h"
 #include "tools/simulate/gate/checkpoint.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -84,8 +85,7 @@ std::vector<Result<GateReport>> reports_at(const std::string& path, bool takes_r
   reports.reserve(checkpoints.size());
   for (const std::string& each : checkpoints) reports.push_back(read_report(each, false));
   if (reports.empty())
-    reports.emplace_back(Error{ErrorCode::invalid_argument,
-                               "no gate has left a report in the directory '" + path + "'"});
+    reports.emplace_back(bad_input("no gate has left a report in the directory '" + path + "'"));
   return reports;
 }
 

@@ -16,6 +16,7 @@
 #include "tools/common/files.h"
 #include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/specs/repro_location.h"
+#include "tools/simulate/this_program.h"
 #include "tools/simulate/workers/inputs.h"
 
 namespace keelson::simulate {
@@ -206,8 +207,7 @@ Result<void> check_is_other_code(const ScenarioSpec& here, const ScenarioSpec& t
   if (const auto path = code_of_one_among(used, {earlier.other, earlier.one}))
     return Error{ErrorCode::invalid_argument, "the command there still uses the changed " + *path};
   if (const auto path = newer_program_among(used, earlier)) {
-    return Error{ErrorCode::invalid_argument,
-                 "the command there uses " + *path + ", which was installed after its build"};
+    return bad_input("the command there uses " + *path + ", which was installed after its build");
   }
   const auto is_there = [&](const std::string& path) { return earlier.is_in_one(path); };
   if (std::ranges::any_of(files, is_there) ||

@@ -16,6 +16,7 @@
 #include "scenarios/base/line_coverage.h"
 #include "tools/common/files.h"
 #include "tools/simulate/reports/wording.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -248,8 +249,7 @@ std::string line_coverage_as_text(const Summary& summary) {
 
 Result<void> check_can_cover(const std::string& path, std::span<const ScenarioSpec> scenarios) {
   if (!path.empty() && std::ranges::none_of(scenarios, &ScenarioSpec::is_described)) {
-    return Error{ErrorCode::invalid_argument,
-                 "it needs a scenario file, a Compose file or a command"};
+    return bad_input("it needs a scenario file, a Compose file or a command");
   }
   return files::check_writable(path);
 }

@@ -14,6 +14,7 @@
 #include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
 #include "tools/common/files.h"
+#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
@@ -104,8 +105,7 @@ Result<void> read_entries(scenarios::Policy& policy) {
     const std::string entry = entry_in(line);
     const std::string refusal = entry.empty() ? "" : add_entry(entry, policy);
     if (refusal.empty()) continue;
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("{}:{}: '{}' {}", policy.path_of_list, number, entry, refusal)};
+    return bad_input(fmt::format("{}:{}: '{}' {}", policy.path_of_list, number, entry, refusal));
   }
   return {};
 }
