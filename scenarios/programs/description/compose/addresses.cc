@@ -15,6 +15,7 @@
 #include "core/base/number.h"
 #include "scenarios/programs/description/compose/values.h"
 #include "scenarios/programs/description/compose/yaml.h"
+#include "scenarios/programs/description/toml/host_keys.h"
 #include "sim/kernel/container.h"
 
 namespace keelson::compose {
@@ -59,18 +60,6 @@ class Subnets {
   std::set<std::uint32_t> taken_;
 };
 
-std::optional<std::uint32_t> parse_address(std::string_view text) {
-  const Words parts = split_at(text, '.');
-  if (parts.size() != 4) return std::nullopt;
-  std::uint32_t address = 0;
-  for (const std::string& part : parts) {
-    const auto byte = parse_number<std::uint8_t>(part);
-    if (!byte) return std::nullopt;
-    address = address << 8 | *byte;
-  }
-  return address;
-}
-
 std::string address_text(std::uint32_t address) {
   return fmt::format("{}.{}.{}.{}", address >> 24, address >> 16 & 255, address >> 8 & 255,
                      address & 255);
@@ -83,7 +72,7 @@ bool Subnets::Range::overlaps(const Range& other) const {
 
 Result<Subnets::Range> Subnets::as_range(const Node& node) {
   const Words parts = split_at(node.text, '/');
-  const std::optional<std::uint32_t> base = parse_address(parts[0]);
+  const std::optional<std::uint32_t> base = programs::parse_ipv4(parts[0]);
   const auto bits = parse_number<std::uint8_t>(parts.size() == 2 ? parts[1] : "");
   if (!base || !bits || *bits < 1 || *bits > 32) {
     return refusal(node, "must be a range of addresses such as 10.0.0.0/24");
@@ -102,7 +91,7 @@ Result<void> Subnets::declare(const std::string& network, const Node& declared) 
     if (!whole.is_scalar() || whole.text.find(':') != std::string::npos) continue;
     TRY(subnet.whole, as_range(whole));
     TRY(subnet.pool, as_range(config["ip_range"].is_null() ? whole : config["ip_range"]));
-    subnet.gateway = parse_address(config["gateway"].text).value_or(subnet.whole.first + 1);
+    subnet.gateway = programs::parse_ipv4(config["gateway"].text).value_or(subnet.whole.first + 1);
     break;
   }
   return {};
@@ -140,7 +129,7 @@ packaged::NetworkEndpoint Subnets::endpoint_at(const std::string& network,
 
 Result<packaged::NetworkEndpoint> Subnets::take_fixed(const std::string& network,
                                                       const Node& given) {
-  const std::optional<std::uint32_t> address = parse_address(given.text);
+  const std::optional<std::uint32_t> address = programs::parse_ipv4(given.text);
   if (!address) return refusal(given, "must be an address such as 10.0.0.2");
   if (!taken_.insert(*address).second) return refusal(given, "belongs to another container, too");
   return endpoint_at(network, *address);

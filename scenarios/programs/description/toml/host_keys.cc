@@ -10,6 +10,7 @@
 #include <iterator>
 #include <set>
 
+#include "core/base/number.h"
 #include "core/runtime/disk.h"
 #include "scenarios/programs/description/sizes.h"
 #include "scenarios/programs/description/toml/program_keys.h"
@@ -18,18 +19,6 @@
 namespace keelson::programs {
 
 namespace {
-
-bool is_address(std::string_view text) {
-  int parts = 0;
-  for (const char* at = text.data(); parts < 4; ++parts, ++at) {
-    const char* const end = text.data() + text.size();
-    std::uint8_t part = 0;
-    const auto [next, error] = std::from_chars(at, end, part);
-    if (error != std::errc() || (parts < 3 ? next == end || *next != '.' : next != end)) break;
-    at = next;
-  }
-  return parts == 4;
-}
 
 // A folder is looked for beside the description.
 std::string read_root(const Keys& keys, const std::filesystem::path& beside) {
@@ -43,7 +32,7 @@ std::string read_root(const Keys& keys, const std::filesystem::path& beside) {
 
 // Names joined by dots. An address is none.
 bool is_host_name(std::string_view text) {
-  if (is_address(text)) return false;
+  if (parse_ipv4(text)) return false;
   for (std::size_t dot = 0; (dot = text.find('.')) != std::string_view::npos;) {
     if (!is_name(text.substr(0, dot))) return false;
     text.remove_prefix(dot + 1);
@@ -274,6 +263,18 @@ bool is_name(std::string_view text) {
   });
 }
 
+std::optional<std::uint32_t> parse_ipv4(std::string_view text) {
+  if (std::ranges::count(text, '.') != 3) return std::nullopt;
+  std::uint32_t address = 0;
+  for (int part = 0; part < 4; ++part) {
+    const auto byte = parse_number<std::uint8_t>(text.substr(0, text.find('.')));
+    if (!byte) return std::nullopt;
+    address = address << 8 | *byte;
+    text.remove_prefix(text.find('.') + 1);  // The last part has no dot, and stays.
+  }
+  return address;
+}
+
 bool matches_pattern(const std::string& pattern, const std::string& name) {
   return fnmatch(pattern.c_str(), name.c_str(), 0) == 0;
 }
@@ -285,7 +286,7 @@ Host read_host(const Keys& keys, std::size_t position, const std::filesystem::pa
             .aliases = keys.text_or_texts("aliases")};
   check_host_name(keys, "name", host.name);
   for (const std::string& alias : host.aliases) check_host_name(keys, "aliases", alias);
-  if (!is_address(host.address)) keys.refuse("address", "must be like 10.0.0.1");
+  if (!parse_ipv4(host.address)) keys.refuse("address", "must be like 10.0.0.1");
   host.program = read_program(
       keys, {.path = "", .root = read_root(keys, beside), .visible_paths = {beside.string()}});
   host.data = read_directories(keys, "data", host.program.root);

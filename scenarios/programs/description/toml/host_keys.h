@@ -1,7 +1,9 @@
 // Reads what [[machine]] and [[client]] have in common, and the keys that refer to machines.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string_view>
 
 #include "scenarios/programs/description/system.h"
@@ -26,6 +28,9 @@ Texts read_machine_names(const Keys& keys, std::string_view key, const System& s
 
 // Whether it has letters, digits, "-" and "_" alone.
 bool is_name(std::string_view text);
+
+// Returns the number of an address such as "10.0.0.1", or nothing for any other text.
+std::optional<std::uint32_t> parse_ipv4(std::string_view text);
 
 // Returns true if the name matches a shell pattern.
 bool matches_pattern(const std::string& pattern, const std::string& name);
