@@ -111,7 +111,7 @@ def test_the_skip_gets_through_make_and_its_later_steps_count(sim):
 COVERED = """
 case $GTEST_FILTER in *-S.b*) ;; *) printf '[ RUN      ] S.b\\n[  FAILED  ] S.b (0 ms)\\n'; ran=1;; esac
 printf '[ RUN      ] S.a\\n[       OK ] S.a (0 ms)\\n[==========] %d tests ran.\\n' $((ran + 1))
-true & wait
+/bin/true & /bin/true; wait
 [ "$ran" ] || echo the coverage is too low
 exit 1
 """
@@ -137,7 +137,7 @@ def test_a_test_may_begin_the_name_of_another(sim, shell, code):
 @pytest.mark.parametrize("end, code", [("false", 0), ("kill -SEGV $$", 1), ("sleep 100", 1)])
 @pytest.mark.parametrize("command", [GATE, ("run",)], ids=["gate", "run"])
 def test_a_skipped_test_gets_seeds_of_its_own(sim, command, end, code):
-    write(sim, {"CTestTestfile.cmake": "add_test(a sh a.t)\nadd_test(b sh b.t)", "a.t": "true & wait",
+    write(sim, {"CTestTestfile.cmake": "add_test(a sh a.t)\nadd_test(b sh b.t)", "a.t": "/bin/true & /bin/true; wait",
                 "b.t": f"read usual <usual; luck=$(od -An -N4 -tu4 /dev/urandom)\n"
                        f"echo luck $luck; [ $luck = $usual ] || [ $usual = none ] || {end}; exit 1", "usual": "none"})
     ctest = ("--", "ctest", "--timeout", "5", "--output-on-failure")

@@ -87,16 +87,17 @@ WORDS = ["connection refused", "FATAL: the connection table is corrupt", "leader
 
 
 def scripted(*lines):
-    return f'[storm]\nlength = "5s"\nfaults = []\nscript = {list(lines)}\n'
+    return '[storm]\nlength = "6s"\nfaults = []\n' + (f"script = {list(lines)}\n" if lines else "")
 
 
 # Each row has the keys of a service that exits at 3.9 s, the faults, and the end of the warning if it is excused.
 EXITS = {
     "a fault elsewhere": ("", ["at 1s: pause n2 for 3s"], None),
     "an old pause": ("", ["at 0.2s: pause n1 for 1s"], None),
-    "a pause": ("", ["at 2s: pause n1 for 1s"], "It was restarted."),
+    "an unfelt pause": ("", ["at 2s: pause n1 for 1s"], None),
+    "a pause": ("", ["at 3s: pause n1 for 1.5s"], "It was restarted."),
     "a step of its clock": ("", ["at 3s: step_wall_clock n1 by 5s", "at 1s: pause n2 for 1s"], "It was restarted."),
-    "no restart": ('restart = "never"\n', ["at 2s: pause n1 for 1s"], "It has no restart policy"),
+    "no restart": ('restart = "never"\n', ["at 3s: pause n1 for 1.5s"], "It has no restart policy"),
     "no restart, and a fault elsewhere": ('restart = "never"\n', ["at 1s: pause n2 for 3s"], None),
     "a policy": ('restart = "on_failure"\n', ["at 1s: pause n2 for 3s"], "It was restarted."),
     "the default as a policy": ('restart = "always"\n', ["at 1s: pause n2 for 3s"], "It was restarted."),
@@ -151,7 +152,7 @@ PEERS = {
 def test_an_exit_needs_a_connection_of_its_own_that_has_failed_or_kept_it_waiting(sim, own, peer, fault, code):
     first = f"mkdir q(/srv/ran) or sleep 999; {own} die qq(kaputt\\n)"
     done = sim.run(N1 + perl(first) + '[[machine]]\nname = "n2"\n' + perl(peer + "sleep 999") +
-                   scripted(f"at 1s: {fault} n2 for 3s").replace('"5s"', '"12s"'))
+                   scripted(f"at 1s: {fault} n2 for 3s").replace('"6s"', '"12s"'))
     assert done.returncode == code and "kaputt" in done.stdout, done.output
 
 

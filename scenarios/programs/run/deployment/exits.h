@@ -34,7 +34,7 @@ struct ErrorExit {
   int code = 0;
   std::string last_words;
   std::string last_lines;      // For the message of a failure.
-  bool follows_fault = false;  // A fault has had an effect somewhere in the system.
+  bool follows_fault = false;  // A fault has struck somewhere in the system.
   scenarios::FailureFacts facts = {};
   scenarios::Signs signs = {};  // They say what else has happened to the service.
   std::string last_error = {};  // See say_last_error().

@@ -50,6 +50,12 @@ bool has_fault_had_effect(sim::World& world, std::string_view except = "") {
   });
 }
 
+// The effect of a pause is only counted at its end.
+bool has_fault_begun(sim::World& world) {
+  return std::ranges::any_of(world.ledger().plans().begun,
+                             [](const auto& each) { return each.second > 0; });
+}
+
 // PostStart: runs the `post_start` hooks of a container, one after another.
 
 // The processes that the hooks leave in the background end with this object.
@@ -330,7 +336,8 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   if (shared_.signs_of_actions) signs = shared_.signs_of_actions(host_.name);
   if (exit.had_disk_error) signs.insert(Sign::disk_error);
   if (exit.has_lost_peer) signs.insert(Sign::lost_peer);
-  if (shared_.was_disturbed && shared_.was_disturbed(*this, state.started_at))
+  const bool has_had_effect = has_fault_had_effect(context.world, "operator.action");
+  if (has_had_effect && shared_.was_disturbed && shared_.was_disturbed(*this, state.started_at))
     signs.insert(Sign::disturbed);
   if (state.is_restart && state.short_lives > 0) signs.insert(Sign::just_restarted);
   if (shared_.explains_exit && shared_.explains_exit(*this)) signs.insert(Sign::damaged_disk);
@@ -340,7 +347,7 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
                .code = exit.exit_code,
                .last_words = words,
                .last_lines = last_lines,
-               .follows_fault = has_fault_had_effect(context.world, "operator.action"),
+               .follows_fault = has_had_effect || has_fault_begun(context.world),
                .facts = facts,
                .signs = signs,
                .last_error = exit.last_error},
