@@ -7,19 +7,19 @@
 
 namespace keelson::scenarios {
 
-bool CatchUpWait::is_over() {
-  const sim::TrueTime now = context_.world.now();
-  const std::uint64_t steps = count_in(context_.report, kSnapshotSteps);
-  const bool is_loop = count_in(context_.report, kSnapshotStarts) - starts_before_ > kStartsMax;
+bool CatchUpLimit::is_over() {
+  const sim::TrueTime now = world_.now();
+  const std::uint64_t steps = count_in(report_, kSnapshotSteps);
+  const bool is_loop = count_in(report_, kSnapshotStarts) - starts_before_ > kStartsMax;
   if (std::exchange(steps_, steps) != steps && !is_loop)
     end_ = std::min(now, began_ + kExtensionMax) + bound_;
-  return now >= end_ || context_.report.failed();
+  return now >= end_ || report_.failed();
 }
 
 bool CatchUpWait::run_until(const std::function<bool()>& condition) {
   constexpr Duration kLookEvery = std::chrono::milliseconds(250);
   while (!is_over()) {
-    const sim::TrueTime next_look = std::min(end_, context_.world.now() + kLookEvery);
+    const sim::TrueTime next_look = std::min(end(), context_.world.now() + kLookEvery);
     if (context_.run_until(condition, next_look)) return true;
   }
   return false;
@@ -28,8 +28,7 @@ bool CatchUpWait::run_until(const std::function<bool()>& condition) {
 bool CatchUpWait::demand(std::string_view kind, std::string_view what,
                          const std::function<bool()>& condition) {
   if (run_until(condition)) return true;
-  const Duration waited = context_.world.now() - began_;
-  context_.fail("liveness", kind, std::string(what) + " within " + say(waited));
+  context_.fail("liveness", kind, std::string(what) + " within " + say(waited()));
   return false;
 }
 

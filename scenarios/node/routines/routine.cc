@@ -8,6 +8,7 @@
 #include "core/base/number.h"
 #include "core/kv/spread.h"
 #include "scenarios/base/words.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 
 namespace keelson::scenarios {
 
@@ -65,17 +66,18 @@ bool Routine::is_undisturbed() const {
 }
 
 bool Routine::await(std::string_view what, const std::function<bool()>& is_done, Duration bound) {
-  const sim::TrueTime begun = now();
+  std::optional<CatchUpLimit> limit;
   while (is_undisturbed() && !ground_.report.failed()) {
     detail_.clear();
     if (is_done()) return is_undisturbed();
     // The first set-up has a healthy cluster, too.
-    const std::optional<sim::TrueTime> healthy_since = is_set_up() ? healed_at_ : begun;
-    if (healthy_since && now() > std::max(begun, *healthy_since) + bound) {
-      ground_.report.fail("unfinished", what,
-                          fmt::format("{} within {} in a healthy cluster: {}", what, say(bound),
-                                      detail_.empty() ? client_->last_answer() : detail_),
-                          now());
+    if (!limit && (healed_at_ || !is_set_up())) limit.emplace(ground_.world, ground_.report, bound);
+    if (limit && limit->is_over()) {
+      ground_.report.fail(
+          "unfinished", what,
+          fmt::format("{} within {} in a healthy cluster: {}", what, say(limit->waited()),
+                      detail_.empty() ? client_->last_answer() : detail_),
+          now());
     }
     sleep_for(kLookAgainAfter);
   }

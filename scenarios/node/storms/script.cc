@@ -196,8 +196,13 @@ bool ClusterScript::holds_by(sim::TrueTime limit, const std::function<bool()>& c
 
 void ClusterScript::await(std::string_view kind, std::string_view what, Duration bound,
                           const std::function<bool()>& condition) {
-  context().demand(kind, what, bound, [&] { return call_in_loop(condition); });
-  if (faults_ != nullptr) mark_failure_of_script(report(), "liveness", kind);
+  const auto holds = [&] { return call_in_loop(condition); };
+  if (faults_ == nullptr) {
+    CatchUpWait(context(), bound).demand(kind, what, holds);
+  } else {  // A test's own bound means what it says.
+    context().demand(kind, what, bound, holds);
+    mark_failure_of_script(report(), "liveness", kind);
+  }
   unwind_if_failed();
 }
 

@@ -430,8 +430,9 @@ void Storm::watch_snapshots(std::uint64_t steps_seen, Duration busy_for) {
 bool Storm::prepare_for_loss() {
   s3_->stop();
   if (!workloads_.finish_before_loss() ||
-      !context_.demand("no progress", "in a calm cluster, a client did not get its answer",
-                       options_.liveness_bound, [this] { return s3_->has_stopped(); })) {
+      !CatchUpWait(context_, options_.liveness_bound)
+           .demand("no progress", "in a calm cluster, a client did not get its answer",
+                   [this] { return s3_->has_stopped(); })) {
     return false;
   }
   wake_clients();
@@ -463,8 +464,9 @@ bool Storm::settle_membership() {
 
 void Storm::demand_progress() {
   if (!core_.demand_leader() ||
-      !context_.demand("no progress", "after faults ended, a client did not get its answer",
-                       options_.liveness_bound, [this] { return s3_->has_stopped(); })) {
+      !CatchUpWait(context_, options_.liveness_bound)
+           .demand("no progress", "after faults ended, a client did not get its answer",
+                   [this] { return s3_->has_stopped(); })) {
     return;
   }
   if (shard_operator_ && !core_.demand_settled_shards(*shard_operator_)) return;

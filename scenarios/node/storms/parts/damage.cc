@@ -13,6 +13,7 @@
 #include "core/recovery/recovery.h"
 #include "core/storage/wal_format.h"
 #include "scenarios/node/clients/json_text.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/copy_census.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
@@ -306,13 +307,13 @@ class Damage : public DrawnEpisode {
   // All must be well for two passes of the scrub. Only a damaged state may need a recovery, or a
   // group that has lost one of its last two voters.
   void await_repairs() {
-    const sim::TrueTime limit = now() + seconds(20);
+    CatchUpWait wait(context_, seconds(20));
     for (int calm = 0; calm < 4;) {
       sleep(milliseconds(300));
       const auto trouble = find_trouble(cluster_, storm_.group_count());
       calm = trouble ? 0 : calm + 1;
       if (!trouble) continue;
-      if (now() > limit) fail("damage", trouble->kind, trouble->message);
+      if (wait.is_over()) fail("damage", trouble->kind, trouble->message);
       replace_hopeless_disks();
       if (harms_states(draft_) || census_.may_have_lost_majority()) operator_.follow_advice();
     }

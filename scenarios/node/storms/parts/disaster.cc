@@ -62,11 +62,12 @@ class Disaster : public DrawnEpisode {
     pause_moves(false);
     rest_operator(false);
     storm_.rage_on(kFaultSpan);
-    (void)await_repair(now() + kFaultSpan);
+    (void)await_repair([end = now() + kFaultSpan, this] { return now() >= end; });
   }
 
   void after_healing() override {
-    require(await_repair(now() + kOperatorBound), "unfinished",
+    CatchUpWait wait(context_, kOperatorBound);
+    require(await_repair([&] { return wait.is_over(); }), "unfinished",
             "the repair after a loss did not end");
   }
 
@@ -258,9 +259,8 @@ class Disaster : public DrawnEpisode {
   }
 
   void recover_lost_groups() {
-    const sim::TrueTime limit = now() + kOperatorBound;
     HttpResponse answer;
-    for (; now() < limit; sleep(milliseconds(100))) {
+    for (CatchUpWait wait(context_, kOperatorBound); !wait.is_over(); sleep(milliseconds(100))) {
       answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
       const JsonText survey(answer.body);
       const auto is_lost = [&](const std::string& node) {
@@ -283,9 +283,9 @@ class Disaster : public DrawnEpisode {
     fail("liveness", "recovery", "the recovery did not succeed: " + answer.body);
   }
 
-  bool await_repair(sim::TrueTime limit) {
+  bool await_repair(const std::function<bool()>& gives_up) {
     while (loss_.phase() == DataLoss::Phase::recovered) {
-      if (now() >= limit) return false;
+      if (gives_up()) return false;
       sleep(milliseconds(200));
       if (!needs_repair_ || is_repair_done()) loss_.note_repair();
     }
@@ -323,13 +323,14 @@ class Disaster : public DrawnEpisode {
     }
     const HttpRequest request{
         .target = fmt::format("/admin/api/v1/cluster/backup{}", is_partial ? "?partial=true" : "")};
-    const sim::TrueTime limit = now() + kOperatorBound;
+    CatchUpWait wait(context_, kOperatorBound);
     auto applied_before = applied_;
     const auto lives_before = lives();
     HttpResponse answer;
     while (answer.status != 200) {
-      if (now() > limit && is_partial && answer.status == 0 && has("damage")) return {};
-      require(now() <= limit, "liveness", "backup", "no backup was taken: " + answer.body);
+      const bool is_late = wait.is_over();
+      if (is_late && is_partial && answer.status == 0 && has("damage")) return {};
+      require(!is_late, "liveness", "backup", "no backup was taken: " + answer.body);
       sleep(milliseconds(100));
       if (!is_partial) copied_until_ = now();
       answer = ask_admin(any_survivor(), request);
