@@ -192,6 +192,15 @@ def test_the_flags_of_the_action_replace_its_defaults(tmp_path):
         ["--aws", "--env", "A=b *", "--base=x", "--out", "o", "--time", "5m"]
 
 
+@pytest.mark.parametrize("value, is_allowed", [("true", True), ("True", True), ("false", False), ("", False)])
+def test_both_recipes_can_allow_undecided_failures(tmp_path, value, is_allowed):
+    steps = yaml.safe_load((RECIPES / "gitlab-ci.yml").read_text())["storms"]["script"][-3:]
+    of_gitlab = run("sh", "-ec", "\n".join(steps).replace("keelson-sim", r"printf '%s\n'"), cwd=tmp_path,
+                    env={"PATH": WITH_SCRIPT, "ALLOW_UNDECIDED": value}).stdout.splitlines()
+    for arguments in of_gitlab, arguments_of_action(tmp_path, ALLOW_UNDECIDED=value):
+        assert ("--allow-undecided" in arguments) == is_allowed
+
+
 @pytest.mark.parametrize("build, has_before", [
     ('cp source built; cp source "${TMPDIR:-$RUNNER_TEMP}/installed"', True),
     ("grep -q new source", False), ("", False)])

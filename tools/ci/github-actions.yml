@@ -12,3 +12,4 @@ jobs:
           build: make  # The change's base is built too. Its old failures are not red.
           scenario: scenario.toml  # Or, without a file: command: ./run-tests
           time: 5m
+          allow-undecided: false  # With true, a failure that may be old is only a warning.

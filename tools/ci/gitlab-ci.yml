@@ -5,6 +5,7 @@
 storms:
   variables:
     BUILD: make
+    ALLOW_UNDECIDED: "false"  # With "true", a failure that may be old is only a warning.
     GIT_DEPTH: "0"
   retry: {max: 2, when: runner_system_failure}
   script:
@@ -15,13 +16,14 @@ storms:
     - export PATH="$HOME/keelson-sim/bin:$PATH"
     - keelson-sim doctor
     - |
-      before=
+      before= allow=
+      case "$ALLOW_UNDECIDED" in [Tt][Rr][Uu][Ee]) allow=--allow-undecided ;; esac
       [ -z "$BUILD" ] || before=$(keelson-before --commit "$CI_MERGE_REQUEST_DIFF_BASE_SHA" --branch "$CI_COMMIT_BRANCH" \
         --default-branch "$CI_DEFAULT_BRANCH" --previous "$CI_COMMIT_BEFORE_SHA" -- sh -ec "$BUILD")
     # The change is built last, because a build may install its programs over those of the other.
     - sh -ec "$BUILD"
     - keelson-sim gate --scenario scenario.toml --time 5m --base "$CI_COMMIT_SHA" --junit junit.xml --out failures
-      ${before:+--before "$before"}
+      $allow ${before:+--before "$before"}
   artifacts:
     when: always
     paths: [failures]

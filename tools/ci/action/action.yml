@@ -13,6 +13,9 @@ inputs:
     description: The commit before the change. Failures that it has too are not red. It is used only with `build`.
       With "auto", the base of a push is found. An empty value means none.
     default: ${{ github.event.pull_request.base.sha || 'auto' }}
+  allow-undecided:
+    description: With "true", a failure is only a warning if the time ran out before the gate could tell whether it is new.
+    default: "false"
   time:
     description: How long the gate may take.
     default: 5m
@@ -59,6 +62,7 @@ runs:
         FLAGS: ${{ inputs.flags }}
         BUILD: ${{ inputs.build }}
         BEFORE: ${{ inputs.before }}
+        ALLOW_UNDECIDED: ${{ inputs.allow-undecided }}
         PUSHED_BRANCH: ${{ github.ref_type == 'branch' && github.ref_name || '' }}
         DEFAULT_BRANCH: ${{ github.event.repository.default_branch }}
         BEFORE_PUSH: ${{ github.event.before }}
@@ -69,6 +73,7 @@ runs:
         by_default --time "$TIME"
         by_default --base "$GITHUB_SHA"
         by_default --out "$RUNNER_TEMP/keelson-failures"
+        if [ "${ALLOW_UNDECIDED,,}" = true ]; then by_default --allow-undecided; fi
         if [ -n "$BEFORE" ] && [ -n "$BUILD" ]; then
           if [ "$BEFORE" = auto ]; then BEFORE=; fi
           before=$(keelson-before --commit "$BEFORE" --branch "$PUSHED_BRANCH" --default-branch "$DEFAULT_BRANCH" \
@@ -92,7 +97,7 @@ runs:
           flags+=(-- bash -eo pipefail -c "$COMMAND")
         fi
         keelson-sim gate "${flags[@]}"
-    - if: failure()
+    - if: failure() || inputs.allow-undecided == 'true'
       uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact }}
