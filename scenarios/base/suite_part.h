@@ -7,11 +7,15 @@
 //   bits 23-35    0 for all tests there. Otherwise a 1, and the first bits of the names' hashes
 //   bits 0-22     count the seeds of the part
 //
+// If bits 20 to 22 are all set, bits 9 to 19 are a focus, and only the rest count. Such a seed
+// delays threads only near one place. The focus is the end of its offset, or of its line's hash.
+//
 // Hashes keep a test in its part when other tests come and go. This is a stored format.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -40,9 +44,28 @@ inline bool names_part(std::uint64_t seed) {
   return seed / PartKey::kFirstSeed == 1;
 }
 
-// Returns the seed with this number that runs the same tests as `like`.
+using Foci = std::set<std::uint64_t>;
+inline constexpr std::uint64_t kFoci = 1 << 11;
+inline constexpr std::uint64_t kSeedsOfFocus = 1 << 9;
+inline constexpr std::uint64_t kSeedsWithoutFocus = PartKey::kSeeds - kFoci * kSeedsOfFocus;
+
+inline std::optional<std::uint64_t> focus_of(std::uint64_t seed) {
+  if (!names_part(seed) || seed % PartKey::kSeeds < kSeedsWithoutFocus) return std::nullopt;
+  return seed / kSeedsOfFocus % kFoci;
+}
+
+// Returns the seed with this number that runs the same tests as `like`. It has no focus.
 inline std::uint64_t seed_in_part_of(std::uint64_t like, std::uint64_t number) {
-  return names_part(like) ? like - like % PartKey::kSeeds + number % PartKey::kSeeds : number;
+  return names_part(like) ? like - like % PartKey::kSeeds + number % kSeedsWithoutFocus : number;
+}
+
+// Consecutive numbers take turns with the foci. REQUIRES: there is one, and `like` names a part.
+inline std::uint64_t focused_seed(std::uint64_t like, const Foci& foci, std::uint64_t number) {
+  const std::uint64_t focus =
+      *std::next(foci.begin(), static_cast<std::int64_t>(number % foci.size()));
+  // The first seeds of all foci would otherwise delay threads in the same way.
+  return seed_in_part_of(like, 0) + kSeedsWithoutFocus + focus * kSeedsOfFocus +
+         (number / foci.size() + focus) % kSeedsOfFocus;
 }
 
 struct SuitePart {
@@ -53,6 +76,7 @@ struct SuitePart {
   std::vector<std::string> tests = {};
   std::uint64_t changed_tests = 0;  // So many of them reach changed lines.
   bool has_rivals = false;  // It is a subset whose tests have threads, processes or requests.
+  Foci foci = {};           // They are those of the changed lines that its tests reach.
 };
 
 // The paths are relative to the command's folder.

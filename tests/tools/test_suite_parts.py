@@ -104,6 +104,15 @@ def test_changed_code_gets_most_seeds_and_each_seed_repeats(sim, source):
     assert turns_in(again) == {"S.adds": 1}
 
 
+def test_a_seed_with_a_focus_finds_the_race_of_a_change_and_its_file_repeats_it(sim):
+    build_suite(sim.folder / "old")
+    build_suite(sim.folder, is_racy=True)
+    summary = gate_over(sim, "--before", "old", "--search", "0", "--explain", "0", "--", "./suite", expect=1)
+    seed = next(str(each["seed"]) for each in summary["failures"] if int(each["seed"]) >> 20 & 7 == 7)
+    sim("shrink", "--budget", "300ms", "--seed", seed, "--out", "race.repro", "--", "./suite", expect=None)
+    assert "S.adds" in sim("replay", "race.repro", expect=1).stdout
+
+
 def test_the_stored_failure_of_a_part_is_searched_for_in_that_part(sim):
     build_suite(sim.folder, is_racy=True)
     seed = seed_of_race(gate_over(sim, "--explain", "0", "--", "./suite", expect=1))

@@ -25,6 +25,7 @@ struct RaceOrders {
   bool uses_places = true;
   bool surveys_again = false;  // This run adds the places that an early exit has hidden.
   std::uint64_t seed = 0;
+  std::optional<std::uint64_t> focus = {};  // It is that of the seed, except in a replay.
   RaceTrial trial = {};
   bool is_filtered = false;  // Other seeds run the whole suite.
 };

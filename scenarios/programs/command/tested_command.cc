@@ -133,6 +133,7 @@ class CommandSearch final : public scenarios::Search {
   void prepare(std::uint64_t seed, const sim::ChoicesByStream* replayed) override {
     RunOrders& orders = state().orders;
     orders.threads.seed = seed;
+    orders.threads.focus = replayed == nullptr ? scenarios::focus_of(seed) : std::nullopt;
     orders.threads.trial = {};
     orders.threads.is_filtered = suite_.present().is_filtered;
     // The baseline has counted the chances of all tests, so its numbers mean nothing in a subset.

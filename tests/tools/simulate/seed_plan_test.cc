@@ -37,6 +37,26 @@ std::vector<std::size_t> turns_within(std::int64_t left_ms, std::vector<scenario
   return turns;
 }
 
+TEST(SeedPlanTest, EveryOtherSeedOfAChangedPartHasAFocusAndNoSeedComesTwice) {
+  std::vector<scenarios::SuitePart> parts = subsets_and_whole(1);
+  parts.pop_back();
+  parts[0].foci = {5, 2047};
+  SeedPlan plan(parts, {});
+  std::set<std::uint64_t> seeds;
+  std::multiset<std::uint64_t> foci;
+  for (std::uint64_t position = 0; position < 3000; ++position) {
+    const std::uint64_t seed = plan.seed_at(position);
+    EXPECT_TRUE(seeds.insert(seed).second);
+    EXPECT_EQ(scenarios::seed_in_part_of(seed, 0), parts[0].first_seed);
+    if (const auto focus = scenarios::focus_of(seed)) foci.insert(*focus);
+    if (position == 99) {
+      EXPECT_EQ(foci.size(), 50U);
+    }
+  }
+  EXPECT_EQ(foci.count(5), scenarios::kSeedsOfFocus);
+  EXPECT_EQ(foci.count(2047), scenarios::kSeedsOfFocus);
+}
+
 TEST(SeedPlanTest, ThePartsShareTheProcessorTimeAndTheWholeBeginsLast) {
   const std::vector<std::int64_t> ms = {10, 20, 40, 10, 80};
   const std::vector<std::size_t> turns = turns_within(10'000, subsets_and_whole(4), ms);

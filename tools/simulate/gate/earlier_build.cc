@@ -20,6 +20,11 @@ namespace {
 
 constexpr std::int64_t kSearchMsBefore = 120'000;
 
+std::string folder_of(const ScenarioSpec& scenario) {
+  const scenarios::Search* const search = search_of(*find_scenario(scenario));
+  return search != nullptr ? search->folder() : "";
+}
+
 // The paths and offsets in a fingerprint differ between two builds.
 bool is_same_kind(const scenarios::Failure& earlier, const scenarios::Failure& now) {
   return scenarios::is_listed_as(earlier.fingerprint, now.fingerprint);
@@ -71,16 +76,18 @@ EarlierBuild::EarlierBuild(const GateOptions& options, ScenarioSpec scenario, Wo
       pool_(present_.is_described() ? pool : own_pool_) {}
 
 std::string EarlierBuild::folder() const {
-  const scenarios::Search* const search =
-      scenario_ ? search_of(*find_scenario(*scenario_)) : nullptr;
-  return search != nullptr ? search->folder() : "";
+  return scenario_ ? folder_of(*scenario_) : "";
 }
 
 // If the time is up, it can be called again.
 void EarlierBuild::start() {
   if (!scenario_ || experiment_) return;
-  const Outcome outcome =
-      run_one(pool_, {.scenario = *scenario_, .times = options_.times, .wants_build = true});
+  const auto plan = [&](const ScenarioSpec& scenario, const ScenarioSpec& other) {
+    Job job{.scenario = scenario, .times = options_.times, .wants_build = true};
+    if (!folder_of(other).empty()) job.plans = PlanOrder{.folder_before = folder_of(other)};
+    return run_one(pool_, job);
+  };
+  const Outcome outcome = plan(*scenario_, present_);
   if (outcome.is_cut_off) return;
   Result<void> checked;
   if (outcome.build.empty()) {
@@ -94,8 +101,9 @@ void EarlierBuild::start() {
   if (!checked) return static_cast<void>(scenario_ = checked.error());
   found_ = bugs_in(outcome);
   const auto bugs = std::bind_front(&EarlierBuild::bugs_in, this);
-  experiment_.emplace(Experiment::Build{present_, present_pool_, bugs},
-                      Experiment::Build{*scenario_, pool_, bugs},
+  const Outcome here = outcome.parts.empty() ? outcome : plan(present_, *scenario_);
+  experiment_.emplace(Experiment::Build{present_, present_pool_, bugs, here.parts},
+                      Experiment::Build{*scenario_, pool_, bugs, outcome.parts},
                       options_.search_ms.value_or(kSearchMsBefore));
 }
 

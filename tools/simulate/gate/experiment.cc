@@ -90,11 +90,27 @@ bool Experiment::Suspect::is_open(std::int64_t budget_ms) const {
          has_risen_in_gate;
 }
 
-Experiment::Suspect& Experiment::add(Suspect suspect, const std::vector<Job>& searches) {
-  for (const Job& job : searches) {
-    const std::string& name = suspect.searches_.emplace_back(fmt::format(
-        "{} {} {}", scenarios::seed_in_part_of(job.seed, 0), job.only_test, job.played.lines));
-    searches_.try_emplace(name, Search{job});
+scenarios::Foci Experiment::Build::foci_for(std::uint64_t seed) const {
+  scenarios::Foci all;
+  for (const scenarios::SuitePart& each : parts) {
+    if (each.first_seed == scenarios::seed_in_part_of(seed, 0) && !each.is_whole) return each.foci;
+    all.insert(each.foci.begin(), each.foci.end());
+  }
+  return all;
+}
+
+Experiment::Suspect& Experiment::add(Suspect suspect, const std::vector<Job>& jobs) {
+  for (const Job& job : jobs) {
+    const bool can_focus = scenarios::names_part(job.seed) &&
+                           !present_.foci_for(job.seed).empty() &&
+                           !earlier_.foci_for(job.seed).empty();
+    for (const bool has_focus : {true, false}) {
+      if (has_focus ? !can_focus : can_focus && scenarios::focus_of(job.seed)) continue;
+      const std::string& name = suspect.searches_.emplace_back(
+          fmt::format("{} {} {} {}", scenarios::seed_in_part_of(job.seed, 0), job.only_test,
+                      job.played.lines, has_focus));
+      searches_.try_emplace(name, Search{job, has_focus});
+    }
   }
   return suspects_.emplace_back(std::move(suspect));
 }
@@ -132,11 +148,17 @@ void Experiment::run() {
 void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspects) {
   const auto run_on = [&](const Build& build) {
     std::vector<Job> jobs(build.pool.size(), search.job);
-    for (std::uint64_t i = 0; i < jobs.size(); ++i) {
-      // The gate's own seeds are far from these.
-      const std::uint64_t number = search.job.seed + scenarios::PartKey::kSeeds / 2 + search.turns;
-      jobs[i].scenario = build.scenario;
-      jobs[i].seed = scenarios::seed_in_part_of(search.job.seed, number + i);
+    const std::uint64_t like = search.job.seed;
+    const scenarios::Foci foci = search.has_focus ? build.foci_for(like) : scenarios::Foci();
+    // It is long before these come round to the failed seed.
+    std::uint64_t number =
+        search.turns + (foci.empty()
+                            ? like + scenarios::PartKey::kSeeds / 2
+                            : foci.size() * (like + 1 - scenarios::focus_of(like).value_or(0)));
+    for (Job& job : jobs) {
+      job.scenario = build.scenario;
+      job.seed = foci.empty() ? scenarios::seed_in_part_of(like, number++)
+                              : scenarios::focused_seed(like, foci, number++);
     }
     return run_all(build.pool, jobs, "");
   };

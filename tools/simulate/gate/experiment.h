@@ -23,6 +23,10 @@ class Experiment {
     ScenarioSpec scenario;
     WorkerPool& pool;
     std::function<std::vector<Finding>(const Outcome&)> bugs_in;
+    std::vector<scenarios::SuitePart> parts;
+
+    // Returns those of the seed's part, or of all parts if it has none.
+    scenarios::Foci foci_for(std::uint64_t seed) const;
   };
 
   // One cause of a failure, which may be new.
@@ -62,15 +66,16 @@ class Experiment {
   Experiment(Build present, Build earlier, std::int64_t budget_ms)
       : present_(std::move(present)), earlier_(std::move(earlier)), budget_ms_(budget_ms) {}
 
-  // Each search is a job whose seed the experiment varies, within its part. It must favour neither
-  // build, so it cannot keep the choices of a failed run. The result lasts as long as this object.
-  Suspect& add(Suspect suspect, const std::vector<Job>& searches);
+  // The experiment varies the seed of each job, within its part. A job must favour neither build,
+  // so it cannot keep the choices of a failed run. The result lasts as long as this object.
+  Suspect& add(Suspect suspect, const std::vector<Job>& jobs);
   // Goes on until no suspect needs further runs, or the time is up.
   void run();
 
  private:
   struct Search {
     Job job;
+    bool has_focus = false;  // Each build then has delays only where it differs from the other.
     std::uint64_t turns = 0;
     std::uint64_t failures = 0;
     std::int64_t spent_ns = 0;

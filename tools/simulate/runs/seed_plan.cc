@@ -103,19 +103,23 @@ std::uint64_t SeedPlan::next_position(std::uint64_t unused) {
   return (*first_round_ + next.given++) * shares_.size() + (&next - shares_.data());
 }
 
+// Every other seed of a changed part has a focus, for as long as there are such seeds.
+std::uint64_t SeedPlan::seed_of(const scenarios::SuitePart& part, std::uint64_t nth) const {
+  const std::uint64_t focused = nth / 2 * settings_.shards + settings_.shard;
+  if (nth % 2 == 1 && focused < part.foci.size() * scenarios::kSeedsOfFocus)
+    return scenarios::focused_seed(part.first_seed, part.foci, settings_.first_seed + focused);
+  return scenarios::seed_in_part_of(
+      part.first_seed, settings_.first_seed + nth * settings_.shards + settings_.shard);
+}
+
 std::uint64_t SeedPlan::seed_at(std::uint64_t position) {
-  const auto number = [&](std::uint64_t nth) {
-    return settings_.first_seed + nth * settings_.shards + settings_.shard;
-  };
-  if (shares_.empty()) return number(position);
-  if (!settings_.is_counted) {
-    return scenarios::seed_in_part_of(shares_[position % shares_.size()].part.first_seed,
-                                      number(position / shares_.size()));
-  }
+  if (shares_.empty()) return seed_of({}, position);
+  if (!settings_.is_counted)
+    return seed_of(shares_[position % shares_.size()].part, position / shares_.size());
   while (seeds_.size() <= position) {
     Share& next = next_by_count();
     next.due += stride_of(next.part);
-    seeds_.push_back(scenarios::seed_in_part_of(next.part.first_seed, number(next.given++)));
+    seeds_.push_back(seed_of(next.part, next.given++));
   }
   return seeds_[position];
 }

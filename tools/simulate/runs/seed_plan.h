@@ -45,6 +45,7 @@ class SeedPlan {
 
     double usual_ns() const { return ended == 0 ? 0 : spent_ns / static_cast<double>(ended); }
   };
+  std::uint64_t seed_of(const scenarios::SuitePart& part, std::uint64_t nth) const;
   Share& next_by_count();
   Share& next_by_time();
   bool is_time_for_newcomer() const;

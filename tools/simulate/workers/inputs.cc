@@ -241,7 +241,7 @@ scenarios::ChangedLines changed_lines(const std::string& folder, const std::stri
     return sample_of(changes.empty() ? changes_since(folder, "HEAD~") : changes);
   }
   for (const std::filesystem::path path : list_sources(folder)) {
-    if ((folder / path).string().starts_with(before + "/")) continue;
+    if (before.starts_with(folder) && (folder / path).string().starts_with(before + "/")) continue;
     add_changes(path, text_or_nothing(before / path), text_or_nothing(folder / path), changes);
   }
   return sample_of(changes);

@@ -56,6 +56,7 @@ struct Division {
       part.tests.push_back(with_package(each, program));
       part.has_rivals |= each.has_rivals;
       part.changed_tests += has_changes && each.reaches_change ? 1 : 0;
+      if (has_changes && each.has_rivals) part.foci.insert(each.foci.begin(), each.foci.end());
     }
     // Delays make the tests about three times as costly, but not the start. Among many tests, the
     // unchanged ones also share the start of their machine, or each would get too few seeds.

@@ -55,8 +55,8 @@ BOOST_DESCRIBE_STRUCT(AllFailures, (), (fingerprints, have_ended_run, may_hide_o
 BOOST_DESCRIBE_STRUCT(SkippedTest, (), (name, short_name, format))
 BOOST_DESCRIBE_STRUCT(BuiltFile, (), (attributes, stored_as))
 BOOST_DESCRIBE_STRUCT(ListedTest, (),
-                      (name, file, calls, has_rivals, changes_files, reaches_change, first_start,
-                       end_of_starts))
+                      (name, file, calls, has_rivals, changes_files, reaches_change, foci,
+                       first_start, end_of_starts))
 BOOST_DESCRIBE_STRUCT(TestList, (), (format, tests, calls_of_start, calls, is_usable, is_of_files))
 BOOST_DESCRIBE_STRUCT(TestProgram, (),
                       (format, package, path, arguments, added_variables, working_directory, files,

@@ -130,7 +130,8 @@ void TestLister::end_test(std::string name) {
       test_.has_rivals || (counts_threads_ && (is_go ? goroutines_ > 0 : has_threads_));
   sum.changes_files |= test_.changes_files;
   sum.end_of_starts = test_.end_of_starts;
-  sum.reaches_change |= test_.reaches_change;
+  sum.reaches_change |= !test_.foci.empty();
+  sum.foci.merge(test_.foci);
   begin_test();
 }
 
@@ -148,6 +149,7 @@ TestList TestLister::finish() {
     test.calls = (list_.calls - list_.calls_of_start) / list_.tests.size();
     test.has_rivals = true;
     test.reaches_change = false;
+    test.foci.clear();
     test.first_start = test.end_of_starts = 0;
   }
   return list_;

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/base/suite_part.h"
+
 namespace keelson::programs {
 
 struct ListedTest {
@@ -18,6 +20,7 @@ struct ListedTest {
   bool has_rivals = false;  // It uses threads, processes or requests.
   bool changes_files = false;
   bool reaches_change = false;
+  scenarios::Foci foci = {};
   // The baseline has added this range of KnownPlaces::starts during the test.
   std::size_t first_start = 0;
   std::size_t end_of_starts = 0;
@@ -49,7 +52,7 @@ class TestLister {
   bool on_output(int descriptor, std::string_view bytes);
   void on_call(int thread, bool is_of_tool, bool has_sent_request, std::size_t starts_so_far);
   void on_change(const std::string& path);
-  void on_changed_line() { test_.reaches_change = true; }
+  void on_changed_line(std::uint64_t focus) { test_.foci.insert(focus); }
   // Returns false once it is certain that the test has goroutines of its own.
   bool count_goroutines(int more);
   TestList finish();

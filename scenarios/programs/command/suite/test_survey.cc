@@ -195,7 +195,7 @@ TestSurvey::Next TestSurvey::on_visit(packaged::Visit& visit) {
   Next next = Next::remove;
   for (TestLister& lister : listers_of(visit.thread().process)) {
     if (function != kStartOfGoroutine && function != kStartOfGoTest) {
-      lister.on_changed_line();
+      lister.on_changed_line(focus_at(visit.offset));
     } else if (lister.count_goroutines(function == kStartOfGoroutine ? 1 : -1)) {
       next = Next::keep;
     }
@@ -213,7 +213,8 @@ std::optional<Duration> TestSurvey::on_agent(const packaged::WatchedThread& thre
   for (const auto& [file, lines] : order_.changes) {
     if (!lines.contains(place.line.number) || !packaged::is_same_source(place.line.file, file))
       continue;
-    for (TestLister& lister : listers_of(thread.process)) lister.on_changed_line();
+    for (TestLister& lister : listers_of(thread.process))
+      lister.on_changed_line(focus_at(place.line));
   }
   return std::nullopt;
 }

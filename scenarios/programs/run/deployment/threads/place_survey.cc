@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "core/base/check.h"
+#include "scenarios/base/suite_part.h"
 #include "scenarios/programs/run/deployment/file_name.h"
 #include "sim/kernel/code/authors.h"
 #include "sim/kernel/code/code_file.h"
@@ -28,6 +30,14 @@ std::string name_of_place(const packaged::AgentPlace& place) {
 
 std::string name_of_place(const packaged::MappedCode& code, std::uint64_t offset) {
   return fmt::format("{}+{:#x}", plain_file_name(code.path), offset);
+}
+
+std::uint64_t focus_at(std::uint64_t offset) {
+  return offset % scenarios::kFoci;
+}
+
+std::uint64_t focus_at(const packaged::SourceLine& line) {
+  return hash64(line.brief()) % scenarios::kFoci;
 }
 
 std::string say_unreadable(const std::string& path) {

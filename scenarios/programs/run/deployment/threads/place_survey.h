@@ -137,6 +137,9 @@ struct KnownPlaces {
 std::string name_of_place(const packaged::AgentPlace& place);
 // Returns one like "bank+0x11c9".
 std::string name_of_place(const packaged::MappedCode& code, std::uint64_t offset);
+// These return the focus of a seed (suite_part.h) that is aimed there.
+std::uint64_t focus_at(std::uint64_t offset);
+std::uint64_t focus_at(const packaged::SourceLine& line);
 std::string say_unreadable(const std::string& path);
 
 class PlaceSurvey final : public ScopedWatcher {

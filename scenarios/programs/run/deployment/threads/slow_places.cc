@@ -53,7 +53,7 @@ void SlowPlaces::watch(const sim::Machine& machine) {
 void SlowPlaces::wait_for_start(std::uint64_t offset) {
   is_waiting_ = true;
   offset_of_start_ = offset;
-  plan_ = for_late_start(plan_);
+  if (!plan_.focus) plan_ = for_late_start(plan_);
 }
 
 void SlowPlaces::start_afresh(int thread) {
@@ -83,6 +83,9 @@ std::uint32_t SlowPlaces::rate_of_block(const packaged::MappedCode& code,
                                         std::uint64_t begin) const {
   const auto surveyed = known_.in_files.find(code.file->shape());
   if (surveyed == known_.in_files.end()) return 0;
+  if (plan_.focus)
+    return in_focus_.lower_bound(begin) != in_focus_.lower_bound(begin + kBytesOfBlock) ? kCertain
+                                                                                        : 0;
   if (offset_of_start_ > 0 && offset_of_start_ - begin < kBytesOfBlock) return kCertain;
   std::uint32_t rate = 0;
   for (auto place = surveyed->second.lower_bound(begin);
@@ -90,6 +93,29 @@ std::uint32_t SlowPlaces::rate_of_block(const packaged::MappedCode& code,
     rate = std::max(rate, rate_for(place->second.author));
   }
   return rate;
+}
+
+// The window of a race that a change has opened mostly follows a changed line.
+void SlowPlaces::find_focus(const packaged::MappedCode& code) {
+  constexpr std::ptrdiff_t kPlacesBefore = 2, kPlacesFromThere = 8;
+  in_focus_.clear();
+  if (!plan_.focus || !known_.in_files.contains(code.file->shape())) return;
+  packaged::Offsets own;
+  for (const auto& [offset, place] : known_.in_files.at(code.file->shape())) {
+    if (place.author == packaged::Author::user) own.push_back(offset);
+  }
+  for (auto at = own.begin(); at != own.end(); ++at) {
+    if (focus_at(*at) != plan_.focus) continue;
+    in_focus_.insert(at - std::min(at - own.begin(), kPlacesBefore),
+                     at + std::min(own.end() - at, kPlacesFromThere));
+  }
+}
+
+std::uint32_t SlowPlaces::share_of_slow(const packaged::SourceLine& line) const {
+  if (!plan_.focus) return std::uint64_t{plan_.share} * rate_for(line.author) / kCertain;
+  const bool is_near =
+      focus_at(line) == plan_.focus || focus_at({line.file, line.number - 1}) == plan_.focus;
+  return is_near ? std::max<std::uint32_t>(plan_.share, kCertain / 2) : 0;
 }
 
 packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
@@ -103,6 +129,7 @@ packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
     if (is_users && !is_surveyed) context_.report.warn(say_unreadable(code.path));
     return {};
   }
+  find_focus(code);
   // Code that the baseline has not run gets some attention, as errors and retries lead there.
   const std::uint64_t end = file.functions().back().end;
   const std::uint64_t blocks = 1 + (end - file.functions().front().begin) / kBytesOfBlock;
@@ -123,9 +150,12 @@ packaged::Offsets SlowPlaces::places_in(const packaged::MappedCode& code,
 // `is_users` is about the file. Finding that out for each place would take most of a short run.
 bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t offset,
                              bool is_users) {
+  const auto is_in_own_code = [&] {
+    return is_users &&
+           code.file->author_of(*code.file->function_at(offset)) == packaged::Author::user;
+  };
   const bool is_wanted =
-      plan_.has_libraries ||
-      (is_users && code.file->author_of(*code.file->function_at(offset)) == packaged::Author::user);
+      plan_.focus ? in_focus_.contains(offset) : plan_.has_libraries || is_in_own_code();
   Place place = draw_place(name_of_place(code, offset), plan_, is_wanted ? plan_.share : 0);
   if (place.level == 0) return false;
   place.has_main_thread = !code.file->is_go();
@@ -196,8 +226,7 @@ std::optional<Duration> SlowPlaces::on_agent(const packaged::WatchedThread& thre
   const std::string name = name_of_place(asked);
   Place& place = of_agents_[name];
   if (place.stream == nullptr) {
-    place = draw_place(name, plan_,
-                       std::uint64_t{plan_.share} * rate_for(asked.line.author) / kCertain);
+    place = draw_place(name, plan_, share_of_slow(asked.line));
     place.has_main_thread = asked.line.file.ends_with(".py");
     if (known_.of_agents.contains(name)) place.known = &known_.of_agents.at(name);
   }

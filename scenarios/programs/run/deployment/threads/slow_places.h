@@ -15,6 +15,8 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +46,8 @@ struct PlacePlan {
   enum class Threads : std::uint8_t { all, not_first, half } threads = Threads::all;
   std::uint64_t salt = 0;           // It picks that half.
   bool follows_one_thread = false;  // It is the one that makes the late start.
+  // Only the few places near it are slow, so that other delays do not undo theirs.
+  std::optional<std::uint64_t> focus = {};
 };
 
 // Consecutive turns get different ways.
@@ -100,8 +104,10 @@ class SlowPlaces final : public ScopedWatcher {
   // These return a probability in a million.
   std::uint32_t rate_for(packaged::Author author) const;
   std::uint32_t rate_of_block(const packaged::MappedCode& code, std::uint64_t begin) const;
+  std::uint32_t share_of_slow(const packaged::SourceLine& line) const;
   std::uint32_t rate_of_stop(Place& place, const packaged::WatchedThread& thread);
 
+  void find_focus(const packaged::MappedCode& code);
   Place draw_place(const std::string& name, const PlacePlan& plan, std::uint32_t per_million);
   bool add_if_slow(const packaged::MappedCode& code, std::uint64_t offset, bool is_users);
   // Returns 0 if the thread goes on.
@@ -118,6 +124,7 @@ class SlowPlaces final : public ScopedWatcher {
   std::uint64_t round_ = 1;
   bool is_waiting_ = false;
   std::uint64_t offset_of_start_ = 0;
+  std::set<std::uint64_t> in_focus_;  // They are offsets in the file that is being drawn.
   int only_thread_ = 0;  // If it is not 0, other threads are seldom delayed.
   std::optional<bool> has_python_library_;
   std::map<std::string, Place> exits_;
