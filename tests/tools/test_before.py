@@ -1,6 +1,8 @@
 """`gate --before` decides by experiment whether a failure is new."""
 
+import os
 import shutil
+import subprocess
 
 import pytest
 
@@ -104,6 +106,16 @@ def test_a_checkout_that_runs_the_new_code_or_none_excuses_nothing(sim):
     assert "not found before this change" in sim(*gate, sim.folder / "suite", expect=1).stdout
     (sim.folder / "old" / "suite").unlink()
     assert "--before excuses nothing: " in sim(*gate, "./suite", expect=1).stdout
+
+
+def test_a_checkout_from_an_old_archive_is_not_taken_for_older_than_its_shell(sim):
+    for folder in sim.folder, sim.folder / "old":
+        build_suite(folder, is_racy=True)
+    for path in sim.folder / "old", *(sim.folder / "old").iterdir():
+        os.utime(path, (1e9, 1e9))
+    if subprocess.check_output(["stat", "-c", "%W", sim.folder], text=True).strip() == "0":
+        pytest.skip("this file system does not note when a file was created")
+    assert "also before this change" in sim(*gate_flags(40), *BEFORE, "--", "sh", "-c", "./suite").stdout
 
 
 def test_the_failure_of_a_server_is_searched_for_too(sim):

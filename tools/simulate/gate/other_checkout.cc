@@ -1,6 +1,7 @@
 // Tested by tests/tools/test_before.py.
 #include "tools/simulate/gate/other_checkout.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/stat.h>
@@ -94,6 +95,15 @@ bool was_made_after(const std::string& path, const std::string& original) {
          made.st_ctime >= written.st_mtime;
 }
 
+// A checkout from an archive has files that seem older than the computer's programs.
+bool is_unchanged_since_birth_of(const std::string& folder, const std::string& path) {
+  struct statx born = {};
+  struct stat changed = {};
+  return statx(AT_FDCWD, folder.c_str(), 0, STATX_BTIME, &born) == 0 &&
+         (born.stx_mask & STATX_BTIME) != 0 && stat(path.c_str(), &changed) == 0 &&
+         changed.st_ctime < born.stx_btime.tv_sec;
+}
+
 bool is_executable_file(const std::string& path) {
   std::string magic(4, 0);
   return std::ifstream(path).read(magic.data(), std::ssize(magic)) && magic == "\177ELF";
@@ -178,7 +188,8 @@ std::optional<std::string> newer_program_among(const std::set<std::string>& used
   }
   for (const std::string& path : used) {
     if (!checkouts.is_outside(path) || path.find("-packages/") != path.npos ||
-        fs::last_write_time(path, ignored) <= built)
+        fs::last_write_time(path, ignored) <= built ||
+        is_unchanged_since_birth_of(checkouts.one, path))
       continue;
     if (is_executable_file(path)) return path;
   }
