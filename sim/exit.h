@@ -1,6 +1,7 @@
 // Exit: how a program ended. Both sim/kernel and sim/posix return it.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -18,6 +19,9 @@ struct Exit {
   // It says how a connection that the program had opened has failed, or has stayed without an
   // answer, just before the end. It is empty if something else has led to the end since.
   std::string peer_error = {};
+  // It was waiting for these machines, over connections that it had opened, and had heard nothing
+  // from each since that time. They owed it no answer, so they may just have had nothing to say.
+  std::map<std::string, sim::TrueTime> silent_peers = {};
 };
 
 }  // namespace keelson::posix

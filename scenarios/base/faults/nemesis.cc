@@ -359,12 +359,14 @@ std::vector<std::pair<std::size_t, std::size_t>> Nemesis::between_machines(
 }
 
 bool Nemesis::first_on_link(LinkFault fault, const sim::Machine& from, const sim::Machine& to) {
+  if (&from != &to) disturbances_.begin_link(from.name(), to.name(), world_.now());
   return on_links_[{fault, from.index(), to.index()}]++ == 0;
 }
 
 bool Nemesis::last_on_link(LinkFault fault, const sim::Machine& from, const sim::Machine& to) {
   std::uint32_t& count = on_links_[{fault, from.index(), to.index()}];
   CHECK(count > 0);
+  if (&from != &to) disturbances_.end_link(from.name(), to.name(), world_.now());
   return --count == 0;
 }
 

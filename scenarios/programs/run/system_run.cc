@@ -328,6 +328,9 @@ class SystemRun : public Deployment {
     supervision_.was_disturbed = [this](const Supervisor& node, sim::TrueTime since) {
       return storm_ && storm_->has_just_disturbed(node, since);
     };
+    supervision_.was_cut_off = [this](const auto&... arguments) {
+      return storm_ && storm_->has_cut_off(arguments...);
+    };
     supervision_.prepare = std::bind_front(&Sabotage::prepare, &sabotage_);
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) client_machines_.push_back(add(client.host));

@@ -9,6 +9,8 @@
 
 #include "sim/kernel/core/kernel.h"
 #include "sim/kernel/network/inet_socket.h"
+#include "sim/kernel/network/interfaces.h"
+#include "sim/kernel/network/network_stack.h"
 #include "sim/kernel/tracing/memory.h"
 #include "sim/machine.h"
 #include "sim/world.h"
@@ -30,31 +32,67 @@ constexpr long kSendingCalls[] = {SYS_write, SYS_writev, SYS_sendto, SYS_sendmsg
 constexpr Outcome kErrorsOfPeer[] = {-ECONNREFUSED, -ECONNRESET,   -ECONNABORTED, -EPIPE,
                                      -ETIMEDOUT,    -EHOSTUNREACH, -ENETUNREACH};
 
-// It lacks the port, because a peer may answer over a connection of its own.
-Bytes address_of_peer(const Socket& socket) {
+// Returns the name of the peer's machine, or else its address. It lacks the port, because a peer
+// may answer over a connection of its own.
+Bytes peer_of(Kernel& kernel, const Socket& socket) {
   const auto* const inet = dynamic_cast<const InetSocket*>(&socket);
-  return inet == nullptr ? Bytes() : Bytes(inet->remote().address.packed());
+  if (inet == nullptr) return {};
+  const IpAddress address = inet->remote().address;
+  return kernel.network().interfaces().machine_at(address).value_or(Bytes(address.packed()));
 }
 
-void note_message(Job& job, const Bytes& peer, sim::TrueTime now) {
+// The wait has ended, but a subscriber may begin the next one without asking again.
+void note_message(Job& job, const std::shared_ptr<Socket>& socket, const Bytes& peer,
+                  sim::TrueTime now) {
   job.received_at = now;
-  std::erase_if(job.questions, [&](const Job::Question& each) { return each.peer == peer; });
+  socket->has_received = true;
+  socket->is_one_way = socket->is_awaited = false;
+  std::erase_if(job.silences, [&](const Job::Silence& each) {
+    return each.peer == peer && (each.is_owed || socket->is_outgoing);
+  });
+  if (socket->is_outgoing) job.silences.push_back({socket, peer, now, false});
+  job.silent_peers.erase(peer);
   if (job.unanswered && job.unanswered->peer == peer) job.unanswered.reset();
   if (job.failed_peer == peer) job.peer_error.clear();
 }
 
-void note_question(Job& job, const std::shared_ptr<Socket>& socket, sim::TrueTime at) {
-  Bytes peer = address_of_peer(*socket);
-  if (std::ranges::count(job.questions, peer, &Job::Question::peer) == 0)
-    job.questions.push_back({socket, std::move(peer), at});
+// Logs and metrics get no answer.
+void note_question(Job& job, const std::shared_ptr<Socket>& socket, const Bytes& peer,
+                   sim::TrueTime at) {
+  if (socket->is_one_way) return;
+  const auto open = std::ranges::find_if(
+      job.silences, [&](const Job::Silence& each) { return each.peer == peer && each.is_owed; });
+  if (open == job.silences.end()) return job.silences.push_back({socket, peer, at});
+  if (open->socket.lock() != socket || socket->has_received || at - open->at <= kTimeToGiveUp)
+    return;
+  socket->is_one_way = true;
+  open->is_owed = false;
+  if (job.unanswered && job.unanswered->peer == peer) job.unanswered.reset();
 }
 
-void note_open_questions(Job& job, sim::TrueTime now) {
-  std::erase_if(job.questions, [](const Job::Question& each) { return each.socket.expired(); });
-  for (const Job::Question& each : job.questions) {
-    if (now - each.at <= kSilenceOfPeer) continue;
-    job.unanswered = each;
-    job.unanswered_until = now;
+void forget(Job& job, const std::shared_ptr<Socket>& socket) {
+  std::erase_if(job.silences, [&](const auto& each) { return each.socket.lock() == socket; });
+}
+
+void note_connecting(Job& job, const std::shared_ptr<Socket>& socket, const Bytes& peer,
+                     Outcome outcome, sim::TrueTime began) {
+  forget(job, socket);
+  socket->is_awaited = outcome == -EINPROGRESS || outcome == -EALREADY;
+  if (socket->is_awaited) return note_question(job, socket, peer, began);
+  if (outcome == 0 && std::ranges::count(job.silences, peer, &Job::Silence::peer) == 0)
+    job.silences.push_back({socket, peer, began, false});
+}
+
+// A socket that epoll watches is always waited for.
+void note_long_silences(Job& job, sim::TrueTime now) {
+  std::erase_if(job.silences, [](const Job::Silence& each) { return each.socket.expired(); });
+  for (Job::Silence& each : job.silences) {
+    if (now - each.at <= kSilenceOfPeer || each.until == now) continue;
+    const std::shared_ptr<Socket> socket = each.socket.lock();
+    if (!socket->is_awaited && socket->watchers().empty()) continue;
+    each.until = now;
+    if (each.is_owed) job.unanswered = each;
+    if (!each.is_owed) job.silent_peers.insert_or_assign(each.peer, each);
   }
 }
 
@@ -63,19 +101,21 @@ void note_open_questions(Job& job, sim::TrueTime now) {
 void note_waiting_for_peers(Thread& thread, const Arguments& call) {
   Job& job = thread.process.job;
   const sim::TrueTime now = thread.kernel.machine.world().now();
-  note_open_questions(job, now);
-  if (call.number != SYS_connect) return;
+  note_long_silences(job, now);
+  if (call.number != SYS_connect && std::ranges::count(kReceivingCalls, call.number) == 0) return;
   const auto socket = thread.process.descriptors.find_as<Socket>(call.as_int(0));
   if (!socket) return;
+  socket->is_awaited = true;
+  if (call.number != SYS_connect) return;
   socket->is_outgoing = true;
-  job.questions.push_back({socket, "an unknown peer", now});
+  job.silences.push_back({socket, "an unknown peer", now});
 }
 
 void note_answer_of_peer(Thread& thread, const Arguments& call, Outcome outcome,
                          sim::TrueTime began, const std::function<std::string(Outcome)>& say) {
   Job& job = thread.process.job;
   const sim::TrueTime now = thread.kernel.machine.world().now();
-  note_open_questions(job, now);
+  note_long_silences(job, now);
   const bool receives = std::ranges::count(kReceivingCalls, call.number) > 0;
   const bool sends = std::ranges::count(kSendingCalls, call.number) > 0;
   if (!receives && !sends && call.number != SYS_connect && call.number != SYS_getsockopt) return;
@@ -84,35 +124,43 @@ void note_answer_of_peer(Thread& thread, const Arguments& call, Outcome outcome,
   const bool asks_for_error =
       call.number == SYS_getsockopt && call[1] == SOL_SOCKET && call[2] == SO_ERROR && outcome == 0;
   if (asks_for_error) outcome = -read_value<int>(thread.tracee(), call[3]).value_or(0);
+  const Bytes peer = peer_of(thread.kernel, *socket);
   if (outcome > 0) job.heard_at = receives ? std::optional(now) : std::nullopt;
-  if (outcome > 0 && receives) return note_message(job, address_of_peer(*socket), now);
+  if (outcome > 0 && receives) return note_message(job, socket, peer, now);
   if (!socket->is_outgoing) return;
-  if (call.number == SYS_connect || asks_for_error) {
-    std::erase_if(job.questions, [&](const auto& each) { return each.socket.lock() == socket; });
-    if (outcome == -EINPROGRESS || outcome == -EALREADY) note_question(job, socket, began);
-  }
-  if (sends && outcome > 0) note_question(job, socket, now);
+  if (call.number == SYS_connect || (asks_for_error && !socket->has_received))
+    note_connecting(job, socket, peer, outcome, began);
+  // A full buffer makes a sender wait.
+  if (sends && (outcome == -EAGAIN || now - began > kSilenceOfPeer)) socket->is_awaited = true;
+  if (sends && outcome > 0) note_question(job, socket, peer, now);
+  const bool has_failed = std::ranges::count(kErrorsOfPeer, outcome) > 0;
+  if (has_failed || (receives && outcome == 0)) forget(job, socket);
   // A reply may well end with the end of its connection.
   const bool is_closed =
       receives && outcome == 0 && (!job.heard_at || now - *job.heard_at > kSilenceOfPeer);
   const bool is_late =
       (outcome == -EAGAIN || outcome == -EINPROGRESS) && now - began > kSilenceOfPeer;
-  if (!is_closed && !is_late && std::ranges::count(kErrorsOfPeer, outcome) == 0) return;
+  if (!is_closed && !is_late && !has_failed) return;
   job.peer_error = say(outcome);
   job.peer_error_at = now;
-  job.failed_peer = address_of_peer(*socket);
+  job.failed_peer = peer;
 }
 
-std::string last_trouble_with_peer(const Job& job, sim::TrueTime now) {
+void note_trouble_at_exit(Job& job, sim::TrueTime now) {
   const auto has_ended_for = [&](sim::TrueTime from, sim::TrueTime until) {
     return now - until <= kTimeToGiveUp &&
            (job.received_at <= from || now - job.received_at > kTimeToReact);
   };
-  if (!job.peer_error.empty() && has_ended_for(job.peer_error_at, job.peer_error_at))
-    return job.peer_error;
-  if (!job.unanswered || !has_ended_for(job.unanswered->at, job.unanswered_until)) return "";
-  const std::int64_t ms = job.unanswered->at.ns / 1'000'000;
-  return fmt::format("a connection had no answer since {}.{:03} s", ms / 1000, ms % 1000);
+  for (const auto& [peer, silence] : job.silent_peers) {
+    if (has_ended_for(silence.at, silence.until)) job.exit.silent_peers[peer] = silence.at;
+  }
+  if (!job.peer_error.empty() && has_ended_for(job.peer_error_at, job.peer_error_at)) {
+    job.exit.peer_error = job.peer_error;
+  } else if (job.unanswered && has_ended_for(job.unanswered->at, job.unanswered->until)) {
+    const std::int64_t ms = job.unanswered->at.ns / 1'000'000;
+    job.exit.peer_error =
+        fmt::format("a connection had no answer since {}.{:03} s", ms / 1000, ms % 1000);
+  }
 }
 
 }  // namespace keelson::packaged

@@ -17,7 +17,7 @@ void note_waiting_for_peers(Thread& thread, const Arguments& call);
 // `say` describes the error of the call.
 void note_answer_of_peer(Thread& thread, const Arguments& call, Outcome outcome,
                          sim::TrueTime began, const std::function<std::string(Outcome)>& say);
-// Returns posix::Exit::peer_error for a job that ends now.
-std::string last_trouble_with_peer(const Job& job, sim::TrueTime now);
+// Fills in `peer_error` and `silent_peers` of the exit of a job that ends now.
+void note_trouble_at_exit(Job& job, sim::TrueTime now);
 
 }  // namespace keelson::packaged

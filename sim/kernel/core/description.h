@@ -86,6 +86,7 @@ class Description : public std::enable_shared_from_this<Description> {
 
   int flags = 0;  // As F_GETFL returns them.
   SignalOwner signal_owner;
+  bool is_awaited = false;  // A call has waited for it, or has tried to read it.
 
  protected:
   void signal_the_owner(int signal);

@@ -1,6 +1,7 @@
 // Job: one run of a Program. All processes that descend from its first one belong to it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -8,6 +9,8 @@
 #include "sim/kernel/program.h"
 
 namespace keelson::packaged {
+
+class Socket;
 
 struct Job {
   const Program& program;
@@ -23,15 +26,19 @@ struct Job {
   Bytes failed_peer = {};                      // It has caused `peer_error`.
   sim::TrueTime received_at = {};              // It has last received data then.
 
-  // The job has connected or sent, and has heard nothing from that peer since.
-  struct Question {
-    std::weak_ptr<const void> socket;
+  // The job has heard nothing from the peer of one of its own connections since `at`.
+  struct Silence {
+    std::weak_ptr<Socket> socket;
     Bytes peer;
     sim::TrueTime at;
+    bool is_owed = true;       // The job has connected or sent, so an answer is due.
+    sim::TrueTime until = {};  // The job has waited for that peer until then.
   };
-  std::vector<Question> questions = {};
-  std::optional<Question> unanswered = {};  // It is the latest one that has stayed open for long.
-  sim::TrueTime unanswered_until = {};
+  std::vector<Silence> silences = {};  // They are still going on.
+  // These are the latest ones that the job has waited through for long: one with an answer due, and
+  // the others by their peers.
+  std::optional<Silence> unanswered = {};
+  std::map<Bytes, Silence> silent_peers = {};
 };
 
 }  // namespace keelson::packaged

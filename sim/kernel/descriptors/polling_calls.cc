@@ -125,6 +125,7 @@ Outcome poll_once(const DescriptorTable& table, std::vector<pollfd>& entries) {
     const std::uint32_t wanted = static_cast<std::uint16_t>(entry.events) | POLLERR | POLLHUP;
     entry.revents = static_cast<short>(open ? open->ready() & wanted : POLLNVAL);
     count += entry.revents != 0;
+    if (entry.revents == 0) open->is_awaited = true;
   }
   return count;
 }
@@ -177,7 +178,10 @@ Outcome select_once(const DescriptorTable& table, const SelectSets& wanted, Sele
         const int bit = std::countr_zero(bits);
         const auto open = table.find(static_cast<int>(word) * 64 + bit);
         if (!open) return -EBADF;
-        if ((open->ready() & kEvents[set]) == 0) continue;
+        if ((open->ready() & kEvents[set]) == 0) {
+          open->is_awaited = true;
+          continue;
+        }
         found[set][word] |= std::uint64_t{1} << bit;
         ++count;
       }

@@ -100,6 +100,8 @@ class Socket : public Description {
   const uid_t owner;
   SocketOptions options;
   bool is_outgoing = false;  // The program has called connect() on it.
+  bool has_received = false;
+  bool is_one_way = false;  // The program goes on sending, although nothing ever comes back.
 
  protected:
   static constexpr std::uint32_t kReadEvents = 0x41;    // EPOLLIN | EPOLLRDNORM

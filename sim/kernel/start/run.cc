@@ -258,7 +258,7 @@ posix::Exit run(Env& env, sim::Machine& machine, const Program& program) {
   job.exit.is_disk_fault = start_error == EIO;
   job.exit.disk_error_at = job.disk_error_at;
   job.exit.disk_error = job.disk_error;
-  job.exit.peer_error = last_trouble_with_peer(job, machine.world().now());
+  note_trouble_at_exit(job, machine.world().now());
   return std::move(job.exit);
 }
 

@@ -134,12 +134,16 @@ def perl(script):
 
 
 ECHOES = SERVES + "print $s $_ while <$s>; "
+PUSHES = SERVES + "print($s 1), select(undef, undef, undef, 0.2) for 1..%d; "
+WAITS = "do { vec($r, fileno $s, 1) = 1; scalar select $r, undef, undef, %s };"
 # Each row has what a program does before it dies, what its peer does, the peer's fault, and the run's exit code.
 PEERS = {
     "its peer": (CALLS % "n2" + "<$s>;", SERVES, "kill", 0),
     "long ago": (CALLS % "n2" + "<$s>; sleep 3;", SERVES, "kill", 1),
     "its client": (SERVES + "<$s>;", CALLS % "n1", "kill", 1),
-    "no reply": (CALLS % "n2" + "sleep 2; print $s qq(a\\n); sleep 1;", ECHOES, "isolate", 0),
+    "no reply": (CALLS % "n2" + "sleep 2; print $s qq(a\\n);" + WAITS % 1, ECHOES, "isolate", 0),
+    "no wait for a reply": (CALLS % "n2" + "sleep 2; print $s qq(a\\n); sleep 1;", ECHOES, "isolate", 1),
+    "no more news": (CALLS % "n2" + "sysread $s, $_, 9 while " + WAITS % 1, PUSHES % 99, "isolate", 0),
     "a killed wait": (CALLS % "n2" + "sleep 2; fork or alarm(1), print($s qq(a\\n)), <$s>; close $s; wait;",
                       ECHOES, "isolate", 0),
     "no connection": ("sleep 2; IO::Socket::INET->new(PeerAddr => q(n2:80), Timeout => 1);", SERVES, "isolate", 0),
@@ -154,6 +158,16 @@ def test_an_exit_needs_a_connection_of_its_own_that_has_failed_or_kept_it_waitin
     done = sim.run(N1 + perl(first) + '[[machine]]\nname = "n2"\n' + perl(peer + "sleep 999") +
                    scripted(f"at 1s: {fault} n2 for 3s").replace('"6s"', '"12s"'))
     assert done.returncode == code and "kaputt" in done.stdout, done.output
+
+
+@pytest.mark.parametrize("own, peer", [
+    ("sysread $s, $_, 9 while " + WAITS % 1, PUSHES % 9),
+    ("for (1..9) { print $s 1; " + WAITS % 0.5 + "}", SERVES),
+], ids=["it has nothing to say", "it only collects logs"])
+def test_the_silence_of_a_peer_that_no_fault_has_reached_explains_no_exit(sim, own, peer):
+    first = f"mkdir q(/srv/ran) or sleep 999; {CALLS % 'n2'} {own} die qq(kaputt\\n)"
+    machines = N1 + perl(first) + '[[machine]]\nname = "n2"\n' + perl(peer + "sleep 999") + BUSY.replace("n2", "n3")
+    assert "kaputt" in sim.failure(machines + scripted("at 0.5s: pause n3 for 5s"))["message"]
 
 
 def test_a_finished_job_does_not_run_again(sim):

@@ -166,7 +166,8 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
           .is_excused = crashed_at && now - *crashed_at <= kAftermath && !context_.report.failed(),
           .had_disk_error = exit.is_disk_fault || is_recent(exit.disk_error_at, now, system_),
           .last_error = say_last_error(exit.disk_error.empty() ? exit.peer_error : exit.disk_error),
-          .has_lost_peer = !exit.peer_error.empty()};
+          .has_lost_peer = !exit.peer_error.empty(),
+          .silent_peers = exit.silent_peers};
 }
 
 void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash, Printed& printed) {

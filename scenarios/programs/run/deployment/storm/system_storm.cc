@@ -266,6 +266,14 @@ bool SystemStorm::has_just_disturbed(const Supervisor& node, sim::TrueTime since
          (position && clocks_ && clocks_->stepped_at(*position) >= since);
 }
 
+bool SystemStorm::has_cut_off(const Supervisor& node, const std::string& peer,
+                              sim::TrueTime since) const {
+  const scenarios::Disturbances& faults = nemesis_.disturbances();
+  const std::string& own = node.machine().name();
+  return peer != own && (faults.touched(peer, since, world_.now()) ||
+                         faults.touched_link(own, peer, since, world_.now()));
+}
+
 std::optional<std::size_t> SystemStorm::position_of(const Supervisor& node) const {
   const auto found = std::ranges::find(targets_.nodes, &node);
   if (found == targets_.nodes.end()) return std::nullopt;

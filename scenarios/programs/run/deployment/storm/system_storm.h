@@ -99,6 +99,8 @@ class SystemStorm {
   bool explains_exit_on(const Supervisor& node) { return has_damaged(node); }
   // See Sign::disturbed. Faults up to `since` do not count.
   bool has_just_disturbed(const Supervisor& node, sim::TrueTime since) const;
+  // See Supervision::was_cut_off.
+  bool has_cut_off(const Supervisor& node, const std::string& peer, sim::TrueTime since) const;
   const OperatorFaults& operator_faults() const { return operator_faults_; }
 
  private:
