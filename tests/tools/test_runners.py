@@ -107,23 +107,38 @@ def test_the_skip_gets_through_make_and_its_later_steps_count(sim):
     assert "Error 7" in sim("run", *QUICK, "--accept", "b", "--", "make", expect=4).stdout
 
 
-# The suite is a script, so it can stand for a runner that checks its coverage.
-COVERED = """
-case $GTEST_FILTER in *-S.b*) ;; *) printf '[ RUN      ] S.b\\n[  FAILED  ] S.b (0 ms)\\n'; ran=1;; esac
-printf '[ RUN      ] S.a\\n[       OK ] S.a (0 ms)\\n[==========] %d tests ran.\\n' $((ran + 1))
-/bin/true & /bin/true; wait
-[ "$ran" ] || echo the coverage is too low
-exit 1
+# It stands for a runner that checks its coverage.
+COVERED = r"""
+$| = 1;
+$ran = $ENV{GTEST_FILTER} !~ /-S.b/;
+print "[ RUN      ] S.b\n[  FAILED  ] S.b (0 ms)\n" if $ran;
+printf "[ RUN      ] S.a\n[       OK ] S.a (0 ms)\n[==========] %d tests ran.\n", $ran + 1;
+fork or exit for 1..2;
+print "the coverage is too low\n" if !$ran;
+exit 1;
 """
+OVER_COVERED = (*GATE, *QUICK, "--seeds", "6", "--accept", "S.b")
 
 
-def test_a_failure_that_skipping_may_cause_is_undecided_until_it_is_accepted(sim):
+@pytest.mark.parametrize("command, code", [(("perl", "suite"), 0), (("sh", "-c", "perl suite && false"), 4)])
+def test_a_failure_that_skipping_may_cause_is_undecided_until_it_is_accepted(sim, command, code):
     write(sim, {"suite": COVERED})
-    gate = (*GATE, *QUICK, "--seeds", "6", "--accept", "S.b", "--", "sh", "suite")
-    assert "the coverage is too low" in sim(*gate, expect=4).stdout
-    sim("merge", "--allow-undecided", "out")
+    assert "UNDECIDED 'command'" in sim(*OVER_COVERED, "--", *command, expect=4).stdout
+    assert list(sim.folder.glob("out/*.repro"))
+    assert "UNDECIDED 'command'" in sim("merge", "--allow-undecided", "out", expect=code).stdout
     assert "Added 1 line" in sim("accept", "out").stdout
-    sim(*gate)
+    sim(*OVER_COVERED, "--", *command, expect=code)
+    write(sim, {"suite": COVERED.replace("exit 1;", 'print "a leak\\n"; exit 1;')})
+    assert "a leak" in sim(*OVER_COVERED, "--", *command, expect=4).stdout
+
+
+@pytest.mark.parametrize("earlier, code", [(COVERED, 0), (COVERED.replace("exit 1;", "exit $ran;"), 1)],
+                         ids=["old", "new"])
+def test_the_earlier_build_decides_a_failure_behind_an_accepted_test(sim, earlier, code):
+    (sim.folder / "old").mkdir()
+    write(sim, {"suite": COVERED, "old/suite": earlier})
+    done = sim(*OVER_COVERED, "--before", "old", "--", "perl", "suite", expect=code)
+    assert ("not found before" if code == 1 else "also before") in done.stdout
 
 
 @pytest.mark.parametrize("shell, code", [((), 0), (("sh", "-c", '"$@" && false', "sh"), 4)])

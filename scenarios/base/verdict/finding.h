@@ -125,7 +125,8 @@ struct Finding : Failure {
   bool is_excused() const { return decision.rule != Rule::none; }
   // True if it is neither excused, nor known to be the fault of the tested code.
   bool is_undecided() const {
-    return !is_excused() && (before.is_undecided || has(Sign::beside_skipped));
+    return !is_excused() &&
+           (before.is_undecided || (has(Sign::beside_skipped) && before.runs == 0));
   }
   bool awaits(Question question) const { return decision.open.contains(question); }
   bool is_timing_assumption() const { return diagnosis.delay_ns > 0 && diagnosis.fault.empty(); }

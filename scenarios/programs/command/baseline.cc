@@ -218,7 +218,7 @@ class BaselineRuns {
 struct SkipTrial {
   const std::vector<SkippedTest>& tests;
   const RunRecord& before;
-  const RunRecord& after;
+  RunRecord& after;
 
   bool is_of_tests(const scenarios::Finding& finding) const {
     return std::ranges::count(tests, finding.facts.test, &SkippedTest::name) > 0;
@@ -245,7 +245,7 @@ struct SkipTrial {
 
   // The tests may have hidden this failure. But skipping them may as well cause it, for example by
   // lowering the coverage.
-  const scenarios::Finding* doubtful_failure() const {
+  scenarios::Finding* doubtful_failure() const {
     const auto found = std::ranges::find_if(after.found, [](const scenarios::Finding& each) {
       return each.has(scenarios::Sign::tested_command) && each.facts.test.empty() &&
              !each.is_unfinished;
@@ -261,21 +261,6 @@ struct SkipTrial {
            after.processes <= before.processes && (after.has_run_tests() || !after.has_launcher);
   }
 };
-
-// Puts back the baseline that has all tests, with what its repeat has shown.
-void give_up_skipping(const SkipTrial& trial, RunRecord& kept) {
-  const scenarios::Finding* const doubtful = trial.doubtful_failure();
-  if (trial.shows_nothing_behind_them() &&
-      (doubtful != nullptr || trial.after.all_failures.fingerprints.empty()))
-    kept.all_failures.may_hide_others = false;
-  if (doubtful == nullptr || !trial.after.has_run_tests()) return;
-  scenarios::Finding& failure = kept.found.emplace_back(*doubtful);
-  failure.note(scenarios::Sign::beside_skipped);
-  add_to_message(failure,
-                 fmt::format("\n  It fails so only without the accepted test '{}'. If that is why, "
-                             "as with a threshold of coverage, accept this failure too.",
-                             trial.tests.front().name));
-}
 
 // An accepted test that fails would explain the exit code, whatever else is wrong. So the baseline
 // is repeated without it. Returns the failures of the skipped tests.
@@ -299,10 +284,18 @@ std::vector<scenarios::Finding> skip_accepted_tests(const CommandState& fresh, C
     skip_by_variables(state.test.program, more);
     repeat();
     const SkipTrial trial{more, before.record, state.record};
-    if (!trial.has_skipped() || !trial.lacks_only_them() || trial.doubtful_failure() != nullptr) {
-      if (trial.has_skipped()) give_up_skipping(trial, before.record);
+    scenarios::Finding* const doubtful = trial.doubtful_failure();
+    if (!trial.has_skipped() || !trial.lacks_only_them()) {
+      if (trial.has_skipped() && trial.shows_nothing_behind_them() &&
+          (doubtful != nullptr ? !state.record.has_run_tests()
+                               : state.record.all_failures.fingerprints.empty()))
+        before.record.all_failures.may_hide_others = false;
       state = std::move(before);
       break;
+    }
+    if (doubtful != nullptr) {
+      note_beside_skipped(*doubtful);
+      state.record.all_failures.may_hide_others = state.record.has_launcher;
     }
     std::ranges::copy_if(before.record.found, std::back_inserter(failures),
                          std::bind_front(&SkipTrial::is_of_tests, &trial));
@@ -370,6 +363,9 @@ CommandBaseline make_baseline(CommandState& state, CommandDate* date,
 void CommandState::adopt(const CommandBaseline& baseline) {
   for (const auto& [name, value] : baseline.added_variables) test.program.environment[name] = value;
   orders.earlier.of_baseline = baseline.failing_anyway;
+  for (const scenarios::Finding& each : baseline.failures) {
+    if (each.has(scenarios::Sign::beside_skipped)) orders.earlier.of_skipping = each.fingerprint;
+  }
   // A power loss would get the blame, or would hide the failure.
   orders.keeps_power = !baseline.failing_anyway.empty();
   orders.may_skip_to_new_year = baseline.may_skip_to_new_year;

@@ -287,6 +287,13 @@ void compare_with_baseline(std::vector<Finding>& failures,
 
 }  // namespace
 
+void note_beside_skipped(Finding& failure) {
+  failure.note(Sign::beside_skipped);
+  add_to_message(failure,
+                 "\n  It fails so only while accepted tests are skipped. If that is why, as with a "
+                 "threshold of coverage, accept this failure too.");
+}
+
 AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
                           const Ending& ending, const EarlierFailures& earlier, RunRecord& record) {
   const auto cleaned = [&](std::string_view text) {
@@ -313,6 +320,7 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
     each.facts.clean(cleaned);
     for (std::string* const text : {&each.fingerprint, &each.message}) *text = cleaned(*text);
     each.note(Sign::tested_command);
+    if (each.fingerprint == earlier.of_skipping) note_beside_skipped(each);
     each.note(Sign::trial,
               !test.exit_code_counts && each.facts.test.empty() && !each.is_unfinished);
     each.note(Sign::gave_up, test.check && !is_check && !each.is_unfinished);

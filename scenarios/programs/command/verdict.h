@@ -37,6 +37,7 @@ struct EarlierFailures {
   std::shared_ptr<scenarios::Recorder> recorder = {};
   std::set<std::string> of_baseline = {};  // These fingerprints lack the accepted failures.
   std::shared_ptr<CauseReader> reader = {};
+  std::string of_skipping = {};  // The baseline has this fingerprint only without accepted tests.
 };
 
 // Both include accepted failures.
@@ -47,6 +48,8 @@ struct AllFailures {
 };
 
 struct RunRecord;
+
+void note_beside_skipped(scenarios::Finding& failure);
 
 // Records each failure, the one that matters most first, and notes the red ones in `record`.
 AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
