@@ -2,11 +2,11 @@
 
 import os
 import shutil
-import subprocess
 
 import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
+from tests.support import commands
 from tests.tools.gate_support import build, report_of
 from tests.tools.suite_support import LIST, build_suite, gate_flags, gate_over
 from tests.tools.test_one_verdict import COIN
@@ -71,6 +71,25 @@ def test_only_a_significant_difference_blames_the_change(sim, rarity_before, rar
     assert words in sim(*gate_of_rare_failure(sim, rarity_before, rarity), expect=code).stdout
 
 
+def test_the_lines_that_a_change_deletes_do_not_hide_an_old_race(sim):
+    stores = "".join(f"\n  pad[{number}] = 1;" for number in range(40))
+    for folder, deleted, comment in (sim.folder / "old", stores, ""), (sim.folder, "", " /* It races. */"):
+        build_suite(folder, is_racy=True)
+        source = (folder / "suite.c").read_text().replace("sum = sum + 1;", "sum = sum + 1;" + comment)
+        source = source.replace("threads[2];", f"threads[2]; static volatile int pad[40];{deleted}")
+        (folder / "suite.c").write_text(source)
+        commands.run("cc", "-g", "-O1", "-pthread", "suite.c", "-o", "suite", cwd=folder)
+    assert "also before this change" in sim(*gate_flags(20), "--explain", "0", *BEFORE, "--", "./suite").stdout
+
+
+def test_a_resumed_gate_remembers_that_a_failure_is_new(sim):
+    gate = gate_of_rare_failure(sim, 1_000_003, 7)
+    sim(*gate, expect=1)
+    longer = ["41" if before == "--seeds" else each for before, each in zip(("", *gate), gate)]
+    build(sim.folder / "old", "int main(void) { return 7; }")
+    assert "not found before this change" in sim("gate", "--allow-undecided", *longer[1:], expect=1).stdout
+
+
 def test_an_undecided_failure_keeps_its_file_and_passes_only_with_the_flag(sim):
     gate = gate_of_rare_failure(sim, 1_000_003, 37)
     text = sim(*gate, expect=4).stdout
@@ -113,7 +132,7 @@ def test_a_checkout_from_an_old_archive_is_not_taken_for_older_than_its_shell(si
         build_suite(folder, is_racy=True)
     for path in sim.folder / "old", *(sim.folder / "old").iterdir():
         os.utime(path, (1e9, 1e9))
-    if subprocess.check_output(["stat", "-c", "%W", sim.folder], text=True).strip() == "0":
+    if commands.run("stat", "-c", "%W", sim.folder).stdout.strip() == "0":
         pytest.skip("this file system does not note when a file was created")
     assert "also before this change" in sim(*gate_flags(40), *BEFORE, "--", "sh", "-c", "./suite").stdout
 

@@ -28,6 +28,13 @@ auto rank_to_keep(const Finding& finding) {
                     rank_to_show(finding));
 }
 
+// The earlier build is the same for all shards, so one may have found there what another missed.
+bool is_settled_by(const Finding& excused, const Finding& red) {
+  EarlierResult both = red.before;
+  both.is_found = both.can_pass = true;
+  return excused.decision.rule == Rule::before && red.is_undecided() && age_of(both) == Age::older;
+}
+
 void insert_by_seed(std::vector<Finding>& findings, const Finding& finding) {
   findings.insert(std::ranges::upper_bound(findings, finding.seed, {}, &Finding::seed), finding);
 }
@@ -77,11 +84,13 @@ void Ledger::add(const Ledger& other) {
     const auto known = book_.findings.find(key);
     const bool differs =
         known != book_.findings.end() && known->second.is_excused() != finding.is_excused();
-    Finding red = differs && finding.is_excused() ? known->second : finding;
+    const Finding red = differs && finding.is_excused() ? known->second : finding;
+    const Finding excused = differs && !finding.is_excused() ? known->second : finding;
     enter(finding);
     if (!differs) continue;
-    red.seeds = known->second.seeds;
-    known->second = std::move(red);
+    const std::uint64_t seeds = known->second.seeds;
+    known->second = is_settled_by(excused, red) ? excused : red;
+    known->second.seeds = seeds;
   }
   for (const auto& [keys, seeds] : more.runs) book_.runs[keys] += seeds;
   for (const auto& [entry, rate] : more.too_frequent) {
@@ -171,8 +180,10 @@ std::vector<Finding> Ledger::red_examples() const {
   std::vector<Finding> shown;
   for (const Finding& each : examples_) {
     const Finding& known = book_.findings.at(each.key);
-    if (!known.is_excused())
-      shown.emplace_back(known.seed == each.seed ? known : each).before = known.before;
+    if (known.is_excused()) continue;
+    Finding& example = shown.emplace_back(known.seed == each.seed ? known : each);
+    example.before = known.before;
+    example.note(Sign::beside_skipped, known.has(Sign::beside_skipped));
   }
   std::vector<Finding> kinds = red_kinds();
   std::ranges::stable_sort(

@@ -229,6 +229,28 @@ class DrawnGate {
   std::vector<std::vector<Finding>> runs_;
 };
 
+TEST(VerdictTest, AShardThatHasFoundAFailureBeforeTheChangeSettlesAnUndecidedOne) {
+  const auto ledger_with = [](const scenarios::EarlierResult& result) {
+    Finding failure = unrelated_bugs().front();
+    scenarios::Ledger ledger;
+    ledger.add({failure});
+    Policy policy;
+    policy.has_earlier_build = true;
+    ledger.review(policy);
+    ledger.learn(failure.identity(), [&](Finding& asked) {
+      asked.before = result;
+      asked.answered.insert(scenarios::Question::earlier_build);
+    });
+    return ledger;
+  };
+  for (const auto& [failed, red] : {std::pair(1U, 0U), std::pair(6U, 2U)}) {
+    scenarios::Ledger merged = ledger_with(
+        {.can_pass = true, .runs = 99, .then = {0, 99}, .now = {failed, 99}, .is_undecided = true});
+    merged.add(ledger_with({.is_found = true, .can_pass = true}));
+    EXPECT_EQ(merged.totals().red, red);
+  }
+}
+
 TEST(VerdictTest, AGateIsRedExactlyIfItHasABug) {
   for (std::uint64_t seed = 1; seed <= 2500; ++seed) {
     DrawnGate gate(seed);

@@ -124,7 +124,10 @@ std::vector<scenarios::Finding> EarlierBuild::bugs_in(const Outcome& outcome) co
 void EarlierBuild::repeat_seed(const Finding& finding, const std::vector<Finding>& all) {
   if (finding.origin != scenarios::Origin::seed || repeated_seeds_.contains(finding.seed)) return;
   const Outcome there =
-      run_one(pool_, {.scenario = *scenario_, .seed = finding.seed, .times = options_.times});
+      run_one(pool_, {.scenario = *scenario_,
+                      .seed = finding.seed,
+                      .times = options_.times,
+                      .wants_needs = !finding.need.empty() && !finding.is_unfinished});
   if (there.is_cut_off) return;
   repeated_seeds_.insert(finding.seed);
   const auto is_in_place = [&](const Finding& one) { return is_same_kind(*there.failure, one); };
@@ -178,22 +181,25 @@ std::vector<Experiment::Suspect*> EarlierBuild::suspects_in(const Finding& findi
     std::uint64_t seeds = 0;
     for (const Finding& each : summary.ledger.all(has_cause)) seeds += each.seeds;
     its.in_gate = rate_of_failure(summary, finding.fingerprint, seeds);
-    // No seed skips what the baseline's repeat did. And a diagnosis may excuse a timeout at once.
+    // A diagnosis may excuse a timeout at once.
     its.wants_turns =
-        !finding.has(scenarios::Sign::beside_skipped) &&
         !(finding.awaits(scenarios::Question::diagnosis) &&
           finding.need == scenarios::need::kLongDelay && !finding.diagnosis.is_cut_short);
   }
   return all;
 }
 
-// A finding that was old is compared again, because later seeds may have raised its rate.
+// A finding that was old is compared again, because later seeds may have raised its rate. One that
+// is new stays so, also if the gate is resumed with too little time to show that again.
 void EarlierBuild::examine(Summary& summary) {
   scenarios::Ledger& ledger = summary.ledger;
   const std::vector<Finding> findings = ledger.all([](const Finding& each) {
-    return each.is_excused() ? each.decision.rule == scenarios::Rule::before : can_be_excused(each);
+    if (each.is_excused()) return each.decision.rule == scenarios::Rule::before;
+    return can_be_excused(each) && age_of(each.before) != scenarios::Age::newer;
   });
-  const std::map<std::string, sim::Rate> too_frequent = ledger.book().too_frequent;
+  std::map<std::string, sim::Rate> too_frequent = ledger.book().too_frequent;
+  std::erase_if(too_frequent,
+                [&](const auto& each) { return !ledger.book().undecided.contains(each.first); });
   if (!findings.empty() || !too_frequent.empty()) start();
   if (!scenario_) return excuse_nothing(findings, scenario_.error(), summary);
   if (!experiment_) return;
@@ -209,7 +215,9 @@ void EarlierBuild::examine(Summary& summary) {
     };
     suspect(entry, ledger.all(is_its).at(0), is_its).in_gate = rate;
   }
-  experiment_->run();
+  constexpr const char* kCutShort = "no time was left to compare the rate of each old failure";
+  summary.notes.erase(kCutShort);
+  if (!experiment_->run()) summary.notes.insert(kCutShort);
   for (const Finding& each : findings) answer(each, worst_of(suspects.at(each.key)), ledger);
   for (const auto& [entry, rate] : too_frequent)
     ledger.learn_age(entry, age_of(suspects_.at(entry)->result()));

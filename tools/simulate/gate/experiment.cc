@@ -37,6 +37,7 @@ bool has_same_need(const Finding& other, const Finding& example) {
 void Experiment::Suspect::compare_with(const Finding& earlier) {
   if (!has_cause_(earlier) || earlier.oracle == scenarios::promise::kProcess) return;
   seen_.is_found = true;
+  had_same_need_ |= has_same_need(earlier, example_);
   seen_.can_pass |= earlier.has(scenarios::Sign::tested_command) && !earlier.fails_anyway;
 }
 
@@ -50,6 +51,8 @@ scenarios::EarlierResult Experiment::Suspect::result() const {
   result.runs = counts.then.runs;
   result.can_pass |= of_cause_.then.failed < result.runs || !result.is_found ||
                      example_.has(scenarios::Sign::beside_skipped);
+  if (!had_same_need_ && of_same_need_.now.failed > 0 && age_of(result) == Age::older)
+    result.is_found = false;
   result.is_undecided = age_of(result) == Age::unknown;
   return result;
 }
@@ -69,7 +72,6 @@ std::uint64_t Experiment::Suspect::count(const std::vector<Finding>& now,
       *rate = {rate->failed + (has_it ? 1 : 0), rate->runs + 1};
     return has_cause ? 1U : 0U;
   };
-  for (const Finding& each : then) compare_with(each);
   return count_in(now, &Counts::now) + count_in(then, &Counts::then);
 }
 
@@ -82,12 +84,12 @@ bool Experiment::Suspect::is_open(std::int64_t budget_ms) const {
   if (!so_far.can_pass) return then.runs < kTurnsToPass;
   if (then.runs >= kTurnsToCompareRates)
     return age == Age::unknown && spent_ns_ / 1'000'000 < budget_ms;
-  const bool has_risen_here =
-      now.failed > 0 && (now.failed >= 2 * then.failed || now.failed == now.runs);
-  const bool has_risen_in_gate =
-      in_gate.failed >= 4 && in_gate.failed * then.runs > 2 * then.failed * in_gate.runs;
-  return age == Age::unknown || then.runs < kTurnsOfOldFailure || has_risen_here ||
-         has_risen_in_gate;
+  const bool has_risen_here = now.failed > 0 && now.failed >= 2 * then.failed;
+  // These counts are 20 times likelier with equal rates than with one that has grown fourfold.
+  const bool has_not_risen = 2 * then.failed >= now.failed + 6;
+  const bool is_frequent = in_gate.failed >= 4 && 20 * in_gate.failed >= in_gate.runs;
+  return age == Age::unknown || then.runs < (had_same_need_ ? kTurnsOfOldFailure : kTurnsToPass) ||
+         has_risen_here || now.failed == now.runs || (is_frequent && !has_not_risen);
 }
 
 scenarios::Foci Experiment::Build::foci_for(std::uint64_t seed) const {
@@ -99,19 +101,26 @@ scenarios::Foci Experiment::Build::foci_for(std::uint64_t seed) const {
   return all;
 }
 
+// The search that is like the failed seed begins with that failure's weight. Suspects share a
+// search, unless it has foci, which would settle where only one of them fails.
 Experiment::Suspect& Experiment::add(Suspect suspect, const std::vector<Job>& jobs) {
   for (const Job& job : jobs) {
-    const bool can_focus = scenarios::names_part(job.seed) &&
-                           !present_.foci_for(job.seed).empty() &&
-                           !earlier_.foci_for(job.seed).empty();
-    for (const bool has_focus : {true, false}) {
-      if (has_focus ? !can_focus : can_focus && scenarios::focus_of(job.seed)) continue;
-      const std::string& name = suspect.searches_.emplace_back(
-          fmt::format("{} {} {} {}", scenarios::seed_in_part_of(job.seed, 0), job.only_test,
-                      job.played.lines, has_focus));
-      searches_.try_emplace(name, Search{job, has_focus});
-    }
+    const auto focus = scenarios::focus_of(job.seed);
+    const auto add_search = [&](Search search) {
+      search.failures = search.foci_now.empty() == !focus ? 1 : 0;
+      searches_.try_emplace(
+          suspect.searches_.emplace_back(
+              fmt::format("{} {} {} {}", scenarios::seed_in_part_of(job.seed, 0), job.only_test,
+                          job.played.lines, search.foci_now.empty() ? 0 : 1 + suspects_.size())),
+          search);
+    };
+    const Search focused{job, focus ? scenarios::Foci{*focus} : present_.foci_for(job.seed),
+                         earlier_.foci_for(job.seed)};
+    if (scenarios::names_part(job.seed) && !focused.foci_now.empty() && !focused.foci_then.empty())
+      add_search(focused);
+    add_search({job});
   }
+  for (const auto& [identity, bug] : bugs_before_) suspect.compare_with(bug);
   return suspects_.emplace_back(std::move(suspect));
 }
 
@@ -128,7 +137,7 @@ std::vector<Experiment::Suspect*> Experiment::open_suspects() {
 }
 
 // The searches that show failures get most of the time. Those of both builds count alike.
-void Experiment::run() {
+bool Experiment::run() {
   const auto cost_of = [this](const std::string& name) {
     const Search& search = searches_.at(name);
     const auto weight = static_cast<std::int64_t>(1 + 4 * search.failures);
@@ -141,44 +150,82 @@ void Experiment::run() {
     const std::string next = std::ranges::min(names, {}, cost_of);
     std::erase_if(open,
                   [&](Suspect* each) { return std::ranges::count(each->searches_, next) == 0; });
-    take_turns(searches_.at(next), open);
+    if (searches_.at(next).is_void) {
+      for (Suspect* const each : open) each->wants_turns = false;
+    } else {
+      take_turns(searches_.at(next), open);
+    }
   }
+  return std::ranges::none_of(open_suspects(),
+                              [](Suspect* each) { return age_of(each->result()) == Age::older; });
+}
+
+// It is long before these seeds come round to the failed one.
+std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Search& search,
+                                                    scenarios::Foci& foci, std::size_t count,
+                                                    const std::vector<Suspect*>& suspects) {
+  const std::uint64_t like = search.job.seed;
+  std::vector<Job> jobs;
+  for (std::uint64_t turn = search.turns; turn < search.turns + count; ++turn) {
+    const auto add_job = [&](std::uint64_t seed) {
+      jobs.push_back(search.job);
+      jobs.back().scenario = build.scenario;
+      jobs.back().seed = seed;
+    };
+    if (foci.empty())
+      add_job(scenarios::seed_in_part_of(like, like + scenarios::PartKey::kSeeds / 2 + turn));
+    const std::uint64_t number = like + 1 + turn - scenarios::focus_of(like).value_or(0);
+    for (const std::uint64_t focus : foci) add_job(scenarios::focused_seed(like, {focus}, number));
+  }
+  const std::vector<Outcome> outcomes = run_all(build.pool, jobs, "");
+  const std::size_t runs_of_turn = jobs.size() / count;
+  std::vector<Turn> turns(count);
+  for (std::size_t i = 0; i < jobs.size(); ++i) {
+    if (outcomes[i].is_cut_off) {
+      turns.resize(i / runs_of_turn);
+      break;
+    }
+    Turn& turn = turns[i / runs_of_turn];
+    turn.processor_ns += outcomes[i].processor_ns;
+    turn.is_refused |= !outcomes[i].script.refusal.empty();
+    for (const Finding& bug : build.bugs_in(outcomes[i])) {
+      turn.bugs.push_back(bug);
+      const auto is_its = [&](const Suspect* each) {
+        return each->has_cause_(bug) && has_same_need(bug, each->example_);
+      };
+      if (foci.size() > 1 && bug.origin == scenarios::Origin::seed &&
+          std::ranges::any_of(suspects, is_its))
+        foci = {*scenarios::focus_of(jobs[i].seed)};
+    }
+  }
+  return turns;
 }
 
 void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspects) {
-  const auto run_on = [&](const Build& build) {
-    std::vector<Job> jobs(build.pool.size(), search.job);
-    const std::uint64_t like = search.job.seed;
-    const scenarios::Foci foci = search.has_focus ? build.foci_for(like) : scenarios::Foci();
-    // It is long before these come round to the failed seed.
-    std::uint64_t number =
-        search.turns + (foci.empty()
-                            ? like + scenarios::PartKey::kSeeds / 2
-                            : foci.size() * (like + 1 - scenarios::focus_of(like).value_or(0)));
-    for (Job& job : jobs) {
-      job.scenario = build.scenario;
-      job.seed = foci.empty() ? scenarios::seed_in_part_of(like, number++)
-                              : scenarios::focused_seed(like, foci, number++);
-    }
-    return run_all(build.pool, jobs, "");
-  };
-  const std::vector<Outcome> now = run_on(present_);
-  const std::vector<Outcome> then = run_on(earlier_);
-  for (std::size_t i = 0; i < now.size() && !now[i].is_cut_off && !then[i].is_cut_off; ++i) {
+  const bool tries_several = search.foci_now.size() > 1 || search.foci_then.size() > 1;
+  const std::size_t count = tries_several ? 1 : present_.pool.size();
+  search.is_void = !search.foci_now.empty() && search.turns + count >= scenarios::kSeedsOfFocus;
+  if (search.is_void) return;
+  const std::vector<Turn> now = run_turns(present_, search, search.foci_now, count, suspects);
+  const std::vector<Turn> then = run_turns(earlier_, search, search.foci_then, count, suspects);
+  for (std::size_t i = 0; i < std::min(now.size(), then.size()); ++i) {
     ++search.turns;
     // A worker that has died reports no time, and the budget must still run out.
     last_turn_ns_ = std::max<std::int64_t>(now[i].processor_ns + then[i].processor_ns, 10'000'000);
     search.spent_ns += last_turn_ns_;
-    const std::vector<Finding> earlier = earlier_.bugs_in(then[i]);
     // A test that needs the others fails alone with any words, which must not excuse those.
     search.is_void |=
-        !then[i].script.refusal.empty() ||
-        (!search.job.only_test.empty() && std::ranges::any_of(earlier, [](const Finding& each) {
-          return each.fails_anyway && each.origin == scenarios::Origin::seed;
-        }));
+        then[i].is_refused || (!search.job.only_test.empty() &&
+                               std::ranges::any_of(then[i].bugs, [](const Finding& each) {
+                                 return each.fails_anyway && each.origin == scenarios::Origin::seed;
+                               }));
     if (search.is_void) return;
+    for (const Finding& bug : then[i].bugs) {
+      bugs_before_.try_emplace(bug.identity(), bug);
+      for (Suspect& each : suspects_) each.compare_with(bug);
+    }
     for (Suspect* const each : suspects) {
-      search.failures += each->count(present_.bugs_in(now[i]), earlier);
+      search.failures += each->count(now[i].bugs, then[i].bugs);
       each->spent_ns_ += last_turn_ns_;
       each->seen_.is_divided |=
           scenarios::names_part(search.job.seed) || !search.job.only_test.empty();

@@ -58,6 +58,7 @@ class Experiment {
     Counts of_cause_;
     // An old timeout must not drown a new race that has the same words.
     Counts of_same_need_;
+    bool had_same_need_ = false;
     std::int64_t spent_ns_ = 0;
     std::vector<std::string> searches_;
   };
@@ -69,19 +70,33 @@ class Experiment {
   // The experiment varies the seed of each job, within its part. A job must favour neither build,
   // so it cannot keep the choices of a failed run. The result lasts as long as this object.
   Suspect& add(Suspect suspect, const std::vector<Job>& jobs);
-  // Goes on until no suspect needs further runs, or the time is up.
-  void run();
+  // Goes on until no suspect needs further runs, or the time is up. Returns false if an old one may
+  // still have become far more frequent.
+  bool run();
 
  private:
   struct Search {
     Job job;
-    bool has_focus = false;  // Each build then has delays only where it differs from the other.
+    // If there are any, each build has delays only near one place where it differs from the other.
+    // A turn tries each focus of a build, until one of them fails and remains. So neither build
+    // gains from having more changed lines, or fewer.
+    scenarios::Foci foci_now = {};
+    scenarios::Foci foci_then = {};
     std::uint64_t turns = 0;
     std::uint64_t failures = 0;
     std::int64_t spent_ns = 0;
-    bool is_void = false;  // The earlier build cannot take part in it.
+    bool is_void = false;  // The earlier build cannot take part in it, or it has no seeds left.
+  };
+  struct Turn {
+    std::vector<Finding> bugs;
+    std::int64_t processor_ns = 0;
+    bool is_refused = false;
   };
   std::vector<Suspect*> open_suspects();
+  // Returns the turns that have ended in time.
+  static std::vector<Turn> run_turns(const Build& build, const Search& search,
+                                     scenarios::Foci& foci, std::size_t count,
+                                     const std::vector<Suspect*>& suspects);
   void take_turns(Search& search, const std::vector<Suspect*>& suspects);
 
   const Build present_;
@@ -89,6 +104,7 @@ class Experiment {
   const std::int64_t budget_ms_;
   std::deque<Suspect> suspects_;
   std::map<std::string, Search> searches_;
+  std::map<std::string, Finding> bugs_before_;  // All searches have shown them. By identity.
   std::int64_t last_turn_ns_ = 0;
 };
 

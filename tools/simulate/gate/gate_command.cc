@@ -163,7 +163,9 @@ void add_gate(cli::Command& app, Command& chosen, ScenarioFlags& shared) {
   add_time(command, "--shrink", flags->shrink,
            "Processor time of each worker for shrinking a failure, or 0 not to shrink", 0);
   add_time(command, "--search", flags->search,
-           "Processor time to search for each stored failure that passes, or 0 not to search", 0)
+           "Processor time to search for each stored failure that passes, or 0 not to search. With "
+           "--before, an undecided failure gets as much, or at least 100 runs",
+           0)
       .by_default(this_program().claim
                       ? "2m for your own files, and none for those of the built-in scenarios"
                       : "2m, or at most 1s for a built-in scenario's file without a rate");

@@ -74,6 +74,9 @@ std::string say_experiment(const scenarios::EarlierResult& before) {
     return "undecided, as no time was left to compare it with the earlier build";
   if (!before.can_pass)
     return "undecided, as it never passes before this change, so that checkout may be incomplete";
+  if (before.now.runs == 0)  // An earlier release has written the report.
+    return before.is_found ? "far more frequent than before this change"
+                           : "not found before this change in " + counted(before.runs, "run");
   const std::string since = fmt::format("in {} of {} with it", before.now.failed, before.now.runs);
   if (!before.is_undecided && !before.is_found)
     return fmt::format("not found before this change in {}, but {}", counted(before.runs, "run"),
@@ -90,7 +93,7 @@ std::map<std::string, std::string> experiments_in(const Ledger& ledger, bool are
   for (const Finding& each : excused_by(ledger, Rule::none)) {
     if (each.is_undecided() != are_undecided || (!are_undecided && each.before.runs == 0)) continue;
     answers.emplace(unlisted_entry(ledger, each),
-                    each.has(scenarios::Sign::beside_skipped)
+                    each.has(scenarios::Sign::beside_skipped) && each.before.runs == 0
                         ? "undecided, as skipping an accepted test may be its cause"
                         : say_experiment(each.before));
   }
