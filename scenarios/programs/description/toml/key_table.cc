@@ -174,9 +174,9 @@ const KeyTable& supervision_table() {
     flag("once", Service{}.once,
          "The program must exit with 0 before the fault phase, and never runs again."),
     word("restart", {"always", "on_failure", "never"}, "`\"always\"`",
-         "When a program that exits starts again. If you set `always` or `on_failure`, an orderly exit after a fault is only a warning. `on_failure` also allows failures before the "
-         "fault phase. With `never`, it stays down until the machine restarts or the fault phase "
-         "ends."),
+         "When a program that exits starts again. If you set `always` or `on_failure`, an orderly "
+         "exit after a fault is only a warning. `on_failure` also allows failures before the fault "
+         "phase. With `never`, it stays down until the machine restarts or the fault phase ends."),
     span("restart_delay", "100 ms, doubling up to 3.2 s",
          "The pause before a restart. Raise it for programs that are slow to start."),
     span("stop_grace_period", "no limit",
