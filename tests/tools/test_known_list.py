@@ -20,7 +20,7 @@ def test_recorded_failures_are_known_and_others_are_new(sim):
     assert report_of(sim, "merge", "out", expect=None)["failure_count"] == 0
     assert "'S.broken' is skipped" in sim(*GATE, "--seeds", "8", "--", "./suite", "broken", expect=4).stdout
     text = sim(*GATE, "--seeds", "24", "--", "./suite", "broken", "race", expect=1).stdout
-    for line in ("new: S.race: ", "S.broken' is skipped", "'list' excused 1 failure"):
+    for line in ("new: S.race: ", "S.broken' is skipped", "the rule 'list' excused"):
         assert text.count(line) == 1, text
     assert "--known none" in sim("run", "--known", "none", "--", "./suite", "broken", expect=1).stdout
 

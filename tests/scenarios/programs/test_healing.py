@@ -63,6 +63,6 @@ def test_a_service_that_keeps_exiting_is_restarted_ever_more_slowly(sim):
     server = shell("echo >>/srv/starts; case $(wc -l </srv/starts) in 1|10) exec sleep 1000; esac; "
                    "echo cannot connect; exit 1")
     storm = '[storm]\nlength = "20s"\nfaults = []\nscript = ["at 1s: kill n1 for 100ms"]\n'
-    trace = sim.trace('[[machine]]\nname = "n1"\n' + server + IDLE_CLIENT + storm)
+    trace = sim.trace('[[machine]]\nname = "n1"\nrestart = "always"\n' + server + IDLE_CLIENT + storm)
     times = [line.time for line in trace if line.text == "cannot connect"]
     assert [round(later - earlier, 1) for earlier, later in zip(times, times[1:])] == [.1, .2, .4, .8, 1.6, 3.2, 3.2]

@@ -139,6 +139,7 @@ TEST(VerdictTest, OnlyASignificantDifferenceBlamesAChange) {
   const std::pair<scenarios::EarlierResult, scenarios::Age> table[] = {
       {{true, true, 100, {20, 100}, {30, 100}}, older},
       {{true, true, 100, {2, 100}, {30, 100}}, newer},
+      {{true, true, 17, {5, 17}, {13, 17}}, older},
       {{true, true, 40, {1, 40}, {6, 40}}, unknown},
       {{true, true, 4, {0, 4}, {0, 4}}, older},  // Only its own seed has failed there.
       {{true, false, 20, {20, 20}, {20, 20}}, unknown},

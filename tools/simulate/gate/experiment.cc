@@ -20,6 +20,9 @@ constexpr std::uint64_t kTurnsOfOldFailure = 4;
 constexpr std::uint64_t kTurnsInRedGate = 10;
 constexpr std::uint64_t kTurnsToPass = 20;
 constexpr std::uint64_t kTurnsToCompareRates = 100;
+// A search has so many seeds of its own.
+constexpr std::uint64_t kTurnsWithFocus = scenarios::kSeedsOfFocus / 2 - 1;
+constexpr std::uint64_t kTurnsWithoutFocus = 1 << 14;
 
 // A long delay also loses the race that a short one does.
 bool has_same_need(const Finding& other, const Finding& example) {
@@ -107,6 +110,8 @@ Experiment::Suspect& Experiment::add(Suspect suspect, const std::vector<Job>& jo
   for (const Job& job : jobs) {
     const auto focus = scenarios::focus_of(job.seed);
     const auto add_search = [&](Search search) {
+      search.first_turn = search.foci_now.empty() ? searches_.size() * kTurnsWithoutFocus
+                                                  : (&job - jobs.data()) * kTurnsWithFocus;
       search.failures = search.foci_now.empty() == !focus ? 1 : 0;
       searches_.try_emplace(
           suspect.searches_.emplace_back(
@@ -166,7 +171,8 @@ std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Se
                                                     const std::vector<Suspect*>& suspects) {
   const std::uint64_t like = search.job.seed;
   std::vector<Job> jobs;
-  for (std::uint64_t turn = search.turns; turn < search.turns + count; ++turn) {
+  const std::uint64_t first = search.first_turn + search.turns;
+  for (std::uint64_t turn = first; turn < first + count; ++turn) {
     const auto add_job = [&](std::uint64_t seed) {
       jobs.push_back(search.job);
       jobs.back().scenario = build.scenario;
@@ -204,7 +210,8 @@ std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Se
 void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspects) {
   const bool tries_several = search.foci_now.size() > 1 || search.foci_then.size() > 1;
   const std::size_t count = tries_several ? 1 : present_.pool.size();
-  search.is_void = !search.foci_now.empty() && search.turns + count >= scenarios::kSeedsOfFocus;
+  search.is_void =
+      search.turns + count > (search.foci_now.empty() ? kTurnsWithoutFocus : kTurnsWithFocus);
   if (search.is_void) return;
   const std::vector<Turn> now = run_turns(present_, search, search.foci_now, count, suspects);
   const std::vector<Turn> then = run_turns(earlier_, search, search.foci_then, count, suspects);

@@ -69,6 +69,7 @@ class Experiment {
 
   // The experiment varies the seed of each job, within its part. A job must favour neither build,
   // so it cannot keep the choices of a failed run. The result lasts as long as this object.
+  // REQUIRES: there are at most two jobs.
   Suspect& add(Suspect suspect, const std::vector<Job>& jobs);
   // Goes on until no suspect needs further runs, or the time is up. Returns false if an old one may
   // still have become far more frequent.
@@ -82,6 +83,8 @@ class Experiment {
     // gains from having more changed lines, or fewer.
     scenarios::Foci foci_now = {};
     scenarios::Foci foci_then = {};
+    std::uint64_t first_turn =
+        0;  // Two searches may run the same tests, so their seeds must differ.
     std::uint64_t turns = 0;
     std::uint64_t failures = 0;
     std::int64_t spent_ns = 0;
