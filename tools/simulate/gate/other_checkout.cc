@@ -97,11 +97,15 @@ bool was_made_after(const std::string& path, const std::string& original) {
 
 // A checkout from an archive has files that seem older than the computer's programs.
 bool is_unchanged_since_birth_of(const std::string& folder, const std::string& path) {
-  struct statx born = {};
-  struct stat changed = {};
-  return statx(AT_FDCWD, folder.c_str(), 0, STATX_BTIME, &born) == 0 &&
-         (born.stx_mask & STATX_BTIME) != 0 && stat(path.c_str(), &changed) == 0 &&
-         changed.st_ctime < born.stx_btime.tv_sec;
+  const auto times_of = [](const std::string& file) {
+    struct statx about = {};
+    (void)statx(AT_FDCWD, file.c_str(), 0, STATX_BTIME | STATX_MTIME, &about);
+    return about;
+  };
+  const struct statx program = times_of(path);
+  // A file system that does not note births leaves them 0.
+  return std::max(program.stx_btime.tv_sec, program.stx_mtime.tv_sec) <
+         times_of(folder).stx_btime.tv_sec;
 }
 
 bool is_executable_file(const std::string& path) {
