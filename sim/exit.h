@@ -1,9 +1,9 @@
 // Exit: how a program ended. Both sim/kernel and sim/posix return it.
 #pragma once
 
-#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "sim/true_time.h"
 
@@ -16,12 +16,17 @@ struct Exit {
   // One of its processes has last got an error of the disk then. Only sim/kernel sets it.
   std::optional<sim::TrueTime> disk_error_at = {};
   std::string disk_error = {};  // It names that call, its file and its time.
-  // It says how a connection that the program had opened has failed, or has stayed without an
-  // answer, just before the end. It is empty if something else has led to the end since.
+  // It says how a connection that the program had opened has failed just before the end. It is
+  // empty if something else has led to the end since.
   std::string peer_error = {};
-  // It was waiting for these machines, over connections that it had opened, and had heard nothing
-  // from each since that time. They owed it no answer, so they may just have had nothing to say.
-  std::map<std::string, sim::TrueTime> silent_peers = {};
+
+  // It may have given up on this machine, from which it was waiting to hear.
+  struct SilentPeer {
+    std::string machine;
+    sim::TrueTime since;                    // An earlier fault of that peer cannot be the cause.
+    std::optional<sim::TrueTime> asked_at;  // The peer may have owed it an answer since then.
+  };
+  std::vector<SilentPeer> silent_peers = {};
 };
 
 }  // namespace keelson::posix

@@ -132,13 +132,15 @@ def test_a_failure_that_skipping_may_cause_is_undecided_until_it_is_accepted(sim
     assert "a leak" in sim(*OVER_COVERED, "--", *command, expect=4).stdout
 
 
-@pytest.mark.parametrize("earlier, code", [(COVERED, 0), (COVERED.replace("exit 1;", "exit $ran;"), 1)],
-                         ids=["old", "new"])
-def test_the_earlier_build_decides_a_failure_behind_an_accepted_test(sim, earlier, code):
+@pytest.mark.parametrize("earlier, code, words", [
+    (COVERED, 0, "also before"), (COVERED.replace("exit 1;", "exit $ran;"), 1, "not found before"),
+    (COVERED.replace("exit 1;", "").replace("  FAILED  ", "       OK "), 4, "skipping an accepted test may be"),
+], ids=["old", "new", "not skipped there"])
+def test_the_earlier_build_decides_a_failure_behind_an_accepted_test(sim, earlier, code, words):
     (sim.folder / "old").mkdir()
     write(sim, {"suite": COVERED, "old/suite": earlier})
     done = sim(*OVER_COVERED, "--before", "old", "--", "perl", "suite", expect=code)
-    assert ("not found before" if code == 1 else "also before") in done.stdout
+    assert words in done.stdout
 
 
 @pytest.mark.parametrize("shell, code", [((), 0), (("sh", "-c", '"$@" && false', "sh"), 4)])

@@ -1,7 +1,6 @@
 // Tested by tests/scenarios/programs/test_alive.py.
 #include "sim/kernel/calls/peer_errors.h"
 
-#include <fmt/format.h>
 #include <sys/syscall.h>
 
 #include <algorithm>
@@ -45,7 +44,11 @@ Bytes peer_of(Kernel& kernel, const Socket& socket) {
 void note_message(Job& job, const std::shared_ptr<Socket>& socket, const Bytes& peer,
                   sim::TrueTime now) {
   job.received_at = now;
-  socket->has_received = true;
+  const auto is_its_question = [&](const auto& each) { return each.peer == peer && each.is_owed; };
+  const bool was_asked = std::ranges::any_of(job.silences, is_its_question);
+  if (!socket->first_input_at) socket->first_input_at = now;
+  socket->has_answered |= was_asked && now - *socket->first_input_at > kSilenceOfPeer;
+  socket->gets_news = !was_asked && now - socket->sent_at > kSilenceOfPeer;
   socket->is_one_way = socket->is_awaited = false;
   std::erase_if(job.silences, [&](const Job::Silence& each) {
     return each.peer == peer && (each.is_owed || socket->is_outgoing);
@@ -59,11 +62,12 @@ void note_message(Job& job, const std::shared_ptr<Socket>& socket, const Bytes& 
 // Logs and metrics get no answer.
 void note_question(Job& job, const std::shared_ptr<Socket>& socket, const Bytes& peer,
                    sim::TrueTime at) {
+  socket->sent_at = at;
   if (socket->is_one_way) return;
   const auto open = std::ranges::find_if(
       job.silences, [&](const Job::Silence& each) { return each.peer == peer && each.is_owed; });
   if (open == job.silences.end()) return job.silences.push_back({socket, peer, at});
-  if (open->socket.lock() != socket || socket->has_received || at - open->at <= kTimeToGiveUp)
+  if (open->socket.lock() != socket || socket->has_answered || at - open->at <= kTimeToGiveUp)
     return;
   socket->is_one_way = true;
   open->is_owed = false;
@@ -83,14 +87,19 @@ void note_connecting(Job& job, const std::shared_ptr<Socket>& socket, const Byte
     job.silences.push_back({socket, peer, began, false});
 }
 
-// A socket that epoll watches is always waited for.
+// An event loop watches all of its sockets, so there only the traffic tells that one is waited for,
+// and that it does not just lie idle in a pool.
 void note_long_silences(Job& job, sim::TrueTime now) {
   std::erase_if(job.silences, [](const Job::Silence& each) { return each.socket.expired(); });
   for (Job::Silence& each : job.silences) {
     if (now - each.at <= kSilenceOfPeer || each.until == now) continue;
     const std::shared_ptr<Socket> socket = each.socket.lock();
-    if (!socket->is_awaited && socket->watchers().empty()) continue;
+    const bool expects_input = each.is_owed || socket->gets_news || !socket->first_input_at;
+    if (socket->watchers().empty() ? !socket->is_awaited : !expects_input) continue;
     each.until = now;
+    // A program that has gone on sending, or expects nothing, was not held up by an older fault.
+    const sim::TrueTime untroubled = expects_input ? socket->sent_at : now;
+    each.since = {std::max(each.at.ns, untroubled.ns - kTimeToGiveUp.count())};
     if (each.is_owed) job.unanswered = each;
     if (!each.is_owed) job.silent_peers.insert_or_assign(each.peer, each);
   }
@@ -120,7 +129,9 @@ void note_answer_of_peer(Thread& thread, const Arguments& call, Outcome outcome,
   const bool sends = std::ranges::count(kSendingCalls, call.number) > 0;
   if (!receives && !sends && call.number != SYS_connect && call.number != SYS_getsockopt) return;
   const auto socket = thread.process.descriptors.find_as<Socket>(call.as_int(0));
-  if (!socket) return;
+  // A program wakes its own event loop through a pair of sockets.
+  if (!socket || (!socket->is_outgoing && dynamic_cast<InetSocket*>(socket.get()) == nullptr))
+    return;
   const bool asks_for_error =
       call.number == SYS_getsockopt && call[1] == SOL_SOCKET && call[2] == SO_ERROR && outcome == 0;
   if (asks_for_error) outcome = -read_value<int>(thread.tracee(), call[3]).value_or(0);
@@ -128,7 +139,7 @@ void note_answer_of_peer(Thread& thread, const Arguments& call, Outcome outcome,
   if (outcome > 0) job.heard_at = receives ? std::optional(now) : std::nullopt;
   if (outcome > 0 && receives) return note_message(job, socket, peer, now);
   if (!socket->is_outgoing) return;
-  if (call.number == SYS_connect || (asks_for_error && !socket->has_received))
+  if (call.number == SYS_connect || (asks_for_error && !socket->first_input_at))
     note_connecting(job, socket, peer, outcome, began);
   // A full buffer makes a sender wait.
   if (sends && (outcome == -EAGAIN || now - began > kSilenceOfPeer)) socket->is_awaited = true;
@@ -151,16 +162,14 @@ void note_trouble_at_exit(Job& job, sim::TrueTime now) {
     return now - until <= kTimeToGiveUp &&
            (job.received_at <= from || now - job.received_at > kTimeToReact);
   };
-  for (const auto& [peer, silence] : job.silent_peers) {
-    if (has_ended_for(silence.at, silence.until)) job.exit.silent_peers[peer] = silence.at;
-  }
-  if (!job.peer_error.empty() && has_ended_for(job.peer_error_at, job.peer_error_at)) {
-    job.exit.peer_error = job.peer_error;
-  } else if (job.unanswered && has_ended_for(job.unanswered->at, job.unanswered->until)) {
-    const std::int64_t ms = job.unanswered->at.ns / 1'000'000;
-    job.exit.peer_error =
-        fmt::format("a connection had no answer since {}.{:03} s", ms / 1000, ms % 1000);
-  }
+  const auto note = [&](const Job::Silence& each) {
+    if (!has_ended_for(each.at, each.until)) return;
+    job.exit.silent_peers.push_back(
+        {each.peer, each.since, each.is_owed ? std::optional(each.at) : std::nullopt});
+  };
+  if (job.unanswered) note(*job.unanswered);
+  for (const auto& [peer, silence] : job.silent_peers) note(silence);
+  if (has_ended_for(job.peer_error_at, job.peer_error_at)) job.exit.peer_error = job.peer_error;
 }
 
 }  // namespace keelson::packaged

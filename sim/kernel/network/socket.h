@@ -11,6 +11,7 @@
 #include "sim/kernel/core/description.h"
 #include "sim/kernel/core/io_buffer.h"
 #include "sim/kernel/network/socket_options.h"
+#include "sim/true_time.h"
 
 namespace keelson::packaged {
 
@@ -100,7 +101,10 @@ class Socket : public Description {
   const uid_t owner;
   SocketOptions options;
   bool is_outgoing = false;  // The program has called connect() on it.
-  bool has_received = false;
+  std::optional<sim::TrueTime> first_input_at;
+  bool has_answered = false;  // A greeting or a handshake does not count.
+  bool gets_news = false;     // Its latest input has come unasked.
+  sim::TrueTime sent_at = {};
   bool is_one_way = false;  // The program goes on sending, although nothing ever comes back.
 
  protected:

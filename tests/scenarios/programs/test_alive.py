@@ -160,6 +160,32 @@ def test_an_exit_needs_a_connection_of_its_own_that_has_failed_or_kept_it_waitin
     assert done.returncode == code and "kaputt" in done.stdout, done.output
 
 
+EVENT_LOOP = """
+import asyncio, os, sys, time
+async def main():
+    if os.path.exists("/srv/ran"): time.sleep(999)
+    os.mkdir("/srv/ran")
+    await asyncio.sleep(0.1)
+    reader, writer = await asyncio.open_connection("n2", 80)
+    for _ in range(%d):
+        writer.write(b"a\\n")
+        try: await asyncio.wait_for(reader.readline(), 1)
+        except (OSError, asyncio.TimeoutError): break
+        await asyncio.sleep(0.1)
+    else: await asyncio.sleep(3.5)
+    sys.exit("kaputt")
+asyncio.run(main())
+"""
+
+
+@pytest.mark.parametrize("requests, code", [(99, 0), (1, 1)], ids=["it gives up", "its connection is idle"])
+def test_an_event_loop_waits_only_for_the_connections_that_it_uses(sim, requests, code):
+    own = f"program = '/usr/bin/python3'\narguments = ['-c', '''{EVENT_LOOP % requests}''']\nready = 'true'\n"
+    done = sim.run(N1 + own + '[[machine]]\nname = "n2"\n' + perl(ECHOES + "sleep 999") +
+                   scripted("at 1s: isolate n2 for 4s"))
+    assert done.returncode == code and "kaputt" in done.stdout, done.output
+
+
 @pytest.mark.parametrize("own, peer", [
     ("sysread $s, $_, 9 while " + WAITS % 1, PUSHES % 9),
     ("for (1..9) { print $s 1; " + WAITS % 0.5 + "}", SERVES),

@@ -41,6 +41,18 @@ bool is_moved_assertion(const scenarios::Failure& earlier, const scenarios::Fail
   return now.oracle == scenarios::promise::kAssertion && facts_of(earlier) == facts_of(now);
 }
 
+// A test that passes before the change is not skipped there, so the builds would run other tests.
+bool skips_same_tests(const std::vector<scenarios::Finding>& earlier, const Summary& summary) {
+  const auto is_skipped_only_here = [&](const scenarios::Finding& each) {
+    const auto is_alike = [&](const scenarios::Finding& other) {
+      return other.origin == each.origin && other.facts.test == each.facts.test;
+    };
+    return each.origin == scenarios::Origin::baseline && each.is_excused() &&
+           !each.facts.test.empty() && std::ranges::none_of(earlier, is_alike);
+  };
+  return summary.ledger.all(is_skipped_only_here).empty();
+}
+
 // A new cause outweighs an undecided one, and that an old one.
 scenarios::EarlierResult worst_of(const std::vector<Experiment::Suspect*>& suspects) {
   const auto age = [](const Experiment::Suspect* each) { return age_of(each->result()); };
@@ -183,6 +195,7 @@ std::vector<Experiment::Suspect*> EarlierBuild::suspects_in(const Finding& findi
     its.in_gate = rate_of_failure(summary, finding.fingerprint, seeds);
     // A diagnosis may excuse a timeout at once.
     its.wants_turns =
+        (!finding.has(scenarios::Sign::beside_skipped) || skips_same_tests(found_, summary)) &&
         !(finding.awaits(scenarios::Question::diagnosis) &&
           finding.need == scenarios::need::kLongDelay && !finding.diagnosis.is_cut_short);
   }

@@ -139,7 +139,8 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
                                 ? kTooFrequent
                                 : "not deterministic or vacuous";
   add_failure(test,
-              summary.has_failed()      ? summary.kinds_of_failures().front().failure->message
+              summary.has_failed() ? (summary.is_broken() ? "" : "undecided: ") +
+                                         summary.kinds_of_failures().front().failure->message
               : summary.has_undecided() ? kUndecided
                                         : other,
               to_text(summary) + excuses);

@@ -55,7 +55,7 @@ class Runner {
     bool had_disk_error = false;  // One of its processes has recently got one.
     std::string last_error = {};  // See say_last_error().
     bool has_lost_peer = false;   // See posix::Exit::peer_error.
-    std::map<std::string, sim::TrueTime> silent_peers = {};  // See posix::Exit.
+    std::vector<posix::Exit::SilentPeer> silent_peers = {};
   };
   // Runs a program on the machine of `host` until it ends. Suspends. A crash of any of its
   // processes fails the run.

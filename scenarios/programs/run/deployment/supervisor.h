@@ -52,6 +52,7 @@ struct Supervision {
   // Returns true if a fault has reached the peer since that time, or the way to it. It may be
   // empty.
   std::function<bool(const Supervisor&, const std::string& peer, sim::TrueTime)> was_cut_off = {};
+  sim::TrueTime storm_began_at = sim::TrueTime::end();
 };
 
 class Supervisor {
