@@ -125,7 +125,7 @@ class SlowPlaces final : public ScopedWatcher {
   bool is_waiting_ = false;
   std::uint64_t offset_of_start_ = 0;
   std::set<std::uint64_t> in_focus_;  // They are offsets in the file that is being drawn.
-  int only_thread_ = 0;  // If it is not 0, other threads are seldom delayed.
+  int only_thread_ = 0;               // If it is not 0, other threads are seldom delayed.
   std::optional<bool> has_python_library_;
   std::map<std::string, Place> exits_;
   std::map<std::uint64_t, packaged::Offsets> chosen_;  // By the shape of the file.
