@@ -255,7 +255,8 @@ std::uint64_t chance_of_rise(sim::Rate now, sim::Rate then) {
 // A checkout that was not built, or lacks a file, fails in every run. And one failure there does
 // not explain many here. Old flakes are compared in many gates, so a rise needs more evidence.
 Age age_of(const EarlierResult& result) {
-  if (chance_of_rise(result.now, result.then) < (result.is_found ? 1000 : 10'000))
+  if (result.is_found ? is_far_more_frequent(result.now, result.then, false)
+                      : chance_of_rise(result.now, result.then) < 10'000)
     return Age::newer;
   const bool is_as_rare = result.now.failed <= 4 * std::max<std::uint64_t>(result.then.failed, 1);
   return result.is_found && result.can_pass && is_as_rare ? Age::older : Age::unknown;

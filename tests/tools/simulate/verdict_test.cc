@@ -140,6 +140,7 @@ TEST(VerdictTest, OnlyASignificantDifferenceBlamesAChange) {
       {{true, true, 100, {20, 100}, {30, 100}}, older},
       {{true, true, 100, {2, 100}, {30, 100}}, newer},
       {{true, true, 17, {5, 17}, {13, 17}}, older},
+      {{true, true, 900, {300, 900}, {500, 900}}, older},
       {{true, true, 40, {1, 40}, {6, 40}}, unknown},
       {{true, true, 4, {0, 4}, {0, 4}}, older},  // Only its own seed has failed there.
       {{true, false, 20, {20, 20}, {20, 20}}, unknown},
