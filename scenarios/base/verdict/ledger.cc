@@ -21,11 +21,12 @@ auto rank_to_show(const Finding& finding) {
 }
 
 // Later seeds share the answers. Of two different answers, the one that leaves it red counts.
+// Of two undecided ones, that with more failures does, so the order of shards cannot matter.
 auto rank_to_keep(const Finding& finding) {
   const bool is_examined = finding.answered.contains(Question::diagnosis) ||
                            finding.answered.contains(Question::earlier_build);
   return std::tuple(!is_examined, finding.is_excused(), is_examined && finding.is_undecided(),
-                    rank_to_show(finding));
+                    finding.is_undecided() ? ~finding.before.now.failed : 0, rank_to_show(finding));
 }
 
 // The earlier build is the same for all shards, so one may have found there what another missed.

@@ -245,11 +245,19 @@ TEST(VerdictTest, AShardThatHasFoundAFailureBeforeTheChangeSettlesAnUndecidedOne
     });
     return ledger;
   };
-  for (const auto& [failed, red] : {std::pair(1U, 0U), std::pair(6U, 2U)}) {
-    scenarios::Ledger merged = ledger_with(
+  const auto undecided_with = [&](std::uint64_t failed) {
+    return ledger_with(
         {.can_pass = true, .runs = 99, .then = {0, 99}, .now = {failed, 99}, .is_undecided = true});
-    merged.add(ledger_with({.is_found = true, .can_pass = true}));
-    EXPECT_EQ(merged.totals().red, red);
+  };
+  for (const auto& [failed, red] : {std::pair(2U, 0U), std::pair(6U, 3U)}) {
+    const scenarios::Ledger shards[] = {undecided_with(1), undecided_with(failed),
+                                        ledger_with({.is_found = true, .can_pass = true})};
+    std::vector<std::size_t> order = {0, 1, 2};
+    do {
+      scenarios::Ledger merged;
+      for (const std::size_t each : order) merged.add(shards[each]);
+      EXPECT_EQ(merged.totals().red, red);
+    } while (std::ranges::next_permutation(order).found);
   }
 }
 
