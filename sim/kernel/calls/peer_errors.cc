@@ -100,7 +100,10 @@ void note_long_silences(Job& job, sim::TrueTime now) {
     // A program that has gone on sending, or expects nothing, was not held up by an older fault.
     const sim::TrueTime untroubled = expects_input ? socket->sent_at : now;
     each.since = {std::max(each.at.ns, untroubled.ns - kTimeToGiveUp.count())};
-    if (each.is_owed) job.unanswered = each;
+    // A long poll must not hide a later request that the program has just given up.
+    const bool is_outranked = job.unanswered && job.unanswered->at > each.at &&
+                              now - job.unanswered->until <= kTimeToGiveUp;
+    if (each.is_owed && !is_outranked) job.unanswered = each;
     if (!each.is_owed) job.silent_peers.insert_or_assign(each.peer, each);
   }
 }
