@@ -9,6 +9,9 @@
 
 namespace keelson::posix {
 
+// A healthy peer answers sooner.
+inline constexpr sim::Duration kSilenceOfPeer = std::chrono::milliseconds(100);
+
 struct Exit {
   int status = 0;              // The status that a shell would show: 134 after abort().
   std::string why = {};        // Says why it was killed or could not start. Otherwise it is empty.
@@ -25,6 +28,7 @@ struct Exit {
     std::string machine;
     sim::TrueTime since;                    // An earlier fault of that peer cannot be the cause.
     std::optional<sim::TrueTime> asked_at;  // The peer may have owed it an answer since then.
+    bool awaits_news = false;               // The peer sends without being asked, or has yet to.
   };
   std::vector<SilentPeer> silent_peers = {};
 };

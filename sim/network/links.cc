@@ -119,6 +119,8 @@ TrueTime Link::arrival(TrueTime now, std::size_t bytes, TrueTime not_before) {
     if (loss.count() > 0) faults_.effective("net.loss");
     if (clog_.count() > 0) faults_.effective("net.clog");
   }
+  if (extra - clog_ >= std::chrono::milliseconds(10))
+    counters_.late_until = std::max(counters_.late_until, actual);
   return actual;
 }
 

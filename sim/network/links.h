@@ -53,6 +53,9 @@ struct LinkCounters {
   std::uint64_t messages = 0;  // Writes, or parts of them that were accepted at once.
   std::uint64_t bytes = 0;
   std::uint64_t segments = 0;  // Pieces that arrived on their own.
+  std::uint64_t connects = 0;  // Attempts, whether or not they arrived.
+  // The last piece that the conditions have delayed by 10 ms or more arrives then.
+  TrueTime late_until = {};
 };
 
 class Link {

@@ -40,6 +40,7 @@ void Wire::begin(std::uint64_t id, const End& connector, const End& acceptor) {
   ends_[1] = acceptor;
   Link& there = network_.link(*connector.host, *acceptor.host);
   Link& back = network_.link(*acceptor.host, *connector.host);
+  ++there.counters().connects;
   pipes_[0].begin(*this, 0, there, back);
   pipes_[1].begin(*this, 1, back, there);
 }

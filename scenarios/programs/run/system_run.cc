@@ -563,7 +563,6 @@ class SystemRun : public Deployment {
 
   void begin_storm() {
     supervision_.phase = Phase::storm;
-    supervision_.storm_began_at = context_.world.now();
     if (context_.script != nullptr) context_.script->storm_began_at = context_.world.now();
     sabotage_.before_storm();
     SystemStorm::Targets targets{

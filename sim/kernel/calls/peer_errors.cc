@@ -18,8 +18,8 @@ namespace keelson::packaged {
 
 namespace {
 
-// A healthy peer answers sooner.
-constexpr Duration kSilenceOfPeer = std::chrono::milliseconds(100);
+using posix::kSilenceOfPeer;
+
 // A program that gives up takes no longer than this to end.
 constexpr Duration kTimeToGiveUp = std::chrono::seconds(2);
 // A program that ends so soon after a message has ended for that message.
@@ -97,6 +97,7 @@ void note_long_silences(Job& job, sim::TrueTime now) {
     const bool expects_input = each.is_owed || socket->gets_news || !socket->first_input_at;
     if (socket->watchers().empty() ? !socket->is_awaited : !expects_input) continue;
     each.until = now;
+    each.awaits_news = !each.is_owed && expects_input && !socket->is_one_way;
     // A program that has gone on sending, or expects nothing, was not held up by an older fault.
     const sim::TrueTime untroubled = expects_input ? socket->sent_at : now;
     each.since = {std::max(each.at.ns, untroubled.ns - kTimeToGiveUp.count())};
@@ -167,8 +168,9 @@ void note_trouble_at_exit(Job& job, sim::TrueTime now) {
   };
   const auto note = [&](const Job::Silence& each) {
     if (!has_ended_for(each.at, each.until)) return;
-    job.exit.silent_peers.push_back(
-        {each.peer, each.since, each.is_owed ? std::optional(each.at) : std::nullopt});
+    job.exit.silent_peers.push_back({each.peer, each.since,
+                                     each.is_owed ? std::optional(each.at) : std::nullopt,
+                                     each.awaits_news});
   };
   if (job.unanswered) note(*job.unanswered);
   for (const auto& [peer, silence] : job.silent_peers) note(silence);

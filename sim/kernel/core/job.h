@@ -33,7 +33,8 @@ struct Job {
     sim::TrueTime at;
     bool is_owed = true;       // The job has connected or sent, so an answer is due.
     sim::TrueTime until = {};  // The job has waited for that peer until then.
-    sim::TrueTime since = {};  // See posix::Exit::SilentPeer.
+    sim::TrueTime since = {};  // These two are as in posix::Exit::SilentPeer.
+    bool awaits_news = false;
   };
   std::vector<Silence> silences = {};  // They are still going on.
   // These are the latest ones that the job has waited through for long: one with an answer due, and

@@ -196,6 +196,43 @@ def test_the_silence_of_a_peer_that_no_fault_has_reached_explains_no_exit(sim, o
     assert "kaputt" in sim.failure(machines + scripted("at 0.5s: pause n3 for 5s"))["message"]
 
 
+RELAYS = SERVES + "$SIG{PIPE} = q(IGNORE); %s $u = IO::Socket::INET->new(q(n3:80)); "
+PROXIES = RELAYS % "$_ = <$s>;" + "print $u $_; print $s scalar <$u>; "
+ASKS = CALLS % "n2" + "sleep 2; print $s qq(a\\n);" + WAITS % 1
+LISTENS = CALLS % "n2" + "sysread $s, $_, 9 while " + WAITS % 1
+FORWARDS = RELAYS % "" + "print $s $_ while sysread $u, $_, 9; "
+# Each row has what n1 does before it dies, what n2 and n3 do, the fault, and the run's exit code.
+CHAINS = {
+    "the source behind a relay": (LISTENS, FORWARDS, PUSHES % 99, "at 1s: pause n3 for 3s", 0),
+    "the link behind a relay": (LISTENS, FORWARDS, PUSHES % 99, "at 1s: isolate n3 for 3s", 0),
+    "a source that has recovered": (LISTENS, FORWARDS, PUSHES % 19, "at 1s: pause n3 for 0.3s", 1),
+    "a server that was never reached": (ASKS, PROXIES, ECHOES, "at 1s: isolate n3 for 4s", 0),
+    "a server that recovers": (ASKS, PROXIES, "mkdir q(/srv/ran) or $late = 1; " + SERVES + "sleep 2 * $late; ",
+                               "at 0.5s: kill n3 for 0.5s", 0),
+    "a machine that the peer does not know": (ASKS, SERVES, "", "at 1s: pause n3 for 3s", 1),
+    "another peer of its own": (CALLS.replace("$s", "$t") % "n3" + ASKS, SERVES, SERVES,
+                                "at 0.5s: pause n3 for 0.3s", 1),
+}
+
+
+@pytest.mark.parametrize("own, peer, third, fault, code", CHAINS.values(), ids=CHAINS)
+def test_a_fault_explains_a_silence_as_far_as_connections_lead(sim, own, peer, third, fault, code):
+    others = "".join(f'[[machine]]\nname = "{name}"\n' + perl(script + "select(undef, undef, undef, 0.3) while 1")
+                     for name, script in [("n2", peer), ("n3", third)])
+    done = sim.run(N1 + perl(f"mkdir q(/srv/ran) or sleep 999; {own} die qq(kaputt\\n)") + others + scripted(fault))
+    assert done.returncode == code and "kaputt" in done.stdout, done.output
+
+
+def test_a_long_poll_hides_no_later_request(sim):
+    polls = CALLS.replace("$s", "$t") % "n3" + "print $t qq(a\\n); vec($r, fileno $t, 1) = 1; "
+    others = "".join(f'[[machine]]\nname = "{name}"\n' + perl(script + "sleep 999")
+                     for name, script in [("n2", ECHOES), ("n3", SERVES)])
+    own = f"mkdir q(/srv/ran) or sleep 999; {polls} {ASKS} select undef, undef, undef, 0.05; " \
+          "$r = q(); vec($r, fileno $t, 1) = 1; select $r, undef, undef, 0.2; die qq(kaputt\\n)"
+    done = sim.run(N1 + perl(own) + others + WAIT + scripted("at 0.5s: isolate n2 for 3s"))
+    assert done.returncode == 0 and "kaputt" in done.stdout, done.output
+
+
 def test_a_finished_job_does_not_run_again(sim):
     job = '[[machine.service]]\nname = "job"\nrestart = "on_failure"\n' + shell("sleep 0.1; echo done")
     trace = sim.trace_where(N1 + shell(f"echo start; {SLEEP}") + job + storm("kill"),

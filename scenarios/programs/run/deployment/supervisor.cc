@@ -336,11 +336,8 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
   if (shared_.signs_of_actions) signs = shared_.signs_of_actions(host_.name);
   if (exit.had_disk_error) signs.insert(Sign::disk_error);
   if (exit.has_lost_peer) signs.insert(Sign::lost_peer);
-  // A fault elsewhere may keep a peer from answering, but not before the storm has begun.
-  for (const auto& [peer, since, asked_at] : exit.silent_peers) {
-    if ((asked_at && *asked_at + std::chrono::milliseconds(100) > shared_.storm_began_at) ||
-        (shared_.was_cut_off && shared_.was_cut_off(*this, peer, since)))
-      signs.insert(Sign::lost_peer);
+  for (const posix::Exit::SilentPeer& peer : exit.silent_peers) {
+    if (shared_.was_cut_off && shared_.was_cut_off(*this, peer)) signs.insert(Sign::lost_peer);
   }
   const bool has_had_effect = has_fault_had_effect(context.world, "operator.action");
   if (has_had_effect && shared_.was_disturbed && shared_.was_disturbed(*this, state.started_at))

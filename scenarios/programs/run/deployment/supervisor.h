@@ -49,10 +49,8 @@ struct Supervision {
   std::function<scenarios::Signs(const std::string& machine)> signs_of_actions = {};
   // See Sign::disturbed. It takes the start of the service's life, and may be empty.
   std::function<bool(const Supervisor&, sim::TrueTime)> was_disturbed = {};
-  // Returns true if a fault has reached the peer since that time, or the way to it. It may be
-  // empty.
-  std::function<bool(const Supervisor&, const std::string& peer, sim::TrueTime)> was_cut_off = {};
-  sim::TrueTime storm_began_at = sim::TrueTime::end();
+  // Returns true if a fault can have caused that silence. It may be empty.
+  std::function<bool(const Supervisor&, const posix::Exit::SilentPeer&)> was_cut_off = {};
 };
 
 class Supervisor {

@@ -2,6 +2,7 @@
 // It names replicas by their roles, since another seed or build may elect another leader.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,6 +32,8 @@ class ScriptWriter {
   // Returns the fault of each line with the name of its first machine, such as "crash n1".
   const std::vector<std::string>& titles() const { return titles_; }
   const std::vector<scenarios::NeededFault>& faults() const { return faults_; }
+  // Returns true if a fault has lasted on the machine until `since` or later.
+  bool has_struck(const std::string& machine, sim::TrueTime since) const;
 
  private:
   std::string word_for(const std::string& machine) const;
@@ -40,6 +43,8 @@ class ScriptWriter {
   std::vector<std::string> lines_;
   std::vector<std::string> titles_;
   std::vector<scenarios::NeededFault> faults_;  // By line.
+  // The last fault of each machine ends then. A fault that may strike any has the empty name.
+  std::map<std::string, sim::TrueTime> struck_until_;
   sim::TrueTime last_at_;
   bool awaits_action_ = false;
 };

@@ -8,6 +8,7 @@
 
 #include "scenarios/programs/description/replicas.h"
 #include "scenarios/programs/run/deployment/data_directories.h"
+#include "scenarios/programs/run/deployment/storm/fault_reach.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/stream_table.h"
 
@@ -266,12 +267,19 @@ bool SystemStorm::has_just_disturbed(const Supervisor& node, sim::TrueTime since
          (position && clocks_ && clocks_->stepped_at(*position) >= since);
 }
 
-bool SystemStorm::has_cut_off(const Supervisor& node, const std::string& peer,
-                              sim::TrueTime since) const {
-  const scenarios::Disturbances& faults = nemesis_.disturbances();
-  const std::string& own = node.machine().name();
-  return peer != own && (faults.touched(peer, since, world_.now()) ||
-                         faults.touched_link(own, peer, since, world_.now()));
+bool SystemStorm::has_cut_off(const Supervisor& node, const posix::Exit::SilentPeer& peer) const {
+  const sim::DiskConditions& disks = nemesis_.plan().conditions.disks;
+  const auto& counts = world_.ledger().counts();
+  const bool were_disks_late = disks.tail_per_million > 0 && counts.contains("disk.slow");
+  const auto has_slow_disk = [&](const sim::Machine& machine) {
+    return were_disks_late && std::ranges::any_of(targets_.nodes, [&](const Supervisor* each) {
+             return &each->machine() == &machine &&
+                    (disks.write_latency > Duration::zero() || targets_.syncs(*each) > 0);
+           });
+  };
+  const FaultReach reach{world_, nemesis_.disturbances(), script_writer_, has_slow_disk,
+                         began_, system_.answer_within};
+  return reach.explains(node.machine(), peer);
 }
 
 std::optional<std::size_t> SystemStorm::position_of(const Supervisor& node) const {

@@ -100,7 +100,7 @@ class SystemStorm {
   // See Sign::disturbed. Faults up to `since` do not count.
   bool has_just_disturbed(const Supervisor& node, sim::TrueTime since) const;
   // See Supervision::was_cut_off.
-  bool has_cut_off(const Supervisor& node, const std::string& peer, sim::TrueTime since) const;
+  bool has_cut_off(const Supervisor& node, const posix::Exit::SilentPeer& peer) const;
   const OperatorFaults& operator_faults() const { return operator_faults_; }
 
  private:
