@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/kv/rows.h"
 
 namespace keelson::kv {
 
@@ -88,12 +89,15 @@ const Lock* LockTable::holder_of(BytesView key, BytesView self) const {
 }
 
 const Lock* LockTable::holder_in(const KeyRange& range) const {
-  const auto is_within = [&range](const Bytes& key) { return range.contains(key); };
+  // The first shard begins at the empty key, but rows such as a token's belong to no shard.
+  const auto is_within = [&](const Bytes& key) { return is_user_key(key) && range.contains(key); };
+  const auto meets = [&](const KeyRange& other) {
+    return (other.to.empty() || is_user_key(other.to)) && range.intersects(other);
+  };
   for (const auto& [transaction, held] : transactions_) {
     if (std::any_of(held.writes.begin(), held.writes.end(), is_within) ||
         std::any_of(held.reads.begin(), held.reads.end(), is_within) ||
-        std::any_of(held.ranges.begin(), held.ranges.end(),
-                    [&range](const KeyRange& other) { return range.intersects(other); })) {
+        std::any_of(held.ranges.begin(), held.ranges.end(), meets)) {
       return &held.lock;
     }
   }

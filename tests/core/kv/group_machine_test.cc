@@ -308,6 +308,18 @@ TEST_F(GroupMachineTest, FinishWritesAtTheCommitsTimestampNotAtItsOwn) {
   EXPECT_EQ(apply(at(142), Finish{"t", at(142)}).status, Status::rejected);
 }
 
+TEST_F(GroupMachineTest, AResetDropsOnlyTheTransactionsOfShardsThatHaveGone) {
+  const Bytes token("\0t1", 3);
+  const auto map = ShardMap::of(1, {{"", GroupId(0)}, {"h", GroupId(1)}}, std::nullopt);
+  apply(at(110), prepare("stays", {{.key = token, .kind = Condition::Kind::absent}},
+                         {{"k", "1"}, {token, "row"}}));
+  apply(at(111), prepare("goes", {}, {{"a", "1"}}));
+  apply(at(120), ResetGroup{GroupId(1), encode(map), at(120)});
+  EXPECT_EQ(group_.locks.find("goes"), nullptr);
+  apply(at(140), Finish{"stays", at(115)});
+  EXPECT_EQ(value("k"), "1");
+}
+
 TEST_F(GroupMachineTest, AnAbortedTransactionLeavesNothingButItsRecord) {
   apply(at(110), prepare("t", {{.key = "r", .kind = Condition::Kind::absent}}, {{"k", "1"}}));
   EXPECT_EQ(apply(at(120), Decide{.transaction = "t", .kind = Decide::Kind::abort}).status,
