@@ -310,7 +310,11 @@ class Disaster : public DrawnEpisode {
     cluster_.start();
     if (storm_.options().probes) storm_.probes().start();
     end_outage();
-    if (storm_.options().places_groups) (void)turn_placement_on(context_, cluster_);
+    if (storm_.options().places_groups) {
+      // A backup has no pins, and the planner would undo the operator's changes of members.
+      if (has("member_changes")) pin_groups(*this, true);
+      (void)turn_placement_on(context_, cluster_);
+    }
     unwind_if_failed();
   }
 
