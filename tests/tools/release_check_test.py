@@ -23,6 +23,19 @@ def report(base, shard, shards, **scenarios):
             "regressions": []}
 
 
+# Each start of this gate has one failure, and has lost the earlier ones.
+FORGETFUL_GATE = """
+import json, sys
+flag = lambda name: sys.argv[sys.argv.index(name) + 1]
+seeds = int(flag("--seeds"))
+failures = [{"oracle": "lease", "repeat": f"--seed {seeds}"}]
+json.dump({"seeds_of": {"base": flag("--base"), "shard": 0, "shards": 1, "unfinished": False},
+           "scenarios": [{"scenario": "pause", "seeds": seeds, "divergences": [], "failures": failures}],
+           "regressions": [], "vacuities": [], "checkpoint": {"seeds": [{"given": seeds}]}},
+          open(flag("--out") + "/keelson-seed-report-0.json", "w"))
+"""
+
+
 class ReleaseCheck(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -132,6 +145,22 @@ class ReleaseCheck(unittest.TestCase):
         _, text = self.check(*self.run_flags("--least", "2", "--shard", "0/2", program=changed))
         self.assertIn("\n0 of 1 whole-node", text)
         self.assertIn("DIFFERENT PROGRAMS", self.check("--least", "1", "--twice", "10")[1])
+
+    def test_a_release_needs_its_share_of_storms(self):
+        self.keep("a", report("a", 0, 1, storm=3, pause=7))
+        self.assertEqual(self.check("--least", "10", "--storms", "3")[0], 0)
+        self.assertEqual(self.check("--least", "10", "--storms", "4")[0], 1)
+
+    def test_a_count_runs_to_its_end_and_forgets_no_failure(self):
+        gate = os.path.join(self.store, "gate")
+        with open(gate, "w", encoding="utf-8") as file:
+            file.write(f"#!{sys.executable}\n{FORGETFUL_GATE}")
+        code, text = self.check("--run", "--program", gate, "--least", "5000")
+        self.assertEqual(code, 1, text)
+        self.assertRegex(text, r"\n5\d\d\d seeds of 1 base")
+        for words in (text, self.check("--least", "5000")[1]):
+            self.assertIn("BROKEN: 'lease': --seed 2000", words)
+            self.assertIn("BROKEN: 'lease': --seed 4000", words)
 
     def test_what_is_no_report_is_refused(self):
         self.keep("merged", {"scenarios": [], "regressions": []})
