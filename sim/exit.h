@@ -1,6 +1,7 @@
 // Exit: how a program ended. Both sim/kernel and sim/posix return it.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -25,10 +26,17 @@ struct Exit {
 
   // It may have given up on this machine, from which it was waiting to hear.
   struct SilentPeer {
+    enum class Wait : std::uint8_t {
+      unknown,  // An event loop has watched the connection, which may just have been idle.
+      input,    // It has blocked on the connection, or has never got anything from it.
+      news,     // The peer has been sending without being asked.
+      answer,   // It has connected or sent.
+    };
     std::string machine;
-    sim::TrueTime since;                    // An earlier fault of that peer cannot be the cause.
-    std::optional<sim::TrueTime> asked_at;  // The peer may have owed it an answer since then.
-    bool awaits_news = false;               // The peer sends without being asked, or has yet to.
+    Wait wait = Wait::unknown;
+    sim::TrueTime began_at = {};
+    sim::TrueTime since = {};  // The program was not held up before this time.
+    bool is_new = false;       // The connection has had no input beyond its opening.
   };
   std::vector<SilentPeer> silent_peers = {};
 };

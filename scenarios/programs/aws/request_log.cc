@@ -130,6 +130,7 @@ void RequestLog::on_fault(std::uint64_t number, const aws_faults::Call& call,
   const std::string text = on_one_line(call.label() + ": " + what);
   record_fault(context_.world,
                {.name = name, .request = on_one_line(call.label()), .remark = on_one_line(what)});
+  if (on_fault_) on_fault_();
   context_.world.ledger().injected("aws");
   context_.world.ledger().effective("aws");
   ++context_.report.evidence().faults[name];

@@ -3,10 +3,12 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/aws_faults/exchange.h"
@@ -24,8 +26,12 @@ class RequestLog : public aws_faults::Journal {
   // `machine` is the service's. `names` keeps the texts that the report refers to, and outlives it.
   // `record` is null unless the run is part of a search.
   RequestLog(RunContext& context, sim::Machine& machine, std::set<std::string>& names,
-             RequestRecord* record)
-      : context_(context), machine_(machine), names_(names), record_(record) {}
+             RequestRecord* record, std::function<void()> on_fault)
+      : context_(context),
+        machine_(machine),
+        names_(names),
+        record_(record),
+        on_fault_(std::move(on_fault)) {}
 
   void on_request(std::uint64_t number, const aws_faults::Call& call) override;
   void on_fault(std::uint64_t number, const aws_faults::Call& call, aws_faults::Fault fault,
@@ -68,6 +74,7 @@ class RequestLog : public aws_faults::Journal {
   sim::Machine& machine_;
   std::set<std::string>& names_;
   RequestRecord* const record_;
+  const std::function<void()> on_fault_;  // It may be empty.
   std::map<std::uint64_t, Open> open_;
   std::uint64_t latest_request_ = 0;
   std::map<std::uint64_t, std::size_t> draws_of_refused_;  // By the hash of the request.

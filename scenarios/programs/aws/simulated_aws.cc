@@ -308,7 +308,7 @@ SimulatedAws::SimulatedAws(RunContext& context, SimulatedAwsOptions options,
       options_(std::move(options)),
       machine_(context.world.add_machine(options_.machine)),
       log_(context, machine_, names,
-           options_.search != nullptr ? &options_.search->requests() : nullptr) {
+           options_.search != nullptr ? &options_.search->requests() : nullptr, options_.on_fault) {
   if (options_.search != nullptr) {
     Duration& longest = options_.layer.longest_delay;
     longest = std::min(longest, options_.search->longest_request_delay().value_or(longest));

@@ -39,6 +39,7 @@ struct SimulatedAwsOptions {
   std::size_t s3_part_bytes_min = 5 << 20;
   raft::RaftObserver* observer = nullptr;  // It outlives the service.
   Search* search = nullptr;  // If set, it shares out the faults. It outlives the service.
+  std::function<void()> on_fault = {};
 };
 
 class SimulatedAws : private aws_faults::Draws {

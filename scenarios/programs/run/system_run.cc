@@ -290,6 +290,9 @@ class SystemRun : public Deployment {
   }
   void end_storm() override { is_storm_cut_short_ = true; }
   // A history does not say when a write was sent. One that ends just after a fault is older.
+  void note_fault(const std::string& machine) override {
+    if (storm_) storm_->reach().note(machine, std::nullopt);
+  }
   void note_write() override { failover_watch_->note_write("", context_.world.now() + -50ms); }
   void note_stored_value(sim::TrueTime invoked_at) override { sabotage_.note_write(invoked_at); }
 
@@ -328,8 +331,8 @@ class SystemRun : public Deployment {
     supervision_.was_disturbed = [this](const Supervisor& node, sim::TrueTime since) {
       return storm_ && storm_->has_just_disturbed(node, since);
     };
-    supervision_.was_cut_off = [this](const auto&... arguments) {
-      return storm_ && storm_->has_cut_off(arguments...);
+    supervision_.was_cut_off = [this](const Supervisor& node, const auto& silence) {
+      return storm_ && storm_->reach().explains(node.machine(), silence);
     };
     supervision_.prepare = std::bind_front(&Sabotage::prepare, &sabotage_);
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));

@@ -19,6 +19,7 @@ namespace keelson::packaged {
 namespace {
 
 using posix::kSilenceOfPeer;
+using SilentPeer = posix::Exit::SilentPeer;
 
 // A program that gives up takes no longer than this to end.
 constexpr Duration kTimeToGiveUp = std::chrono::seconds(2);
@@ -35,7 +36,7 @@ constexpr Outcome kErrorsOfPeer[] = {-ECONNREFUSED, -ECONNRESET,   -ECONNABORTED
 // may answer over a connection of its own.
 Bytes peer_of(Kernel& kernel, const Socket& socket) {
   const auto* const inet = dynamic_cast<const InetSocket*>(&socket);
-  if (inet == nullptr) return {};
+  if (inet == nullptr || inet->remote().address.is_loopback()) return kernel.machine.name();
   const IpAddress address = inet->remote().address;
   return kernel.network().interfaces().machine_at(address).value_or(Bytes(address.packed()));
 }
@@ -89,18 +90,31 @@ void note_connecting(Job& job, const std::shared_ptr<Socket>& socket, const Byte
 
 // An event loop watches all of its sockets, so there only the traffic tells that one is waited for,
 // and that it does not just lie idle in a pool.
+SilentPeer describe(const Job::Silence& silence, const Socket& socket, sim::TrueTime now) {
+  using enum SilentPeer::Wait;
+  const bool is_unused = !socket.first_input_at;
+  const SilentPeer::Wait wait = silence.is_owed                          ? answer
+                                : socket.gets_news                       ? news
+                                : is_unused || socket.watchers().empty() ? input
+                                                                         : unknown;
+  // A program that has gone on sending, or expects nothing, was not held up by an older fault.
+  const sim::TrueTime untroubled = wait == answer || wait == news ? socket.sent_at : now;
+  return {.machine = silence.peer,
+          .wait = wait,
+          .began_at = silence.at,
+          .since = {std::max(silence.at.ns, untroubled.ns - kTimeToGiveUp.count())},
+          .is_new = !socket.is_one_way &&
+                    (is_unused || silence.at - *socket.first_input_at <= kSilenceOfPeer)};
+}
+
 void note_long_silences(Job& job, sim::TrueTime now) {
   std::erase_if(job.silences, [](const Job::Silence& each) { return each.socket.expired(); });
   for (Job::Silence& each : job.silences) {
     if (now - each.at <= kSilenceOfPeer || each.until == now) continue;
     const std::shared_ptr<Socket> socket = each.socket.lock();
-    const bool expects_input = each.is_owed || socket->gets_news || !socket->first_input_at;
-    if (socket->watchers().empty() ? !socket->is_awaited : !expects_input) continue;
+    if (socket->watchers().empty() && !socket->is_awaited) continue;
     each.until = now;
-    each.awaits_news = !each.is_owed && expects_input && !socket->is_one_way;
-    // A program that has gone on sending, or expects nothing, was not held up by an older fault.
-    const sim::TrueTime untroubled = expects_input ? socket->sent_at : now;
-    each.since = {std::max(each.at.ns, untroubled.ns - kTimeToGiveUp.count())};
+    each.seen = describe(each, *socket, now);
     // A long poll must not hide a later request that the program has just given up.
     const bool is_outranked = job.unanswered && job.unanswered->at > each.at &&
                               now - job.unanswered->until <= kTimeToGiveUp;
@@ -167,10 +181,7 @@ void note_trouble_at_exit(Job& job, sim::TrueTime now) {
            (job.received_at <= from || now - job.received_at > kTimeToReact);
   };
   const auto note = [&](const Job::Silence& each) {
-    if (!has_ended_for(each.at, each.until)) return;
-    job.exit.silent_peers.push_back({each.peer, each.since,
-                                     each.is_owed ? std::optional(each.at) : std::nullopt,
-                                     each.awaits_news});
+    if (has_ended_for(each.at, each.until)) job.exit.silent_peers.push_back(each.seen);
   };
   if (job.unanswered) note(*job.unanswered);
   for (const auto& [peer, silence] : job.silent_peers) note(silence);

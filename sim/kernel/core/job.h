@@ -31,10 +31,9 @@ struct Job {
     std::weak_ptr<Socket> socket;
     Bytes peer;
     sim::TrueTime at;
-    bool is_owed = true;       // The job has connected or sent, so an answer is due.
-    sim::TrueTime until = {};  // The job has waited for that peer until then.
-    sim::TrueTime since = {};  // These two are as in posix::Exit::SilentPeer.
-    bool awaits_news = false;
+    bool is_owed = true;                // The job has connected or sent, so an answer is due.
+    sim::TrueTime until = {};           // The job has waited for that peer until then.
+    posix::Exit::SilentPeer seen = {};  // It is as of `until`.
   };
   std::vector<Silence> silences = {};  // They are still going on.
   // These are the latest ones that the job has waited through for long: one with an answer due, and

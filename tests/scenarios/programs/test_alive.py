@@ -209,6 +209,12 @@ CHAINS = {
     "a server that was never reached": (ASKS, PROXIES, ECHOES, "at 1s: isolate n3 for 4s", 0),
     "a server that recovers": (ASKS, PROXIES, "mkdir q(/srv/ran) or $late = 1; " + SERVES + "sleep 2 * $late; ",
                                "at 0.5s: kill n3 for 0.5s", 0),
+    "a greeting in place of the reply": (
+        "sleep 2; " + CALLS % "n2" + "print $s qq(a\\n); sysread $s, $_, 9; " + WAITS % 1,
+        RELAYS % "$_ = <$s>; print $s 1;", ECHOES, "at 1s: pause n3 for 4s", 0),
+    "an unused connection": (CALLS % "n2" + WAITS % 4, SERVES, "", "at 1s: pause n2 for 0.1s", 1),
+    "an unused local socket": ("$s = IO::Socket::INET->new(PeerAddr => q(127.0.0.1:8125), Proto => q(udp)); " +
+                               WAITS % 4, "", "", "at 1s: pause n3 for 4s", 1),
     "a machine that the peer does not know": (ASKS, SERVES, "", "at 1s: pause n3 for 3s", 1),
     "another peer of its own": (CALLS.replace("$s", "$t") % "n3" + ASKS, SERVES, SERVES,
                                 "at 0.5s: pause n3 for 0.3s", 1),
@@ -221,6 +227,20 @@ def test_a_fault_explains_a_silence_as_far_as_connections_lead(sim, own, peer, t
                      for name, script in [("n2", peer), ("n3", third)])
     done = sim.run(N1 + perl(f"mkdir q(/srv/ran) or sleep 999; {own} die qq(kaputt\\n)") + others + scripted(fault))
     assert done.returncode == code and "kaputt" in done.stdout, done.output
+
+
+def test_an_action_elsewhere_explains_no_silence(sim):
+    action = '[[action]]\nname = "idle"\non = "n3"\ncommand = "true"\n'
+    machines = N1 + perl(f"mkdir q(/srv/ran) or sleep 999; {ASKS} die qq(kaputt\\n)") + \
+        '[[machine]]\nname = "n2"\n' + perl(SERVES + "sleep 999") + BUSY.replace("n2", "n3")
+    assert "kaputt" in sim.failure(machines + action + scripted("at 1s: action idle n3"))["message"]
+
+
+def test_a_fault_of_aws_explains_a_silence(sim):
+    script = "while curl -sS -o /dev/null -m2 $AWS_ENDPOINT_URL/photos; do sleep 1; done; echo kaputt; exit 1"
+    aws = 'ready = "true"\n[aws]\nbuckets = ["photos"]\nfaults = ["slow"]\n'
+    done = sim.run(N1 + shell(script) + aws + scripted().replace('"6s"', '"15s"'))
+    assert done.returncode == 0 and "kaputt" in done.stdout, done.output
 
 
 def test_a_long_poll_hides_no_later_request(sim):

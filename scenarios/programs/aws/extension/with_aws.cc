@@ -380,6 +380,7 @@ class AwsRun final : public Extension {
         .first_requests = requests_that_create(aws),
         .search = search_};
     options.ports.insert({80, 443});
+    options.on_fault = [this] { deployment_.note_fault(kAwsMachine); };
     for (const auto& [machine, ports] : surroundings_.local_ports) {
       options.ports.insert(ports->candidates().begin(), ports->candidates().end());
     }

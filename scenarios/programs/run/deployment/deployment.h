@@ -45,6 +45,8 @@ class Deployment {
   virtual Duration time_to_recover() const { return system().answer_within; }
   // Returns null unless a storm has begun.
   virtual const AimedResets* aimed_resets() const { return nullptr; }
+  // Call it when a fault of an extension strikes that machine.
+  virtual void note_fault(const std::string& /*machine*/) {}
   // Call it when a workload has recorded an acknowledged write.
   virtual void note_write() {}
   // Call it too if that write had a value to store, and the history has its invocation.

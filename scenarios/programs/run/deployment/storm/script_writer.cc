@@ -12,6 +12,7 @@ namespace keelson::programs {
 
 void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
   const sim::TrueTime now = world_.now();
+  on_step_(step);
   step.is_relative = !lines_.empty();
   step.time = now - last_at_;
   // An aimed fault waits for its call, so it must be ready between the last call and this one.
@@ -20,10 +21,6 @@ void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
   }
   const bool has_victim = !step.machines.empty() && step.fault != kAction;
   std::string victim = has_victim ? step.machines[0] : "";
-  for (const std::string& machine : has_victim ? step.machines : std::vector<std::string>(1)) {
-    sim::TrueTime& until = struck_until_[machine];
-    until = std::max(until, now + step.length.value_or(Duration::zero()));
-  }
   if (has_victim) {
     for (std::string& machine : step.machines) machine = word_for(machine);
   }
@@ -55,12 +52,6 @@ void ScriptWriter::set_length(std::size_t line, Duration length) {
   if (!step) return;
   step->length = std::max<Duration>(length, std::chrono::milliseconds(1));
   lines_[line] = to_line(*step);
-}
-
-bool ScriptWriter::has_struck(const std::string& machine, sim::TrueTime since) const {
-  return std::ranges::any_of(struck_until_, [&](const auto& each) {
-    return (each.first.empty() || each.first == machine) && each.second >= since;
-  });
 }
 
 std::string ScriptWriter::word_for(const std::string& machine) const {

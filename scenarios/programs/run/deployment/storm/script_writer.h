@@ -2,9 +2,10 @@
 // It names replicas by their roles, since another seed or build may elect another leader.
 #pragma once
 
-#include <map>
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "scenarios/base/failure.h"
@@ -15,9 +16,12 @@ namespace keelson::programs {
 
 class ScriptWriter {
  public:
-  // Create it when the storm begins. The arguments outlive this object.
-  ScriptWriter(const sim::World& world, const Roles& roles)
-      : world_(world), roles_(roles), last_at_(world.now()) {}
+  using OnStep = std::function<void(const ScriptStep&)>;
+
+  // Create it when the storm begins. The references outlive this object. `on_step` gets each step
+  // with the names of its machines.
+  ScriptWriter(const sim::World& world, const Roles& roles, OnStep on_step)
+      : world_(world), roles_(roles), on_step_(std::move(on_step)), last_at_(world.now()) {}
 
   // The fault begins now. `step` has the names of its machines, and no time. For an aimed fault,
   // `last_visit` is the time of the call before at the same site.
@@ -32,19 +36,16 @@ class ScriptWriter {
   // Returns the fault of each line with the name of its first machine, such as "crash n1".
   const std::vector<std::string>& titles() const { return titles_; }
   const std::vector<scenarios::NeededFault>& faults() const { return faults_; }
-  // Returns true if a fault has lasted on the machine until `since` or later.
-  bool has_struck(const std::string& machine, sim::TrueTime since) const;
 
  private:
   std::string word_for(const std::string& machine) const;
 
   const sim::World& world_;
   const Roles& roles_;
+  const OnStep on_step_;
   std::vector<std::string> lines_;
   std::vector<std::string> titles_;
   std::vector<scenarios::NeededFault> faults_;  // By line.
-  // The last fault of each machine ends then. A fault that may strike any has the empty name.
-  std::map<std::string, sim::TrueTime> struck_until_;
   sim::TrueTime last_at_;
   bool awaits_action_ = false;
 };

@@ -8,7 +8,6 @@
 
 #include "scenarios/programs/description/replicas.h"
 #include "scenarios/programs/run/deployment/data_directories.h"
-#include "scenarios/programs/run/deployment/storm/fault_reach.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/stream_table.h"
 
@@ -76,8 +75,10 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
       targeting_(*roles_),
       hearing_order_(world_, targets_.clients, system_.longest_fault,
                      targets_.tactics.reorders_connections),
-      script_writer_(world_, *roles_),
+      script_writer_(world_, *roles_, std::bind_front(&SystemStorm::note_reach, this)),
       nemesis_(world_, nemesis_targets(), draw_plan()),
+      reach_(world_, nemesis_.disturbances(), system_.answer_within,
+             std::bind_front(&SystemStorm::has_slow_disk, this)),
       operator_faults_(deployment, nemesis_, targets_.nodes),
       aimed_faults_(deployment, nemesis_, targets_.nodes),
       aimed_resets_(deployment, nemesis_, *roles_, script_writer_,
@@ -267,19 +268,18 @@ bool SystemStorm::has_just_disturbed(const Supervisor& node, sim::TrueTime since
          (position && clocks_ && clocks_->stepped_at(*position) >= since);
 }
 
-bool SystemStorm::has_cut_off(const Supervisor& node, const posix::Exit::SilentPeer& peer) const {
+void SystemStorm::note_reach(const ScriptStep& step) {
+  if (step.machines.empty()) reach_.note("", step.length);
+  for (const std::string& machine : step.machines) reach_.note(machine, step.length);
+}
+
+bool SystemStorm::has_slow_disk(const sim::Machine& machine) const {
   const sim::DiskConditions& disks = nemesis_.plan().conditions.disks;
-  const auto& counts = world_.ledger().counts();
-  const bool were_disks_late = disks.tail_per_million > 0 && counts.contains("disk.slow");
-  const auto has_slow_disk = [&](const sim::Machine& machine) {
-    return were_disks_late && std::ranges::any_of(targets_.nodes, [&](const Supervisor* each) {
-             return &each->machine() == &machine &&
-                    (disks.write_latency > Duration::zero() || targets_.syncs(*each) > 0);
-           });
-  };
-  const FaultReach reach{world_, nemesis_.disturbances(), script_writer_, has_slow_disk,
-                         began_, system_.answer_within};
-  return reach.explains(node.machine(), peer);
+  if (disks.tail_per_million == 0 || !world_.ledger().counts().contains("disk.slow")) return false;
+  return std::ranges::any_of(targets_.nodes, [&](const Supervisor* node) {
+    return &node->machine() == &machine &&
+           (disks.write_latency > Duration::zero() || targets_.syncs(*node) > 0);
+  });
 }
 
 std::optional<std::size_t> SystemStorm::position_of(const Supervisor& node) const {

@@ -14,6 +14,7 @@
 #include "scenarios/programs/description/system.h"
 #include "scenarios/programs/run/deployment/storm/aimed_faults.h"
 #include "scenarios/programs/run/deployment/storm/aimed_resets.h"
+#include "scenarios/programs/run/deployment/storm/fault_reach.h"
 #include "scenarios/programs/run/deployment/storm/hearing_order.h"
 #include "scenarios/programs/run/deployment/storm/named_faults.h"
 #include "scenarios/programs/run/deployment/storm/operator_faults.h"
@@ -99,8 +100,7 @@ class SystemStorm {
   bool explains_exit_on(const Supervisor& node) { return has_damaged(node); }
   // See Sign::disturbed. Faults up to `since` do not count.
   bool has_just_disturbed(const Supervisor& node, sim::TrueTime since) const;
-  // See Supervision::was_cut_off.
-  bool has_cut_off(const Supervisor& node, const posix::Exit::SilentPeer& peer) const;
+  FaultReach& reach() { return reach_; }
   const OperatorFaults& operator_faults() const { return operator_faults_; }
 
  private:
@@ -114,6 +114,8 @@ class SystemStorm {
   void strike_soon(scenarios::FaultAction action);
   void strike_follow_up(scenarios::FaultKind kind, sim::ChoiceStream& stream);
   void before_begin(const scenarios::FaultAction& action);
+  void note_reach(const ScriptStep& step);
+  bool has_slow_disk(const sim::Machine& machine) const;
   void add_named_faults();
   void strike_named(scenarios::FaultKind kind, sim::ChoiceStream& stream);
   void refill_disk(const Supervisor& node);
@@ -133,6 +135,7 @@ class SystemStorm {
   ScriptWriter script_writer_;
   PowerBudget power_budget_{world_, system_};
   scenarios::Nemesis nemesis_;
+  FaultReach reach_;
   OperatorFaults operator_faults_;
   AimedFaults aimed_faults_;
   AimedResets aimed_resets_;
