@@ -324,7 +324,7 @@ Outcome<void> Janitor::remove_old_receipts(kv::KeyRange range) {
   const auto visit = [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
     kv::Batch batch;
     for (kv::ScannedRow& row : rows) {
-      if (!is_over(row.value.value, context_.clock.wall_ms())) continue;
+      if (!is_over(row.value.value, receipt_time_ms(context_))) continue;
       batch.conditions.push_back(version_is(row.key, row.value.version));
       batch.mutations.push_back({std::move(row.key), std::nullopt});
     }

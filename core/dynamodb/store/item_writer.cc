@@ -284,7 +284,7 @@ class ItemWriter {
   // False if the receipt has changed: an earlier sending may have done it.
   Outcome<bool> stop_earlier_sendings() {
     if (request_.sending <= 1 || request_.invocation.empty() || receipt_key_.empty()) return true;
-    const AttemptStop stop{context_.clock.wall_ms(), request_.sending, request_.invocation};
+    const AttemptStop stop{receipt_time_ms(context_), request_.sending, request_.invocation};
     TRY(const kv::BatchOutcome outcome, replace_receipt(stop.encode()));
     return outcome.applied;
   }
@@ -298,7 +298,7 @@ class ItemWriter {
     return context_.store.execute(std::move(batch), deadline_);
   }
 
-  bool is_known() const { return receipt_ && !is_over(receipt_->value, context_.clock.wall_ms()); }
+  bool is_known() const { return receipt_ && !is_over(receipt_->value, receipt_time_ms(context_)); }
   // A token that the client has chosen has a fingerprint, and counts across calls.
   bool is_first_attempt() const { return call_.is_first_attempt() && request_.fingerprint.empty(); }
   // A call has one first attempt, so a second one belongs to another call with the same id.
@@ -397,7 +397,7 @@ class ItemWriter {
 
   Receipt make_receipt(const std::string& answer) const {
     if (receipt_key_.empty()) return {};
-    return {context_.clock.wall_ms(), request_.fingerprint, answer, is_first_attempt()};
+    return {receipt_time_ms(context_), request_.fingerprint, answer, is_first_attempt()};
   }
 
   void add_receipt(const Receipt& receipt, kv::Batch& batch) const {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/dynamodb/store/call.h"
 #include "core/kv/full_disk.h"
 
 namespace keelson::api::dynamodb {
@@ -39,6 +40,10 @@ bool write_unchanged(kv::Batch rows, ServiceStore<Refusal>& store, Deadline dead
 bool is_over(BytesView receipt, std::int64_t now_ms) {
   return receipt.size() < kReceiptHeadBytes ||
          static_cast<std::int64_t>(read_u64(receipt)) + kReceiptMs < now_ms;
+}
+
+std::int64_t receipt_time_ms(const Context& context) {
+  return std::max(context.clock.wall_ms(), kv::ms_of(context.store.now()));
 }
 
 Bytes Receipt::encode() const {

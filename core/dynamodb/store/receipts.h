@@ -23,6 +23,11 @@ namespace keelson::api::dynamodb {
 inline constexpr std::int64_t kReceiptMs = std::int64_t{10} * 60 * 1000;
 bool is_over(BytesView receipt, std::int64_t now_ms);
 
+struct Context;
+// Returns the time by which receipts are dated and judged. A node may not know yet that its clock
+// is slow, and its receipt would seem old to all others. So the log's time counts if it is later.
+std::int64_t receipt_time_ms(const Context& context);
+
 struct Receipt {
   std::int64_t written_ms = 0;
   Bytes fingerprint = {};

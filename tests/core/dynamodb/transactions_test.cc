@@ -89,6 +89,16 @@ TEST_F(TransactionsTest, ATokenActsOnceForTenMinutes) {
             "{'Responses':[{'Item':{'n':{'N':'2'}}}]}");
 }
 
+TEST_F(TransactionsTest, ATokenThatWasWrittenByASlowClockActsOnce) {
+  const Duration slow_by = std::chrono::minutes(20);
+  store_.version = (kv::timestamp_of(kNowMs) + slow_by).value;
+  write(add("abc", "a"), ",'ClientRequestToken':'t'");
+  clock_.advance_to(clock_.now() + slow_by);
+  write(add("abc", "a"), ",'ClientRequestToken':'t'");
+  EXPECT_EQ(read("{'Get':{" + item("abc", "a") + ",'ProjectionExpression':'n'}}"),
+            "{'Responses':[{'Item':{'n':{'N':'1'}}}]}");
+}
+
 TEST(CanonicalText, IsTheSameForTheSameRequest) {
   const auto text = [](const std::string& json) { return canonical_text(*parse_json(json)); };
   EXPECT_EQ(text(R"({"a":1,"b":{"N":"1.0"},"c":null})"), text(R"({"b":{"N":"1"},"a":1})"));
