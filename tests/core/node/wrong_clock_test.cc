@@ -1,6 +1,7 @@
 // The date of nodes and the time of their log, while machines' clocks are wrong.
 #include <gtest/gtest.h>
 
+#include "core/raft/protocol_version.h"
 #include "core/sqs/store/call.h"
 #include "tests/core/node/world_of_nodes.h"
 #include "tests/core/runtime/manual_clock.h"
@@ -63,6 +64,21 @@ TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
       nodes.run_for(5s);
     }
   }
+}
+
+TEST(WrongClockTest, AStepOfAllClocksCountsBesideAnEarlierReleaseAndADeadNode) {
+  WorldOfNodes nodes;
+  scenarios::Cluster& cluster = nodes.cluster();
+  nodes.elect();
+  cluster.set_protocol_version(2, raft::kVersionOfMarks - 1);
+  cluster.machine(2).kill();
+  cluster.machine(2).restart();
+  nodes.run_for(5s);
+  cluster.machine(3).kill();
+  for (sim::Machine* const each : cluster.machines()) each->clock().step_wall(kWrongByMs);
+  nodes.run_for(10s);
+  EXPECT_NEAR(cluster.node(1)->queues().clock.wall_ms(), cluster.machine(1).clock().wall_ms(),
+              2000);
 }
 
 TEST(WrongClockTest, AStartBetweenAFastAndASlowClockGoesByTheLog) {
