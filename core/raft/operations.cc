@@ -140,8 +140,13 @@ Result<std::map<NodeId, Member>> RaftNode::members_after(
     return Error{ErrorCode::invalid_argument,
                  fmt::format("{} would have no voter", to_string(group.id))};
   }
-  if (const auto id = promoted_by(change); id && !has_caught_up(group, *id)) {
-    return not_now(group.id, to_string(*id) + " has not caught up");
+  const auto id = promoted_by(change);
+  if (!id) return members;
+  if (!has_caught_up(group, *id)) return not_now(group.id, to_string(*id) + " has not caught up");
+  // A learner that has fallen silent may be dead or have lost its disk, however little it lacks.
+  if (!sender_.version_of(*id) ||
+      group.core.progress_of(*id)->state() != Progress::State::replicating) {
+    return not_now(group.id, to_string(*id) + " has not caught up: it does not answer");
   }
   return members;
 }

@@ -174,6 +174,21 @@ TEST_F(MembershipTest, ALearnerThatHasNotCaughtUpIsPromotedOnlyByForce) {
   EXPECT_TRUE(forced);
 }
 
+TEST_F(MembershipTest, ADeadLearnerIsNotPromotedAlthoughItLacksNothing) {
+  const std::size_t away = follower();
+  ASSERT_TRUE(change(raft::Demote{NodeId(away)}));
+  nodes_.run_for(1s);
+  const std::size_t leader = nodes_.elect();
+  nodes_.cluster().machine(away).kill();
+  nodes_.run_for(100ms);
+  const auto promoted = nodes_.on(leader, [&](Node& node) {
+    return node.raft().change_configuration(kGroup, raft::Promote{NodeId(away)},
+                                            core(leader).configuration().index, soon(leader));
+  });
+  ASSERT_FALSE(promoted);
+  EXPECT_TRUE(promoted.error().message.ends_with("it does not answer")) << promoted.error().message;
+}
+
 // --- transfer
 
 TEST_F(MembershipTest, TheLeadIsHandedToWhomTheOperatorNames) {
