@@ -56,5 +56,8 @@ constexpr std::uint32_t kVersionOfCachedRules = 10;
 constexpr std::uint32_t kVersionOfMarks = 11;
 // The first version whose leaders heed ForwardRequest::first_sent, and know tagged tokens.
 constexpr std::uint32_t kVersionOfDatedBatches = 12;
+// The first version whose leaders give damaged voters their turns
+// (core/repair/state_replacement.h).
+constexpr std::uint32_t kVersionOfTurns = 12;
 
 }  // namespace keelson::raft

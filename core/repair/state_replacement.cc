@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/raft/protocol_version.h"
 #include "core/raft/quorum.h"
 #include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
@@ -18,22 +19,23 @@ namespace {
 constexpr Knob<Duration> kCheckLifetime{"node.state_replacement.check_lifetime",
                                         std::chrono::hours(6), std::chrono::seconds(2)};
 
-//   request = group:u64 wants_check:u8     answered by these fields
+//   request = group:u64 wants_check:u8 [wants_turn:u8]     answered by these fields
 auto fields_of_report(auto& report) {
   return members(report.is_damaged, report.leads, report.has_caller, report.is_checked,
                  report.bytes);
 }
 
-// True if this leader would lack a majority of states without that of the voter. A group of two
+// True if this leader would lack a majority of states without those of the voters. A group of two
 // always needs both, so it has to pause for the replacement.
-bool needs_state_of(const raft::Raft& core, NodeId voter) {
+bool needs_states_of(const raft::Raft& core, const std::set<NodeId>& voters) {
   std::set<NodeId> holders;
   for (const auto& [id, copied] : core.match_indexes()) {
     if (copied > raft::LogIndex()) holders.insert(id);
   }
   const raft::Configuration& members = core.configuration();
   return members.voters_count() > 2 && raft::is_quorum(members, holders) &&
-         holders.erase(voter) > 0 && !raft::is_quorum(members, holders);
+         std::erase_if(holders, [&](NodeId id) { return voters.contains(id); }) > 0 &&
+         !raft::is_quorum(members, holders);
 }
 
 // Returns the size of the files with the large values of snapshots.
@@ -108,20 +110,27 @@ void StateReplacement::replace_damaged_state() {
   if (damage.groups().empty() || must_wait()) return;
   if (!are_checked(damaged)) return;
   for (const GroupId group : held) hand_over(group);
-  if (!are_checked(held) || must_wait()) return;
+  if (!are_checked(held) || !take_turns(held) || must_wait()) return;
   SOMETIMES(env_.marks, "node: a damaged state was given up for a checked one");
   raft_.end_with_damaged_state({ErrorCode::corrupt, problem()});
 }
 
 void StateReplacement::hand_over(GroupId group) {
   const raft::Configuration members = raft_.core(group).configuration();
+  std::set<ErrorCode> refusals;
   for (const NodeId peer : members.nodes()) {
     if (!client_.leads(group)) return;
     if (!members.is_voter(peer) || !raft_.is_fit_to_lead(group, peer)) continue;
-    const auto report = ask(peer, group, /*wants_check=*/false);
+    const auto report = ask(peer, group, Wish::report);
     if (!report || report->is_damaged) continue;
-    (void)raft_.transfer_leadership(group, peer,
-                                    Deadline::in(env_.clock, 2 * options_.election_timeout));
+    const auto handed = raft_.transfer_leadership(
+        group, peer, Deadline::in(env_.clock, 2 * options_.election_timeout));
+    if (!handed) refusals.insert(handed.error().code);
+  }
+  // The oldest peer protocols have no transfer, and a damaged leader can send no snapshot.
+  if (refusals == std::set{ErrorCode::unsupported} && client_.leads(group) &&
+      state_.damage().is_corrupt(group) && !raft_.group_that_needs_this_node()) {
+    env_.process.fail_stop("it ends, so that a node with a whole state can lead: " + problem());
   }
 }
 
@@ -134,12 +143,23 @@ bool StateReplacement::are_checked(const std::vector<GroupId>& groups) {
   };
   for (const GroupId group : groups) {
     const auto leader = raft_.core(group).leader();
-    const auto report = leader ? ask(*leader, group, !is_checked(group)) : std::nullopt;
+    const Wish wish = is_checked(group) ? Wish::report : Wish::check;
+    const auto report = leader ? ask(*leader, group, wish) : std::nullopt;
     if (!report || !report->leads || report->is_damaged) return false;
     if (report->is_checked) checked_[group] = {*leader, env_.clock.now(), report->bytes};
     if (!is_checked(group)) return false;
   }
   return std::ranges::all_of(groups, is_checked);
+}
+
+// All nodes ask in the order of the groups, so no two wait for each other.
+bool StateReplacement::take_turns(const std::vector<GroupId>& groups) {
+  return std::ranges::all_of(groups, [this](GroupId group) {
+    if (!raft_.all_members_speak(group, raft::kVersionOfTurns)) return true;
+    const auto leader = raft_.core(group).leader();
+    const auto report = leader ? ask(*leader, group, Wish::turn) : std::nullopt;
+    return report && report->leads;
+  });
 }
 
 void StateReplacement::release_old_state() {
@@ -149,7 +169,7 @@ void StateReplacement::release_old_state() {
     if (!core.needs_snapshot() && !core.is_replaced() && core.log().damaged().empty()) continue;
     // Without its state, this node may not know that it has left the group.
     const auto leader = client_.leader_of(group);
-    const auto report = leader ? ask(*leader, group, /*wants_check=*/false) : std::nullopt;
+    const auto report = leader ? ask(*leader, group, Wish::report) : std::nullopt;
     if (leader && (!report || !report->leads)) {
       client_.correct(group, *leader, report ? ErrorCode::not_leader : ErrorCode::timed_out,
                       Deadline::in(env_.clock, options_.election_timeout));
@@ -188,10 +208,12 @@ bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& mis
 
 // A peer of an earlier release gives an empty report, so it may lead but never counts as checked.
 std::optional<StateReplacement::Report> StateReplacement::ask(NodeId peer, GroupId group,
-                                                              bool wants_check) {
+                                                              Wish wish) {
   if (peer == options_.node_id) return std::nullopt;
-  const auto reply = peers_.call(peer, packed(group, wants_check),
-                                 Deadline::in(env_.clock, options_.election_timeout));
+  const Bytes request =
+      wish == Wish::turn ? packed(group, false, true) : packed(group, wish == Wish::check);
+  const auto reply =
+      peers_.call(peer, request, Deadline::in(env_.clock, options_.election_timeout));
   if (!reply) return std::nullopt;
   Report report;
   return unpack(*reply, fields_of_report(report)) ? report : Report();
@@ -202,9 +224,13 @@ std::optional<StateReplacement::Report> StateReplacement::ask(NodeId peer, Group
 Bytes StateReplacement::serve(NodeId from, BytesView request) {
   GroupId group;
   bool wants_check = false;
-  if (!unpack(request, group, wants_check) || !raft_.has_group(group)) return {};
+  bool wants_turn = false;
+  const bool is_whole =
+      unpack(request, group, wants_check) || unpack(request, group, wants_check, wants_turn);
+  if (!is_whole || !raft_.has_group(group)) return {};
   const raft::Raft& core = raft_.core(group);
-  if (needs_state_of(core, from)) return {};  // Two damaged voters take turns.
+  // Two damaged voters take turns.
+  if (needs_states_of(core, {from}) || (wants_turn && !give_turn(from, group))) return {};
   Report report{.is_damaged = state_.damage().is_corrupt(group) || core.needs_snapshot(),
                 .leads = client_.leads(group),
                 .has_caller = core.configuration().find(from) != nullptr ||
@@ -220,6 +246,17 @@ Bytes StateReplacement::serve(NodeId from, BytesView request) {
     }
   }
   return packed(fields_of_report(report));
+}
+
+// A turn lasts until the leader has had time to see that the caller has no state.
+bool StateReplacement::give_turn(NodeId caller, GroupId group) {
+  std::set<NodeId> leaving{caller};
+  for (const auto& [peer, until] : turns_[group]) {
+    if (env_.clock.now() < until) leaving.insert(peer);
+  }
+  if (needs_states_of(raft_.core(group), leaving)) return false;
+  turns_[group][caller] = env_.clock.now() + 4 * options_.election_timeout;
+  return true;
 }
 
 void StateReplacement::check_for(NodeId caller, GroupId group) {

@@ -3,9 +3,10 @@
 //
 //   1. The node hands over the damaged groups, and goes on serving what it can read.
 //   2. The leader of each of its groups reads its own replica to the end.
-//   3. The node sets its state aside and ends. After the restart, the log or snapshots fill a new
+//   3. Each leader gives the node its turn, so that a majority of the voters keeps its state.
+//   4. The node sets its state aside and ends. After the restart, the log or snapshots fill a new
 //      one. A node that cannot apply a write or open its state begins with this step.
-//   4. The old state is released (core/state/set_aside_state.h) when the new one is complete. If
+//   5. The old state is released (core/state/set_aside_state.h) when the new one is complete. If
 //      the disk cannot hold both, it is released once step 2 has shown that the new one fits.
 //
 // If no replica is readable, all keep what they have, for a recovery (core/recovery/salvage.h).
@@ -51,14 +52,18 @@ class StateReplacement {
     std::uint64_t bytes = 0;
   };
 
+  enum class Wish : std::uint8_t { report, check, turn };
+
   void run();
   void replace_damaged_state();
   void release_old_state();
   bool new_state_fits_only_alone(const std::vector<GroupId>& missing);
   void hand_over(GroupId group);
   bool are_checked(const std::vector<GroupId>& groups);
+  bool take_turns(const std::vector<GroupId>& groups);
+  std::optional<Report> ask(NodeId peer, GroupId group, Wish wish);
+  bool give_turn(NodeId caller, GroupId group);
   void check_for(NodeId caller, GroupId group);
-  std::optional<Report> ask(NodeId peer, GroupId group, bool wants_check);
 
   Env& env_;
   const RepairOptions options_;
@@ -69,6 +74,8 @@ class StateReplacement {
   std::map<GroupId, Check> checked_;  // Peers have done these for this node.
   // This node does these for peers. One without a value is under way.
   std::map<std::pair<NodeId, GroupId>, std::optional<Check>> checks_;
+  // These peers may be about to give up their states, until those times.
+  std::map<GroupId, std::map<NodeId, Instant>> turns_;
   std::uint64_t free_bytes_max_ = 0;
   TaskGroup fibers_;
 };
