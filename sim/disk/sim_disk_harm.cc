@@ -182,7 +182,12 @@ bool SimDisk::misdirect(FileImage& file, const std::string& path, BytesView byte
 bool SimDisk::omit_write(FileImage& file, BytesView bytes, std::uint64_t offset) {
   const std::uint64_t end = offset + bytes.size();
   if (end > file.visible().size()) file.truncate(end);
-  const bool misses = file.visible().read(offset, bytes.size()) != bytes;
+  // After a failed sync, reads show bytes that only this write would have saved.
+  const auto needs_it = [&](const PendingChange& each) {
+    return each.is_dropped && each.is_write && each.range.begin < end && offset < each.range.end;
+  };
+  const bool misses = file.visible().read(offset, bytes.size()) != bytes ||
+                      std::ranges::any_of(file.pending(), needs_it);
   if (misses) file.note_harm(HarmKind::lost_write, {offset, end});
   return misses;
 }

@@ -292,6 +292,19 @@ TEST_F(DiskHarmTest, AMisdirectedAppendLeavesZeros) {
   });
 }
 
+TEST_F(DiskHarmTest, AMisdirectedWriteHarmsThePlaceOfWhatAFailedSyncHasDropped) {
+  fill({{"log", std::string(1024, 'o')}});
+  run([&](Env& env) {
+    auto file = open(env, "log");
+    write(*file, "new", 0);
+    disk().fail_next(DiskOperation::sync);
+    EXPECT_FALSE(file->sync(Deadline::never()));
+    disk().misdirect_next_write();
+    write(*file, "new", 0);
+  });
+  EXPECT_EQ(std::ranges::count(disk().harms(), HarmKind::lost_write, &DiskHarm::kind), 1);
+}
+
 TEST_F(DiskHarmTest, AWriteWithNowhereElseToGoIsRightAndNotCounted) {
   disk().misdirect_next_write();
   run([&](Env& env) {
