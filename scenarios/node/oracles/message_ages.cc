@@ -23,6 +23,8 @@ void MessageAges::on_applied(GroupId group, const raft::Entry& entry, sim::TrueT
 }
 
 bool MessageAges::may_have_expired(sim::TrueTime sent, std::int64_t today_ms) const {
+  if (may_log_run_ahead_ && !hours_ended_.empty())
+    today_ms = std::max(today_ms, hours_ended_.rbegin()->first * kMsOfHour);
   // Random faults put the clock of a node ahead by minutes, which may be in the next hour.
   const std::int64_t last_hour = (today_ms - kDefaultRetentionMs) / kMsOfHour + 1;
   return std::any_of(hours_ended_.begin(), hours_ended_.upper_bound(last_hour),

@@ -217,7 +217,8 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
 // Returns null unless days pass.
 std::shared_ptr<const MessageAges> follow_message_ages(StormDraft& draft) {
   if (!draft.has("passing_days")) return nullptr;
-  auto ages = std::make_shared<MessageAges>();
+  auto ages =
+      std::make_shared<MessageAges>(draft.has("old_versions") && count_calendars(draft) > 0);
   draft.follow_logs([&draft, ages](GroupId group, const raft::Entry& entry) {
     ages->on_applied(group, entry, draft.context.world.now());
   });
