@@ -232,7 +232,14 @@ bool CopyCensus::has_all_without(std::size_t absent) const {
     }
     return false;
   };
+  const auto has_row = [&](const Bytes& key) {
+    for (std::size_t machine = 0; machine < options_.voters; ++machine) {
+      if (machine != absent && has_current_copy(machine, key)) return true;
+    }
+    return false;
+  };
   if (options_.do_replicas_move || options_.harms_states || options_.voters < 3) return false;
+  if (options_.do_shards_move && !std::ranges::all_of(rows_at_risk(lost_), has_row)) return false;
   return std::ranges::all_of(lost_, [&](const auto& each) {
     return !is_total(each.second) && std::ranges::all_of(each.second.entries, has_good_copy);
   });

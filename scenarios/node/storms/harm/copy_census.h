@@ -23,6 +23,7 @@ class CopyCensus {
     std::size_t voters = 3;         // Only a recovery leaves a group with fewer.
     bool do_replicas_move = false;  // Otherwise the first `voters` machines have all rows.
     bool harms_states = false;
+    bool do_shards_move = false;
   };
 
   // `logs` outlives this object.
@@ -57,7 +58,8 @@ class CopyCensus {
   bool may_have_lost_majority() const { return may_have_lost_majority_; }
   // Returns the rows that may have no good, current copy now.
   std::vector<kv::Row> rows_without_copy() const;
-  // True if the other machines have all their states, and a good copy of each damaged entry.
+  // True if the other machines have all their states, and a good copy of each damaged entry. Where
+  // shards move, they also need one of each row, because a fenced shard waits for the last copy.
   bool has_all_without(std::size_t absent) const;
 
  private:

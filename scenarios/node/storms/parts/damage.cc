@@ -36,7 +36,8 @@ CopyCensus::Options census_options(const Storm& storm, const StormDraft& draft) 
   if (options.operations && options.changes_members()) {
     voters = std::min(voters, options.operations->voters_least);
   }
-  return {voters, options.places_groups || options.changes_members(), harms_states(draft)};
+  return {voters, options.places_groups || options.changes_members(), harms_states(draft),
+          options.shards.has_value()};
 }
 
 // RemovalWatch: tells when a node has deleted its state of a group.
