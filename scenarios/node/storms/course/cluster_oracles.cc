@@ -310,6 +310,7 @@ void ClusterOracles::check_no_false_rollback() {
   for (std::size_t node = 0; node < cluster_.size(); ++node) {
     const bool is_accused = cluster_.machine(node + 1).disk().visible_file(Rollback::kPath);
     if (!is_accused || rolled_back_.contains(node) || log_of(node).has_lost_end()) continue;
+    if (called_by_copy_.contains(node)) continue;
     context_.fail("rollback", "false alarm",
                   fmt::format("n{} gave up its votes, but its disk had not gone back", node + 1));
   }

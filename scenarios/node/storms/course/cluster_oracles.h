@@ -60,6 +60,8 @@ class ClusterOracles : public ApplyObserver {
   // True if some node has lost its disk, and is not whole again.
   bool lacks_a_disk() const;
   bool has_wiped() const { return !logs_->wiped.empty(); }
+  // The node cannot tell a peer that knows its copy from one that knows its own lost past.
+  void note_call_of_copy(std::size_t node) { called_by_copy_.insert(node); }
   bool has_rolled_back() const { return !rolled_back_.empty(); }
 
  private:
@@ -119,6 +121,7 @@ class ClusterOracles : public ApplyObserver {
   bool compares_leases_ = false;
   bool follows_members_ = false;
   std::set<std::size_t> rolled_back_;
+  std::set<std::size_t> called_by_copy_;
   std::map<std::size_t, sim::TrueTime> last_stalled_;
 };
 

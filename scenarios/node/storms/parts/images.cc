@@ -481,7 +481,10 @@ class CopiedMachine : public ImageEpisode {
       if (!reaches_originals_) break;
       reached("copy: a recovered copy dialled its original");
       const NodeId id = node_on_core(NodeId(first), core.value_or(0));
-      return Cluster::address(cluster_.number_of(id), kRaftPort);
+      const std::size_t position = cluster_.number_of(id) - 1;
+      if (std::ranges::count(originals_, position) > 0)
+        storm_.oracles().note_call_of_copy(position);
+      return Cluster::address(position + 1, kRaftPort);
     }
     return std::nullopt;
   }
