@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <map>
 
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/scripts/rows.h"
 #include "sim/network/sim_network.h"
 
@@ -193,8 +194,8 @@ class LivenessStorm {
     bring_victim_back();
     const std::uint64_t spare = link_bytes_per_second_ - write_bytes_per_second_;
     const Duration bound = 5s + std::chrono::milliseconds(3 * kDataBytes * 1000 / spare);
-    const sim::TrueTime limit = s_.now() + bound;
-    while (s_.now() < limit) {
+    CatchUpWait wait(s_.context(), bound);
+    while (!wait.is_over()) {
       const auto due = newest_;
       s_.sleep(250ms);
       if (has_small_disk_) size_victims_disk(70);  // Old versions add to the data.
@@ -203,7 +204,7 @@ class LivenessStorm {
     s_.fail("liveness", "no catch-up",
             fmt::format("{} did not catch up and vote within {}, over a link of {} KiB/s "
                         "and with writes of {} KiB/s",
-                        to_string(victim_), say(bound), link_bytes_per_second_ >> 10,
+                        to_string(victim_), say(wait.waited()), link_bytes_per_second_ >> 10,
                         write_bytes_per_second_ >> 10));
   }
 
