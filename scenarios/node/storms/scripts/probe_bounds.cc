@@ -55,8 +55,8 @@ std::uint64_t messages_from(ClusterScript& s, NodeId node) {
   return messages;
 }
 
-// Claim 5. What the node sends without being asked is measured first; a burst may add nothing to it
-// but the noise of one heartbeat.
+// Claim 5. A burst may add nothing but noise to what the node sends without being asked. That is
+// measured before and after, because it grows when the node comes to lead another group.
 void follower_sends_nothing(ClusterScript& s, NodeId follower) {
   s.sleep(1s);
   const auto before_idle = messages_from(s, follower);
@@ -66,13 +66,16 @@ void follower_sends_nothing(ClusterScript& s, NodeId follower) {
   const Burst burst = run_burst(s, follower, 200);
   s.sleep_until(end);
   const auto with_probes = messages_from(s, follower) - before;
+  s.sleep(500ms);
+  const auto idle =
+      std::max(before - before_idle, messages_from(s, follower) - before - with_probes);
   s.require(burst.answered_503 == 200, "probe cost", "follower answers",
             fmt::format("{} is a follower, and answered {} of 200 probes with 503",
                         to_string(follower), burst.answered_503));
   // The clients' own traffic varies between the two half seconds: a forwarded write is a message.
-  s.require(with_probes <= before - before_idle + 40, "probe cost", "follower sends",
+  s.require(with_probes <= idle + 40, "probe cost", "follower sends",
             fmt::format("{} sent {} messages in a half second with 200 probes, {} without",
-                        to_string(follower), with_probes, before - before_idle));
+                        to_string(follower), with_probes, idle));
   s.reached("bounds: a follower was asked by many");
 }
 
