@@ -20,7 +20,7 @@
 // carries out the decisions that survived and rolls back the rest.
 //
 // No protocol can stop an old majority that runs and reaches no node which knows the new epoch: to
-// its members, all others seem to be down. Its writes are discarded when it is reached.
+// its members, all others seem to be down. Its writes are discarded once it is accepted.
 #pragma once
 
 #include <functional>

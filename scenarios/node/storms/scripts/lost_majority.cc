@@ -456,7 +456,7 @@ ScenarioRows lost_majority_rows() {
   // clang-format off
   return {
     {.name = "lost_majority",
-     .promise = "A recovery keeps all that healthy groups and surviving replicas have, and "
+     .promise = "A recovery keeps all that healthy groups and the best survivors have, and "
                 "replicas that return never serve as the old group.",
      .paths = {"recovery: a healthy group kept serving",
                "recovery: the old majority acknowledged a write",
