@@ -102,7 +102,7 @@ std::string AuditApi::select(std::string_view query) const {
 api::HttpResponse AuditApi::handle(const api::HttpRequest& request, const Caller& caller,
                                    Deadline deadline) {
   TRY(const PageRequest page, PageRequest::of(request, kRecordsOnPage, kRecordsOnPageMax));
-  const auto replies = peers_.ask(other_nodes(view_.status()), kAudit, request.query, caller,
+  const auto replies = peers_.ask(nodes_to_ask(view_), kAudit, request.query, caller,
                                   std::min(deadline, Deadline::in(trail_.clock(), kPeerTime)));
   std::vector<json::value> records;
   json::array silent;

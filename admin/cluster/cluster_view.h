@@ -109,4 +109,20 @@ class ClusterView {
   virtual NodeStatus node_status() const = 0;
 };
 
+// Returns the other nodes that an answer for the whole cluster must ask or name as silent. A node
+// with a new data directory knows no members until a leader has sent it the log, so it asks every
+// node that it has heard of.
+inline std::vector<NodeId> nodes_to_ask(const ClusterView& view) {
+  const ClusterStatus status = view.status();
+  std::vector<NodeId> members = other_nodes(status);
+  if (status.groups.empty() || !status.groups.front().members.empty()) return members;
+  std::set<NodeId> nodes(members.begin(), members.end());
+  for (const NodeId peer : view.node_status().known_peers) nodes.insert(peer);
+  for (const GroupStatus& group : status.groups) {
+    if (group.leader_id) nodes.insert(*group.leader_id);
+  }
+  nodes.erase(status.node_id);
+  return {nodes.begin(), nodes.end()};
+}
+
 }  // namespace keelson::admin

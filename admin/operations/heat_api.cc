@@ -179,8 +179,8 @@ HeatSum HeatApi::own_keys() const {
 std::vector<NodeId> HeatApi::add_others(const char* question, HeatSum& sum, const Caller& caller,
                                         Deadline deadline) {
   std::vector<NodeId> silent;
-  for (const auto& [node, reply] :
-       peers_.ask(other_nodes(view_.status()), question, "", caller, deadline)) {
+  const auto replies = peers_.ask(nodes_to_ask(view_), question, "", caller, deadline);
+  for (const auto& [node, reply] : replies) {
     if (!reply.body || !sum.add(*reply.body)) silent.push_back(node);
   }
   return silent;

@@ -166,10 +166,8 @@ NodeReports Overview::ask_all(const Caller& caller, Deadline deadline) {
   NodeReports reports;
   clock_errors_.clear();
   const ClusterStatus before = view_.status();
-  // A node with a new data directory knows no members until a leader has sent it the log.
-  const bool is_new = !before.groups.empty() && before.groups.front().members.empty();
-  ask(is_new ? view_.node_status().known_peers : other_nodes(before), "", caller,
-      std::min(deadline, Deadline::in(clock_, kAnswerTime)), reports);
+  ask(nodes_to_ask(view_), "", caller, std::min(deadline, Deadline::in(clock_, kAnswerTime)),
+      reports);
   // This node reports last. The others cannot have applied what it commits while it waits.
   caught_up_to_ = latest_commits(reports);
   for (const GroupStatus& group : before.groups) {

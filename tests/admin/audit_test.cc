@@ -80,6 +80,15 @@ TEST_F(AuditTest, TheRecordsOfAllNodesAreOneList) {
   EXPECT_EQ(json_of(ask("GET", "audit")).at("silent"), boost::json::array{"n1"});
 }
 
+TEST_F(AuditTest, ANodeThatKnowsNoMembersYetNamesThePeersThatDidNotAnswer) {
+  for (GroupStatus& group : cluster.now.groups) {
+    group.members.clear();
+    group.leader_id = NodeId(3);
+  }
+  cluster.node.known_peers = {NodeId(1)};
+  EXPECT_EQ(json_of(ask("GET", "audit")).at("silent"), (boost::json::array{"n1", "n3"}));
+}
+
 TEST_F(AuditTest, NoNameMakesTwoRecordsOfOne) {
   const std::size_t before = log.lines.size();
   EXPECT_EQ(log_in("eve\r\nadmin: audit: operator by alice, POST /all", "x").status, 401);
