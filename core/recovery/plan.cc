@@ -37,9 +37,9 @@ std::vector<kv::KeyRange> greatest_loss_of(const Survey& survey, const Replica& 
     if (!one->has_data || (!is_as_far && !is_ahead)) continue;
     if (is_as_far && (one->is_forecast || state_of(*one) == ReplicaState::whole))
       forecast = common_ranges(forecast, one->forecast);
-    // After its merge, any of them may be the best.
+    // After its merge, any of them may be the best, unless that merge has saved no user's row yet.
     for (const kv::KeyRange& range : one->merge_loss) {
-      if (range != kv::KeyRange()) lost.add(range);
+      if (range.from > kv::first_user_key({}) || !range.to.empty()) lost.add(range);
     }
   }
   for (const kv::KeyRange& range : forecast) lost.add(range);

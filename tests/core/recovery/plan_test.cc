@@ -245,6 +245,17 @@ TEST(PlanTest, AMergeThatLosesMoreStopsTheRecoveryUntilThePlanSaysSo) {
   EXPECT_TRUE(check_loss_is_planned(plan(survey), {}, survey));
 }
 
+TEST(PlanTest, AnInterruptedMergeOfAReplicaWithoutRowsAnnouncesNoLoss) {
+  const Machine hurt{set_aside, {1, 1}};
+  Survey survey = Situation(3, {hurt, hurt, Machine{silent, {1, 1}}}).survey();
+  const GroupPlan first = plan(survey).groups.at(0);
+  NodeReport other = survey.reports().at(NodeId(first.founder == NodeId(1) ? 2 : 1));
+  Replica& empty = other.replicas[0];
+  empty.missing = empty.merge_loss = Doubts(std::vector<kv::KeyRange>(1)).ranges();
+  survey.add(other);
+  EXPECT_EQ(plan(survey).groups.at(0).greatest_loss, first.greatest_loss);
+}
+
 TEST(PlanTest, OnlyAnOperatorMayLeaveOneCopyAndNoneMayOverruleARunningSuccessor) {
   const Machine hurt{bad_page, {1, 1}};
   for (const std::size_t voters : {2, 3}) {
