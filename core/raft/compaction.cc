@@ -21,6 +21,10 @@ constexpr std::uint64_t kShortLog = 16;
 // No disk is written so fast that this much is gone in a second, so it is checked less often.
 constexpr std::uint64_t kAmpleBytes = std::uint64_t{16} << 30;
 constexpr int kIntervalsWhenAmple = 5;
+// The disk has about this much for an entry, beside its data.
+constexpr std::uint64_t kEntryOverheadBytes = 32;
+// One batch of the log can hold this, beside the writes of other groups.
+constexpr std::uint64_t kRewriteBytesMax = 256 << 20;
 
 constexpr Knob<Duration> kIdleTime{"raft.compaction.idle_time", std::chrono::seconds(3),
                                    std::chrono::milliseconds(400)};
@@ -46,6 +50,20 @@ LogIndex cut_index(const Raft& core, LogIndex durable, bool all_of_it) {
   if (all_of_it) return durable;
   const std::uint64_t start = core.log_start().index.value;
   return std::min(durable, LogIndex(start + (core.last_log_index().value - start + 1) / 2));
+}
+
+std::uint64_t bytes_on_disk(const Log& log) {
+  return log.bytes() + kEntryOverheadBytes * (log.last_index().value - log.start().index.value);
+}
+
+// True if the log has entries, all are intact and durable, and the state has none of them. An entry
+// that is being applied must stay where it is, because the state may refer to that place.
+bool is_stuck(const Raft& core, LogIndex applied) {
+  const Log& log = core.log();
+  const LogIndex applicable = core.needs_snapshot() ? applied : core.commit_index();
+  return std::max(applied, applicable) <= log.start().index &&
+         log.last_index() > log.start().index && log.stable_index() == log.last_index() &&
+         log.damaged().empty();
 }
 
 }  // namespace
@@ -121,15 +139,45 @@ Result<void> RaftNode::compact(bool everything) {
     if (held) sender_.send(held->to, id, held->message);
   }
   if (everything || outweighs) begin_new_part();
-  const auto give_back = [&]() -> Result<void> {
-    TRY(persistence_.write_and_sync(Deadline::never()));
-    return persistence_.remove_unneeded(Deadline::never());
-  };
-  const auto given_back = give_back();
+  TRY(give_back_log());
+  return rewrite_stuck_logs();
+}
+
+// Errors: no_space. Others end the node.
+Result<void> RaftNode::give_back_log() {
+  auto given_back = persistence_.write_and_sync(Deadline::never());
+  if (given_back) given_back = persistence_.remove_unneeded(Deadline::never());
   if (!given_back && given_back.error().code != ErrorCode::no_space) {
     env_.process.fail_stop("the log cannot be cut: " + given_back.error().message);
   }
   return given_back;
+}
+
+// A group without a leader, or without its state, has entries that it can neither apply nor cut.
+// They keep the oldest part of the shared log, and with it all that other groups have written
+// since. So they are written again at the end, where they replace themselves.
+Result<void> RaftNode::rewrite_stuck_logs() {
+  for (const GroupId id : persistence_.groups_in_oldest()) {
+    std::uint64_t needed = 0;
+    for (const auto& [other, group] : groups_) needed += bytes_on_disk(group->core.log());
+    // Otherwise the same entries could be written again and again, to gain little.
+    if (persistence_.bytes() <= std::max(options_.wal_bytes_max, 2 * needed)) break;
+    const auto found = groups_.find(id);
+    if (found == groups_.end() || !is_stuck(found->second->core, found->second->last_applied)) {
+      continue;
+    }
+    const Log& log = found->second->core.log();
+    // A batch that finds no space blocks the log of all groups.
+    const auto free = env_.disk.free_bytes();
+    const std::uint64_t room = std::min(kRewriteBytesMax, free ? *free / 2 : kRewriteBytesMax);
+    if (bytes_on_disk(log) > room) continue;
+    SOMETIMES(env_.marks, "raft: a stuck log was written again");
+    // All go into one batch, because the first of them replaces the others.
+    persistence_.append_views(id, std::nullopt,
+                              log.view(log.start().index.next(), log.last_index(), SIZE_MAX));
+    TRY(give_back_log());
+  }
+  return {};
 }
 
 // A snapshot is the shorter way for a follower then, and most of what the log has was overwritten

@@ -365,6 +365,8 @@ class RaftNode {
   void compact_loop();
   bool compaction_is_due() const;
   Result<void> compact(bool everything);
+  Result<void> give_back_log();
+  Result<void> rewrite_stuck_logs();
   bool log_outweighs_state();
   void begin_new_part();
   void space_loop();
