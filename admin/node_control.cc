@@ -56,8 +56,11 @@ NodeStatus NodeControl::node_status() const {
   }
   if (disk_size_) status.disk_size = disk_size_();
   status.foreign_peers = node_.foreign_peers();
+  status.known_peers = node_.recovery().epochs().connected_peers();
   for (const auto& [id, address] : node_.config().peers) {
-    if (id != node_.config().node_id) status.known_peers.push_back(id);
+    if (id != node_.config().node_id && std::ranges::count(status.known_peers, id) == 0) {
+      status.known_peers.push_back(id);
+    }
   }
   status.listeners = listeners();
   status.key_problem = node_.key_requirement().problem();
