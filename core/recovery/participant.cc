@@ -149,7 +149,8 @@ Replica Recovery::describe(GroupId group) const {
           .snapshots_owed = snapshots_owed_by(core),
           .last_command = last_command_of(core, memory),
           .unreadable_entries = static_cast<std::uint64_t>(
-              std::distance(damaged.upper_bound(state_.applied_index(group)), damaged.end()))};
+              std::distance(damaged.upper_bound(state_.applied_index(group)), damaged.end())),
+          .last_unreadable = damaged.empty() ? raft::LogIndex() : *damaged.rbegin()};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {

@@ -23,15 +23,20 @@ Loss loss_of(const Survey& survey, GroupId group) {
   return state_of(*best) == ReplicaState::whole ? Loss::nothing : Loss::damaged_rows;
 }
 
+// The logs may end with different entries that write nothing. A damaged entry may be a write.
+bool has_same_writes(const Replica& one, const Replica& best) {
+  if (one.last_term != best.last_term) return false;
+  return one.last_index == best.last_index ||
+         (one.last_command.at.index > best.log_start.index &&
+          one.last_command.at == best.last_command.at && one.last_index >= best.last_unreadable);
+}
+
 // A donor with a shorter log often helps too, but only the merge shows how much.
 std::vector<kv::KeyRange> greatest_loss_of(const Survey& survey, const Replica& best) {
   std::vector<kv::KeyRange> forecast(1);
   Doubts lost(best.merge_loss);
   for (const Replica* const one : survey.replicas_of(best.group)) {
-    const bool is_as_far =
-        one->last_term == best.last_term &&
-        (one->last_index == best.last_index || (one->last_command.at.index > best.log_start.index &&
-                                                one->last_command.at == best.last_command.at));
+    const bool is_as_far = has_same_writes(*one, best);
     const bool is_ahead =
         std::pair(one->last_term, one->last_index) > std::pair(best.last_term, best.last_index);
     if (!one->has_data || (!is_as_far && !is_ahead)) continue;

@@ -94,15 +94,22 @@ Result<std::vector<kv::KeyRange>> Salvage::doubted(GroupId group) const {
   return stored_doubts(group, raft_.core(group), state_);
 }
 
-// A bad sector may become readable, so a result is renewed, in a tenth of the time at most.
+// A bad sector may become readable, so a result is renewed, in a tenth of the time at most. A
+// result from before the state was found damaged says too little, and is never given out.
 std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
   const Instant begun = env_.clock.now();
   Examination& last = examined_.try_emplace(group, Examination{{}, begun}).first->second;
+  const bool is_damaged = state_.damage().is_corrupt(group);
+  if (is_damaged && !last.was_damaged) {
+    last.missing.reset();
+    if (last.repeat_at != Deadline::never().at) last.repeat_at = begun;
+  }
   if (begun < last.repeat_at) return last.missing;
   last.repeat_at = Deadline::never().at;
-  examinations_.spawn("examination", [this, group, begun, &last] {
+  examinations_.spawn("examination", [this, group, begun, is_damaged, &last] {
     const auto missing = find_missing(group);
     const auto lost = missing ? make_forecast(group, Doubts(*missing)) : missing;
+    last.was_damaged = is_damaged;
     last.missing = missing ? std::optional(*missing) : std::nullopt;
     last.forecast = lost ? *lost : std::vector<kv::KeyRange>(1);
     last.repeat_at = env_.clock.now() + std::chrono::seconds(5) + 10 * (env_.clock.now() - begun);

@@ -63,6 +63,7 @@ class Salvage {
     std::optional<std::vector<kv::KeyRange>> missing;
     Instant repeat_at;
     std::vector<kv::KeyRange> forecast = {};
+    bool was_damaged = false;  // The state was known to be damaged when `missing` was looked for.
   };
 
   Error refuse_for_damage(GroupId group);

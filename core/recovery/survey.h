@@ -49,6 +49,7 @@ struct Replica {
   bool is_forecast = false;  // It was examined, and `forecast` is set.
   std::vector<kv::KeyRange> forecast = {};  // Without any donor, it would lose at most these rows.
   std::vector<kv::KeyRange> merge_loss = {};  // The merge of an earlier attempt has left these.
+  raft::LogIndex last_unreadable = {};        // This is the last damaged entry of its log.
 };
 
 struct NodeReport {

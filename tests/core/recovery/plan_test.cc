@@ -256,6 +256,26 @@ TEST(PlanTest, AnInterruptedMergeOfAReplicaWithoutRowsAnnouncesNoLoss) {
   EXPECT_EQ(plan(survey).groups.at(0).greatest_loss, first.greatest_loss);
 }
 
+TEST(PlanTest, AShorterLogSavesNoRowThatADamagedEntryBeyondItsEndHasWritten) {
+  const Machine hurt{bad_page, {1, 1}};
+  for (const bool is_beyond : {false, true}) {
+    Survey survey = Situation(2, {hurt, hurt}).survey();
+    for (auto [node, report] : std::map(survey.reports())) {
+      Replica& replica = report.replicas[0];
+      replica.last_command.at = {replica.last_index, replica.last_term};
+      replica.is_forecast = true;
+      replica.forecast = {};
+      if (node == NodeId(1)) {
+        replica.last_index = replica.last_index.next();
+        replica.last_unreadable = is_beyond ? replica.last_index : raft::LogIndex(1);
+        replica.forecast = {range_of_key("a row")};
+      }
+      survey.add(report);
+    }
+    EXPECT_EQ(plan(survey).groups.at(0).greatest_loss.size(), is_beyond ? 1u : 0u);
+  }
+}
+
 TEST(PlanTest, OnlyAnOperatorMayLeaveOneCopyAndNoneMayOverruleARunningSuccessor) {
   const Machine hurt{bad_page, {1, 1}};
   for (const std::size_t voters : {2, 3}) {
