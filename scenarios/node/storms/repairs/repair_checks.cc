@@ -133,7 +133,7 @@ void RepairChecks::on_merged(std::size_t node, const recovery::Merge& merge) {
   const Copy last{node, copy.at, recovery::Doubts(merge.lost())};
   for (const auto& [key, mention] : truth->mentions) {
     if (is_checked(key) && last.doubts.intersects(range_of_key(key)))
-      check_loss(last, key, mention);
+      check_loss(last, key, *truth);
   }
   merged_[node] = check_remains(last, *rows, *truth);
 }
@@ -221,12 +221,12 @@ void RepairChecks::check_doubts(const Copy& copy, const TrueState& truth) {
   }
 }
 
-void RepairChecks::check_loss(const Copy& last, const Bytes& key,
-                              const TrueState::Mention& mention) {
+void RepairChecks::check_loss(const Copy& last, const Bytes& key, const TrueState& truth) {
+  const TrueState::Mention& mention = truth.mentions.at(key);
   context_.report.reached("repair walk: a recovery gave up a row");
   if (!has_consent_) fail("a loss without consent", last, key, "is given up without an operator");
   const raft::Log& log = core_of(last.node).log();
-  const bool has_token = !holders_[last.node].may_lack_any_row();
+  const bool has_token = !holders_[last.node].may_lack_any_row() && truth.has_token_of(mention);
   if (mention.is_blind && has_token && log.has_intact(mention.entry.index))
     fail("a good copy was not used", last, key, "is given up, but the log has its last write");
   // Only the log can show that a copy is still current.

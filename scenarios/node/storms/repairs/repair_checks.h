@@ -85,7 +85,7 @@ class RepairChecks : public ApplyObserver {
   std::optional<Bytes> find_wrong_row(const Copy& copy, const Rows& rows,
                                       const TrueState& truth) const;
   void check_doubts(const Copy& copy, const TrueState& truth);
-  void check_loss(const Copy& last, const Bytes& key, const TrueState::Mention& mention);
+  void check_loss(const Copy& last, const Bytes& key, const TrueState& truth);
   TrueState check_remains(const Copy& last, Rows rows, const TrueState& truth);
 
   const raft::Raft& core_of(std::size_t node) { return cluster_.node(node)->raft().core(group_); }

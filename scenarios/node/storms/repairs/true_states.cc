@@ -2,6 +2,7 @@
 #include "scenarios/node/storms/repairs/true_states.h"
 
 #include "core/kv/group_machine.h"
+#include "core/kv/tokens.h"
 #include "core/recovery/doubts.h"
 
 namespace keelson::scenarios {
@@ -15,7 +16,7 @@ void TrueState::apply(const raft::Entry& entry) {
   const bool is_taken = machine.take_stamp(*stamped);
   const auto mention = [&](const std::vector<kv::Mutation>& writes, bool is_blind) {
     for (const kv::Mutation& one : writes)
-      mentions[one.key] = {{entry.index, entry.term}, is_blind};
+      mentions[one.key] = {{entry.index, entry.term}, is_blind, tokens.size()};
   };
   if (auto* const batch = std::get_if<kv::Batch>(&stamped->command)) {
     const bool is_new = is_taken && !tokens.contains(batch->token);
@@ -55,6 +56,10 @@ bool TrueState::is_lost(const Bytes& key) const {
   const kv::Gaps all = gaps();
   return all.intersects(recovery::range_of_key(key)) &&
          (row == nullptr || row->version <= all.version);
+}
+
+bool TrueState::has_token_of(const Mention& mention) const {
+  return tokens.size() - mention.tokens_before <= kv::kTokensRemembered();
 }
 
 void TrueStates::learn(const raft::Log& log) {

@@ -20,6 +20,7 @@ struct TrueState {
   struct Mention {
     raft::LogStart entry;
     bool is_blind = false;  // It took effect, and no other row had a say in that.
+    std::size_t tokens_before = 0;
   };
 
   void apply(const raft::Entry& entry);
@@ -27,6 +28,8 @@ struct TrueState {
   kv::Gaps gaps() const;
   // True if a read of the key must fail.
   bool is_lost(const Bytes& key) const;
+  // A state keeps only its newest tokens. Without its token, a batch in the log may be a repetition.
+  bool has_token_of(const Mention& mention) const;
 
   kv::MapRows rows;
   kv::GroupMemory memory;
