@@ -113,6 +113,47 @@ TEST(DamagedDatabaseTest, EachRowIsRightOrKnownToBeMissing) {
   }
 }
 
+// A recovery goes by the log if the age of the pages is not known, and the log says nothing about
+// the rows that a snapshot has brought.
+TEST(DamagedDatabaseTest, TheAgeOfASnapshotsPagesIsKnownAtEachStepOfItsInstallation) {
+  OneMachine machine;
+  std::vector<sim::DiskContent> steps;
+  machine.run([&](Env& env) {
+    StateStoreOptions options = small_options();
+    options.folder = "sender";
+    const auto sender = opened(env, options);
+    ASSERT_TRUE(sender->apply(next_entries(*sender, 1, 200)));
+    const auto snapshot = sender->open_snapshot(kGroup);
+    const raft::StateLabel label = (*snapshot)->label();
+    const raft::SnapshotId id{.number = 1, .index = label.index, .term = label.term};
+    options.folder = "state";
+    options.wal_bytes_limit = 1 << 30;
+    options.checkpoint_write_bytes = SqliteFiles::kPageSize;
+    const auto store = opened(env, options);
+    for (const auto& chunk : read_all(**snapshot)) ASSERT_TRUE(store->stage(kGroup, id, chunk));
+    machine.disk().lose_writes([&](const std::string& path, std::uint64_t) {
+      if (path == "state/state.db") steps.push_back(machine.disk().visible_content());
+      return false;
+    });
+    ASSERT_TRUE(store->install(kGroup, id, label));
+    machine.disk().lose_writes({});
+  });
+  std::size_t steps_with_group = 0;
+  for (sim::DiskContent& content : steps) {
+    content.files.at("state/state.db-wal").clear();
+    machine.disk().fill(content);
+    machine.run([&](Env& env) {
+      Pacer pacer(env.scheduler, 1000);
+      DamagedDatabase database(env, pacer, UINT64_MAX);
+      ASSERT_TRUE(database.open("state", ""));
+      if (!database.groups().contains(kGroup)) return;
+      ++steps_with_group;
+      EXPECT_TRUE(database.oldest(kGroup).has_value());
+    });
+  }
+  EXPECT_GT(steps_with_group, 0U);
+}
+
 TEST(DamagedDatabaseTest, LeavesNeedNoOtherPage) {
   CheckpointTrial trial(1);
   sim::DiskContent content = trial.steps().back();
