@@ -206,6 +206,8 @@ void ClusterOracles::on_installed(const sim::Machine& machine, GroupId group,
 void ClusterOracles::on_appointed(const sim::Machine& /*machine*/, GroupId group,
                                   const raft::Configuration& members) {
   if (!logs_->have_ended) logs_->raft.on_appointed(group, members);
+  // The new leader acts on what its merge has applied, even before it commits an entry.
+  entries_.reset();
 }
 
 void ClusterOracles::on_founded(const sim::Machine& /*machine*/, GroupId group,
