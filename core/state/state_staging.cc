@@ -352,9 +352,9 @@ Result<void> StateStore::stage(GroupId group, const raft::SnapshotId& id,
   return {};
 }
 
-// The database file gets the staged rows before they become the group's. Otherwise a checkpoint that
-// is cut short could leave the new label on pages without the rows, and a recovery that has no -wal
-// file would take those rows for absent.
+// The database file gets the staged rows before they become the group's. Otherwise a checkpoint
+// that is cut short could leave the new label on pages without the rows, and a recovery that has no
+// -wal file would take those rows for absent.
 Result<void> StateStore::install(GroupId group, const raft::SnapshotId& id,
                                  const raft::StateLabel& label) {
   {

@@ -259,7 +259,7 @@ TEST(PlanTest, AnInterruptedMergeOfAReplicaWithoutRowsAnnouncesNoLoss) {
 TEST(PlanTest, AShorterLogSavesNoRowThatADamagedEntryBeyondItsEndHasWritten) {
   const Machine hurt{bad_page, {1, 1}};
   for (const bool is_beyond : {false, true}) {
-    Survey survey = Situation(2, {hurt, hurt}).survey();
+    Survey survey = Situation(3, {hurt, hurt, Machine{silent, {1, 1}}}).survey();
     for (auto [node, report] : std::map(survey.reports())) {
       Replica& replica = report.replicas[0];
       replica.last_command.at = {replica.last_index, replica.last_term};

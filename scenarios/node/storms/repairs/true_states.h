@@ -28,7 +28,7 @@ struct TrueState {
   kv::Gaps gaps() const;
   // True if a read of the key must fail.
   bool is_lost(const Bytes& key) const;
-  // A state keeps only its newest tokens. Without its token, a batch in the log may be a repetition.
+  // A state keeps only its newest tokens. Without its token, a logged batch may be a repetition.
   bool has_token_of(const Mention& mention) const;
 
   kv::MapRows rows;

@@ -12,7 +12,7 @@ namespace keelson::programs {
 
 void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
   const sim::TrueTime now = world_.now();
-  on_step_(step);
+  if (on_step_) on_step_(step);
   step.is_relative = !lines_.empty();
   step.time = now - last_at_;
   // An aimed fault waits for its call, so it must be ready between the last call and this one.

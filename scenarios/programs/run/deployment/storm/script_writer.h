@@ -20,7 +20,7 @@ class ScriptWriter {
 
   // Create it when the storm begins. The references outlive this object. `on_step` gets each step
   // with the names of its machines.
-  ScriptWriter(const sim::World& world, const Roles& roles, OnStep on_step)
+  ScriptWriter(const sim::World& world, const Roles& roles, OnStep on_step = {})
       : world_(world), roles_(roles), on_step_(std::move(on_step)), last_at_(world.now()) {}
 
   // The fault begins now. `step` has the names of its machines, and no time. For an aimed fault,
