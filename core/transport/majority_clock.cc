@@ -54,12 +54,15 @@ void MajorityClock::settle() const {
   const std::int64_t own = offset_at(at, machine_.wall_ms());
   own_when_settled_ = Reading{own, at};
   std::vector<std::int64_t> offsets{own};
+  std::vector<std::int64_t> old;
   for (const auto& [peer, reading] : readings_) {
-    // Until a majority has agreed, an old reading is better than this machine's clock alone.
-    if (!has_majority_agreed_ || at < reading.at + lifetime_) offsets.push_back(reading.offset);
+    (at < reading.at + lifetime_ ? offsets : old).push_back(reading.offset);
   }
-  std::sort(offsets.begin(), offsets.end());
   const Cluster cluster = cluster_();
+  // Until a majority has agreed, an old reading is better than none of a voter that should tell.
+  const bool lacks_voter = cluster.voters == 0 || offsets.size() < cluster.voters;
+  if (!has_majority_agreed_ && lacks_voter) offsets.insert(offsets.end(), old.begin(), old.end());
+  std::sort(offsets.begin(), offsets.end());
   const std::size_t majority = majority_of(std::max(cluster.voters, offsets.size()));
   const bool hears_majority = cluster.voters > 0 && offsets.size() >= majority;
   const std::size_t counted = std::min(majority, offsets.size());

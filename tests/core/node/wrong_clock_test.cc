@@ -81,6 +81,18 @@ TEST(WrongClockTest, AStepOfAllClocksCountsBesideAnEarlierReleaseAndADeadNode) {
               2000);
 }
 
+TEST(WrongClockTest, TheReadingOfADeadNodeCountsOnlyWhileAVoterThatShouldTellIsMissing) {
+  for (const std::size_t voters_that_tell : {1, 3}) {
+    ManualClock machine;
+    raft::MajorityClock clock(machine, NodeId(1), 4s, [&] {
+      return raft::MajorityClock::Cluster{voters_that_tell, -kWrongByMs};
+    });
+    clock.note_reading(NodeId(3), -kWrongByMs);
+    machine.advance_to(machine.now() + 10s);
+    EXPECT_EQ(machine.wall_ms() - clock.wall_ms(), voters_that_tell == 1 ? 0 : kWrongByMs);
+  }
+}
+
 TEST(WrongClockTest, AStartBetweenAFastAndASlowClockGoesByTheLog) {
   const ManualClock fast{};
   const std::int64_t right = -kWrongByMs;
