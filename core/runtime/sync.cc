@@ -6,19 +6,22 @@
 namespace keelson {
 
 // Lives on the stack of the fiber that waits, and leaves the queue with it, however it leaves.
+// Once notified, it must not touch the queue, which may be destroyed before the fiber runs.
 struct WaitQueue::Waiter {
-  Waiter(WaitQueue& q, Deadline deadline) : queue(q), fiber(waiting_fiber(Fiber::current())) {
+  Waiter(WaitQueue& q, Deadline deadline)
+      : queue(q), scheduler(q.scheduler_), fiber(waiting_fiber(Fiber::current())) {
     previous = queue.last_;
     (previous != nullptr ? previous->next : queue.first_) = this;
     queue.last_ = this;
-    if (!deadline.is_never()) queue.scheduler_.arm(timer, deadline.at, fiber);
+    if (!deadline.is_never()) scheduler.arm(timer, deadline.at, fiber);
   }
   ~Waiter() {
     if (!notified) queue.unlink(*this);
-    queue.scheduler_.disarm(timer);
+    scheduler.disarm(timer);
   }
 
   WaitQueue& queue;
+  Scheduler& scheduler;
   Fiber& fiber;
   Timer timer;
   Waiter* previous = nullptr;

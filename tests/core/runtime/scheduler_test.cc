@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <string>
 #include <vector>
 
@@ -74,6 +75,19 @@ TEST_F(SchedulerTest, AWaitEndsByNotificationOrByItsDeadline) {
   });
   run_until(scheduler_, clock_, Instant{} + 10ms);
   EXPECT_EQ(notified, (std::vector<bool>{false, true}));
+}
+
+TEST_F(SchedulerTest, AQueueMayBeDestroyedBeforeItsNotifiedWaiterRuns) {
+  alignas(WaitQueue) std::array<std::byte, sizeof(WaitQueue)> memory{};
+  auto* const queue = new (memory.data()) WaitQueue(scheduler_);
+  bool notified = false;
+  scheduler_.spawn("waiter", [&] { notified = queue->wait(Deadline::in(clock_, 5ms)); });
+  scheduler_.run_ready();
+  queue->notify_one();
+  queue->~WaitQueue();
+  memory.fill(std::byte{0xff});
+  scheduler_.run_ready();
+  EXPECT_TRUE(notified);
 }
 
 TEST_F(SchedulerTest, KillAllTakesAFiberThatNeverRanOutOfItsGroup) {
