@@ -35,7 +35,7 @@ class TokenExport {
   void wake() { woken_.notify_all(); }
   // True if a member has only just gone back, so that it should not be elected yet. This ends with
   // time, because that member may be the only one that can win.
-  bool needs_time() const { return env_.clock.now() < time_ends_; }
+  bool needs_time() const { return env_.clock.now() < time_ends_ && has_older_member_(); }
 
  private:
   Result<void> write_rows(GroupId group, Deadline deadline);

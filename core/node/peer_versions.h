@@ -51,11 +51,22 @@ class PeerVersions {
     std::ranges::for_each(all.outgoing, count);
     // A node that is not admitted yet does not know the members, so every peer counts.
     if (!all.members.contains(self_)) std::ranges::for_each(versions_, count);
+    // An operator may have removed a node from g0 first.
+    for (const auto& [peer, its] : versions_) {
+      if (its < least && is_in_any_group(peer)) least = its;
+    }
     return lowest_ = least;
   }
   bool all_speak(std::uint32_t version) { return lowest() >= version; }
 
  private:
+  bool is_in_any_group(NodeId peer) const {
+    return std::ranges::any_of(raft_.groups(), [&](GroupId group) {
+      const raft::Configuration& its = raft_.core(group).configuration();
+      return its.find(self_) != nullptr && its.find(peer) != nullptr;
+    });
+  }
+
   const raft::RaftNode& raft_;
   const raft::Transport& transport_;
   const NodeId self_;

@@ -162,6 +162,26 @@ TEST_F(TokenRowsTest, AMemberThatIsDownCountsAsOlderAfterARestartOnlyIfItWas) {
   }
 }
 
+TEST_F(TokenRowsTest, ANodeThatHasLeftOnlyTheDefaultGroupStillCountsAsOlder) {
+  nodes_.cluster().set_protocol_version(3, raft::kVersionOfDatedBatches - 1);
+  nodes_.cluster().machine(3).kill();
+  nodes_.run_for(5s);
+  nodes_.cluster().start();
+  nodes_.run_for(2s);
+  place("11");
+  ASSERT_TRUE(nodes_.on(nodes_.elect(), [](Node& node) {
+    return node.raft().change_configuration(GroupId(0), raft::Remove{NodeId(3)},
+                                            node.raft().core(GroupId(0)).configuration().index,
+                                            Deadline::in(node.clock(), 5s));
+  }));
+  nodes_.run_for(1s);
+  const Bytes call = "a call beside a member of g1";
+  execute(put(call));
+  nodes_.run_for(1s);
+  const auto ring = nodes_.on(1, [](Node& node) { return *node.state().tokens(GroupId(1), 0, 99); });
+  EXPECT_EQ(ring.back().token, call);
+}
+
 // An older leader searches the rows for the bare token.
 TEST_F(TokenRowsTest, ACallGetsARowWhenAMemberGoesBackOrTheOnlyVoterStops) {
   for (const std::size_t voters : {1, 2, 3}) {
