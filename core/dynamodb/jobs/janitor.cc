@@ -324,7 +324,7 @@ Outcome<void> Janitor::remove_old_receipts(kv::KeyRange range) {
   const auto visit = [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
     kv::Batch batch;
     for (kv::ScannedRow& row : rows) {
-      if (!is_over(row.value.value, receipt_time_ms(context_))) continue;
+      if (!is_over(context_, row.value)) continue;
       batch.conditions.push_back(version_is(row.key, row.value.version));
       batch.mutations.push_back({std::move(row.key), std::nullopt});
     }

@@ -298,7 +298,7 @@ class ItemWriter {
     return context_.store.execute(std::move(batch), deadline_);
   }
 
-  bool is_known() const { return receipt_ && !is_over(receipt_->value, receipt_time_ms(context_)); }
+  bool is_known() const { return receipt_ && !is_over(context_, *receipt_); }
   // A token that the client has chosen has a fingerprint, and counts across calls.
   bool is_first_attempt() const { return call_.is_first_attempt() && request_.fingerprint.empty(); }
   // A call has one first attempt, so a second one belongs to another call with the same id.

@@ -46,6 +46,12 @@ std::int64_t receipt_time_ms(const Context& context) {
   return std::max(context.clock.wall_ms(), kv::ms_of(context.store.now()));
 }
 
+bool is_over(const Context& context, const kv::VersionedValue& row) {
+  const std::int64_t now_ms = receipt_time_ms(context);
+  if (row.value.size() < kReceiptHeadBytes) return true;
+  return is_over(row.value, now_ms) && kv::ms_of(kv::Timestamp(row.version)) + kReceiptMs < now_ms;
+}
+
 Bytes Receipt::encode() const {
   const BytesView word = answer ? BytesView() : kAnswerIsGone;
   Bytes row;

@@ -27,6 +27,8 @@ struct Context;
 // Returns the time by which receipts are dated and judged. A node may not know yet that its clock
 // is slow, and its receipt would seem old to all others. So the log's time counts if it is later.
 std::int64_t receipt_time_ms(const Context& context);
+// Earlier releases date a receipt by their clock alone, so its row's version must be old too.
+bool is_over(const Context& context, const kv::VersionedValue& row);
 
 struct Receipt {
   std::int64_t written_ms = 0;

@@ -99,6 +99,15 @@ TEST_F(TransactionsTest, ATokenThatWasWrittenByASlowClockActsOnce) {
             "{'Responses':[{'Item':{'n':{'N':'1'}}}]}");
 }
 
+// A release before 0.11.0 dates the receipt by its clock, which is behind the log here.
+TEST_F(TransactionsTest, ATokenOfAnEarlierReleaseActsOnceWhileTheLogIsAhead) {
+  store_.next_version = [] { return (kv::timestamp_of(kNowMs) + std::chrono::hours(1)).value; };
+  write(add("abc", "a"), ",'ClientRequestToken':'t'");
+  write(add("abc", "a"), ",'ClientRequestToken':'t'");
+  EXPECT_EQ(read("{'Get':{" + item("abc", "a") + ",'ProjectionExpression':'n'}}"),
+            "{'Responses':[{'Item':{'n':{'N':'1'}}}]}");
+}
+
 TEST(CanonicalText, IsTheSameForTheSameRequest) {
   const auto text = [](const std::string& json) { return canonical_text(*parse_json(json)); };
   EXPECT_EQ(text(R"({"a":1,"b":{"N":"1.0"},"c":null})"), text(R"({"b":{"N":"1"},"a":1})"));
