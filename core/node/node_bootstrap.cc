@@ -43,17 +43,14 @@ raft::MajorityClock::Cluster Node::cluster_for_clock() const {
   const GroupId first(0);
   if (raft_ == nullptr || !raft_->has_group(first)) return {};
   const raft::Configuration& members = raft_->core(first).configuration();
-  std::size_t telling = 0;
-  bool has_earlier_release = false;
+  std::size_t telling = members.voters_count();
   for (const auto& [id, member] : members.members) {
-    const auto version = id == config_.node_id ? raft::kVersionOfMarks : transport_->version_of(id);
-    if (!member.is_voter || !version) continue;
-    telling += *version >= raft::kVersionOfMarks ? 1 : 0;
-    has_earlier_release |= *version < raft::kVersionOfMarks;
+    const std::uint32_t version = transport_->version_of(id).value_or(raft::kVersionOfMarks);
+    if (member.is_voter && version < raft::kVersionOfMarks) --telling;
   }
-  // Earlier releases do not tell their clocks. If a majority needs one of them, this node would
-  // ignore a step of all clocks for as long as that lasts.
-  const bool may_hear_majority = !has_earlier_release || 2 * telling > members.voters_count();
+  // Earlier releases do not tell their clocks. After a rollback of most nodes, the others would
+  // wait for a majority for ever.
+  const bool may_hear_majority = 2 * telling > members.voters_count();
   return {.voters = may_hear_majority ? members.voters_count() : std::max<std::size_t>(telling, 1),
           .stored_ms = kv::ms_of(directory_->state().memory(first).clock.ceiling -
                                  config_.timestamps_ahead)};

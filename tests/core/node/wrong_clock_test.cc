@@ -66,7 +66,7 @@ TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
   }
 }
 
-TEST(WrongClockTest, AStepOfAllClocksCountsBesideAnEarlierReleaseAndADeadNode) {
+TEST(WrongClockTest, AStepOfOneClockIsIgnoredBesideAnEarlierReleaseAndADeadNode) {
   WorldOfNodes nodes;
   scenarios::Cluster& cluster = nodes.cluster();
   nodes.elect();
@@ -75,9 +75,9 @@ TEST(WrongClockTest, AStepOfAllClocksCountsBesideAnEarlierReleaseAndADeadNode) {
   cluster.machine(2).restart();
   nodes.run_for(5s);
   cluster.machine(3).kill();
-  for (sim::Machine* const each : cluster.machines()) each->clock().step_wall(kWrongByMs);
+  cluster.machine(1).clock().step_wall(kWrongByMs);
   nodes.run_for(10s);
-  EXPECT_NEAR(cluster.node(1)->queues().clock.wall_ms(), cluster.machine(1).clock().wall_ms(),
+  EXPECT_NEAR(cluster.node(1)->queues().clock.wall_ms(), cluster.machine(2).clock().wall_ms(),
               2000);
 }
 
