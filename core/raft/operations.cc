@@ -144,8 +144,9 @@ Result<std::map<NodeId, Member>> RaftNode::members_after(
   if (!id) return members;
   if (!has_caught_up(group, *id)) return not_now(group.id, to_string(*id) + " has not caught up");
   // A learner that has fallen silent may be dead or have lost its disk, however little it lacks.
-  if (!sender_.version_of(*id) ||
-      group.core.progress_of(*id)->state() != Progress::State::replicating) {
+  const Progress& progress = *group.core.progress_of(*id);
+  if (!sender_.version_of(*id) || progress.is_silent() ||
+      progress.state() != Progress::State::replicating) {
     return not_now(group.id, to_string(*id) + " has not caught up: it does not answer");
   }
   return members;
@@ -161,7 +162,11 @@ Result<void> RaftNode::check_versions(const Group& group, const ConfigurationCha
 }
 
 bool RaftNode::knows_membership(NodeId id) const {
-  return sender_.version_of(id).value_or(kVersionOfMembership) >= kVersionOfMembership;
+  return !speaks_less_than(id, kVersionOfMembership);
+}
+
+bool RaftNode::speaks_less_than(NodeId peer, std::uint32_t version) const {
+  return sender_.version_of(peer).value_or(version) < version;
 }
 
 bool RaftNode::all_members_speak(GroupId id, std::uint32_t version) const {

@@ -31,8 +31,12 @@ void Progress::entries_sent(LogIndex last, std::size_t bytes) {
   }
 }
 
+bool Progress::is_silent() const {
+  return intervals_unanswered_ >= kIntervalsUnansweredMax;
+}
+
 void Progress::interval_passed() {
-  const bool silent = intervals_unanswered_ >= kIntervalsUnansweredMax;
+  const bool silent = is_silent();
   if (silent && state_ == State::replicating && !inflight_.empty()) {
     become_probing(next_index_);
     probe_inflight_ = true;  // Entries again only once it answers.

@@ -57,6 +57,8 @@ class Progress {
   // One heartbeat interval has passed. Two without any answer while entries are under way stop the
   // stream. The link may only be slow, so those entries are sent again only after a refusal.
   void interval_passed();
+  // True after two such intervals, also if no entries are under way.
+  bool is_silent() const;
 
   // The follower answered in this leader's term.
   void answered(Round round);

@@ -155,8 +155,8 @@ bool StateReplacement::are_checked(const std::vector<GroupId>& groups) {
 // All nodes ask in the order of the groups, so no two wait for each other.
 bool StateReplacement::take_turns(const std::vector<GroupId>& groups) {
   return std::ranges::all_of(groups, [this](GroupId group) {
-    if (!raft_.all_members_speak(group, raft::kVersionOfTurns)) return true;
     const auto leader = raft_.core(group).leader();
+    if (leader && raft_.speaks_less_than(*leader, raft::kVersionOfTurns)) return true;
     const auto report = leader ? ask(*leader, group, Wish::turn) : std::nullopt;
     return report && report->leads;
   });

@@ -179,14 +179,21 @@ TEST_F(MembershipTest, ADeadLearnerIsNotPromotedAlthoughItLacksNothing) {
   ASSERT_TRUE(change(raft::Demote{NodeId(away)}));
   nodes_.run_for(1s);
   const std::size_t leader = nodes_.elect();
+  const auto refusal = [&] {
+    const auto promoted = nodes_.on(leader, [&](Node& node) {
+      return node.raft().change_configuration(kGroup, raft::Promote{NodeId(away)},
+                                              core(leader).configuration().index, soon(leader));
+    });
+    return promoted ? "none" : promoted.error().message;
+  };
+  nodes_.cluster().machine(away).pause();
+  nodes_.run_for(300ms);
+  EXPECT_TRUE(refusal().ends_with("it does not answer"));
+  nodes_.cluster().machine(away).resume();
+  nodes_.run_for(1s);
   nodes_.cluster().machine(away).kill();
   nodes_.run_for(100ms);
-  const auto promoted = nodes_.on(leader, [&](Node& node) {
-    return node.raft().change_configuration(kGroup, raft::Promote{NodeId(away)},
-                                            core(leader).configuration().index, soon(leader));
-  });
-  ASSERT_FALSE(promoted);
-  EXPECT_TRUE(promoted.error().message.ends_with("it does not answer")) << promoted.error().message;
+  EXPECT_TRUE(refusal().ends_with("it does not answer"));
 }
 
 // --- transfer
