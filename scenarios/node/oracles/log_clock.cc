@@ -30,7 +30,11 @@ void LogClock::on_applied(GroupId group, const raft::Entry& entry) {
   has_recovered_ |= raft::epoch_of(entry.term) != raft::Epoch();
   if (entry.kind != raft::EntryKind::command) return;
   const auto stamped = kv::decode_command(entry.data);
-  if (!stamped || std::holds_alternative<kv::RaiseCeiling>(stamped->command)) return;
+  if (!stamped) return;
+  if (const auto* const raise = std::get_if<kv::RaiseCeiling>(&stamped->command)) {
+    ceiling_ = std::max(ceiling_ + raise->step, raise->at_least);
+    return;
+  }
   last.at = stamped->stamp.at;
   std::erase_if(marks_, [&](const auto& mark) {
     if (entry.data.find(mark.second) == Bytes::npos) return false;
@@ -74,6 +78,10 @@ std::int64_t LogClock::now_ms(const std::string& queue) const {
   const Move* const move = latest_move(place);
   if (move == nullptr) return ms_of(last_.at(place.first_group).at);
   return ms_of(std::max(move->left_at, last_.at(move->target.value_or(move->source)).at));
+}
+
+std::int64_t LogClock::latest_read_ms(const std::string& queue) const {
+  return std::max(now_ms(queue), ms_of(ceiling_));
 }
 
 // The source's log goes on after the fence, and may run ahead of the target's.

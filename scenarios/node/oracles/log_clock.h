@@ -39,6 +39,9 @@ class LogClock {
   // No request that begins now is stamped earlier. The two differ only after the queue has begun to
   // move. REQUIRES: has_found().
   std::int64_t earliest_ms(const std::string& queue) const;
+  // No read that has returned went by a later time. A read has no entry, and goes by its node's
+  // clock, which only a ceiling limits. REQUIRES: has_found().
+  std::int64_t latest_read_ms(const std::string& queue) const;
 
  private:
   struct Last {
@@ -67,6 +70,7 @@ class LogClock {
   std::map<std::string, Place> places_;
   std::map<std::uint64_t, Move> moves_;  // By their numbers, which grow.
   std::map<GroupId, Last> last_;
+  kv::Timestamp ceiling_;  // No group's is higher.
   bool has_recovered_ = false;
 };
 

@@ -387,7 +387,10 @@ void SqsWorkload::end(std::size_t op, checker::Outcome outcome) {
   MessageOperation& operation = history_.operations[op];
   operation.outcome = outcome;
   operation.returned = ++events_;
-  if (clock_.has_found(operation.queue)) operation.returned_ms = clock_.now_ms(operation.queue);
+  if (!clock_.has_found(operation.queue)) return;
+  operation.returned_ms = operation.act == MessageAct::find_empty
+                              ? clock_.latest_read_ms(operation.queue)
+                              : clock_.now_ms(operation.queue);
 }
 
 void SqsWorkload::refuse(const std::string& why) {

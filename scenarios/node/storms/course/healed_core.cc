@@ -291,8 +291,15 @@ void HealedCore::compare_contents() {
 }
 
 void HealedCore::stop_orderly() {
-  std::size_t running = 0;
+  // Siblings share a process, so they stop together even if the core has only the voters.
+  std::set<std::size_t> stopping;
   for (const std::size_t position : core_) {
+    const std::size_t step = cluster_.first_nodes();
+    for (std::size_t each = position % step; each < cluster_.size(); each += step)
+      stopping.insert(each);
+  }
+  std::size_t running = 0;
+  for (const std::size_t position : stopping) {
     sim::Machine& machine = cluster_.machine(position + 1);
     if (!machine.is_running()) continue;  // Between an orderly stop and its supervisor's restart.
     machine.set_on_ended([&, position](sim::EndReason reason, const std::string& why) {
@@ -315,7 +322,7 @@ void HealedCore::stop_orderly() {
       milliseconds(500);
   const auto limit = context_.world.now() + bound;
   const bool stopped = context_.run_until([&] { return running == 0; }, limit);
-  for (const std::size_t position : core_) cluster_.machine(position + 1).set_on_ended({});
+  for (const std::size_t position : stopping) cluster_.machine(position + 1).set_on_ended({});
   if (!stopped) {
     context_.fail(
         "orderly stop", "bound",

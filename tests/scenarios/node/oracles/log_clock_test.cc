@@ -40,6 +40,16 @@ TEST(LogClockTest, AnEntryThatIsAppliedLateElsewhereTakesNoTimeBack) {
   EXPECT_EQ(clock.now_ms("orders"), 200);
 }
 
+TEST(LogClockTest, AReadMayGoByTheCeiling) {
+  LogClock clock;
+  clock.look_for("orders", "the mark");
+  clock.on_applied(GroupId(1), entry(1, 100, "the mark"));
+  const Bytes raise = kv::encode_command(kv::RaiseCeiling{kv::timestamp_of(900)});
+  clock.on_applied(GroupId(0), {.term = raft::Term(1), .index = raft::LogIndex(1), .data = raise});
+  EXPECT_EQ(clock.now_ms("orders"), 100);
+  EXPECT_EQ(clock.latest_read_ms("orders"), 900);
+}
+
 TEST(LogClockTest, TheTimeFollowsAQueueWhoseShardMoves) {
   struct Step {
     std::uint32_t group;
