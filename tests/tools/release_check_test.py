@@ -151,6 +151,14 @@ class ReleaseCheck(unittest.TestCase):
         self.assertEqual(self.check("--least", "10", "--storms", "3")[0], 0)
         self.assertEqual(self.check("--least", "10", "--storms", "4")[0], 1)
 
+    def test_a_count_with_storms_must_have_tested_the_claim(self):
+        for stale_probes, code in ((0, 1), (1, 0)):
+            content = report("a", 0, 1, storm=3)
+            content["scenarios"][0]["counts"] = {"entries applied": 9,
+                                                 "probes that reached a stale leader": stale_probes}
+            self.keep("a", content)
+            self.assertEqual(self.check("--least", "3", "--storms", "3")[0], code)
+
     def test_a_count_runs_to_its_end_and_forgets_no_failure(self):
         gate = os.path.join(self.store, "gate")
         with open(gate, "w", encoding="utf-8") as file:
