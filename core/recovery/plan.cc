@@ -62,6 +62,28 @@ const Replica& founder_of(const Survey& survey, GroupId group) {
   });
 }
 
+// A group may be younger than a node's image. That node adds it once its replica of g0 names it.
+// A whole replica of g0 beside one of the group shows that g0 still does.
+bool will_all_add(const Survey& survey, GroupId group) {
+  return std::ranges::any_of(survey.replicas_of(GroupId(0)), [&](const Replica* first) {
+    const auto& held = survey.reports().at(first->node).replicas;
+    return state_of(*first) == ReplicaState::whole &&
+           std::ranges::count(held, group, &Replica::group) > 0;
+  });
+}
+
+std::map<NodeId, Incarnation> survivors_of(const Survey& survey, const Replica& founder) {
+  const NodeReport& its_node = survey.reports().at(founder.node);
+  std::map<NodeId, Incarnation> survivors{{founder.node, its_node.incarnation}};
+  if (!its_node.keeps_voters) return survivors;
+  const bool counts_all = will_all_add(survey, founder.group);
+  for (const auto& [id, report] : survey.reports()) {
+    if (counts_all || std::ranges::count(report.replicas, founder.group, &Replica::group) > 0)
+      survivors[id] = report.incarnation;
+  }
+  return survivors;
+}
+
 Result<void> check_order(const Survey& survey, const Order& order, const Plan& planned) {
   for (const GroupId group : order.groups.value_or(std::set<GroupId>())) {
     if (survey.replicas_of(group).empty())
@@ -155,14 +177,9 @@ raft::Configuration first_members(const Replica& founder,
 
 GroupPlan plan_group(const Survey& survey, GroupId group) {
   const Replica& founder = founder_of(survey, group);
-  std::map<NodeId, Incarnation> survivors;
-  for (const Replica* const one : survey.replicas_of(group)) {
-    if (one == &founder || survey.reports().at(founder.node).keeps_voters)
-      survivors[one->node] = survey.reports().at(one->node).incarnation;
-  }
   GroupPlan planned{.group = group,
                     .founder = founder.node,
-                    .members = first_members(founder, survivors),
+                    .members = first_members(founder, survivors_of(survey, founder)),
                     .loss = loss_of(survey, group)};
   CHECK(planned.members.is_voter(planned.founder) && !planned.members.is_joint());
   if (planned.loss == Loss::whole_group) planned.greatest_loss.emplace_back();

@@ -233,6 +233,19 @@ TEST(PlanTest, AFounderOfAnEarlierReleaseIsTheLastChoiceAndBeginsAlone) {
   }
 }
 
+TEST(PlanTest, AVoterWhoseImageIsOlderThanTheGroupKeepsItsVoteIfItWillAddTheGroup) {
+  for (const Fate fate : {image, stateless}) {
+    const Machine rest{image, {1, 1}};
+    Survey survey = Situation(3, {Machine{fate, {1, 1}}, rest, rest}).survey();
+    NodeReport newest = survey.reports().at(NodeId(1));
+    Replica young = survey.reports().at(NodeId(2)).replicas.at(0);
+    young.group = GroupId(1);
+    newest.replicas.push_back(young);
+    survey.add(newest);
+    EXPECT_EQ(plan_group(survey, GroupId(1)).members.voters_count(), fate == image ? 3U : 1U);
+  }
+}
+
 TEST(PlanTest, AMergeThatLosesMoreStopsTheRecoveryUntilThePlanSaysSo) {
   const Machine gone{silent, {1, 1}};
   Survey survey = Situation(3, {Machine{set_aside, {1, 1}}, gone, gone}).survey();
