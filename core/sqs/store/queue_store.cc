@@ -50,9 +50,23 @@ std::vector<kv::Mutation> write_queue(const Queue& queue) {
           {record_copy_key(queue), record}};
 }
 
+// A receiver repeats its step until it knows all lost messages of that step. So the latest ones are
+// never forgotten, however many they are.
+void QueueStore::note_lost(const Bytes& key) {
+  constexpr Knob<std::size_t> kLossesKnown{"sqs.queue_store.losses_known", 10'000, 2};
+  constexpr std::int64_t kKeptForMs = 1000;
+  const std::int64_t until_ms = now_ms() + kLostForMs;
+  if (lost_until_ms_.size() >= kLossesKnown() && now_ms() >= forgets_losses_at_ms_) {
+    std::erase_if(lost_until_ms_,
+                  [&](const auto& loss) { return loss.second + kKeptForMs < until_ms; });
+    forgets_losses_at_ms_ = now_ms() + kKeptForMs;
+  }
+  lost_until_ms_[key] = until_ms;
+}
+
 bool QueueStore::is_lost(const Queue& queue, BytesView place) {
-  const std::int64_t* const until_ms = lost_until_ms_.find(message_key(queue, place));
-  return until_ms != nullptr && now_ms() < *until_ms;
+  const auto loss = lost_until_ms_.find(message_key(queue, place));
+  return loss != lost_until_ms_.end() && now_ms() < loss->second;
 }
 
 void QueueStore::note_passed(const Queue& queue, BytesView place) {

@@ -46,7 +46,7 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   // Receivers and moves take no message whose row this node has lately found lost. They try it
   // again afterwards, because a copy may turn up.
   static constexpr std::int64_t kLostForMs = 60'000;
-  void note_lost(const Bytes& key) { lost_until_ms_.set(key, now_ms() + kLostForMs); }
+  void note_lost(const Bytes& key);
   bool is_lost(const Queue& queue, BytesView place);
   // Has the place of a lost message that holds up its group, by the content of its FIFO queue.
   BoundedMap<Bytes, Bytes>& blocking_losses() { return blocking_losses_; }
@@ -59,7 +59,8 @@ class QueueStore : public RecordStore<Queue, Refusal> {
 
  private:
   CountedPages counted_pages_;
-  BoundedMap<Bytes, std::int64_t> lost_until_ms_;
+  std::map<Bytes, std::int64_t> lost_until_ms_;
+  std::int64_t forgets_losses_at_ms_ = 0;
   BoundedMap<Bytes, Bytes> blocking_losses_;
   BoundedMap<Bytes, std::set<Bytes>> passed_losses_;  // By content and group.
   BoundedMap<std::string, FeedOwner> feed_owners_{1000};
