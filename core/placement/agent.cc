@@ -79,7 +79,7 @@ GroupReport Agent::report_on(GroupId group) {
   for (const auto& [id, match] : core.match_indexes()) {
     const bool is_near = match.value > 0 && match.value + kLagMax() >= core.commit_index().value;
     if (is_near) report.caught_up.push_back(id);
-    if (!raft_.is_fit_to_lead(group, id)) report.unfit.push_back(id);
+    if (!raft_.would_keep_lead(group, id)) report.unfit.push_back(id);
   }
   return report;
 }

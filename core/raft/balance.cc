@@ -55,7 +55,7 @@ std::optional<RaftNode::Handover> RaftNode::handover_that_balances() const {
     for (const auto& [node, member] : configuration.members) {
       const bool may_lead = member.is_voter && node != group->options.id &&
                             sender_.version_of(node) && has_caught_up(*group, node) &&
-                            is_fit_to_lead(id, node);
+                            would_keep_lead(id, node);
       if (may_lead && (!least || led[node] < led[*least])) least = node;
     }
     if (least && led[group->options.id] >= led[*least] + 2) return Handover{id, *least};

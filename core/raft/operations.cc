@@ -244,6 +244,11 @@ bool RaftNode::is_fit_to_lead(GroupId id, NodeId peer) const {
          group.core.match_indexes()[peer] >= failed->second.last_index;
 }
 
+bool RaftNode::would_keep_lead(GroupId id, NodeId peer) const {
+  const auto& until = find(id).gives_back_until;
+  return is_fit_to_lead(id, peer) && (!until.contains(peer) || env_.clock.now() >= until.at(peer));
+}
+
 Result<NodeId> RaftNode::transfer_leadership(GroupId id, std::optional<NodeId> target,
                                              Deadline deadline) {
   Group& group = find(id);

@@ -326,6 +326,8 @@ void RaftNode::notice_leader_change(Group& group) {
   if (!core.is_transferring()) {
     group.note_end_of_handover(core.current_term() == group.seen_term, env_.clock.now());
   }
+  const bool has_led = leads_on && group.seen_role == Role::leader;
+  if (core.role() == Role::leader && !has_led) group.note_new_lead(env_.clock.now());
   group.seen_role = core.role();
   group.seen_term = core.current_term();
   group.seen_leader = core.leader();

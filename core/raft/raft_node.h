@@ -200,6 +200,9 @@ class RaftNode {
   // False if the peer's disk is full, or if a handover to it has failed and would fail again. Each
   // attempt pauses the group, so whatever moves leads by itself asks this first.
   bool is_fit_to_lead(GroupId group, NodeId peer) const;
+  // Also false if the peer has lately handed this lead straight back. Whatever moves leads only to
+  // spread them asks this, because each new leader begins its snapshots anew.
+  bool would_keep_lead(GroupId group, NodeId peer) const;
 
   // Hands the lead to that voter, or to the one whose log is most caught up, and returns who leads
   // then. Meanwhile proposals, reads and confirm_leadership are refused. Errors: not_leader,

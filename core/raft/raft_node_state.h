@@ -123,10 +123,23 @@ struct RaftNode::Group {
   void note_end_of_handover(bool has_failed, Instant now) {
     constexpr int kElectionTimeoutsOfRest = 30;
     const auto target = std::exchange(handover_target, std::nullopt);
+    if (target && !has_failed) last_handover = {*target, now};
     if (!target || !has_failed) return;
     failed_handovers[*target] = {
         .last_index = core.last_log_index(),
         .retry_at = now + kElectionTimeoutsOfRest * options.election_timeout};
+  }
+
+  std::optional<std::pair<NodeId, Instant>> last_handover;  // It was taken.
+  std::map<NodeId, Instant> gives_back_until;               // By voter.
+
+  // A damaged node takes a lead, and hands it back at once.
+  void note_new_lead(Instant now) {
+    constexpr int kElectionTimeoutsOfReturn = 4;
+    constexpr int kElectionTimeoutsOfRest = 600;
+    const auto last = std::exchange(last_handover, std::nullopt);
+    if (!last || now > last->second + kElectionTimeoutsOfReturn * options.election_timeout) return;
+    gives_back_until[last->first] = now + kElectionTimeoutsOfRest * options.election_timeout;
   }
 
   std::map<NodeId, CatchUp> catch_ups;  // By follower.

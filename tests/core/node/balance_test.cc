@@ -126,6 +126,23 @@ TEST(FailedHandoverTest, IsRememberedHoweverLongItsCallerWaited) {
   }
 }
 
+TEST(ReturnedLeadTest, IsNotOfferedAgainIfItCameStraightBack) {
+  for (const Duration kept_for : {10ms, 20'000ms}) {
+    WorldOfNodes nodes(3, 1);
+    const std::size_t first = nodes.elect();
+    const std::size_t second = first % 3 + 1;
+    for (const auto& [from, to] : {std::pair(first, second), std::pair(second, first)}) {
+      ASSERT_TRUE(nodes.on(from, [target = NodeId(to)](Node& node) {
+        return node.raft().transfer_leadership(GroupId(0), target, Deadline::in(node.clock(), 2s));
+      }));
+      nodes.run_for(kept_for);
+    }
+    const raft::RaftNode& raft = nodes.cluster().node(first)->raft();
+    EXPECT_EQ(raft.would_keep_lead(GroupId(0), NodeId(second)), kept_for > 10ms);
+    EXPECT_TRUE(raft.is_fit_to_lead(GroupId(0), NodeId(second)));
+  }
+}
+
 TEST_F(BalanceTest, NothingIsHandedToAFullDisk) {
   gather_on(2);
   nodes_.cluster().machine(3).disk().leave_free(0);
