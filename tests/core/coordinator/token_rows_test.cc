@@ -178,8 +178,8 @@ TEST_F(TokenRowsTest, ANodeThatHasLeftOnlyTheDefaultGroupStillCountsAsOlder) {
   const Bytes call = "a call beside a member of g1";
   execute(put(call));
   nodes_.run_for(1s);
-  const auto ring = nodes_.on(1, [](Node& node) { return *node.state().tokens(GroupId(1), 0, 99); });
-  EXPECT_EQ(ring.back().token, call);
+  const auto read_ring = [](Node& node) { return *node.state().tokens(GroupId(1), 0, 99); };
+  EXPECT_EQ(nodes_.on(1, read_ring).back().token, call);
 }
 
 // An older leader searches the rows for the bare token.
