@@ -420,9 +420,8 @@ void Storm::watch_snapshots(std::uint64_t steps_seen, Duration busy_for) {
   constexpr Duration kPatience = seconds(5);
   if (is_healed_) return;
   const std::uint64_t steps = count_in(context_.report, kSnapshotSteps);
-  const bool was_resting = busy_for >= kPatience;
   busy_for = steps > steps_seen && nemesis_->is_held() ? busy_for + kLookEvery : Duration();
-  if (was_resting != (busy_for >= kPatience)) operator_->set_resting(!was_resting);
+  operator_->set_awaiting_snapshot(busy_for >= kPatience);
   context_.world.at(context_.world.now() + kLookEvery,
                     [this, steps, busy_for] { watch_snapshots(steps, busy_for); });
 }

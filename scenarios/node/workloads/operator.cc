@@ -140,7 +140,7 @@ NodeId Operator::draw_node(const std::vector<NodeId>& from) {
 void Operator::act() {
   const GroupId group = draw_group();
   Node* const leader = leader_of(group);
-  if (leader == nullptr || is_resting_) return;
+  if (leader == nullptr || is_resting_ || awaits_snapshot_) return;
   if (chance_.chance(options_.transfers_per_thousand * 1000)) return transfer(*leader, group);
   if (!options_.changes_membership) return;
   const auto change = draw_change(group, own_members(*leader, group));

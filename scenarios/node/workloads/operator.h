@@ -59,6 +59,8 @@ class Operator {
   void aim_at(Victims& victims) { victims_ = &victims; }
   // It gives no orders of its own while it rests.
   void set_resting(bool is_resting) { is_resting_ = is_resting; }
+  // The same, for the storm's own reason. Its end must not end an episode's rest.
+  void set_awaiting_snapshot(bool awaits) { awaits_snapshot_ = awaits; }
 
   // Gives the leader of the default group one more order, now.
   void order_transfer();
@@ -99,6 +101,7 @@ class Operator {
   const OperatorOptions options_;
   ProbeClaim& claim_;
   bool is_resting_ = false;
+  bool awaits_snapshot_ = false;
   Report& report_;
   sim::ChoiceStream& chance_;
   Victims* victims_ = nullptr;
