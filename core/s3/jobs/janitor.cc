@@ -353,16 +353,17 @@ Outcome<void> Janitor::remove(const std::string& bucket, const std::vector<Blob>
 
 // --- uploads ---
 
-// Those of a bucket of that name that was deleted.
+// Those of a bucket of that name that was deleted. It may be created anew at any time, so only a
+// reading of its record that is later than that of the upload can condemn the upload.
 Outcome<void> Janitor::collect_uploads(const std::string& bucket) {
-  TRY(const auto found, context_.store.get({bucket_record_key(bucket)}, deadline()));
   std::optional<std::int64_t> created_ms;
-  if (found[0]) {
-    TRY(const BucketRecord record, decode_record<BucketRecord>(found[0]->value));
-    created_ms = record.created_ms;
-  }
   return remove_rows_if(upload_records(bucket), [&](const kv::ScannedRow& row) -> Outcome<bool> {
     TRY(const UploadRecord upload, decode_record<UploadRecord>(row.value.value));
+    if (upload.bucket_created_ms == created_ms) return false;
+    TRY(const auto found, context_.store.get({bucket_record_key(bucket)}, deadline()));
+    if (!found[0]) return true;
+    TRY(const BucketRecord record, decode_record<BucketRecord>(found[0]->value));
+    created_ms = record.created_ms;
     return upload.bucket_created_ms != created_ms;
   });
 }

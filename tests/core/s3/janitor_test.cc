@@ -331,6 +331,23 @@ TEST_F(S3CollectorTest, WhoAsksForACompletionThatIsOverIsToldSoThoughThePartsAre
   }
 }
 
+TEST_F(S3CollectorTest, AnUploadStaysIfItsBucketIsCreatedAnewDuringAPass) {
+  for (const int at_call : {1, 2, 3, 4}) {
+    ASSERT_EQ(ask("DELETE", "/bucket").status, 204);
+    pass(1s);
+    int calls = 0;
+    std::string upload;
+    store_.before_call = [&] {
+      if (++calls != at_call) return;
+      EXPECT_EQ(ask("PUT", "/bucket").status, 200);
+      upload = begin_upload();
+    };
+    collect();
+    store_.before_call = nullptr;
+    EXPECT_EQ(ask("DELETE", "/bucket/key?uploadId=" + upload).status, 204) << at_call;
+  }
+}
+
 TEST_F(S3CollectorTest, WhatWasAbortedGoes) {
   const std::string upload = begin_upload();
   part(upload, 1, text_);
