@@ -209,9 +209,11 @@ Result<void> RevokedSessions::revoke(const std::string& id, std::int64_t expires
   const Bytes first = row_key("");
   const auto rows =
       store_.scan({.from = first, .to = kv::end_of(first), .rows_limit = kExpiredAtOnce}, deadline);
+  // One fast clock must not bring an ended session back.
+  const auto now =
+      static_cast<std::uint64_t>(std::min(clock_.wall_ms(), kv::ms_of(store_.now())) / 1000);
   for (const kv::ScannedRow& row : rows ? rows->rows : std::vector<kv::ScannedRow>()) {
     const bool is_ours = row.key != row_key(id) && row.value.value.size() == sizeof(std::uint64_t);
-    const auto now = static_cast<std::uint64_t>(clock_.wall_ms() / 1000);
     // A day more, in case a clock goes wrong.
     if (is_ours && read_u64(row.value.value) + 86'400 < now) {
       batch.mutations.push_back({row.key, std::nullopt});

@@ -283,7 +283,15 @@ SessionService::Outcome<std::int64_t> SessionService::read_time(Deadline deadlin
     batch.mutations.push_back(MajorityTime::request());
     (void)store_.execute(std::move(batch), deadline);  // If it fails, the next session asks again.
   }
-  return MajorityTime::of((*found)[0]).correct(clock_.wall_ms());
+  const std::int64_t own_ms = clock_.wall_ms();
+  const std::int64_t now_ms = MajorityTime::of((*found)[0]).correct(own_ms);
+  // The row has the time of a slow clock while a member's report is missing. If the log is on this
+  // node's side, a session by that time may be over before it begins.
+  const bool is_confirmed = std::abs(own_ms - kv::ms_of(store_.now())) < MajorityTime::kAheadMsMax;
+  if (is_confirmed && now_ms + MajorityTime::kAheadMsMax < own_ms) {
+    return Problem{503, "ServiceUnavailable", "The nodes have not agreed on the time yet."};
+  }
+  return now_ms;
 }
 
 SessionService::Outcome<void> SessionService::store_session(const Session& session,

@@ -198,7 +198,11 @@ TEST_F(SessionsTest, RowsOfSessionsThatExpiredLongAgoGoWithALaterLogout) {
   clock.advance_to(clock.now() + std::chrono::hours(26));
   log_in("alice", "alice's secret");
   EXPECT_EQ(ask("POST", "auth/logout", "{}").status, 204);
-  EXPECT_EQ(store.values.size(), 1u);
+  EXPECT_EQ(store.values.size(), 2u) << "the log's time does not confirm this clock yet";
+  store.version = kv::timestamp_of(clock.wall_ms()).value;
+  log_in("alice", "alice's secret");
+  EXPECT_EQ(ask("POST", "auth/logout", "{}").status, 204);
+  EXPECT_EQ(store.values.size(), 2u);
 }
 
 TEST_F(SessionsTest, ATokenWorksBesideSessionsAndNeedsNoCookie) {
