@@ -244,12 +244,36 @@ class Damage : public DrawnEpisode {
     // A node that is down has yet to check its pages.
     std::set<GroupId> sealed;
     if (cluster_.machine(node + 1).is_running()) sealed = census_.may_found(id);
-    if (!census_.can_afford(census_.with_void_copies(machine, injury.cost, sealed))) return false;
+    const auto losses = [&](const std::set<GroupId>& founded) {
+      CopyCensus::Losses all = census_.with_void_copies(machine, injury.cost, founded);
+      for (const std::size_t other : nodes_without_any_state()) {
+        all[machine_of_node(other)].add(injury.cost);
+      }
+      return all;
+    };
+    if (!census_.can_afford(losses(sealed))) return false;
     if (!injury.inflict(disk_of(node))) return false;
     for (const GroupId group : sealed) census_.note_while_sealed(id, group, injury.cost);
-    for (const auto& [loser, cost] : census_.with_void_copies(machine, injury.cost, {}))
-      census_.note(loser, cost);
+    for (const auto& [loser, cost] : losses({})) census_.note(loser, cost);
     return true;
+  }
+
+  // A small disk gives up a damaged state for its replacement, once a peer has checked its own. Only
+  // later damage is excused by that.
+  std::vector<std::size_t> nodes_without_any_state() {
+    std::vector<std::size_t> found;
+    for (const auto& [node, process] : struck_processes_) {
+      Node* const running = cluster_.node(node + 1);
+      const auto lacks = [&](GroupId id) { return running->raft().core(id).needs_snapshot(); };
+      if (disk_of(node).read_visible("state/UNREPLACED")) {
+        replacing_.insert(node);
+      } else if (running != nullptr && std::ranges::none_of(running->raft().groups(), lacks)) {
+        replacing_.erase(node);
+      } else if (replacing_.contains(node)) {
+        found.push_back(node);
+      }
+    }
+    return found;
   }
 
   void note(std::size_t node, const DamageCost& cost) {
@@ -275,6 +299,7 @@ class Damage : public DrawnEpisode {
   void watch_copies() {
     if (is_repaired_ || !harms_states(draft_)) return;
     give_up_rows();
+    (void)nodes_without_any_state();  // It must see each state that is set aside.
     context_.world.at(now() + milliseconds(50), [this] { watch_copies(); });
   }
 
@@ -402,6 +427,7 @@ class Damage : public DrawnEpisode {
   RepairOperator operator_{storm_, chance_};
   std::optional<std::size_t> absent_;                      // This machine is down throughout.
   std::map<std::size_t, std::uint64_t> struck_processes_;  // It has the latest one of each node.
+  std::set<std::size_t> replacing_;  // They have set a state aside, and lack the new one.
   bool is_repaired_ = false;
   bool is_at_rest_ = false;
 };
