@@ -410,6 +410,7 @@ void Client::leap(std::int64_t seconds) {
   hold_jobs();
   world_.trace().remark(concat({"all clocks leap by ", decimal(seconds), " s"}));
   for (const auto& machine : world_.machines()) machine->clock().step_wall(seconds * 1000);
+  leapt_at_ = world_.now();
   const std::int64_t day = account_.now / kDay;
   account_.now += seconds;
   expire_messages(account_);

@@ -157,6 +157,7 @@ class Client {
   RequestFilter admits_;  // It is set while writes overtake a job.
   std::int64_t writes_served_ = 0;
   bool may_leap_ = true;
+  sim::TrueTime leapt_at_;
   std::int64_t texts_ = 0;
 
   // The mix of this run. An operation is in the list as often as its weight says.

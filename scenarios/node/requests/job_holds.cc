@@ -10,6 +10,8 @@ namespace {
 constexpr Duration kJobHoldPoll = std::chrono::milliseconds(10);
 // With small knobs, a job gives up a step after half a second.
 constexpr Duration kUnnoticedHold = std::chrono::milliseconds(300);
+// A node follows a leap once its peers' pings have shown it, and refuses signatures until then.
+constexpr Duration kLeapIsKnownAfter = std::chrono::milliseconds(140);
 
 constexpr Text kFibersOfVisibleJobs =
     "s3 lifecycle|dynamodb janitor|dynamodb backfill|sqs redrive|removal";
@@ -73,6 +75,7 @@ bool Client::run_rivals_of_job(int writes_max, const RequestFilter& admits) {
   auto own_dice = std::exchange(dice_, std::make_unique<Dice>(seed_ + 1));
   const Caller own_caller = std::exchange(caller_, {});
   const sim::TrueTime end = world_.now() + kUnnoticedHold;
+  while (world_.now() < leapt_at_ + kLeapIsKnownAfter) env_.scheduler.sleep_for(kJobHoldPoll);
   const std::int64_t before = writes_served_;
   admits_ = admits;
   for (int draw = 0; draw < kDrawsMax && writes_served_ - before < writes_max; ++draw) {
