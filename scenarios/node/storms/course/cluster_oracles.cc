@@ -173,7 +173,10 @@ void ClusterOracles::on_applied(const sim::Machine& machine, GroupId group,
   if (logs_->have_ended) return;
   const sim::TrueTime now = context_.world.now();
   logs_->raft.on_applied(id_of(machine), group, entry, now);
-  if (logs_->raft.has_left_epoch(id_of(machine), group, entry.index)) return entries_.reset();
+  if (logs_->raft.has_left_epoch(id_of(machine), group, entry.index)) {
+    logs_->shards.forget_moves();  // The oracle misses this entry, which may be a step of a move.
+    return entries_.reset();
+  }
   // A scenario's own oracle gets each epoch from its first entry, but may miss the end of one.
   if (options_.on_applied && logs_->cluster_id == config_.cluster_id)
     options_.on_applied(group, entry);
@@ -207,6 +210,7 @@ void ClusterOracles::on_appointed(const sim::Machine& /*machine*/, GroupId group
                                   const raft::Configuration& members) {
   if (!logs_->have_ended) logs_->raft.on_appointed(group, members);
   // The new leader acts on what its merge has applied, even before it commits an entry.
+  logs_->shards.forget_moves();
   entries_.reset();
 }
 
