@@ -258,8 +258,8 @@ class Damage : public DrawnEpisode {
     return true;
   }
 
-  // A small disk gives up a damaged state for its replacement, once a peer has checked its own. Only
-  // later damage is excused by that.
+  // A small disk gives up a damaged state for its replacement, once a peer has checked its own.
+  // Only later damage is excused by that.
   std::vector<std::size_t> nodes_without_any_state() {
     std::vector<std::size_t> found;
     for (const auto& [node, process] : struck_processes_) {
