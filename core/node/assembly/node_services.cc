@@ -23,6 +23,12 @@ bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& 
   return !found || !found->reply || found->reply->values.at(0).has_value();
 }
 
+std::uint64_t epoch_of_row(kv::Coordinator& coordinator, const raft::RaftNode& raft,
+                           const Bytes& key) {
+  const GroupId group = coordinator.group_of(key);
+  return raft.has_group(group) ? raft::epoch_of(raft.core(group).current_term()).value : 0;
+}
+
 // Returns false only if this node leads the range's group, and has neither a row of the range nor a
 // transaction that may write one.
 bool may_have_any(kv::Coordinator& coordinator, kv::StateStore& state, kv::RareRows& rows) {
@@ -73,7 +79,8 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
                     .reader_grace = std::min(api::s3::kReaderGrace, config.s3_collect_grace),
                     .step_time = config.request_timeout}),
       s3_clocks(s3.context(), config.s3_collect_interval,
-                [&](const Bytes& key) { return may_have(coordinator, state, key); }),
+                std::bind_front(may_have, std::ref(coordinator), std::ref(state)),
+                std::bind_front(epoch_of_row, std::ref(coordinator), std::cref(raft))),
       s3_expirer(collectors.gate(s3.context()), coordinator,
                  {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
       dynamodb(

@@ -51,7 +51,7 @@ Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
                       .mutations = {MajorityTime::request()}};
       TRY(context.store.execute(std::move(batch), deadline));
     }
-    if (context.clock.now() >= std::min(give_up, deadline.at)) {
+    if (context.clock.now() + kBetweenLooks >= std::min(give_up, deadline.at)) {
       return Refusal{error::service_unavailable,
                      "The nodes have not agreed on the time yet. Nothing was changed."};
     }
@@ -81,17 +81,22 @@ std::int64_t time_of_majority(std::vector<std::int64_t> clocks) {
 }
 
 ClockWatch::ClockWatch(const Context& context, Duration interval,
-                       std::function<bool(const Bytes& key)> may_have)
+                       std::function<bool(const Bytes& key)> may_have,
+                       std::function<std::uint64_t(const Bytes& key)> epoch_of)
     : context_(context),
       interval_(std::min(interval, kBetweenChecksMax)),
       may_have_(std::move(may_have)),
+      epoch_of_(std::move(epoch_of)),
       health_(context.clock),
       fibers_(context.scheduler) {}
 
 void ClockWatch::start() {
   fibers_.spawn("s3 clocks", [this] {
     std::int64_t reported_ms = 0;
+    std::uint64_t reported_in = 0;
     while (true) {
+      const std::uint64_t epoch = epoch_of_ ? epoch_of_(MajorityTime::key()) : 0;
+      if (std::exchange(reported_in, epoch) != epoch) reported_ms = 0;
       const std::int64_t now_ms = context_.clock.wall_ms();
       if (std::abs(now_ms - reported_ms) >= kBetweenReportsMs && may_have_(MajorityTime::key())) {
         const auto is_known = write();

@@ -51,8 +51,10 @@ class ClockWatch {
   // `may_have` says, without asking another node, whether a row may be there: most clusters have no
   // locks, and there must be no messages for them. The clock is checked after each `interval`, and
   // at least every two seconds. Everything that `context` refers to outlives this object.
+  // `epoch_of` gives the epoch of a row's group, because a recovery may lose the reports.
   ClockWatch(const Context& context, Duration interval,
-             std::function<bool(const Bytes& key)> may_have);
+             std::function<bool(const Bytes& key)> may_have,
+             std::function<std::uint64_t(const Bytes& key)> epoch_of = {});
 
   void start();
   void stop() { fibers_.stop(); }
@@ -66,6 +68,7 @@ class ClockWatch {
   const Context context_;
   const Duration interval_;
   const std::function<bool(const Bytes& key)> may_have_;
+  const std::function<std::uint64_t(const Bytes& key)> epoch_of_;
   JobHealth health_;
   TaskGroup fibers_;
 };
