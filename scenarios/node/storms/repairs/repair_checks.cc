@@ -132,8 +132,7 @@ void RepairChecks::on_merged(std::size_t node, const recovery::Merge& merge) {
   }
   const Copy last{node, copy.at, recovery::Doubts(merge.lost())};
   for (const auto& [key, mention] : truth->mentions) {
-    if (is_checked(key) && last.doubts.intersects(range_of_key(key)))
-      check_loss(last, key, *truth);
+    if (is_checked(key) && last.doubts.intersects(range_of_key(key))) check_loss(last, key, *truth);
   }
   merged_[node] = check_remains(last, *rows, *truth);
 }

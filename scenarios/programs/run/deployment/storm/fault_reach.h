@@ -21,11 +21,11 @@ class FaultReach {
 
   // Create it when the storm begins. A peer may be unable to answer for `recovery` after a fault.
   // The references outlive this object.
-  FaultReach(sim::World& world, const scenarios::Disturbances& disturbances, Duration recovery,
+  FaultReach(sim::World& world, const scenarios::Disturbances& disturbances, sim::Duration recovery,
              std::function<bool(const sim::Machine&)> has_slow_disk);
 
   // A fault begins that `disturbances` may not know. Without a name, it strikes all machines.
-  void note(const std::string& machine, std::optional<Duration> length);
+  void note(const std::string& machine, std::optional<sim::Duration> length);
   bool explains(const sim::Machine& waiter, const posix::Exit::SilentPeer& silence) const;
 
  private:
@@ -45,7 +45,7 @@ class FaultReach {
 
   sim::World& world_;
   const scenarios::Disturbances& disturbances_;
-  const Duration recovery_;
+  const sim::Duration recovery_;
   const std::function<bool(const sim::Machine&)> has_slow_disk_;
   const sim::TrueTime storm_began_at_;
   std::vector<Blow> blows_;
