@@ -398,7 +398,8 @@ class Damage : public DrawnEpisode {
 
   void check_backup() {
     HttpResponse response;
-    for (std::size_t attempt = 0; attempt < 20 && response.status != 200; ++attempt) {
+    CatchUpWait wait(context_, seconds(30));  // An abandoned repair holds a snapshot for a while.
+    for (std::size_t attempt = 0; !wait.is_over() && response.status != 200; ++attempt) {
       sleep(milliseconds(100));
       response = ask_admin(1 + storm_.core()[attempt % storm_.core().size()],
                            {.target = "/admin/api/v1/cluster/backup"});
