@@ -154,6 +154,12 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
   for (const NodeId sibling : siblings()) asked.try_emplace(sibling);
   std::vector<NodeId> others = raft_.core(kFirstGroup).configuration().nodes();
   for (const auto& [id, address] : config_.peers) others.push_back(id);
+  // A node that has left g0 knows those that joined later only from its other groups.
+  for (const GroupId group : raft_.groups()) {
+    for (const NodeId id : raft_.core(group).configuration().nodes()) {
+      if (std::ranges::count(others, id) == 0) others.push_back(id);
+    }
+  }
   for (auto& [id, group] : groups_) {
     const bool is_member = !coordinator_.client().is_outside(id);
     const auto leader = reachable_leader(id);
