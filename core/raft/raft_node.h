@@ -259,7 +259,7 @@ class RaftNode {
   // Whether this node is connected to all other members of the group, and speaks this version or a
   // later one with each.
   bool all_members_speak(GroupId group, std::uint32_t version) const;
-  // Whether that peer is connected, and speaks an earlier version.
+  // Returns true if the peer is connected and speaks an earlier version than this one.
   bool speaks_less_than(NodeId peer, std::uint32_t version) const;
 
   bool has_group(GroupId group) const { return groups_.contains(group); }

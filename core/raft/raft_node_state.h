@@ -130,7 +130,7 @@ struct RaftNode::Group {
         .retry_at = now + kElectionTimeoutsOfRest * options.election_timeout};
   }
 
-  std::optional<std::pair<NodeId, Instant>> last_handover;  // It was taken.
+  std::optional<std::pair<NodeId, Instant>> last_handover;  // This voter took it, at this time.
   std::map<NodeId, Instant> gives_back_until;               // By voter.
 
   // A damaged node takes a lead, and hands it back at once.
