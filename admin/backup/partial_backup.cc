@@ -14,6 +14,10 @@ namespace {
 
 using Source = std::unique_ptr<api::BodySource>;
 
+// A call without a session fails at once, also when this node or its peer has only just started.
+// A peer therefore counts as silent only after this time.
+constexpr Duration kReconnectTime = std::chrono::seconds(2);
+
 // Returns a time at or after everything that these groups have acknowledged, and up to which none
 // of them will stamp anything.
 Result<kv::Timestamp> close_time(kv::GroupClient& client, const std::vector<GroupId>& groups,
@@ -77,13 +81,18 @@ Result<Source> try_to_open(const BackupGround& ground, const recovery::Survey& s
 Result<Source> open_backup_without_lost_groups(const BackupGround& ground, bool may_be_partial,
                                                Deadline deadline) {
   constexpr Duration kPause = std::chrono::milliseconds(50);
-  for (bool is_first = true;; is_first = false) {
+  const Instant begun = ground.env.clock.now();
+  const Instant patient_until = begun + std::min(kReconnectTime, (deadline.at - begun) / 3);
+  while (true) {
+    const bool may_be_connecting = ground.env.clock.now() < patient_until;
     const recovery::Survey survey = ground.recovery.survey(deadline);
     const auto is_lost = [&survey](GroupId group) { return survey.is_lost(group); };
     // A node of an earlier release does not report, and may be the vote that seems to be missing.
     if (!survey.unable().empty() || std::ranges::none_of(survey.groups(), is_lost)) return Source();
-    // A node that was just connecting has missed the question, so it is asked once more.
-    if (is_first && !survey.silent_for(survey.groups()).empty()) continue;
+    if (may_be_connecting && !survey.silent_for(survey.groups()).empty()) {
+      ground.env.scheduler.sleep_for(kPause);
+      continue;
+    }
     auto source = try_to_open(ground, survey, may_be_partial, deadline);
     if (source || source.error().code != ErrorCode::conflict) return source;
     if (ground.env.clock.now() + kPause >= deadline.at) {

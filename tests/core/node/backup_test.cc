@@ -39,7 +39,7 @@ class BackupTest : public testing::Test {
   }
 
   // The answer to GET backup, asked of the node that listens there, from `machine`.
-  Bytes take(sim::Machine& machine, const Address& address) {
+  scenarios::HttpResponse ask(sim::Machine& machine, const Address& address) {
     std::optional<scenarios::CallResult> result;
     machine.spawn("backup", [&](Env& env) {
       scenarios::HttpClient client(env.network, env.scheduler, address);
@@ -50,8 +50,12 @@ class BackupTest : public testing::Test {
     CHECK(nodes_.world().run_until([&] { return result.has_value(); },
                                    nodes_.world().now() + 30s));
     EXPECT_EQ(result->end, scenarios::CallResult::End::answered) << result->why;
-    EXPECT_EQ(result->response.status, 200);
-    return result->response.body;
+    return result->response;
+  }
+  Bytes take(sim::Machine& machine, const Address& address) {
+    const scenarios::HttpResponse response = ask(machine, address);
+    EXPECT_EQ(response.status, 200) << response.body;
+    return response.body;
   }
   Bytes take(std::size_t number) {
     return take(nodes_.cluster().machine(number),
@@ -216,6 +220,21 @@ TEST_F(BackupTest, ABackupOfANodeThatLagsHasWhatWasAcknowledgedBefore) {
   write(leader, 40, 41);
   sim::Machine& machine = nodes_.world().add_machine("n9");
   EXPECT_EQ(count(machine, begin_anew(machine, file), 0, 41), 40);
+}
+
+TEST_F(BackupTest, ANodeThatHasNoSessionsYetCallsNoGroupLost) {
+  write(nodes_.elect(GroupId(0)), 0, 40);
+  sim::Machine& asked = nodes_.cluster().machine(1);
+  for (const sim::Duration outage : {10ms, 300ms}) {
+    for (const std::size_t peer : {2, 3}) {
+      sim::Machine& machine = nodes_.cluster().machine(peer);
+      machine.kill();
+      nodes_.world().at(nodes_.world().now() + outage, [&machine] { machine.restart(); });
+    }
+    nodes_.run_for(5ms);
+    const auto response = ask(asked, scenarios::Cluster::address(1, scenarios::kAdminPort));
+    EXPECT_EQ(response.body.find("groups_down"), Bytes::npos);
+  }
 }
 
 TEST_F(BackupTest, ABackupThatIsAskedForDuringAMoveHasEveryKeyInItsNewGroup) {
