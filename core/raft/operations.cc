@@ -2,6 +2,7 @@
 // Tested by tests/core/node/membership_test.cc.
 #include <fmt/format.h>
 
+#include <functional>
 #include <set>
 
 #include "core/raft/protocol_version.h"
@@ -107,6 +108,37 @@ std::optional<NodeId> promoted_by(const ConfigurationChange& change) {
   return std::nullopt;
 }
 
+// A configuration is in force before it is committed. If its majority needs a silent voter, the
+// group therefore stops, and no leader can take the change back. Returns such a voter.
+std::optional<NodeId> needed_silent_voter(const Raft& core, const std::map<NodeId, Member>& members,
+                                          const std::function<bool(NodeId)>& answers) {
+  Configuration next;
+  next.members = members;
+  std::set<NodeId> answering;
+  std::optional<NodeId> silent;
+  bool changes_voters = next.voters_count() != core.configuration().voters_count();
+  for (const auto& [id, member] : members) {
+    if (!member.is_voter) continue;
+    changes_voters = changes_voters || !core.configuration().is_voter(id);
+    if (answers(id)) {
+      answering.insert(id);
+    } else {
+      silent = id;
+    }
+  }
+  return changes_voters && !is_quorum(next, answering) ? silent : std::nullopt;
+}
+
+Result<void> check_leads(const Raft& core, GroupId id, LogIndex expected_configuration_index) {
+  if (core.role() != Role::leader) {
+    return Error{ErrorCode::not_leader, fmt::format("not leader of {}", to_string(id))};
+  }
+  if (core.configuration().index == expected_configuration_index) return {};
+  return Error{ErrorCode::conflict,
+               fmt::format("{}: configuration {} is in force, not {}", to_string(id),
+                           core.configuration().index.value, expected_configuration_index.value)};
+}
+
 }  // namespace
 
 bool RaftNode::has_caught_up(const Group& group, NodeId id) const {
@@ -202,20 +234,27 @@ Result<LogIndex> RaftNode::change_configuration(GroupId id, const ConfigurationC
                                                 Deadline deadline) {
   Group& group = find(id);
   Raft& core = group.core;
-  if (core.role() != Role::leader) {
-    return Error{ErrorCode::not_leader, fmt::format("not leader of {}", to_string(id))};
+  const auto answers = [&](NodeId node) {
+    if (node == group.options.id) return true;
+    const Progress* const progress = core.progress_of(node);
+    return progress != nullptr && !progress->is_silent() && sender_.version_of(node) &&
+           !group.strangers.contains(node);
+  };
+  std::map<NodeId, Member> members;
+  // The voter may only be restarting, so the change waits for it.
+  for (const Duration pause = group.options.heartbeat_interval;; env_.scheduler.sleep_for(pause)) {
+    TRY(check_leads(core, id, expected_configuration_index));
+    TRY(members, members_after(group, change));
+    if (!core.may_change_configuration()) {
+      return not_now(id, "a change or a transfer is under way, or the leader is new");
+    }
+    TRY(check_versions(group, change));
+    const auto silent = needed_silent_voter(core, members, answers);
+    if (!silent) break;
+    SOMETIMES(env_.marks, "raft: a change waited for a voter that its majority needs");
+    if (env_.clock.now() + 2 * pause < deadline.at) continue;
+    return not_now(id, to_string(*silent) + " does not answer, and the new majority needs it");
   }
-  if (core.configuration().index != expected_configuration_index) {
-    return Error{ErrorCode::conflict,
-                 fmt::format("{}: configuration {} is in force, not {}", to_string(id),
-                             core.configuration().index.value,
-                             expected_configuration_index.value)};
-  }
-  TRY(const auto members, members_after(group, change));
-  if (!core.may_change_configuration()) {
-    return not_now(id, "a change or a transfer is under way, or the leader is new");
-  }
-  TRY(check_versions(group, change));
   const auto index = core.propose_configuration(members, env_.clock.now());
   CHECK(index.has_value());
   wake(group);

@@ -93,6 +93,38 @@ TEST_F(MembershipTest, ALearnerTakesAVotersPlaceAtOnce) {
   EXPECT_TRUE(core(nodes_.elect()).configuration().is_voter(NodeId(4)));
 }
 
+// With n4 as a learner and one of three voters down, each change would need the vote of that one.
+TEST_F(MembershipTest, AChangeWaitsForTheVotersThatItsMajorityNeeds) {
+  if (nodes_.elect() == 4) {
+    ASSERT_TRUE(transfer(NodeId(1)));
+  }
+  ASSERT_TRUE(change(raft::Demote{NodeId(4)}));
+  const std::size_t down = follower();
+  const NodeId leader(nodes_.elect());
+  const NodeId other(6 - down - leader.value);
+  nodes_.cluster().machine(down).kill();
+  nodes_.cluster().machine(4).kill();
+  nodes_.run_for(1s);
+  const auto order = [&](const raft::ConfigurationChange& what) {
+    return nodes_.on(leader.value, [&](Node& node) {
+      const LogIndex seen = core(leader.value).configuration().index;
+      return node.raft().change_configuration(kGroup, what, seen, soon(leader.value));
+    });
+  };
+  const raft::ConfigurationChange changes[] = {
+      raft::Demote{other}, raft::Remove{other}, raft::Demote{leader}, raft::Remove{leader},
+      raft::Promote{.id = NodeId(4), .forced = true}};
+  for (const raft::ConfigurationChange& each : changes) {
+    const auto refused = order(each);
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code, ErrorCode::unavailable) << refused.error().message;
+    EXPECT_EQ(describe(core(leader.value).configuration()), "n1 n2 n3 [n4]");
+    EXPECT_TRUE(write(leader.value, "still served"));
+  }
+  nodes_.world().at(nodes_.world().now() + 1s, [&] { nodes_.cluster().machine(down).restart(); });
+  EXPECT_TRUE(order(raft::Remove{other}));
+}
+
 TEST_F(MembershipTest, ALeaderThatIsRemovedHandsOver) {
   const std::size_t leader = nodes_.elect();
   const auto before = nodes_.world().now();
