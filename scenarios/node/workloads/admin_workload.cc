@@ -65,6 +65,16 @@ bool is_outside(Cluster& cluster, std::size_t node) {
   return members.find(id) == nullptr || members.find(machine_of(id)) == nullptr;
 }
 
+// Returns the index of g0's members if both the leader and this node have them.
+std::optional<raft::LogIndex> agreed_members(Cluster& cluster, std::size_t node) {
+  const auto leader = cluster.leader_of(GroupId(0));
+  if (!leader || cluster.node(node) == nullptr) return std::nullopt;
+  const auto index_at = [&cluster](std::size_t one) {
+    return cluster.node(one)->raft().core(GroupId(0)).configuration().index;
+  };
+  return index_at(node) == index_at(*leader) ? std::optional(index_at(node)) : std::nullopt;
+}
+
 }  // namespace
 
 AdminKeys admin_operators() {
@@ -247,9 +257,13 @@ bool AdminWorkload::ended_are_refused(Client& client) {
 
 bool AdminWorkload::look_at_audit(Client& client) {
   const std::string endpoint = fmt::format("audit?limit={}", kRecordsMost);
-  const AdminSending sending = client.protocol.send(client.protocol.any_node(),
-                                                    {.endpoint = endpoint, .bearer = token_}, {});
+  // A node cannot ask a member of which it has not heard yet, so the look is then repeated.
+  const std::size_t asked = client.protocol.any_node();
+  const auto members = agreed_members(cluster_, asked);
+  const AdminSending sending =
+      client.protocol.send(asked, {.endpoint = endpoint, .bearer = token_}, {});
   if (sending.status != 200 || is_outside(cluster_, sending.node)) return false;
+  if (!members || members != agreed_members(cluster_, asked)) return false;
   const JsonText audit(sending.body);
   CHECK(audit.json("/records").starts_with('[') && audit.json("/silent").starts_with('['));
   const auto node_at = [&](const std::string& at) { return std::stoul(audit.text(at).substr(1)); };
