@@ -84,6 +84,18 @@ std::vector<kv::KeyRange> with_writes_between(Doubts keys, const raft::Raft& cor
   return keys.has_unknown_writes() ? std::vector<kv::KeyRange>(1) : keys.ranges();
 }
 
+// Decodes the row kDoubtsRow of a state that has applied the log up to `applied`.
+std::vector<kv::KeyRange> doubts_in(BytesView row, const raft::Raft& core,
+                                    const raft::LogStart& applied) {
+  raft::LogIndex index;
+  if (!take_packed(row, index)) return std::vector<kv::KeyRange>(1);
+  // A founder of an earlier release may have copied the row from a donor.
+  if (index < raft::first_index_of(raft::epoch_of(applied.term))) return {};
+  std::vector<kv::KeyRange> stored = Gaps::of({Bytes(row)}).ranges;
+  if (stored == std::vector<kv::KeyRange>(1)) return stored;
+  return with_writes_between(Doubts(stored), core, index, applied.index);
+}
+
 }  // namespace
 
 Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>& peers,
@@ -109,15 +121,16 @@ Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft&
   }
   TRY(const std::vector<kv::Row> rows, state.scan(group, kDoubtsRow, kv::end_of(kDoubtsRow), 1));
   if (rows.empty()) return std::vector<kv::KeyRange>();
-  BytesView row = rows.front().value.value;
-  raft::LogIndex index;
-  if (!take_packed(row, index)) return std::vector<kv::KeyRange>(1);
-  // A founder of an earlier release may have copied the row from a donor.
-  if (index < raft::first_index_of(raft::epoch_of(state.label(group).term)))
-    return std::vector<kv::KeyRange>();
-  std::vector<kv::KeyRange> stored = Gaps::of({Bytes(row)}).ranges;
-  if (stored == std::vector<kv::KeyRange>(1)) return stored;
-  return with_writes_between(Doubts(stored), core, index, applied);
+  return doubts_in(rows.front().value.value, core, {applied, state.label(group).term});
+}
+
+Result<std::vector<kv::KeyRange>> set_aside_doubts(GroupId group, const raft::Raft& core,
+                                                   kv::StateStore& state) {
+  if (!core.is_replaced()) return std::vector<kv::KeyRange>();
+  TRY(const std::optional<Bytes> row, state.set_aside_state().find_row(group, kDoubtsRow));
+  if (!row) return std::vector<kv::KeyRange>();
+  TRY(auto labels, state.set_aside_state().labels());
+  return doubts_in(*row, core, {labels[group].index, labels[group].term});
 }
 
 Merge::Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,

@@ -30,6 +30,9 @@ Result<raft::Entry> fetch_entry(const CallPeer& call, const std::vector<NodeId>&
 // any. That state may be saved, and would look whole after a restart. Suspends.
 Result<std::vector<kv::KeyRange>> stored_doubts(GroupId group, const raft::Raft& core,
                                                 kv::StateStore& state);
+// Does the same for the state that was set aside. Its doubts return with its rows. Suspends.
+Result<std::vector<kv::KeyRange>> set_aside_doubts(GroupId group, const raft::Raft& core,
+                                                   kv::StateStore& state);
 
 // Functions that return a Result suspend, and may be called again after an error.
 class Merge {

@@ -107,10 +107,16 @@ std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
   if (begun < last.repeat_at) return last.missing;
   last.repeat_at = Deadline::never().at;
   examinations_.spawn("examination", [this, group, begun, is_damaged, &last] {
-    const auto missing = find_missing(group);
+    // A log without a gap makes the state anew. If it has one, the merge begins with the state's
+    // doubts, although a peer's entry may still make them needless.
+    const raft::Log& log = raft_.core(group).log();
+    const bool has_first_entry = log.start().index == raft::LogIndex();
+    const std::vector<kv::KeyRange> none;
+    const auto missing = has_first_entry && log.damaged().empty() ? none : find_missing(group);
     const auto lost = missing ? make_forecast(group, Doubts(*missing)) : missing;
     last.was_damaged = is_damaged;
     last.missing = missing ? std::optional(*missing) : std::nullopt;
+    if (has_first_entry) last.missing = none;
     last.forecast = lost ? *lost : std::vector<kv::KeyRange>(1);
     last.repeat_at = env_.clock.now() + std::chrono::seconds(5) + 10 * (env_.clock.now() - begun);
   });
@@ -118,8 +124,6 @@ std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
 }
 
 Result<std::vector<kv::KeyRange>> Salvage::find_missing(GroupId group) {
-  // The log alone makes this state anew.
-  if (raft_.core(group).log_start().index == raft::LogIndex()) return std::vector<kv::KeyRange>();
   if (!is_needed(group)) {
     if (state_.damage().groups().empty()) return std::vector<kv::KeyRange>();
     TRY(const auto missing, state_.damage().examine(group));
@@ -154,6 +158,8 @@ Result<std::vector<kv::KeyRange>> Salvage::make_forecast(GroupId group, Doubts d
     saved = labels[group].index;
     if (!unsure || saved < log.start().index) return everything;
     for (const auto& [key, version] : unsure->versions) doubts.add(range_of_key(key));
+    TRY(const auto old_doubts, set_aside_doubts(group, raft_.core(group), state_));
+    for (const kv::KeyRange& range : old_doubts) doubts.add(range);
   }
   TRY(const std::vector<kv::KeyRange> earlier, stored_doubts(group, raft_.core(group), state_));
   for (const kv::KeyRange& range : earlier) doubts.add(range);

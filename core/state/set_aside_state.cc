@@ -136,6 +136,22 @@ Result<std::vector<KeyRange>> StateStore::SetAside::examine(GroupId group) {
   return examine_files(group, suffix);
 }
 
+Result<std::optional<Bytes>> StateStore::SetAside::find_row(GroupId group, BytesView key) {
+  TRY(const std::string suffix, suffix_of(group));
+  DamagedDatabase old(parts_.env, parts_.pacer, UINT64_MAX);
+  TRY(old.open(parts_.options.folder, suffix));
+  std::optional<Bytes> found;
+  if (!old.groups().contains(group)) return found;
+  const auto look = [&](const std::vector<DamagedDatabase::StoredRow>& rows) {
+    for (const DamagedDatabase::StoredRow& row : rows) {
+      if (row.key == key) found = row.value;
+    }
+    return Result<void>();
+  };
+  TRY(old.read_rows(old.groups().at(group).store, look));
+  return found;
+}
+
 Result<std::vector<KeyRange>> StateStore::SetAside::examine_in_use(GroupId group) {
   if (!parts_.writer.committed().contains(group)) return std::vector<KeyRange>();
   return examine_files(group, "");

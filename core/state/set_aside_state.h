@@ -63,7 +63,9 @@ class StateStore::SetAside {
   Result<std::map<GroupId, raft::StateLabel>> labels();
   // Returns the ranges in which salvage() would lack rows, and changes nothing.
   Result<std::vector<KeyRange>> examine(GroupId group);
-  // Does the same for the state that is in use, as if it were set aside now.
+  // Returns the value of a small row, if salvage() would find it. It reads the whole group.
+  Result<std::optional<Bytes>> find_row(GroupId group, BytesView key);
+  // Does the same as examine() for the state that is in use, as if it were set aside now.
   Result<std::vector<KeyRange>> examine_in_use(GroupId group);
   // Returns the index up to which the files of the state in use have the group. Never suspends.
   raft::LogIndex saved_in_use(GroupId group) const;
