@@ -107,7 +107,7 @@ Result<void> DamagedDatabase::load_groups() {
 std::optional<raft::LogIndex> DamagedDatabase::oldest(GroupId group) const {
   if (are_labels_exact_) return groups_.at(group).label.index;
   const std::optional<LastCheckpoint>& last = pages_.checkpoint();
-  if (!last) return std::nullopt;
+  if (!last) return pages_.may_be_older_than_log() ? std::optional(raft::LogIndex()) : std::nullopt;
   const auto then = last->groups.find(group);
   const bool is_same = then != last->groups.end() && then->second.store == groups_.at(group).store;
   return is_same ? then->second.label.index : raft::LogIndex();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/runtime/bad_sectors.h"
+#include "core/state/uncopied_flag.h"
 
 namespace keelson::kv {
 
@@ -73,6 +74,7 @@ Result<void> DamagedPages::open(const std::string& folder, const std::string& su
   CHECK(wal_ == nullptr);
   UnchangedFiles disk(env_.disk, suffix);
   TRY(open_files(disk, folder));
+  TRY(may_be_older_than_log_, UncopiedFlag::is_in(env_.disk, folder, suffix));
   TRY(const bool is_wal_whole, read_frames());
   if (!is_wal_whole) return do_without_wal(disk, folder);
   TRY(load_checksums(disk, folder, mark_ ? mark_->pages_root : std::nullopt));

@@ -41,6 +41,7 @@ class DamagedPages {
   Result<void> open(const std::string& folder, const std::string& suffix);
 
   bool is_mixed() const { return is_mixed_; }
+  bool may_be_older_than_log() const { return may_be_older_than_log_; }  // See uncopied_flag.h.
   const std::optional<LastCheckpoint>& checkpoint() const { return checkpoint_; }
   const std::optional<DurabilityMark>& mark() const { return mark_; }
   std::uint64_t file_bytes() const { return file_bytes_; }
@@ -93,6 +94,7 @@ class DamagedPages {
   std::size_t copied_frames_ = 0;  // The last checkpoint has these.
   std::map<std::uint32_t, std::size_t> newest_frames_;
   bool is_mixed_ = false;
+  bool may_be_older_than_log_ = false;
   PageUse use_{UINT32_MAX};
   bool knows_all_pages_ = true;  // Otherwise `use_` has only those that a root leads to.
 };

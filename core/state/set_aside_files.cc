@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/state/set_aside_state.h"
+#include "core/state/uncopied_flag.h"
 
 namespace keelson::kv {
 
@@ -15,8 +16,9 @@ namespace {
 
 constexpr const char* kUnreplaced = "UNREPLACED";
 // The database goes first: without its -wal file it would be an older state than was promised.
-constexpr const char* kStateFiles[] = {"state.db", "state.db-wal", "DURABLE",
-                                       "PAGES.0",  "PAGES.1",      LastCheckpoint::kName};
+constexpr const char* kStateFiles[] = {"state.db",         "state.db-wal", "DURABLE",
+                                       "PAGES.0",          "PAGES.1",      LastCheckpoint::kName,
+                                       UncopiedFlag::kName};
 // A failing disk must not fill up with states, so the last suffix is used again.
 constexpr std::array kSetAsideSuffixes{".damaged", ".damaged-2", ".damaged-3", ".damaged-4"};
 

@@ -300,6 +300,7 @@ Result<void> StateStore::SetAside::install(GroupId group, const GroupRow& row,
   };
   TRY(check_epoch());
   TRY(parts_.durability.forget(group));  // An earlier attempt may have come further.
+  TRY(parts_.uncopied.set());            // The saved rows are older than the log.
   const GrowingWriter writing(parts_.env.disk, parts_.writer, nullptr);
   const FiberLock::Hold applying(parts_.applied.lock);
   TRY(check_epoch());

@@ -77,6 +77,7 @@ Result<void> StateStore::Parts::open(Deadline deadline) {
         writer.in_transaction([&] { return writer.database().execute(sql::kAddGroupsCopy); });
     if (!added && added.error().code != ErrorCode::no_space) return added;
   }
+  TRY(uncopied.load());
   auto checkpoint =
       env.disk.open(options.folder + "/" + LastCheckpoint::kName, OpenMode::existing, deadline);
   if (checkpoint) durability.note_checkpoints_in(*std::move(checkpoint));

@@ -14,6 +14,7 @@
 #include "core/state/state_store.h"
 #include "core/state/state_unsaved.h"
 #include "core/state/state_writer.h"
+#include "core/state/uncopied_flag.h"
 
 namespace keelson::kv {
 
@@ -83,6 +84,7 @@ class StateStore::Parts {
   StateSlices slices{env.scheduler, applied, reader,
                      [this](const DamagedValue& value) { damage.note(value); }};
   StateDurability durability{env.scheduler, *files, writer};
+  UncopiedFlag uncopied{env.disk, *files, options.folder};  // It needs the lock of `durability`.
   StateSaver saver{env, options, applied, writer, bodies, durability.lock};
 
   const GroupState no_group{options.tokens_remembered};

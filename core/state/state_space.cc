@@ -73,6 +73,7 @@ Result<void> StateStore::Parts::shorten_files() {
   if (const auto shortened = shorten_wal(); !shortened) {
     if (shortened.error().code != ErrorCode::no_space) return shortened.error();
     SOMETIMES(env.marks, "kv: no space for a checkpoint");
+    TRY(uncopied.set());
   }
   TRY(count_pages());
   return shrink_database();
@@ -107,6 +108,7 @@ Result<void> StateStore::Parts::shorten_wal() {
   }
   const std::uint64_t writes_before = files->wal_writes();
   TRY(const auto first, durability.checkpoint());
+  TRY(first.copied == first.frames ? uncopied.clear() : uncopied.set());
   const bool is_large = first.frames * kWalFrameBytes > options.wal_bytes_limit;
   const bool has_grown = files->wal_writes() != writes_before;
   if (!(is_large && has_grown) && !writer.has_garbage()) return {};

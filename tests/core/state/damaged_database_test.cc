@@ -154,6 +154,41 @@ TEST(DamagedDatabaseTest, TheAgeOfASnapshotsPagesIsKnownAtEachStepOfItsInstallat
   EXPECT_GT(steps_with_group, 0U);
 }
 
+// The log is cut although an open snapshot holds the checkpoints back.
+TEST(DamagedDatabaseTest, NoPageCountsAsYoungAsTheLogBeforeACheckpointIsComplete) {
+  OneMachine machine;
+  std::vector<sim::DiskContent> steps;
+  machine.run([&](Env& env) {
+    StateStoreOptions options = small_options();
+    options.checkpoint_write_bytes = SqliteFiles::kPageSize;
+    const auto store = opened(env, options);
+    ASSERT_TRUE(store->apply(next_entries(*store, 1, 100)));
+    auto snapshot = store->open_snapshot(kGroup);
+    ASSERT_TRUE(snapshot && store->apply(next_entries(*store, 1, 200)) && store->make_durable());
+    snapshot->reset();
+    machine.disk().lose_writes([&](const std::string& path, std::uint64_t) {
+      if (path == "state/state.db") steps.push_back(machine.disk().visible_content());
+      return false;
+    });
+    ASSERT_TRUE(store->make_durable());
+    machine.disk().lose_writes({});
+  });
+  EXPECT_FALSE(machine.disk().visible_content().files.contains("state/UNCOPIED"));
+  ASSERT_GT(steps.size(), 2U);
+  for (sim::DiskContent& content : steps) {
+    for (const char* const name : {"state/state.db-wal", "state/CHECKPOINT"})
+      content.files.at(name).clear();
+    machine.disk().fill(content);
+    machine.run([&](Env& env) {
+      Pacer pacer(env.scheduler, 1000);
+      DamagedDatabase database(env, pacer, UINT64_MAX);
+      ASSERT_TRUE(database.open("state", ""));
+      if (!database.groups().contains(kGroup)) return;
+      EXPECT_LE(database.oldest(kGroup).value_or(raft::LogIndex(300)), raft::LogIndex(100));
+    });
+  }
+}
+
 TEST(DamagedDatabaseTest, LeavesNeedNoOtherPage) {
   CheckpointTrial trial(1);
   sim::DiskContent content = trial.steps().back();
