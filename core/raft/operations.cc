@@ -16,6 +16,7 @@ namespace {
 
 // A learner that lacks no more entries than this has caught up: what is missing is on its way.
 constexpr Knob<std::uint64_t> kLagMax{"raft.operations.lag_max", 16, 1};
+constexpr int kPausesForVoter = 8;  // They add up to two heartbeats.
 
 Error senseless(NodeId id, std::string_view what) {
   return {ErrorCode::invalid_argument, fmt::format("{} {}", to_string(id), what)};
@@ -106,6 +107,13 @@ std::optional<NodeId> promoted_by(const ConfigurationChange& change) {
   }
   if (const auto* replace = std::get_if<Replace>(&change)) return replace->learner;
   return std::nullopt;
+}
+
+// A new leader knows no silence yet, so the member must also have answered in this term.
+bool is_heard(const Progress* progress) {
+  return progress != nullptr && !progress->is_silent() &&
+         (progress->match_index() != LogIndex() ||
+          progress->state() == Progress::State::snapshotting);
 }
 
 // A configuration is in force before it is committed. If its majority needs a silent voter, the
@@ -235,14 +243,13 @@ Result<LogIndex> RaftNode::change_configuration(GroupId id, const ConfigurationC
   Group& group = find(id);
   Raft& core = group.core;
   const auto answers = [&](NodeId node) {
-    if (node == group.options.id) return true;
-    const Progress* const progress = core.progress_of(node);
-    return progress != nullptr && !progress->is_silent() && sender_.version_of(node) &&
-           !group.strangers.contains(node);
+    return node == group.options.id || (is_heard(core.progress_of(node)) &&
+                                        sender_.version_of(node) && !group.strangers.count(node));
   };
+  // The wait is short, because an order must not take effect long after its operator gave it up.
+  const Duration pause = group.options.heartbeat_interval / 4;
   std::map<NodeId, Member> members;
-  // The voter may only be restarting, so the change waits for it.
-  for (const Duration pause = group.options.heartbeat_interval;; env_.scheduler.sleep_for(pause)) {
+  for (int pauses = 0;; ++pauses, env_.scheduler.sleep_for(pause)) {
     TRY(check_leads(core, id, expected_configuration_index));
     TRY(members, members_after(group, change));
     if (!core.may_change_configuration()) {
@@ -252,7 +259,7 @@ Result<LogIndex> RaftNode::change_configuration(GroupId id, const ConfigurationC
     const auto silent = needed_silent_voter(core, members, answers);
     if (!silent) break;
     SOMETIMES(env_.marks, "raft: a change waited for a voter that its majority needs");
-    if (env_.clock.now() + 2 * pause < deadline.at) continue;
+    if (pauses < kPausesForVoter && env_.clock.now() + 2 * pause < deadline.at) continue;
     return not_now(id, to_string(*silent) + " does not answer, and the new majority needs it");
   }
   const auto index = core.propose_configuration(members, env_.clock.now());

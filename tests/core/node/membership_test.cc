@@ -121,8 +121,30 @@ TEST_F(MembershipTest, AChangeWaitsForTheVotersThatItsMajorityNeeds) {
     EXPECT_EQ(describe(core(leader.value).configuration()), "n1 n2 n3 [n4]");
     EXPECT_TRUE(write(leader.value, "still served"));
   }
-  nodes_.world().at(nodes_.world().now() + 1s, [&] { nodes_.cluster().machine(down).restart(); });
+  nodes_.cluster().machine(down).restart();
+  nodes_.run_for(1s);
   EXPECT_TRUE(order(raft::Remove{other}));
+}
+
+// The session of a machine that is cut off stays open for a while.
+TEST_F(MembershipTest, ANewLeaderDoesNotCountOnAVoterThatItHasNeverHeard) {
+  if (nodes_.elect() == 4) {
+    ASSERT_TRUE(transfer(NodeId(1)));
+  }
+  ASSERT_TRUE(change(raft::Remove{NodeId(4)}));
+  const std::size_t first = nodes_.leader();
+  const std::size_t cut_off = first == 1 ? 2 : 1;
+  const std::size_t second = 6 - first - cut_off;
+  nodes_.world().network().isolate(nodes_.cluster().machine(cut_off));
+  ASSERT_TRUE(nodes_.on(first, [&](Node& node) {
+    return node.raft().transfer_leadership(kGroup, NodeId(second), soon(first));
+  }));
+  ASSERT_TRUE(eventually([&] { return core(second).may_change_configuration(); }));
+  EXPECT_FALSE(nodes_.on(second, [&](Node& node) {
+    return node.raft().change_configuration(kGroup, raft::Remove{NodeId(first)},
+                                            core(second).configuration().index, soon(second));
+  }));
+  EXPECT_EQ(describe(core(second).configuration()), "n1 n2 n3");
 }
 
 TEST_F(MembershipTest, ALeaderThatIsRemovedHandsOver) {
