@@ -20,11 +20,10 @@ bool RepairPass::is_in_doubt(const kv::KeyRange& range) const {
 }
 
 bool RepairPass::is_torn(const kv::KeyRange& range) const {
-  std::set<std::uint64_t> groups;
-  for (const RepairedShard& shard : ground_.shards) {
-    if (shard.range.intersects(range)) groups.insert(shard.group);
-  }
-  return groups.size() > 1 && is_in_doubt(range);
+  // Two shards of one group count too: one of them may have moved there in the entries that are
+  // lost, and so be of another moment.
+  const auto has_part = [&](const RepairedShard& shard) { return shard.range.intersects(range); };
+  return std::ranges::count_if(ground_.shards, has_part) > 1 && is_in_doubt(range);
 }
 
 Result<void> RepairPass::attempt(std::string_view kind, std::string_view name,
