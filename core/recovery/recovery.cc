@@ -40,6 +40,15 @@ std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node)
   return donors;
 }
 
+// Adds the keys that this prepared transaction locks, if one of the lost groups decides it.
+void add_undecided_keys(const kv::Row& row, const std::set<GroupId>& lost, std::set<Bytes>& keys) {
+  const auto stamped = kv::decode_command(row.value.value);
+  const auto* const prepare = stamped ? std::get_if<kv::Prepare>(&stamped->command) : nullptr;
+  if (prepare == nullptr || !lost.contains(prepare->primary)) return;
+  for (const kv::Condition& condition : prepare->conditions) keys.insert(condition.key);
+  for (const kv::Mutation& mutation : prepare->mutations) keys.insert(mutation.key);
+}
+
 }  // namespace
 
 Recovery::Recovery(Env& env, Options options, raft::RaftNode& raft, raft::MessageSender& sender,
@@ -290,20 +299,26 @@ Result<kv::ShardMap> Recovery::shard_map(const Survey& survey, Deadline deadline
 }
 
 // A mirror in a healthy group may state a fact that only the lost entries had made true, or be on a
-// list that only they had extended. The list lies in the spread of the mirrored row.
+// list that only they had extended. The list lies in the spread of the mirrored row. A lock that a
+// lost group must decide outlasts the recovery, so the repair removes such a mirror.
 Result<void> Recovery::remove_mirrors(const Survey& survey, const kv::ShardMap& map,
                                       const std::set<GroupId>& lost, Deadline deadline) {
   const kv::KeyRange mirrors{Bytes(kv::kMirrorRows), kv::end_of(kv::kMirrorRows)};
+  const kv::KeyRange prepared{Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)};
   for (const GroupId group : survey.groups()) {
     const Replica* const best = survey.best_replica(group);
     if (best == nullptr || survey.is_lost(group)) continue;
+    std::set<Bytes> locked;
+    const auto note_locks = [&](const kv::Row& row) { add_undecided_keys(row, lost, locked); };
+    TRY(visit_rows(*best, prepared, note_locks, deadline));
     kv::Batch batch{.token = kv::own_token(env_.random.identifier())};
     const auto note = [&](const kv::Row& row) {
       const Bytes spread(kv::row_of_mirror(row.key).substr(0, kv::nth_spread(0).size()));
       const bool is_in_doubt =
           std::ranges::any_of(map.parts_of({spread, kv::end_of(spread)}),
                               [&](const auto& part) { return lost.contains(part.first); });
-      if (is_in_doubt) batch.mutations.push_back({row.key, std::nullopt});
+      if (is_in_doubt && !locked.contains(row.key))
+        batch.mutations.push_back({row.key, std::nullopt});
     };
     TRY(visit_rows(*best, mirrors, note, deadline));
     if (batch.mutations.empty()) continue;

@@ -24,8 +24,7 @@ constexpr Knob<std::size_t> kFindingsWithItemsMax{"node.repair_job.findings_with
 
 constexpr api::Damage kRowsLost{"group", "rows_lost", true, "the recovery could not save"};
 
-// If shards may have moved since the loss, any of them may come from a recovered group, and any two
-// may have been in different groups.
+// If shards may have moved since the loss, any of them may come from a recovered group.
 std::vector<api::RepairedShard> shards_to_repair(const kv::ShardMap& map,
                                                  const recovery::RepairOrder& order,
                                                  bool may_have_moved) {
@@ -33,11 +32,9 @@ std::vector<api::RepairedShard> shards_to_repair(const kv::ShardMap& map,
   for (const kv::Shard& shard : map.shards()) {
     const kv::KeyRange range{kv::first_user_key(shard.from), map.range_of(shard.from).to};
     const auto& move = map.move();
-    if (may_have_moved || (move && move->range.intersects(range))) {
-      shards.push_back({range, /*group=*/UINT64_MAX - shards.size(), /*is_in_doubt=*/true});
-    } else {
-      shards.push_back({range, shard.group.value, order.is_in_doubt(shard.group)});
-    }
+    const bool is_moving = move && move->range.intersects(range);
+    shards.push_back(
+        {range, shard.group.value, may_have_moved || is_moving || order.is_in_doubt(shard.group)});
   }
   return shards;
 }
@@ -114,6 +111,7 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   // A full disk gets space only from the collectors. So what they wait for may use the reserve.
   // Indexes may need more than that, so they come last, and wait for the collectors instead.
   if (!repairs_.are_collectors_released(order)) {
+    TRY(remove_mirrors(order, map));
     pass.use_reserve(true);
     TRY(repair_all_but_indexes(pass, env_.scheduler));
     pass.use_reserve(false);
@@ -127,6 +125,28 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   TRY(api::dynamodb::repair_indexes(pass));
   TRY(const Deadline last, next_step(order));
   return repairs_.finish(order, last);
+}
+
+// The recovery had to leave the mirrors that were locked, and their lists may no longer name them.
+// Any mirror may go, because requests add it again.
+Result<void> RepairJob::remove_mirrors(const recovery::RepairOrder& order,
+                                       const kv::ShardMap& map) {
+  constexpr std::size_t kRowsAtOnce = 100;
+  std::set<GroupId> groups;
+  for (const kv::Shard& shard : map.shards()) groups.insert(shard.group);
+  for (const GroupId group : groups) {
+    for (kv::KeyRange rest{Bytes(kv::kMirrorRows), kv::end_of(kv::kMirrorRows)};;) {
+      TRY(const Deadline deadline, next_step(order));
+      TRY(const kv::ReadReply reply,
+          coordinator_.client().read(group, {.range = rest, .rows_limit = kRowsAtOnce}, deadline));
+      if (reply.rows.empty()) break;
+      kv::Batch batch{.token = kv::own_token(env_.random.identifier())};
+      for (const auto& row : reply.rows) batch.mutations.push_back({row.key, std::nullopt});
+      TRY(coordinator_.client().execute(group, std::move(batch), deadline));
+      rest.from = reply.rows.back().key + '\0';
+    }
+  }
+  return {};
 }
 
 // The pass needs no group without keys, so it does not wait for one.

@@ -39,6 +39,7 @@ class RepairJob {
  private:
   Result<void> repair_if_due();
   Result<void> run_pass(const recovery::RepairOrder& order);
+  Result<void> remove_mirrors(const recovery::RepairOrder& order, const kv::ShardMap& map);
   // False if the shard map is known to be the one that the groups were recovered with.
   Result<bool> may_have_moved(const recovery::RepairOrder& order, const kv::ShardMap& map);
   Result<std::map<GroupId, kv::Gaps>> read_gaps(const recovery::RepairOrder& order,
