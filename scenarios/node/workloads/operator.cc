@@ -186,11 +186,12 @@ void Operator::transfer(Node& leader, GroupId group) {
   if (is_targeted) target = draw_node(voters);
   const std::string what = fmt::format("hands {} to {}", to_string(group),
                                        target ? to_string(*target) : "the most up-to-date voter");
-  sim::Machine& machine = cluster_.machine(cluster_.number_of(leader.config().node_id));
+  const std::size_t number = cluster_.number_of(leader.config().node_id);
+  sim::Machine& machine = cluster_.machine(number);
   world_.trace().remark(fmt::format("operator: {} {}", machine.name(), what));
   const std::uint64_t traced = trace_call(machine, "operator: " + what, machine.name());
-  machine.spawn("operator", [this, &leader, &machine, group, target, traced,
-                             order = orders_](Env& env) {
+  cluster_.spawn_client(number, [this, &leader, &machine, group, target, traced,
+                                 order = orders_](Env& env, Node&) {
     const NodeId node = leader.config().node_id;
     // Probes speak of the default group. While one transfer is under way another is refused.
     const bool turns_probes_red =
@@ -242,12 +243,13 @@ std::optional<Operator::Change> Operator::draw_change(GroupId group,
 
 void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const raft::LogIndex expected = leader.raft().core(group).configuration().index;
-  sim::Machine& machine = cluster_.machine(cluster_.number_of(leader.config().node_id));
+  const std::size_t number = cluster_.number_of(leader.config().node_id);
+  sim::Machine& machine = cluster_.machine(number);
   const std::string what = fmt::format("{} of {}", name_of(change), to_string(group));
   world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());
-  machine.spawn("operator", [this, &leader, &machine, group, change, expected, what, traced,
-                             order = orders_](Env& env) {
+  cluster_.spawn_client(number, [this, &leader, &machine, group, change, expected, what, traced,
+                                 order = orders_](Env& env, Node&) {
     const auto done = leader.raft().change_configuration(group, change, expected,
                                                          Deadline::in(env.clock, kPatience));
     trace_return(machine, traced, done ? nullptr : &done.error());
@@ -283,12 +285,12 @@ Operator::Reign Operator::reign_of(Node& leader, GroupId group) {
 
 void Operator::confirm(Node& leader, GroupId group) {
   const Reign reign = reign_of(leader, group);
-  cluster_.machine(cluster_.number_of(reign.first))
-      .spawn("operator", [this, &leader, group, reign, order = orders_](Env& env) {
-        if (leader.raft().confirm_leadership(group, Deadline::in(env.clock, kPatience))) {
-          confirmed_[group] = reign;
-        }
-      });
+  const std::size_t number = cluster_.number_of(reign.first);
+  cluster_.spawn_client(number, [this, group, reign, order = orders_](Env& env, Node& node) {
+    if (node.raft().confirm_leadership(group, Deadline::in(env.clock, kPatience))) {
+      confirmed_[group] = reign;
+    }
+  });
 }
 
 std::vector<NodeId> Operator::voters() const {

@@ -204,7 +204,11 @@ class FullImages : public FullDisks {
     if (has_damage) {
       for (const NodeId node : place_.voters) scrub(node);
     } else {
-      if (await_drawn_step()) write({{key_of(rows++), value_}});
+      if (await_drawn_step()) {
+        // A node gives up none of only two copies to make room, and waits for an operator instead.
+        if (place_.voters.size() == 2) enlarge_disks();
+        write({{key_of(rows++), value_}});
+      }
       wipe_machine(chance_.chance(500'000) ? draw_voter() : newest);
     }
     sleep_up_to(8 * timeout_);
