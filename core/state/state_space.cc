@@ -125,10 +125,11 @@ Result<void> StateStore::Parts::shorten_wal() {
 }
 
 // SQLite keeps the pages of what was deleted for what comes. Large values cannot use them, so they
-// are given back once they are a fifth of the file.
+// are given back once they are a fifth of the file. A damaged state keeps them: the move of a bad
+// page would end the node, also if no peer has a whole state.
 Result<void> StateStore::Parts::shrink_database() {
   is_shrinking = free_pages * SqliteFiles::kPageSize > options.free_bytes_kept &&
-                 (is_shrinking || free_pages > pages / 5);
+                 (is_shrinking || free_pages > pages / 5) && damage.groups().empty();
   // The file becomes shorter only with a checkpoint that no reader is in the way of.
   if (!is_shrinking || open_snapshots > 0) return {};
   const auto shrink = [&]() -> Result<void> {
