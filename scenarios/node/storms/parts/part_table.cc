@@ -217,8 +217,8 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
 // Returns null unless days pass.
 std::shared_ptr<const MessageAges> follow_message_ages(StormDraft& draft) {
   if (!draft.has("passing_days")) return nullptr;
-  auto ages =
-      std::make_shared<MessageAges>(draft.has("old_versions") && count_calendars(draft) > 0);
+  const bool may_lack_clocks = draft.has("mixed_versions") && !draft.needs(kToldMarks);
+  auto ages = std::make_shared<MessageAges>(may_lack_clocks && count_calendars(draft) > 0);
   draft.follow_logs([&draft, ages](GroupId group, const raft::Entry& entry) {
     ages->on_applied(group, entry, draft.context.world.now());
   });
