@@ -226,6 +226,7 @@ void ClusterShape::start(const raft::RaftNode& raft) {
       ask_for_missing_addresses(raft.core(GroupId(0)));
       compare_with_new_peers();
       forget_former_members(raft);
+      dial_unlisted_siblings(raft);
       warn_of_bootstrap(raft.core(GroupId(0)).configuration());
       // A peer may not reach the older member. It asks this node in each new session.
       if (versions_->lowest() < shape_.lowest_version) transport_.renew_sessions();
@@ -309,6 +310,26 @@ void ClusterShape::forget_former_members(const raft::RaftNode& raft) {
   };
   std::erase_if(shape_.addresses, forgets);
   std::erase_if(shape_.withheld, forgets);
+}
+
+// Only the default group has the addresses of siblings, and an operator can give another group to a
+// node that is not in that one. The address of the sibling's machine is enough to reach it.
+void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft) {
+  std::set<NodeId> unlisted;
+  for (const GroupId group : raft.groups()) {
+    if (raft.core(group).is_removed()) continue;
+    for (const NodeId id : raft.core(group).configuration().nodes()) {
+      if (core_of(id) == 0 || share_machine(id, config_.node_id)) continue;
+      if (raft.core(GroupId(0)).configuration().find(id) != nullptr) continue;
+      const auto& known = configured_.contains(machine_of(id)) ? configured_ : shape_.addresses;
+      if (!known.contains(machine_of(id))) continue;
+      transport_.set_fallback(id, known.at(machine_of(id)));
+      unlisted.insert(id);
+    }
+  }
+  for (const NodeId id : std::exchange(unlisted_siblings_, unlisted)) {
+    if (!unlisted.contains(id)) transport_.set_fallback(id, {});
+  }
 }
 
 void ClusterShape::warn_of_bootstrap(const raft::Configuration& members) {

@@ -92,6 +92,7 @@ class ClusterShape {
   void take_addresses(NodeId from, const Shape& theirs);
   void compare_with_new_peers();
   void forget_former_members(const raft::RaftNode& raft);
+  void dial_unlisted_siblings(const raft::RaftNode& raft);
   void warn_of_bootstrap(const raft::Configuration& members);
   Result<void> store(Deadline deadline);
 
@@ -104,6 +105,7 @@ class ClusterShape {
   Shape stored_;
   std::unique_ptr<PeerVersions> versions_;
   std::set<NodeId> to_ask_;
+  std::set<NodeId> unlisted_siblings_;
   bool has_warned_ = false;
   TaskGroup fibers_;
 };
