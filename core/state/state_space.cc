@@ -70,6 +70,7 @@ bool StateStore::Parts::has_long_wal() const {
 }
 
 Result<void> StateStore::Parts::shorten_files() {
+  CHECK(durability.lock.is_held());
   if (const auto shortened = shorten_wal(); !shortened) {
     if (shortened.error().code != ErrorCode::no_space) return shortened.error();
     SOMETIMES(env.marks, "kv: no space for a checkpoint");
@@ -128,6 +129,7 @@ Result<void> StateStore::Parts::shorten_wal() {
 // are given back once they are a fifth of the file. A damaged state keeps them: the move of a bad
 // page would end the node, also if no peer has a whole state.
 Result<void> StateStore::Parts::shrink_database() {
+  CHECK(durability.lock.is_held());
   is_shrinking = free_pages * SqliteFiles::kPageSize > options.free_bytes_kept &&
                  (is_shrinking || free_pages > pages / 5) && damage.groups().empty();
   // The file becomes shorter only with a checkpoint that no reader is in the way of.
