@@ -73,6 +73,7 @@ class ApplyBroadcast : public ApplyObserver {
  public:
   // REQUIRES: `observer` outlives the nodes' processes.
   void add_observer(ApplyObserver& observer) { observers_.push_back(&observer); }
+  void remove_observer(ApplyObserver& observer) { std::erase(observers_, &observer); }
 
  protected:
   void on_starting(const sim::Machine& machine, const NodeConfig& config) override {

@@ -4,10 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "core/kv/spread.h"
 #include "core/storage/sqlite_database.h"
 #include "core/storage/sqlite_files.h"
+#include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
@@ -125,6 +127,57 @@ bool has_all_states(Node* node) {
          });
 }
 
+// Notices if the wrong replica leads and another voter then takes a snapshot. That one may have the
+// wrong row too, and no node can tell which side of the vote is right.
+class SpreadWatch final : ApplyObserver {
+ public:
+  SpreadWatch(ClusterScript& s, const RowPlace& place, NodeId victim)
+      : s_(s), place_(place), victim_(s.number_of(victim)) {
+    s_.storm().add_observer(*this);
+  }
+  ~SpreadWatch() override { s_.storm().remove_observer(*this); }
+  SpreadWatch(const SpreadWatch&) = delete;
+  SpreadWatch& operator=(const SpreadWatch&) = delete;
+
+  bool may_have_spread() const { return may_have_spread_; }
+
+ private:
+  void on_applied(const sim::Machine&, GroupId, const raft::Entry&) override {
+    has_led_ = has_led_ || s_.cluster().leader_of(place_.group) == victim_;
+  }
+  void on_installed(const sim::Machine& machine, GroupId group, const raft::StateLabel&) override {
+    if (group != place_.group || !has_led_ || s_.cluster().number_of(machine) == victim_) return;
+    may_have_spread_ = true;
+    for (const NodeId voter : place_.voters) s_.excuse_ends_of(voter);
+  }
+  void on_state(const sim::Machine&, GroupId, raft::LogIndex, std::uint64_t) override {}
+
+  ClusterScript& s_;
+  const RowPlace place_;
+  const std::size_t victim_;
+  bool has_led_ = false;
+  bool may_have_spread_ = false;
+};
+
+// Returns the row's value once all its present voters have the same one.
+Bytes await_one_value(ClusterScript& s, const Bytes& key) {
+  for (CatchUpWait wait(s.context(), std::chrono::seconds(20));;) {
+    s.require(!wait.is_over(), "damage", "the scrub did not repair a wrong row");
+    s.sleep(std::chrono::milliseconds(50));
+    const RowPlace place = place_of_row(s.cluster(), key).value_or(RowPlace());
+    std::set<std::optional<Bytes>> values;
+    for (const NodeId voter : place.voters) {
+      s.achieve(voter, "a replica cannot be read", [&](Node& node, Deadline) {
+        const auto rows = node.state().scan(place.group, key, kv::end_of(key), 1);
+        const bool has_row = rows && rows->size() == 1;
+        values.insert(has_row ? std::optional(rows->front().value.value) : std::nullopt);
+        return true;
+      });
+    }
+    if (values.size() == 1 && *values.begin()) return **values.begin();
+  }
+}
+
 // One replica has a wrong row under right checksums, as after a bit has flipped in memory. Only the
 // scrub's comparison with the majority can find that. Other faults wait, because a wrong replica
 // that sends a snapshot would win the vote.
@@ -142,6 +195,7 @@ void forge_row(ClusterScript& s) {
   s.excuse_ends_of(victim);
   s.storm().keep_all_nodes();
   change_stored_row(s, victim, key);
+  SpreadWatch watch(s, place, victim);
   // A leader compares the replicas, and must also accept a vote against itself.
   if (kLeads) s.hand_over(place.group, victim);
   if (s.has("tight_disk")) {
@@ -158,11 +212,16 @@ void forge_row(ClusterScript& s) {
     s.sleep(std::chrono::seconds(2));
     orders->set_resting(true);
   }
-  await_row(s, place, key, "right", "the scrub did not repair a wrong row");
+  const Bytes agreed = await_one_value(s, key);
+  s.require(agreed == "right" || watch.may_have_spread(), "damage", "a wrong row won the vote");
+  await_row(s, place, key, agreed, "the scrub did not repair a wrong row");
   s.reached("damage: the majority outvoted a wrong row");
   // Other damage may follow.
+  const auto is_whole = [&](NodeId node) {
+    return (node != victim && !watch.may_have_spread()) || has_all_states(s.serving_node(node));
+  };
   s.await("damage", "a node did not get its new state", std::chrono::seconds(20),
-          [&] { return has_all_states(s.serving_node(victim)); });
+          [&] { return std::ranges::all_of(place.voters, is_whole); });
   if (orders != nullptr) orders->set_resting(false);
   hold_replicas(s, false);
   s.storm().rage_on(std::chrono::milliseconds(500));
