@@ -269,6 +269,12 @@ std::optional<StreamAnswer> StreamsWorkload::ask_streams(Client& client, std::st
 }
 
 bool StreamsWorkload::look_at_all(Client& client) {
+  // A transaction can have ended for its record and still lock its item in another group. The logs
+  // show that change only once a reader has met the lock.
+  for (const char* const table : kStreamedTables) {
+    const std::string scan = fmt::format(R"({{"TableName":"{}","ConsistentRead":true}})", table);
+    if (!ask(client, "Scan", scan).is_done()) return false;
+  }
   if (!discover_shards(client)) return false;
   for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
     if (shards_[shard].is_drained) continue;
