@@ -173,11 +173,14 @@ std::uint64_t StateStore::SetAside::bytes_to_salvage() {
                                          OpenMode::existing, Deadline::never());
   const auto size = file ? (*file)->size() : file.error();
   const std::uint64_t old = size ? *size : 0;
-  // A released state makes way for the next one, and an earlier attempt has saved some rows.
-  const auto [wanted, present] = is_kept_ ? std::pair(old, in_use) : std::pair(in_use, old);
-  const std::uint64_t rows = wanted - std::min(wanted, present);
-  const std::uint64_t wal = rows / 8 + std::min(rows, kOneTransaction);
-  return rows + wal + (is_kept_ ? 0 : kFilesOfEmptyState);
+  const auto with_wal = [&](std::uint64_t rows) {
+    return rows + rows / 8 + std::min(rows, kOneTransaction);
+  };
+  // An earlier attempt has saved some rows.
+  if (is_kept_) return with_wal(old - std::min(old, in_use));
+  // A released state makes way for the next one, but all rows still pass through the -wal file.
+  const std::uint64_t needed = with_wal(in_use) + kFilesOfEmptyState;
+  return needed - std::min(needed, old);
 }
 
 // One pass serves all groups, and each result is used once.
