@@ -255,6 +255,16 @@ Request Client::signed_by_caller(Request request) const {
   return request;
 }
 
+bool Client::read_lagging(Request request, const Model& model, Duration lag) {
+  const sim::TrueTime begun = world_.now();
+  lag_ends_ = begun + lag;
+  const bool is_done = read(std::move(request), model);
+  lag_ends_ = {};
+  // The model's time stands still, so it cannot say what has become visible during a long wait.
+  if (is_calm_ && world_.now() - begun > std::chrono::seconds(1)) is_lost_ = true;
+  return is_done && !is_lost_;
+}
+
 bool Client::send(Request request, const Model& model, bool writes) {
   const bool is_in_doubt = if_written_.has_value();
   if (is_lost_ || report_.failed() || (writes && is_in_doubt)) return false;
@@ -295,6 +305,11 @@ bool Client::send(Request request, const Model& model, bool writes) {
       if (writes && answer.status < 400) ++writes_served_;
       if (objection.empty()) return answer.status < 400 && !is_in_doubt && !is_lost_;
       if (std::exchange(may_be_torn, false)) continue;
+      if (world_.now() < lag_ends_) {
+        env_.scheduler.sleep_for(milliseconds(100));
+        sending = 0;
+        continue;
+      }
       fail(request, objection);
       return false;
     }

@@ -81,6 +81,8 @@ class Client {
   // References into the account do not outlast them.
   bool read(Request request, const Model& model) { return send(std::move(request), model, false); }
   bool write(Request request, const Model& model) { return send(std::move(request), model, true); }
+  // Repeats a read whose answer is wrong, for as long as the manual lets it lag.
+  bool read_lagging(Request request, const Model& model, Duration lag);
   // Sometimes sends the request again, as an SDK does whose first answer was lost. If shards move,
   // it also does so during later steps.
   void write_once(Request request, const Model& model);
@@ -183,6 +185,7 @@ class Client {
   std::vector<HttpField> headers_of_caller_;
   Fields seen_;
   std::vector<Question> aims_;
+  sim::TrueTime lag_ends_;
   int steps_ahead_ = 0;  // The last step has done the work of so many more.
 };
 

@@ -364,7 +364,11 @@ void create_queue(Client& client, const std::string& name, const Fields& attribu
 void get_queue_attributes(Client& client, const std::string& name) {
   const std::string asked =
       client.dice().one_of("All|All|All|All|ApproximateNumberOfMessagesNotVisible|RedrivePolicy");
-  client.read(
+  // The middle of a long queue is counted from a cache, and a small knob makes most queues long.
+  constexpr std::size_t kAlwaysRead = 4;
+  const Queue* const known = find(client.account().queues, name);
+  const bool is_long = known != nullptr && known->messages.size() > kAlwaysRead;
+  client.read_lagging(
       sqs_request("GetQueueAttributes", name, fields({{"AttributeNames", array({quote(asked)})}})),
       [&](Prediction& must) {
         const Queue* const queue = open_queue(must, name);
@@ -382,7 +386,8 @@ void get_queue_attributes(Client& client, const std::string& name) {
         must.body =
             object({{"Attributes",
                      texts_if_any(asked == "All" ? all : fields({{asked, get(all, asked)}}))}});
-      });
+      },
+      std::chrono::seconds(is_long ? 11 : 0));
 }
 
 Operations queue_operations() {
