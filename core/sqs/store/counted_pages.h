@@ -12,8 +12,12 @@
 #include <optional>
 
 #include "core/base/bytes.h"
+#include "core/runtime/knob.h"
 
 namespace keelson::api::sqs {
+
+// A page has this many rows at most. The count of a queue that fits into one is always exact.
+inline constexpr Knob<std::size_t> kCountedAtOnce{"cluster.sqs_counted_at_once", 1000, 4};
 
 struct QueueCounts {
   std::uint64_t visible = 0;  // In a FIFO queue, this includes those behind one that is in flight.

@@ -18,7 +18,6 @@ constexpr std::string_view kOldestAge = "keelson_sqs_oldest_message_age_seconds"
 
 // Tested by tests/core/sqs/messages_test.cc and queue_counts_test.cc.
 
-constexpr Knob<std::size_t> kCountedAtOnce{"sqs.queue_counts.counted_at_once", 1000, 4};
 // A small page is counted again with a changed page before it, so that pages do not crumble.
 constexpr std::size_t kSmallPageDivisor = 4;
 constexpr Knob<std::int64_t> kUnheardPageLifeMs{"sqs.queue_counts.unheard_page_life_ms", 10'000,

@@ -1,4 +1,5 @@
 // Creates, changes, lists and deletes queues, and redrives their dead letters.
+#include "core/sqs/store/counted_pages.h"
 #include "scenarios/node/requests/sqs.h"
 
 namespace keelson::scenarios::requests {
@@ -364,30 +365,32 @@ void create_queue(Client& client, const std::string& name, const Fields& attribu
 void get_queue_attributes(Client& client, const std::string& name) {
   const std::string asked =
       client.dice().one_of("All|All|All|All|ApproximateNumberOfMessagesNotVisible|RedrivePolicy");
-  // The middle of a long queue is counted from a cache, and a small knob makes most queues long.
-  constexpr std::size_t kAlwaysRead = 4;
+  const Request request =
+      sqs_request("GetQueueAttributes", name, fields({{"AttributeNames", array({quote(asked)})}}));
+  const auto predict = [&](Prediction& must, bool knows_counts) {
+    const Queue* const queue = open_queue(must, name);
+    if (queue == nullptr) return;
+    std::map<std::string, std::int64_t> counts;
+    for (const Message& each : queue->messages) {
+      if (!has_expired(*queue, each, must.account.now))
+        ++counts[each.visible <= must.account.now ? ""
+                 : each.receives > 0              ? "NotVisible"
+                                                  : "Delayed"];
+    }
+    Fields all = queue->attributes;
+    for (const std::string& state : entries_of("|NotVisible|Delayed")) {
+      all["ApproximateNumberOfMessages" + state] =
+          knows_counts ? decimal(counts[state]) : std::string(kAny);
+    }
+    must.body = object(
+        {{"Attributes", texts_if_any(asked == "All" ? all : fields({{asked, get(all, asked)}}))}});
+  };
+  // The middle of a long queue is counted from a cache. All other attributes must be right at once.
   const Queue* const known = find(client.account().queues, name);
-  const bool is_long = known != nullptr && known->messages.size() > kAlwaysRead;
+  const bool is_long = known != nullptr && known->messages.size() > api::sqs::kCountedAtOnce();
+  if (!client.read(request, [&](Prediction& must) { predict(must, !is_long); }) || !is_long) return;
   client.read_lagging(
-      sqs_request("GetQueueAttributes", name, fields({{"AttributeNames", array({quote(asked)})}})),
-      [&](Prediction& must) {
-        const Queue* const queue = open_queue(must, name);
-        if (queue == nullptr) return;
-        std::map<std::string, std::int64_t> counts;
-        for (const Message& each : queue->messages) {
-          if (!has_expired(*queue, each, must.account.now))
-            ++counts[each.visible <= must.account.now ? ""
-                     : each.receives > 0              ? "NotVisible"
-                                                      : "Delayed"];
-        }
-        Fields all = queue->attributes;
-        for (const std::string& state : entries_of("|NotVisible|Delayed"))
-          all["ApproximateNumberOfMessages" + state] = decimal(counts[state]);
-        must.body =
-            object({{"Attributes",
-                     texts_if_any(asked == "All" ? all : fields({{asked, get(all, asked)}}))}});
-      },
-      std::chrono::seconds(is_long ? 11 : 0));
+      request, [&](Prediction& must) { predict(must, true); }, std::chrono::seconds(11));
 }
 
 Operations queue_operations() {
