@@ -127,7 +127,7 @@ bool has_all_states(Node* node) {
          });
 }
 
-// Notices if the wrong replica leads and another voter then takes a snapshot. That one may have the
+// Notices if another voter takes a snapshot from the wrong replica. That voter may then have the
 // wrong row too, and no node can tell which side of the vote is right.
 class SpreadWatch final : ApplyObserver {
  public:
@@ -142,11 +142,21 @@ class SpreadWatch final : ApplyObserver {
   bool may_have_spread() const { return may_have_spread_; }
 
  private:
-  void on_applied(const sim::Machine&, GroupId, const raft::Entry&) override {
-    has_led_ = has_led_ || s_.cluster().leader_of(place_.group) == victim_;
+  bool does_victim_lead() const { return s_.cluster().leader_of(place_.group) == victim_; }
+  // A leader's snapshot is of an index up to which it has applied the log while it led.
+  void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override {
+    if (group != place_.group || s_.cluster().number_of(machine) != victim_) return;
+    if (!is_replaced_ && does_victim_lead()) led_at_.insert({entry.index.previous(), entry.index});
   }
-  void on_installed(const sim::Machine& machine, GroupId group, const raft::StateLabel&) override {
-    if (group != place_.group || !has_led_ || s_.cluster().number_of(machine) == victim_) return;
+  void on_installed(const sim::Machine& machine, GroupId group,
+                    const raft::StateLabel& label) override {
+    if (group != place_.group) return;
+    const std::size_t number = s_.cluster().number_of(machine);
+    is_replaced_ = is_replaced_ || number == victim_;
+    const bool is_of_victim =
+        led_at_.contains(label.index) || (!is_replaced_ && does_victim_lead());
+    const bool is_voter = std::ranges::count(place_.voters, s_.cluster().id_of(number)) > 0;
+    if (number == victim_ || !is_voter || !is_of_victim) return;
     may_have_spread_ = true;
     for (const NodeId voter : place_.voters) s_.excuse_ends_of(voter);
   }
@@ -155,7 +165,8 @@ class SpreadWatch final : ApplyObserver {
   ClusterScript& s_;
   const RowPlace place_;
   const std::size_t victim_;
-  bool has_led_ = false;
+  std::set<raft::LogIndex> led_at_;
+  bool is_replaced_ = false;
   bool may_have_spread_ = false;
 };
 
