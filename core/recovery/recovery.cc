@@ -131,7 +131,7 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     // Nodes keep the map with the highest version, and one that returns may have seen later ones.
     map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
   }
-  TRY(remove_mirrors(sealed, map, lost, deadline));
+  TRY(auto locked_mirrors, remove_mirrors(sealed, map, lost, deadline));
   std::vector<Recovered> recovered;
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {
@@ -146,6 +146,10 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     TRY(Reply founded, refound(beginning, request, deadline));
     recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
   }
+  // Their locks can be decided now. The repair removes those for which this time is too short.
+  const Deadline soon = std::min(deadline, Deadline::in(env_.clock, 3 * options_.election_timeout));
+  for (auto& [group, removal] : locked_mirrors)
+    (void)coordinator_.client().execute(group, std::move(removal), soon);
   return recovered;
 }
 
@@ -300,9 +304,12 @@ Result<kv::ShardMap> Recovery::shard_map(const Survey& survey, Deadline deadline
 
 // A mirror in a healthy group may state a fact that only the lost entries had made true, or be on a
 // list that only they had extended. The list lies in the spread of the mirrored row. A lock that a
-// lost group must decide outlasts the recovery, so the repair removes such a mirror.
-Result<void> Recovery::remove_mirrors(const Survey& survey, const kv::ShardMap& map,
-                                      const std::set<GroupId>& lost, Deadline deadline) {
+// lost group must decide lasts until the new epoch, so the removals of such mirrors are returned.
+Result<std::map<GroupId, kv::Batch>> Recovery::remove_mirrors(const Survey& survey,
+                                                              const kv::ShardMap& map,
+                                                              const std::set<GroupId>& lost,
+                                                              Deadline deadline) {
+  std::map<GroupId, kv::Batch> later;
   const kv::KeyRange mirrors{Bytes(kv::kMirrorRows), kv::end_of(kv::kMirrorRows)};
   const kv::KeyRange prepared{Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)};
   for (const GroupId group : survey.groups()) {
@@ -317,15 +324,16 @@ Result<void> Recovery::remove_mirrors(const Survey& survey, const kv::ShardMap& 
       const bool is_in_doubt =
           std::ranges::any_of(map.parts_of({spread, kv::end_of(spread)}),
                               [&](const auto& part) { return lost.contains(part.first); });
-      if (is_in_doubt && !locked.contains(row.key))
-        batch.mutations.push_back({row.key, std::nullopt});
+      if (!is_in_doubt) return;
+      (locked.contains(row.key) ? later[group] : batch).mutations.push_back({row.key, {}});
     };
     TRY(visit_rows(*best, mirrors, note, deadline));
+    if (later.contains(group)) later[group].token = kv::own_token(env_.random.identifier());
     if (batch.mutations.empty()) continue;
     const auto removed = coordinator_.client().execute(group, std::move(batch), deadline);
     if (!removed) return Error{ErrorCode::unavailable, removed.error().message};
   }
-  return {};
+  return later;
 }
 
 Result<void> Recovery::visit_rows(const Replica& replica, kv::KeyRange range,

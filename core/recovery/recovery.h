@@ -146,8 +146,9 @@ class Recovery {
                                 Deadline deadline);
   Result<void> restart_damaged(const Plan& planned, Deadline deadline);
   Result<Survey> seal(const Survey& before, const ReportRequest& request, Deadline deadline);
-  Result<void> remove_mirrors(const Survey& survey, const kv::ShardMap& map,
-                              const std::set<GroupId>& lost, Deadline deadline);
+  Result<std::map<GroupId, kv::Batch>> remove_mirrors(const Survey& survey, const kv::ShardMap& map,
+                                                      const std::set<GroupId>& lost,
+                                                      Deadline deadline);
   Result<void> visit_pages(NodeId node, RowsRequest request,
                            const std::function<void(const kv::Row&)>& visit, Deadline deadline);
   Result<Reply> call(NodeId node, const Request& request, Deadline deadline);

@@ -40,8 +40,7 @@ std::vector<api::RepairedShard> shards_to_repair(const kv::ShardMap& map,
 }
 
 // Clients wait for the first steps, which read only catalogues. The last ones read the data.
-Result<void> repair_all_but_indexes(api::RepairPass& pass, Scheduler& scheduler) {
-  TRY(access::repair_users(pass));
+Result<void> repair_services_but_indexes(api::RepairPass& pass, Scheduler& scheduler) {
   TRY(api::dynamodb::repair_tables(pass));
   TRY(api::sqs::repair_queues(pass));
   TRY(api::sns::repair_topics(pass));
@@ -111,9 +110,10 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
   // A full disk gets space only from the collectors. So what they wait for may use the reserve.
   // Indexes may need more than that, so they come last, and wait for the collectors instead.
   if (!repairs_.are_collectors_released(order)) {
-    TRY(remove_mirrors(order, map));
     pass.use_reserve(true);
-    TRY(repair_all_but_indexes(pass, env_.scheduler));
+    TRY(access::repair_users(pass));  // The later steps also wait for groups that have no user.
+    TRY(remove_mirrors(order, map));
+    TRY(repair_services_but_indexes(pass, env_.scheduler));
     pass.use_reserve(false);
     repairs_.release_collectors(order);
   }
