@@ -255,8 +255,11 @@ Outcome<void> Expirer::expire_marker(Bucket& bucket, const KeyInProgress& now) {
     return (rule.removes_lone_markers || is_old) && rule.tags.empty() && rule.may_match(now.key, 0);
   };
   if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
+  // A client may put an object on top of it meanwhile, or another marker.
+  const kv::Condition& is_there = now.staying.front();
   TRY(remove(bucket, now.key, VersionId::of(*now.marker),
-             {now.staying.front(), is_absent(object_record_key(bucket.name, now.key))}));
+             {is_there, is_absent(object_record_key(bucket.name, now.key)),
+              kv::nothing_between(places_of(bucket.name, now.key).from, is_there.key)}));
   return {};
 }
 
