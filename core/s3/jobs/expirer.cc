@@ -257,9 +257,10 @@ Outcome<void> Expirer::expire_marker(Bucket& bucket, const KeyInProgress& now) {
   if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
   // A client may put an object on top of it meanwhile, or another marker.
   const kv::Condition& is_there = now.staying.front();
-  TRY(remove(bucket, now.key, VersionId::of(*now.marker),
-             {is_there, is_absent(object_record_key(bucket.name, now.key)),
-              kv::nothing_between(places_of(bucket.name, now.key).from, is_there.key)}));
+  std::vector as_judged{is_there};
+  as_judged.push_back(is_absent(object_record_key(bucket.name, now.key)));
+  as_judged.push_back(kv::nothing_between(places_of(bucket.name, now.key).from, is_there.key));
+  TRY(remove(bucket, now.key, VersionId::of(*now.marker), std::move(as_judged)));
   return {};
 }
 
