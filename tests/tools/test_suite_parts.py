@@ -42,7 +42,9 @@ def runs_without_faults(cache):
 
 
 def seed_of_race(summary):
-    return str(summary["command"]["failures"]["command/test S.adds"]["seed"])
+    """Returns a seed of a part. The report shows the first that a worker has examined, perhaps of all tests."""
+    assert list(summary["command"]["failures"]) == ["command/test S.adds"]
+    return next(str(each["seed"]) for each in summary["failures"] if int(each["seed"]) >> 52 == 1)
 
 
 def test_tests_with_threads_get_seeds_unless_they_need_the_others(sim, tmp_path_factory, monkeypatch):
