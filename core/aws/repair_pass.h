@@ -29,7 +29,6 @@ struct Damage {
 
 struct RepairedShard {
   kv::KeyRange range;
-  std::uint64_t group = 0;
   bool is_in_doubt = false;  // Its group may have lost writes.
 };
 

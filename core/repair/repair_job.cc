@@ -33,8 +33,7 @@ std::vector<api::RepairedShard> shards_to_repair(const kv::ShardMap& map,
     const kv::KeyRange range{kv::first_user_key(shard.from), map.range_of(shard.from).to};
     const auto& move = map.move();
     const bool is_moving = move && move->range.intersects(range);
-    shards.push_back(
-        {range, shard.group.value, may_have_moved || is_moving || order.is_in_doubt(shard.group)});
+    shards.push_back({range, may_have_moved || is_moving || order.is_in_doubt(shard.group)});
   }
   return shards;
 }

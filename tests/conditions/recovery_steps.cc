@@ -32,13 +32,13 @@ void roll_back(const std::string& glob, RaceWorld& world) {
   if (changes == 0) throw std::runtime_error("no key matches " + glob);
 }
 
-// Each row begins a shard of a group of its own, so all rows are in doubt and may disagree.
+// Each row begins a shard of its own, so all rows are in doubt and may disagree.
 std::vector<api::RepairedShard> shard_for_each_row(const RaceWorld& world) {
-  std::vector<api::RepairedShard> shards = {{{"\1", ""}, 0, true}};
+  std::vector<api::RepairedShard> shards = {{{"\1", ""}, true}};
   for (const auto& [key, value] : world.store.values) {
     if (key <= shards.back().range.from) continue;
     shards.back().range.to = key;
-    shards.push_back({{key, ""}, shards.size(), true});
+    shards.push_back({{key, ""}, true});
   }
   return shards;
 }

@@ -56,7 +56,7 @@ class Recoveries {
     };
     RepairPass pass({.store = store_,
                      .random = random_,
-                     .shards = {{{"\1", lost_.from}, 0}, {lost_, 1, true}, {{lost_.to, ""}, 0}},
+                     .shards = {{{"\1", lost_.from}}, {lost_, true}, {{lost_.to, ""}}},
                      .next_step = [] { return Result<Deadline>(Deadline::never()); },
                      .report = report});
     const Result<void> done = steps(pass);
