@@ -39,6 +39,31 @@ class RepairJobTest : public testing::Test {
       return node.recovery().recover(groups, {NodeId(2), NodeId(3)}, Deadline::never()).has_value();
     }));
   }
+  // The group then outlives the other two nodes.
+  void leave_to_first_node(GroupId group) {
+    for (const NodeId leaver : {NodeId(2), NodeId(3)}) {
+      ASSERT_TRUE(nodes_.on(nodes_.leader(group), [&](Node& node) {
+        return node.raft().change_configuration(group, raft::Remove{leaver},
+                                                node.raft().core(group).configuration().index,
+                                                Deadline::never());
+      }));
+      nodes_.run_for(2s);
+    }
+  }
+  // Returns the table's mark, which another group has. Either that group has missed the deletion
+  // of the table, or the catalogue has lost the record.
+  Bytes write_table_without_record(GroupId catalogue) {
+    api::dynamodb::Table table{.name = "gone", .id = Bytes(16, 't'), .partitions = 8};
+    table.is_on_demand = true;
+    table.key.partition = "p";
+    table.attributes["p"] = {};
+    const kv::ShardMap map = nodes_.cluster().node(1)->coordinator().shards();
+    std::uint32_t partition = 0;
+    while (map.group_of(mark_key(table, partition)) == catalogue) ++partition;
+    write({{mark_key(table, partition), Bytes()},
+           {record_copy_key(table, partition), table.encode()}});
+    return mark_key(table, partition);
+  }
   recovery::RepairReport report() {
     return nodes_.on(
         1, [](Node& node) { return *node.recovery().repairs().report(Deadline::never()); });
@@ -131,26 +156,11 @@ TEST_F(RepairJobTest, ANodeThatHasJustStartedTrustsAHealthyCatalogue) {
     return node.coordinator().shard_directory().change(kv::SplitShard{"split"}, map.version(),
                                                        Deadline::never());
   }));
-  // The mark of a table whose deletion its group has missed.
-  api::dynamodb::Table deleted{.name = "gone", .id = Bytes(16, 't'), .partitions = 8};
-  deleted.is_on_demand = true;
-  deleted.key.partition = "p";
-  deleted.attributes["p"] = {};
-  std::uint32_t partition = 0;
-  while (map.group_of(mark_key(deleted, partition)) == catalogue) ++partition;
-  write({{mark_key(deleted, partition), Bytes()},
-         {record_copy_key(deleted, partition), deleted.encode()}});
+  const Bytes mark = write_table_without_record(catalogue);
   std::set<GroupId> lost{GroupId(0), GroupId(1), GroupId(2)};
   for (const GroupId group : std::set{GroupId(0), catalogue}) {
     lost.erase(group);
-    for (const NodeId leaver : {NodeId(2), NodeId(3)}) {
-      ASSERT_TRUE(nodes_.on(nodes_.leader(group), [&](Node& node) {
-        return node.raft().change_configuration(group, raft::Remove{leaver},
-                                                node.raft().core(group).configuration().index,
-                                                Deadline::never());
-      }));
-      nodes_.run_for(2s);
-    }
+    leave_to_first_node(group);
   }
   for (const std::size_t number : {2, 3}) nodes_.cluster().machine(number).kill();
   nodes_.run_for(2s);
@@ -159,7 +169,33 @@ TEST_F(RepairJobTest, ANodeThatHasJustStartedTrustsAHealthyCatalogue) {
   nodes_.cluster().machine(1).restart();
   nodes_.run_for(10s);
   EXPECT_EQ(report().state, State::done);
-  EXPECT_FALSE(read(mark_key(deleted, partition)).has_value());
+  EXPECT_FALSE(read(mark).has_value());
+}
+
+TEST_F(RepairJobTest, ACatalogueStaysInDoubtAfterItHasLeftItsRecoveredGroup) {
+  const auto shards = [&] { return nodes_.cluster().node(1)->coordinator().shards(); };
+  const Bytes first_record = api::dynamodb::table_records().from;
+  const GroupId lost = shards().group_of(first_record);
+  const GroupId healthy(lost == GroupId(0) ? 1 : 0);
+  const GroupId late(3 - lost.value - healthy.value);
+  const Bytes mark = write_table_without_record(lost);
+  leave_to_first_node(healthy);
+  for (const std::size_t number : {2, 3}) nodes_.cluster().machine(number).kill();
+  nodes_.run_for(2s);
+  recover({lost});
+  nodes_.run_for(2s);
+  const kv::ShardMap map = shards();
+  const kv::MoveShard move{map.range_of(first_record).from, healthy};
+  ASSERT_TRUE(nodes_.on(1, [&](Node& node) {
+    return node.coordinator().shard_directory().change(move, map.version(), Deadline::never());
+  }));
+  nodes_.run_for(10s);
+  ASSERT_EQ(shards().group_of(first_record), healthy);
+  ASSERT_EQ(report().state, State::due);
+  recover({late});
+  nodes_.run_for(20s);
+  EXPECT_EQ(report().state, State::done);
+  EXPECT_TRUE(read(mark).has_value());
 }
 
 }  // namespace
