@@ -54,6 +54,10 @@ Survey Agent::answer(const RollCall& call) {
                !contains(heard->learners, options_.self)) {
       raft_.note_removal(group, heard->configuration);
     }
+    const std::optional<NodeId> leader = raft_.core(group).leader();
+    if (leader && leader != options_.self && (heard == nullptr || heard->leader == kNoNode)) {
+      survey.unheard_leaders.push_back(*leader);
+    }
   }
   return survey;
 }

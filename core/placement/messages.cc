@@ -72,7 +72,7 @@ constexpr auto wire_form(Of<Shard>) {
 constexpr auto wire_form(Of<Survey>) {
   return std::tuple(field(1, &Survey::now_ms), field(2, &Survey::machines),
                     field(3, &Survey::groups), field(5, &Survey::is_shard_moving),
-                    field(6, &Survey::shards));
+                    field(6, &Survey::shards), field(7, &Survey::unheard_leaders));
 }
 constexpr auto wire_form(Of<Step::Kind>) {
   return std::array{Step::Kind::add_learner, Step::Kind::promote, Step::Kind::replace,

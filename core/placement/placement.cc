@@ -111,8 +111,7 @@ void Placement::call_roll(bool is_on) {
     surveyor_ = Surveyor(raft_.groups());
   }
   surveyor_.add_groups(raft_.groups());
-  std::set<NodeId> nodes;
-  for (const MachineReport& machine : surveyor_.survey().machines) nodes.insert(machine.id);
+  std::set<NodeId> nodes = surveyor_.nodes_to_call();
   for (const GroupId group : raft_.groups()) {
     for (const NodeId id : raft_.core(group).configuration().nodes()) nodes.insert(id);
   }

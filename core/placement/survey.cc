@@ -20,7 +20,9 @@ void Surveyor::add_groups(const std::vector<GroupId>& groups) {
 void Surveyor::take(const std::vector<Survey>& answers, Instant now) {
   for (GroupReport& group : survey_.groups) group.leader = kNoNode;
   std::set<NodeId> answered;
+  unheard_leaders_.clear();
   for (const Survey& answer : answers) {
+    unheard_leaders_.insert(answer.unheard_leaders.begin(), answer.unheard_leaders.end());
     for (const GroupReport& group : answer.groups) take(group);
     for (const MachineReport& machine : answer.machines) {
       heard_.insert_or_assign(machine.id, Heard{machine, now});
@@ -50,6 +52,12 @@ void Surveyor::take(const GroupReport& report) {
     known->half = before.half;
   }
   known->load = (before.load * (kRollCallsInMean - 1) + report.load) / kRollCallsInMean;
+}
+
+std::set<NodeId> Surveyor::nodes_to_call() const {
+  std::set<NodeId> ids = unheard_leaders_;
+  for (const MachineReport& machine : survey_.machines) ids.insert(machine.id);
+  return ids;
 }
 
 std::set<NodeId> Surveyor::members() const {

@@ -61,6 +61,8 @@ struct Survey {
   std::vector<GroupReport> groups = {};      // Sorted by id.
   std::vector<Shard> shards = {};            // Is empty until the shard map is stored.
   bool is_shard_moving = false;
+  // In an answer to a roll call: whom the node follows in groups for which the call had no leader.
+  std::vector<NodeId> unheard_leaders = {};
 };
 
 // Returns the element with this id, or null. REQUIRES: the elements are sorted by id.
@@ -89,6 +91,9 @@ class Surveyor {
 
   // The machines are the members of all groups, as far as they are known.
   const Survey& survey() const { return survey_; }
+  // An operator can give a group to a node that is not in the default group. Only its followers
+  // may then know of it.
+  std::set<NodeId> nodes_to_call() const;
 
  private:
   struct Heard {
@@ -101,6 +106,7 @@ class Surveyor {
 
   Survey survey_;
   std::map<NodeId, Heard> heard_;
+  std::set<NodeId> unheard_leaders_;
 };
 
 }  // namespace keelson::placement

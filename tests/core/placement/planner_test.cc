@@ -251,5 +251,12 @@ TEST(SurveyorTest, ItIgnoresDeposedLeadersAndCountsSilence) {
   EXPECT_EQ(surveyor.survey().machines[1].silent_ms / 1000, 3);
 }
 
+TEST(SurveyorTest, ItCallsALeaderThatOnlyAFollowerKnows) {
+  Surveyor surveyor({kDefaultGroup});
+  surveyor.take({{.machines = {{.id = NodeId(1)}}, .unheard_leaders = {kN2}}}, Instant());
+  EXPECT_TRUE(surveyor.nodes_to_call().contains(kN2));
+  EXPECT_EQ(find_by_id(surveyor.survey().machines, kN2), nullptr) << "it may have left";
+}
+
 }  // namespace
 }  // namespace keelson::placement
