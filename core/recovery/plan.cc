@@ -207,7 +207,7 @@ Plan plan(const Survey& survey, const Order& order) {
   for (const GroupPlan& one : planned.groups) {
     // Without a replica, even a machine that no node knows may have the group.
     const auto is_member = [&](NodeId node) { return one.members.find(node) != nullptr; };
-    planned.may_return = planned.may_return || survey.best_replica(one.group) == nullptr ||
+    planned.may_return = planned.may_return || !survey.knows_members(one.group) ||
                          std::ranges::any_of(planned.silent, is_member);
     for (const Replica* const replica : survey.replicas_of(one.group)) {
       if (!replica->is_damaged) continue;

@@ -199,10 +199,15 @@ std::set<NodeId> Survey::silent() const {
   return nodes;
 }
 
+bool Survey::knows_members(GroupId group) const {
+  const Replica* const best = best_replica(group);
+  return best != nullptr && !best->configuration.members.empty();
+}
+
 std::set<NodeId> Survey::silent_for(const std::set<GroupId>& lost) const {
   std::set<NodeId> nodes = silent();
-  const auto has_data = [this](GroupId group) { return best_replica(group) != nullptr; };
-  if (std::ranges::all_of(lost, has_data)) return nodes;
+  if (std::ranges::all_of(lost, [this](GroupId group) { return knows_members(group); }))
+    return nodes;
   nodes.insert(unreachable_.begin(), unreachable_.end());
   for (const auto& [node, report] : reports_) {
     nodes.insert(report.connected.begin(), report.connected.end());

@@ -108,8 +108,11 @@ class Survey {
   raft::Epoch epoch_of(GroupId group) const;
   // Returns the members of any group that did not answer.
   std::set<NodeId> silent() const;
-  // Returns the nodes that a recovery of these groups gives up. Only a replica with data knows a
-  // group's members. Without one, any node that a report names may have the last copy.
+  // Only a replica with data knows a group's members. A joiner does not until its log has got as
+  // far as a change of members, because no entry names the founders.
+  bool knows_members(GroupId group) const;
+  // Returns the nodes that a recovery of these groups gives up. If the members are unknown, any
+  // node that a report names may have the last copy.
   std::set<NodeId> silent_for(const std::set<GroupId>& lost) const;
   // REQUIRES: there is a report.
   const kv::ShardMap& newest_map() const;

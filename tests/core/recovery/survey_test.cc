@@ -111,6 +111,19 @@ TEST(SurveyTest, AMachineThatThisNodeDoesNotKnowMayHaveAGroupThatNoOtherNodeHas)
   EXPECT_EQ(plan(survey_of(reports)).silent, std::set{NodeId(4)});
 }
 
+TEST(SurveyTest, AJoinerThatKnowsNoMembersGivesUpNoPeerUnlessItIsNamed) {
+  NodeReport joiner = voter(4, 1, 5);
+  joiner.replicas[0].configuration = {};
+  joiner.replicas[0].may_stand = false;
+  Survey survey = survey_of({joiner});
+  survey.add_unreachable(NodeId(1));
+  const Plan planned = plan(survey, {.lost_machines = std::set<NodeId>()});
+  EXPECT_EQ(planned.silent, std::set{NodeId(1)});
+  EXPECT_TRUE(planned.may_return);
+  EXPECT_TRUE(planned.obstacle.has_value());
+  EXPECT_FALSE(plan(survey, {.lost_machines = std::set{NodeId(1)}}).obstacle.has_value());
+}
+
 TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
   const raft::Epoch epoch(1025);
   const auto sealed = [&](std::uint64_t id) {
