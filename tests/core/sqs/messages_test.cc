@@ -113,6 +113,21 @@ TEST_F(SqsMessagesTest, AnEntryThatIsNoneFailsTheBatchBeforeAnythingIsDone) {
   EXPECT_EQ(hide("jobs", handle, 0), "{}") << "It is still there.";
 }
 
+// Two entries for one message take two writes.
+TEST_F(SqsMessagesTest, ABatchThatHasActedDoesNotSayThatNothingWasDone) {
+  create("jobs");
+  post("jobs", "a");
+  const std::string rest =
+      "'VisibilityTimeout':9,'ReceiptHandle':'" + value_of(receive("jobs"), "ReceiptHandle") + "'}";
+  const std::string request =
+      "{'QueueUrl':'jobs','Entries':[{'Id':'a'," + rest + ",{'Id':'b'," + rest + "]}";
+  int writes_left = 0;
+  store_.refuses = [&](const kv::Batch&) { return writes_left-- == 0; };
+  EXPECT_TRUE(ask("ChangeMessageVisibilityBatch", request).starts_with("ServiceUnavailable"));
+  writes_left = 1;
+  EXPECT_TRUE(ask("ChangeMessageVisibilityBatch", request).starts_with("InternalFailure"));
+}
+
 TEST_F(SqsMessagesTest, TheLatestReceiptWorksAfterItsTimeOut) {
   create("jobs", "'VisibilityTimeout':'5'");
   post("jobs", "a");
