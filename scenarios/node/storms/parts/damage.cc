@@ -334,7 +334,8 @@ class Damage : public DrawnEpisode {
   // group that has lost one of its last two voters.
   void await_repairs() {
     CatchUpWait wait(context_, seconds(20));
-    for (int calm = 0; calm < 4;) {
+    const sim::TrueTime end_of_scrubs = now() + seconds(10);
+    for (int calm = 0; calm < 4 || (now() < end_of_scrubs && is_scrub_under_way());) {
       sleep(milliseconds(300));
       const auto trouble = find_trouble(cluster_, storm_.group_count());
       calm = trouble ? 0 : calm + 1;
@@ -343,6 +344,20 @@ class Damage : public DrawnEpisode {
       replace_hopeless_disks();
       if (harms_states(draft_) || census_.may_have_lost_majority()) operator_.follow_advice();
     }
+  }
+
+  // Each struck node has restarted since its last injury. Its first pass may have begun elsewhere.
+  bool is_scrub_under_way() {
+    if (!harms_states(draft_)) return false;
+    return std::ranges::any_of(struck_processes_, [this](const auto& each) {
+      Node* const node = cluster_.node(each.first + 1);
+      if (node == nullptr) return false;
+      const auto held = std::ranges::count_if(node->raft().groups(), [&](GroupId group) {
+        return node->state().label(group).index != raft::LogIndex();
+      });
+      const auto& passes = node->metrics().counter("keelson_scrub_passes_total", {});
+      return std::cmp_less(passes.value(), 2 * held);
+    });
   }
 
   // A repair must also end in the eyes of an operator, whichever groups its node has left.
