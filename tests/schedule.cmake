@@ -19,7 +19,7 @@ endmacro()
 
 keelson_lane(foreground 1
   real_aws_faults_faults:30 real_balancers_retries:25 real_balancers_healthy_clients:20 real_access_required_keys:11
-  real_balancers_silence:25 real_balancers_preference:15 real_operations_alerts:20
+  real_balancers_silence:25 real_balancers_preference:15 real_operations_alerts:20 tools_suite_parts:60
   real_kubernetes:60 real_growth:40 real_sqs:33 real_cores:33 real_netns:27 real_operator:21 conformance_test:18
   real_guards:13 real_kill:13 real_rolling:13 recorder_test:11 real_startup:11 real_dynamodb:11 real_durable_load:10
   real_streams:8 real_caddy:7 real_haproxy:6 real_configurations:6 server_test:4 net_test:2 transport_test:1 simulate_test:1)
@@ -35,7 +35,7 @@ keelson_lane(foreground 2
 keelson_lane(foreground 4 planted_bugs:100 keelson_bench:99 real_s3_large:98)
 keelson_lane(background 1
   package_archive:31 tools_command:22 tools_races:60 tools_report_by_test:30 tools_power_losses:10
-  tools_known_causes:15 tools_before:10 tools_suite_parts:15 tools_kept_baselines:2
+  tools_known_causes:15 tools_before:10 tools_kept_baselines:2
   tools_gate_verdict:40 tools_lasting_failures:20 tools_repro_files:3 tools_needed_faults:20 tools_gtest_cluster:10
   scenarios_compose_web_shop:12 scenarios_compose_manual:12 scenarios_compose_failures:6
   proof:8 proof_of_logs:4 proof_traces:15 scenarios_programs_one_leader:8 scenarios_programs_balancers:75

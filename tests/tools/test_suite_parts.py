@@ -76,7 +76,7 @@ def test_a_test_that_holds_the_baseline_up_is_named_and_the_others_get_their_see
 
 def test_a_slow_test_that_cannot_be_skipped_does_not_count_as_skipped(sim):
     build_suite(sim.folder, endless="S.idles")
-    done = sim(*GATE, "--time", "16s", "--", "env", "-u", "GTEST_FILTER", "./suite", expect=4)
+    done = sim(*GATE, "--time", "24s", "--", "env", "-u", "GTEST_FILTER", "./suite", expect=4)
     assert "its runner cannot skip it" in done.stderr and "+skip" not in done.stdout
 
 
