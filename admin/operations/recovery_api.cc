@@ -290,7 +290,10 @@ Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline dead
                        leader->log_start.term == raft::first_term_of(raft::epoch_of(leader->term));
     if (leader == nullptr || waits) without_leader.emplace_back(to_string(group));
   }
-  for (const NodeId node : plan.silent) silent.emplace_back(to_string(node));
+  // A log that may lack entries may also lack later members, which the operator should start.
+  const bool may_lack_members = plan.loss() >= recovery::Loss::latest_writes;
+  for (const NodeId node : may_lack_members ? survey.silent_peers() : plan.silent)
+    silent.emplace_back(to_string(node));
   json::object body{{"answered", std::move(answered)},
                     {"silent", std::move(silent)},
                     {"without_leader", std::move(without_leader)},

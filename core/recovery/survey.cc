@@ -193,7 +193,7 @@ std::set<NodeId> Survey::silent() const {
     const Replica* const best = best_replica(group);
     if (best == nullptr) continue;
     for (const NodeId member : best->configuration.nodes()) {
-      if (!reports_.contains(member) && !unable_.contains(member)) nodes.insert(member);
+      if (!has_answered(member)) nodes.insert(member);
     }
   }
   return nodes;
@@ -204,19 +204,30 @@ bool Survey::knows_members(GroupId group) const {
   return best != nullptr && !best->configuration.members.empty();
 }
 
-std::set<NodeId> Survey::silent_for(const std::set<GroupId>& lost) const {
-  std::set<NodeId> nodes = silent();
-  if (std::ranges::all_of(lost, [this](GroupId group) { return knows_members(group); }))
-    return nodes;
-  nodes.insert(unreachable_.begin(), unreachable_.end());
+std::set<NodeId> Survey::silent_peers() const {
+  std::set<NodeId> nodes = unreachable_;
   for (const auto& [node, report] : reports_) {
     nodes.insert(report.connected.begin(), report.connected.end());
     for (const Replica& replica : report.replicas) {
       for (const NodeId member : replica.configuration.nodes()) nodes.insert(member);
     }
   }
-  std::erase_if(nodes,
-                [&](NodeId node) { return reports_.contains(node) || unable_.contains(node); });
+  std::erase_if(nodes, [this](NodeId node) { return has_answered(node); });
+  return nodes;
+}
+
+std::set<NodeId> Survey::silent_for(const std::set<GroupId>& lost) const {
+  std::set<NodeId> nodes = silent();
+  for (const GroupId group : lost) {
+    if (!knows_members(group)) return silent_peers();
+    // A node that has left keeps no data, but it knows who has replaced it.
+    for (const Replica* const replica : replicas_of(group)) {
+      if (replica->configuration.index <= best_replica(group)->configuration.index) continue;
+      for (const NodeId member : replica->configuration.nodes()) {
+        if (!has_answered(member)) nodes.insert(member);
+      }
+    }
+  }
   return nodes;
 }
 

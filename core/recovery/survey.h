@@ -108,6 +108,8 @@ class Survey {
   raft::Epoch epoch_of(GroupId group) const;
   // Returns the members of any group that did not answer.
   std::set<NodeId> silent() const;
+  // Returns all nodes that did not answer, also those that may have left.
+  std::set<NodeId> silent_peers() const;
   // Only a replica with data knows a group's members. A joiner does not until its log has got as
   // far as a change of members, because no entry names the founders.
   bool knows_members(GroupId group) const;
@@ -119,6 +121,8 @@ class Survey {
   kv::Timestamp latest_time() const;
 
  private:
+  bool has_answered(NodeId node) const { return reports_.contains(node) || unable_.contains(node); }
+
   bool could_win(const Replica& candidate, const std::vector<const Replica*>& replicas) const;
 
   std::map<NodeId, NodeReport> reports_;

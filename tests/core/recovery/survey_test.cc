@@ -124,6 +124,20 @@ TEST(SurveyTest, AJoinerThatKnowsNoMembersGivesUpNoPeerUnlessItIsNamed) {
   EXPECT_FALSE(plan(survey, {.lost_machines = std::set{NodeId(1)}}).obstacle.has_value());
 }
 
+TEST(SurveyTest, NodesThatHaveLeftNameTheMembersThatAnOldReplicaLacks) {
+  std::vector reports{voter(1, 1, 9), voter(2, 1, 9), voter(3, 1, 5)};
+  for (const std::size_t left : {0, 1}) {
+    Replica& replica = reports[left].replicas[0];
+    replica.has_data = replica.may_stand = false;
+    replica.configuration = {};
+    replica.configuration.index = raft::LogIndex(9);
+    for (const std::uint64_t id : {3, 4, 5}) replica.configuration.members[NodeId(id)] = {};
+  }
+  const Plan planned = plan(survey_of(reports), {.lost_machines = std::set<NodeId>()});
+  EXPECT_EQ(planned.silent, (std::set{NodeId(4), NodeId(5)}));
+  EXPECT_TRUE(planned.obstacle.has_value());
+}
+
 TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
   const raft::Epoch epoch(1025);
   const auto sealed = [&](std::uint64_t id) {
