@@ -201,11 +201,15 @@ HttpResponse S3Adapter::handle(const HttpRequest& request, Deadline deadline) {
   const Counted under_way(requests_);
   std::string id = ids_.next_short();
   // The CORS rules are read first, because a request that fails may have used up the deadline.
-  const HttpHeaders for_pages = cors_.headers_of_answer(request, deadline);
+  std::optional<HttpHeaders> for_pages = cors_.current_headers(request, deadline);
   auto result = dispatch(request, id, deadline);
+  // A success shows that the store is back. An upload may have outlasted the first deadline.
+  if (!for_pages && result)
+    for_pages = cors_.headers_of_answer(request, Deadline::in(clock_, std::chrono::seconds(1)));
+  if (!for_pages) for_pages = cors_.remembered_headers(request);
   HttpResponse response = result ? *std::move(result) : answer(request, id, result.error());
   if (!result) add_bucket_region(context_, request, deadline, response);
-  for (const auto& [name, value] : for_pages) response.headers.add(name, value);
+  for (const auto& [name, value] : *for_pages) response.headers.add(name, value);
   response.headers.add("x-amz-request-id", std::move(id));
   return response;
 }

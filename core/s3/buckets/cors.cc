@@ -188,10 +188,15 @@ Answer Cors::preflight(const Call& call) {
 }
 
 HttpHeaders Cors::headers_of_answer(const HttpRequest& http, Deadline deadline) {
-  if (http.headers.find("Origin") == nullptr || http.method == "OPTIONS") return {};
+  auto current = current_headers(http, deadline);
+  return current ? *std::move(current) : remembered_headers(http);
+}
+
+std::optional<HttpHeaders> Cors::current_headers(const HttpRequest& http, Deadline deadline) {
+  if (http.headers.find("Origin") == nullptr || http.method == "OPTIONS") return HttpHeaders();
   const auto resource = parse_resource(http, context_.options.domains);
-  if (!resource || (*resource).bucket.empty()) return {};
-  read_rules((*resource).bucket, deadline);
+  if (!resource || (*resource).bucket.empty()) return HttpHeaders();
+  if (!read_rules((*resource).bucket, deadline)) return std::nullopt;
   return remembered_headers(http);
 }
 
@@ -203,13 +208,16 @@ bool Cors::allows(const std::string& bucket, std::string_view origin, std::strin
   return rules != nullptr && find_rule(*rules, origin, method, {}) != nullptr;
 }
 
-void Cors::read_rules(const std::string& bucket, Deadline deadline) {
+bool Cors::read_rules(const std::string& bucket, Deadline deadline) {
   const auto found = context_.store.find_bucket(bucket, deadline);
   if (found && !(*found).record.cors.empty()) {
     remembered_.set(bucket, found->record.cors);
   } else if (found || found.error().error.status == 404) {
     remembered_.erase(bucket);
+  } else {
+    return false;
   }
+  return true;
 }
 
 HttpHeaders Cors::remembered_headers(const HttpRequest& http) const {

@@ -28,6 +28,8 @@ class Cors {
   // them from the page. Empty if the request has no Origin or no rule allows it. Suspends to read
   // the rules; if the store cannot be read, the last rules that this node saw are used.
   HttpHeaders headers_of_answer(const HttpRequest& http, Deadline deadline);
+  // The same, but it returns nothing if the store cannot be read.
+  std::optional<HttpHeaders> current_headers(const HttpRequest& http, Deadline deadline);
   // The same, by the last rules that this node saw. Never suspends.
   HttpHeaders remembered_headers(const HttpRequest& http) const;
   // Returns true if a rule of the bucket allows the origin this method. Suspends as above.
@@ -35,7 +37,8 @@ class Cors {
               Deadline deadline);
 
  private:
-  void read_rules(const std::string& bucket, Deadline deadline);
+  // Returns false if the store cannot be read.
+  bool read_rules(const std::string& bucket, Deadline deadline);
 
   Context context_;
   // The last rules that were read, by bucket.

@@ -52,6 +52,18 @@ TEST_F(S3CorsTest, APageSeesTheAnswerItselfAndErrorsToo) {
             nullptr);
 }
 
+TEST_F(S3CorsTest, APageSeesASuccessAfterTheRulesCouldNotBeRead) {
+  configure(kRules);
+  int calls = 0;
+  store_.before_call = [&] {
+    store_.failure.reset();
+    if (calls++ == 0) store_.failure = Error{ErrorCode::unavailable, "no leader"};
+  };
+  const HttpResponse answer = ask("PUT", "/bucket/key", {{"Origin", "https://a.example.org"}}, "y");
+  EXPECT_EQ(answer.status, 200);
+  EXPECT_EQ(answer.headers.get("Access-Control-Expose-Headers"), "ETag");
+}
+
 TEST_F(S3CorsTest, APageSeesWhyItWasRefused) {
   Credentials credentials;
   credentials.add("key", "secret");
