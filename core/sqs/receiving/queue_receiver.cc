@@ -129,7 +129,7 @@ Outcome<std::optional<std::vector<ReceivedMessage>>> QueueReceiver::receive(cons
     if (request.failure) return *request.failure;
     if (request.stage == Stage::done) {
       // It counts as received: whoever is not given it has to know that this may be so.
-      if (has_lost_one(request, read) && !is_outdated_) {
+      if (has_lost_one(request, read) && !is_content_gone(deadline)) {
         return may_be_received("another client deleted a message before it was received");
       }
       joined.was_answered = true;
@@ -184,6 +184,13 @@ Outcome<void> QueueReceiver::read_messages(Request& request, ReadMessages& read,
 bool QueueReceiver::has_lost_one(const Request& request, const ReadMessages& read) {
   return std::any_of(request.handed.begin(), request.handed.end(),
                      [&](const ReceivedMessage& one) { return !read.at(one.place); });
+}
+
+// A receiver is also outdated when a setting changes, or when the mark's shard leaves its group.
+bool QueueReceiver::is_content_gone(Deadline deadline) {
+  if (!is_outdated_) return false;
+  const auto mark = context_.store.get({mark_key(queue_)}, deadline);
+  return mark && !mark->front();
 }
 
 std::vector<ReceivedMessage> QueueReceiver::with_messages(std::vector<ReceivedMessage> handed,
@@ -304,6 +311,10 @@ Outcome<kv::BatchOutcome> QueueReceiver::hand_out(std::vector<Handing> handings,
     }
     request->second->handed = was_applied ? std::move(messages) : std::vector<ReceivedMessage>();
     request->second->stage = was_applied ? Stage::done : Stage::waits;
+    // A request that came during this look must also learn that its messages may be taken.
+    if (!outcome && outcome.error().type == ErrorType::internal_failure) {
+      request->second->failure = outcome.error();
+    }
     request->second->changed.notify_all();
   }
   if (outcome && !outcome->applied && outcome->failed_condition == 0) become_outdated();

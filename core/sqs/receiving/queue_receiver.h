@@ -125,6 +125,7 @@ class QueueReceiver {
   Outcome<void> read_messages(Request& request, ReadMessages& read, Deadline deadline);
   // Whether a message that was handed out has gone: it was not hidden for as long as reading took.
   static bool has_lost_one(const Request& request, const ReadMessages& read);
+  bool is_content_gone(Deadline deadline);
   static std::vector<ReceivedMessage> with_messages(std::vector<ReceivedMessage> handed,
                                                     const ReadMessages& read);
 

@@ -190,6 +190,19 @@ TEST_F(SqsReceiveTest, WithoutALeaderTheAnswerComesInTime) {
   EXPECT_EQ(waiting.answer->substr(0, 19), "ServiceUnavailable:");
 }
 
+TEST_F(SqsReceiveTest, WhoCameDuringALookLearnsThatItsMessagesMayBeTaken) {
+  create("jobs");
+  for (const char* const body : {"a", "b"}) post("jobs", body);
+  store_.before_call = [&] { scheduler_.sleep_for(10ms); };
+  store_.before_execute = [&] { store_.failure = Error{ErrorCode::timed_out, "no answer"}; };
+  Pending& first = wait_at("jobs", 20, 1);
+  advance(5ms);
+  Pending& second = wait_at("jobs", 20, 1);
+  advance(3s);
+  for (const Pending* const each : {&first, &second})
+    EXPECT_EQ(each->answer.value_or("").substr(0, 16), "InternalFailure:");
+}
+
 TEST_F(SqsReceiveTest, AReceiveReadsAsMuchWithManyMessagesInFlight) {
   create("jobs", "'VisibilityTimeout':'43200'");
   for (int i = 0; i < 300; ++i) post("jobs", "a");
