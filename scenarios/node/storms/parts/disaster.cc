@@ -250,12 +250,34 @@ class Disaster : public DrawnEpisode {
     sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());
     const bool are_wiped = chance_.choose(3) == 2;
     if (are_wiped) reached("all protocols: lost machines returned empty");
-    for (const std::size_t machine : std::exchange(lost_, {})) {
+    const std::set<std::size_t> returned = std::exchange(lost_, {});
+    for (const std::size_t machine : returned) {
       for (sim::Machine* const node : nodes_of(machine)) {
         if (are_wiped) node->disk().wipe();
         node->restart();
       }
     }
+    if (!are_wiped && needs_repair_ && !has_rules_of_0_10()) await_news_at(returned);
+  }
+
+  // An old majority that reaches no informed node still serves, as the runbook says. So no cut may
+  // come before these machines have heard of the recovery. lost_majority tests such a split.
+  void await_news_at(const std::set<std::size_t>& machines) {
+    const auto latest_epoch = [this](std::size_t number) {
+      raft::Epoch latest;
+      if (Node* const node = cluster_.node(number)) {
+        for (const auto& [group, epoch] : node->recovery().epochs().known())
+          latest = std::max(latest, epoch);
+      }
+      return latest;
+    };
+    raft::Epoch latest;
+    for (std::size_t number = 1; number <= cluster_.size(); ++number)
+      latest = std::max(latest, latest_epoch(number));
+    holds_by(now() + seconds(2), [&] {
+      return std::ranges::all_of(machines,
+                                 [&](std::size_t one) { return latest_epoch(one) >= latest; });
+    });
   }
 
   void recover_lost_groups() {
