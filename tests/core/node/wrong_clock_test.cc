@@ -46,6 +46,21 @@ TEST(WrongClockTest, OneClockMovesNeitherTheDateNorTheLog) {
   }
 }
 
+TEST(WrongClockTest, TheOnlySurvivorOfARecoveryKeepsTheDateOfTheMajority) {
+  WorldOfNodes nodes;
+  scenarios::Cluster& cluster = nodes.cluster();
+  nodes.elect();
+  nodes.run_for(1s);
+  cluster.machine(1).clock().step_wall(kWrongByMs);
+  for (const std::size_t each : {2, 3}) cluster.machine(each).kill();
+  nodes.run_for(2s);
+  ASSERT_TRUE(nodes.on(1, [](Node& node) {
+    return node.recovery().recover({GroupId(0)}, {NodeId(2), NodeId(3)}, Deadline::never());
+  }));
+  nodes.run_for(20s);
+  EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(2).clock().wall_ms(), 2000);
+}
+
 TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
   for (const std::size_t size : {1, 3}) {
     WorldOfNodes nodes(size);
