@@ -154,6 +154,8 @@ void Doubts::follow_end(const kv::StampedCommand& stamped, const Bytes& id, Byte
     add_writes_of(stamped.command);
     if (surely_ended_by(stamped.command) == nullptr) return;
     locks_.erase(id);
+    // A late copy of this command writes nothing, so it must not end the doubts of later entries.
+    if (transactions_.contains(id)) transactions_.at(id).prepared_at = kv::Timestamp();
     return remove(row_under(kv::kPreparedRows, id));
   }
   if (result.empty()) return note_applied(stamped.command);
