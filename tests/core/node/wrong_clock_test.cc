@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "core/raft/protocol_version.h"
+#include "core/recovery/recovery.h"
 #include "core/sqs/store/call.h"
 #include "tests/core/node/world_of_nodes.h"
 #include "tests/core/runtime/manual_clock.h"
