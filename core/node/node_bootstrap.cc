@@ -51,17 +51,15 @@ raft::MajorityClock::Cluster Node::cluster_for_clock() const {
   // Earlier releases do not tell their clocks. After a rollback of most nodes, the others would
   // wait for a majority for ever.
   const bool may_hear_majority = 2 * telling > members.voters_count();
-  std::size_t voters =
-      may_hear_majority ? members.voters_count() : std::max<std::size_t>(telling, 1);
-  // The only survivor of a recovery keeps the date on which a majority had agreed.
   const auto will_tell = [this](const auto& member) {
     const auto version = transport_->version_of(member.first).value_or(raft::kVersionOfMarks);
     return member.second.regains_vote && version >= raft::kVersionOfMarks;
   };
-  if (members.voters_count() == 1 && std::ranges::any_of(members.members, will_tell)) voters = 2;
-  return {.voters = voters,
-          .stored_ms = kv::ms_of(directory_->state().memory(first).clock.ceiling -
-                                 config_.timestamps_ahead)};
+  return {.voters = may_hear_majority ? members.voters_count() : std::max<std::size_t>(telling, 1),
+          .stored_ms =
+              kv::ms_of(directory_->state().memory(first).clock.ceiling - config_.timestamps_ahead),
+          .is_survivor =
+              members.voters_count() == 1 && std::ranges::any_of(members.members, will_tell)};
 }
 
 // False when the node was asked to stop while it waited.

@@ -52,6 +52,8 @@ void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
 void MajorityClock::settle() const {
   const Instant at = now();
   const std::int64_t own = offset_at(at, machine_.wall_ms());
+  const bool is_still_outvoted = own_when_settled_ && std::abs(offset_ - own) > kToleranceMs &&
+                                 !has_stepped(own_when_settled_->offset, own);
   own_when_settled_ = Reading{own, at};
   std::vector<std::int64_t> offsets{own};
   std::vector<std::int64_t> old;
@@ -69,6 +71,8 @@ void MajorityClock::settle() const {
   const std::int64_t earliest = offsets[offsets.size() - counted];
   const std::int64_t latest = offsets[counted - 1];
   if (has_majority_agreed_) {
+    // A clock does not become right because its peers are lost. Its next step counts again.
+    if (cluster.is_survivor && offsets.size() == 1 && is_still_outvoted) return;
     if (hears_majority) offset_ = std::clamp(offset_, earliest, latest);
     return;
   }

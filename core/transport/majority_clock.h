@@ -28,6 +28,7 @@ class MajorityClock final : public Clock {
   struct Cluster {
     std::size_t voters = 0;      // Is 0 while the node does not know them.
     std::int64_t stored_ms = 0;  // The time of the log, for when the first readings disagree.
+    bool is_survivor = false;    // This node is the only voter until the others have caught up.
   };
 
   // `machine` outlives this object. A reading counts for `lifetime`.

@@ -60,6 +60,14 @@ TEST(WrongClockTest, TheOnlySurvivorOfARecoveryKeepsTheDateOfTheMajority) {
   }));
   nodes.run_for(20s);
   EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(2).clock().wall_ms(), 2000);
+
+  // It follows later steps, such as the one after a pause of its machine.
+  constexpr std::int64_t kHourMs = 3'600'000;
+  for (const std::int64_t step : {-kWrongByMs, kHourMs}) {
+    cluster.machine(1).clock().step_wall(step);
+    nodes.run_for(5s);
+    EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(1).clock().wall_ms(), 2000);
+  }
 }
 
 TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
