@@ -18,6 +18,7 @@ import pytest
 from tests.real.operations.day import PATIENCE, Day, has, new_nodes
 from tests.support.cluster import ELECTION_MS, peer_tls
 from tests.support.commands import run
+from tests.support.late_clock import late_clock
 from tests.support.processes import Children, wait_until
 
 ELECTION = ELECTION_MS / 1000
@@ -42,9 +43,7 @@ def suspend(day):
 
 def suspend_while_certificates_are_renewed(day):
     folder = day.children.folder
-    library, late = f"{folder}/late_clock.so", day.children.write("late", "")
-    run("cc", "-shared", "-fPIC", "-o", library, os.path.join(os.path.dirname(__file__), "late_clock.c"))
-    prefix = ["env", f"LD_PRELOAD={library}", f"LATE_WHILE={late}"]
+    prefix, late = late_clock(day.children, 2 * 86400)
     os.mkdir(f"{folder}/new")
     _, new, _, key, _, _ = peer_tls(f"{folder}/new")
     old, both = f"{folder}/peers.pem", f"{folder}/both.pem"

@@ -9,20 +9,24 @@ import json
 import os
 import sys
 import tarfile
+import time
 
 from tests.support import ROOT
 from tests.support.clients import boto
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.commands import run
+from tests.support.late_clock import late_clock
 from tests.support.processes import Children, RealTest, main
 
 STORED = os.path.join(ROOT, "tests", "golden", "data_format_2.tar.xz")
 STORED_BY_0_9 = os.path.join(ROOT, "tests", "golden", "data_0.9.0.tar.xz")
 STORED_BY_0_10 = os.path.join(ROOT, "tests", "golden", "data_0.10.0.tar.xz")
+STORED_BY_0_11 = os.path.join(ROOT, "tests", "golden", "data_0.11.0.tar.xz")
 GROUPS = ["--groups", "2"]
 ITEM = {"id": {"S": "ada"}, "town": {"S": "London"}, "born": {"N": "1815"}}
 # Values below and above the size from which they are no longer in the rows, and one in several chunks.
 OBJECTS = {f"object-{size}": f"{size:08} ".encode() * (size // 9 + 1) for size in (1, 5000, 200_000, 1_500_000)}
+LARGE_ANSWERS = 45  # So many answers of 390 KB exceed what a node keeps.
 
 
 def read_identity(cluster):
@@ -34,11 +38,25 @@ def put(node, name, body):
     return node.request("s3", "PUT", f"/stored/{name}", body=body).status
 
 
-def put_new_order(node, attempt):
-    headers = {"X-Amz-Target": "DynamoDB_20120810.PutItem", "amz-sdk-invocation-id": "stored",
+def call_orders(node, operation, call, attempt, **fields):
+    headers = {"X-Amz-Target": f"DynamoDB_20120810.{operation}", "amz-sdk-invocation-id": call,
                "amz-sdk-request": f"attempt={attempt}"}
-    body = json.dumps({"TableName": "orders", "Item": {"id": {"S": "1"}, "state": {"S": "new"}}})
-    assert node.request("dynamodb", "POST", "/", body=body.encode(), headers=headers).status == 200
+    body = json.dumps({"TableName": "orders", **fields})
+    return node.request("dynamodb", "POST", "/", body=body.encode(), headers=headers)
+
+
+def put_new_order(node, attempt):
+    item = {"id": {"S": "1"}, "state": {"S": "new"}}
+    assert call_orders(node, "PutItem", "stored", attempt, Item=item).status == 200
+
+
+def count_up(node, key, call, attempt):
+    """Returns the new count, or the name of the error. The item must exist."""
+    answer = call_orders(node, "UpdateItem", call, attempt, Key={"id": {"S": key}}, UpdateExpression="ADD n :one",
+                         ConditionExpression="attribute_exists(id)", ExpressionAttributeValues={":one": {"N": "1"}},
+                         ReturnValues="ALL_NEW")
+    fields = json.loads(answer.body)
+    return int(fields["Attributes"]["n"]["N"]) if answer.status == 200 else fields["__type"].rpartition("#")[2]
 
 
 def clients_of(node):
@@ -108,11 +126,40 @@ class StoredData(RealTest):
         orders = clients_of(cluster.nodes[0])[1].scan(TableName="orders")["Items"]
         self.assertEqual([order["state"]["S"] for order in orders], ["paid"])
 
+    def test_a_directory_of_0_11_opens_whole(self):
+        with tarfile.open(STORED_BY_0_11) as archive:
+            archive.extractall(self.children.folder)
+        self.expect_all_services(Cluster(self.children, self.binary, nodes=loopback_nodes(1), arguments=GROUPS))
+
+    def test_a_directory_of_0_11_knows_each_kind_of_retry(self):
+        with tarfile.open(STORED_BY_0_11) as archive:
+            archive.extractall(self.children.folder)
+            stored_at = max(member.mtime for member in archive)
+        cluster = Cluster(self.children, self.binary, nodes=loopback_nodes(1), arguments=GROUPS)
+        # These rows count only for ten minutes.
+        cluster.nodes[0].prefix, _ = late_clock(self.children, int(time.time() - stored_at) - 1)
+        cluster.start()
+        node = cluster.wait_settled()
+        s3, dynamodb, _ = clients_of(node)
+        for attempt, state in (2, "paid"), (1, "new"):  # A further first attempt belongs to another call.
+            put_new_order(node, attempt)
+            self.assertEqual(dynamodb.get_item(TableName="orders", Key={"id": {"S": "1"}})["Item"]["state"]["S"], state)
+        self.assertEqual([count_up(node, "small", "answered", attempt) for attempt in (2, 1)], [1, 2])
+        self.assertEqual(count_up(node, "small", "refused", attempt=1), "ThrottlingException")
+        self.assertEqual(count_up(node, "large", "large-0", attempt=2), "InternalServerError")
+        self.assertEqual(count_up(node, "large", f"large-{LARGE_ANSWERS - 1}", attempt=2), LARGE_ANSWERS)
+        completion = json.loads(s3.get_object(Bucket="stored", Key="completion")["Body"].read())
+        self.assertEqual(s3.complete_multipart_upload(**completion)["ETag"],
+                         s3.head_object(Bucket="stored", Key="completed")["ETag"])
+
     def test_a_backup_of_0_9_is_restored_whole(self):
         self.expect_whole_restore(STORED_BY_0_9)
 
     def test_a_backup_of_0_10_is_restored_whole(self):
         self.expect_whole_restore(STORED_BY_0_10)
+
+    def test_a_backup_of_0_11_is_restored_whole(self):
+        self.expect_whole_restore(STORED_BY_0_11)
 
     def expect_whole_restore(self, path):
         with tarfile.open(path) as archive:
@@ -141,7 +188,7 @@ def fill_services(node):
 
 
 def leave_token_rows(cluster, node):
-    """Each shard moves to the other group and back, and takes the token of a put along."""
+    """Each shard moves to the other group, which then knows the token of a put only by its row."""
     dynamodb = clients_of(node)[1]
     dynamodb.create_table(
         TableName="orders", BillingMode="PAY_PER_REQUEST", KeySchema=[{"AttributeName": "id", "KeyType": "HASH"}],
@@ -149,8 +196,29 @@ def leave_token_rows(cluster, node):
     put_new_order(node, attempt=1)
     dynamodb.put_item(TableName="orders", Item={"id": {"S": "1"}, "state": {"S": "paid"}})
     for shard in json.loads(cluster.ctl("--json", "shards").stdout)["shards"]:
-        for group in "g1" if shard["group"] == "g0" else "g0", shard["group"]:
-            cluster.ctl("move", shard["from"], group, "--wait")
+        cluster.ctl("move", shard["from"], "g1" if shard["group"] == "g0" else "g0", "--wait")
+
+
+def leave_receipts(node):
+    """Leaves the stop of a refused retry, and receipts with and without their answers."""
+    dynamodb = clients_of(node)[1]
+    assert count_up(node, "small", "refused", attempt=2) == "ConditionalCheckFailedException"
+    dynamodb.put_item(TableName="orders", Item={"id": {"S": "small"}})
+    assert count_up(node, "small", "answered", attempt=1) == 1
+    dynamodb.put_item(TableName="orders", Item={"id": {"S": "large"}, "text": {"S": "x" * 390_000}})
+    for number in range(LARGE_ANSWERS):
+        assert count_up(node, "large", f"large-{number}", attempt=1) == number + 1
+
+
+def leave_completion(node):
+    """Completes an upload, and stores that request as an object."""
+    s3 = clients_of(node)[0]
+    upload = {"Bucket": "stored", "Key": "completed"}
+    upload["UploadId"] = s3.create_multipart_upload(**upload)["UploadId"]
+    part = {"PartNumber": 1, "ETag": s3.upload_part(**upload, PartNumber=1, Body=b"a part")["ETag"]}
+    completion = {**upload, "MultipartUpload": {"Parts": [part]}}
+    s3.complete_multipart_upload(**completion)
+    s3.put_object(Bucket="stored", Key="completion", Body=json.dumps(completion).encode())
 
 
 def make(binary, path):
@@ -165,6 +233,8 @@ def make(binary, path):
             assert put(node, name, body) == 200
         fill_services(node)
         leave_token_rows(cluster, node)
+        leave_receipts(node)
+        leave_completion(node)
         backup = os.path.join(children.folder, "backup")
         cluster.ctl("backup", "--out", backup)
         node.process.terminate()

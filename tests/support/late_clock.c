@@ -1,4 +1,4 @@
-// With LD_PRELOAD, the wall clock is two days late for as long as the file $LATE_WHILE exists.
+// With LD_PRELOAD, the wall clock is LATE_SECONDS late for as long as the file $LATE_WHILE exists.
 #define _GNU_SOURCE
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -7,7 +7,8 @@
 
 int clock_gettime(clockid_t clock, struct timespec* now) {
   const int result = (int)syscall(SYS_clock_gettime, clock, now);
-  if (clock == CLOCK_REALTIME && access(getenv("LATE_WHILE"), F_OK) == 0) now->tv_sec -= 2 * 86400;
+  if (clock == CLOCK_REALTIME && access(getenv("LATE_WHILE"), F_OK) == 0)
+    now->tv_sec -= LATE_SECONDS;
   return result;
 }
 
