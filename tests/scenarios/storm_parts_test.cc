@@ -57,6 +57,56 @@ TEST(StormPartsTest, WishesAreKept) {
   }
 }
 
+std::vector<const StormPart*> dealt_parts_of(sim::Choices& choices, Deal deal) {
+  PartWishes wishes = wishes_of_storm();
+  wishes.deal = deal;
+  return *select_parts(choices, wishes);
+}
+
+TEST(StormPartsTest, UpheavalsHaveFourOfThemAndAtMostOneWorkload) {
+  std::set<const StormPart*> drawn;
+  for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
+    sim::Choices choices(seed);
+    const auto parts = dealt_parts_of(choices, Deal::upheavals);
+    EXPECT_GE(std::ranges::count_if(parts, &StormPart::upheaval_weight), 4) << seed;
+    EXPECT_LE(std::ranges::count_if(parts, &StormPart::is_workload), 1) << seed;
+    drawn.insert(parts.begin(), parts.end());
+  }
+  for (const StormPart& part : storm_parts())
+    EXPECT_TRUE(drawn.contains(&part) || part.per_thousand == 0) << part.name;
+}
+
+TEST(StormPartsTest, ConsecutiveSeedsHaveEachWorkloadAlone) {
+  const auto stands_alone = [](const StormPart& part) {
+    return part.is_workload && part.per_thousand > 0;
+  };
+  const auto count = static_cast<std::uint64_t>(std::ranges::count_if(storm_parts(), stands_alone));
+  std::set<const StormPart*> drawn;
+  for (std::uint64_t seed = 1; seed <= count; ++seed) {
+    sim::Choices choices(seed);
+    const auto parts = dealt_parts_of(choices, Deal::one_workload);
+    ASSERT_EQ(std::ranges::count_if(parts, &StormPart::is_workload), 1) << seed;
+    const StormPart* const workload = *std::ranges::find_if(parts, &StormPart::is_workload);
+    drawn.insert(workload);
+    for (const StormPart* const part : parts) {
+      EXPECT_TRUE(part == workload || std::ranges::count(workload->brings, part->name, &Odds::part))
+          << part->name << " beside " << workload->name;
+    }
+  }
+  EXPECT_EQ(drawn.size(), count);
+}
+
+TEST(StormPartsTest, AReplayHasThePartsThatItsSeedHasDealt) {
+  for (const Deal deal : {Deal::named_pair, Deal::upheavals, Deal::one_workload}) {
+    for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+      sim::Choices first(seed, sim::Choices::Recording::on);
+      const auto parts = dealt_parts_of(first, deal);
+      sim::Choices again(first.recorded());
+      EXPECT_EQ(dealt_parts_of(again, deal), parts) << seed;
+    }
+  }
+}
+
 void strike_by_hand(RunContext& context, const std::function<void(sim::Machine&)>& strike) {
   context.world.add_machine("balancer");
   Storm storm(context, {.nodes = 3, .safety_span = std::chrono::seconds(1), .plan = FaultPlan()});

@@ -71,8 +71,9 @@ void run_row(ScenarioRow row, RunContext& context) {
   };
   row.options.has_model = !is_off(Oracle::model);
   row.options.model_sees_probes = !is_off(Oracle::model_of_probes);
-  StormDraft draft(context, row.options,
-                   row.draws_parts ? wishes_of_storm() : PartWishes{.odds = row.parts});
+  PartWishes wishes = row.draws_parts ? wishes_of_storm() : PartWishes{.odds = row.parts};
+  wishes.deal = row.deal;
+  StormDraft draft(context, row.options, wishes);
   draft.may_end_logs = is_off(Oracle::logs);
   if (is_off(Oracle::new_leaders)) draft.storm().claim().demand_own_entry({});
   if (row.draws_parts) draft.storm().limit_work();
@@ -86,7 +87,7 @@ const std::vector<Scenario>& all_scenarios() {
     std::vector<Scenario> all;
     for (const ScenarioRow& row : rows_in_order()) {
       all.push_back({row.name, row.promise, row.paths, std::bind_front(run_row, row)});
-      if (row.draws_parts) all.back().deck = storm_deck;
+      if (row.draws_parts && row.deal == Deal::named_pair) all.back().deck = storm_deck;
     }
     all.push_back(repair_walk());
     // These two have no cluster.

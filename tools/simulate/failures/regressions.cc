@@ -74,7 +74,10 @@ std::int64_t search_budget_of(const sim::Repro& repro, const SearchSettings& set
 
 // Each fix of the node adds such a file, so their searches would take ever more of a gate's time.
 bool is_of_node(const ScenarioSpec& scenario) {
-  return this_program().claim && std::ranges::count(default_scenarios(), scenario) > 0;
+  const auto is_it = [&](const scenarios::Scenario& each) {
+    return !each.fails_by_design && built_in(std::string(each.name)) == scenario;
+  };
+  return this_program().claim && std::ranges::any_of(this_program().scenarios, is_it);
 }
 
 std::string say_not_found(const Regression& regression, const sim::Repro& repro) {

@@ -20,13 +20,17 @@ std::vector<TimeShare> shares_of_gate() {
   using enum TimeShare::Start;
   return {
       // It has every workload and fault, and finds the widest range of bugs.
-      {58, first, {"storm"}},
+      {48, first, {"storm"}},
+      // A run costs a fifth of a storm, in which each workload gets too few turns.
+      {14, early, {"one_workload"}},
+      // It still finds rare failures of unchanged code, so a gate runs it only on request.
+      {0, dealt, {"upheavals"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
       {6, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.
       {4, first, {"raft_walk"}},
       // Without faults, a model predicts every answer in full. That finds the bugs of the services.
-      {11, early, {"calm_requests"}},
+      {9, early, {"calm_requests"}},
       // They bring damage to the services' rows, amid other faults.
       {2, early, {"damaged_disks", "damaged_pages", "damaged_values"}},
       // Each has a promise about the leader probe, so no gate should end without it.
@@ -35,7 +39,7 @@ std::vector<TimeShare> shares_of_gate() {
        {"stale_leader", "leader_probe", "probe_bounds", "default_group", "broken_clocks",
         "clock_drift", "transfer", "rolling_restart", "shared_port", "watched_cluster"}},
       // It checks each decision of a repair, and costs a tenth of a storm.
-      {7, early, {"repair_walk"}},
+      {5, early, {"repair_walk"}},
       // Only these runs demand every answer during an operation, and try all that it has revoked.
       {4, early, {"planned_operations"}},
       // Only these check what the runbooks promise. A seed of the first tells one of six stories.
@@ -78,6 +82,7 @@ ProgramParts built_in_storms() {
 #endif
   parts.groups = {
       {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},
+      {"Other mixes of the storm's parts", {"upheavals", "one_workload"}},
       {"The claim, that " + parts.claim->sentence,
        {"replaced_leader", "late_replies", "raft_walk", "stale_leader", "*probe*"}},
       {"Elections, links and clocks",

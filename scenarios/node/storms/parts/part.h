@@ -59,6 +59,10 @@ struct StormPart {
   std::uint32_t weakens = 0;
   // It has more effect beside these later parts, so it makes them this likely.
   std::vector<Odds> brings = {};
+  // An upheaval changes the data, the members or the date of a cluster. The scenario `upheavals`
+  // draws four in proportion to this weight, which is 0 for all other parts.
+  std::uint32_t upheaval_weight = 0;
+  bool is_workload = false;
 };
 
 // If two parts conflict, the earlier one stays. Episodes that play alone have this order, too.
@@ -66,13 +70,21 @@ const std::vector<StormPart>& storm_parts();
 // REQUIRES: the table has a part of this name.
 std::string_view meaning_of_part(std::string_view part);
 
+// This says which parts a seed deals. All others have their odds, unless it is said here.
+enum class Deal : std::uint8_t {
+  named_pair,    // The seed may name two parts of storm_deck().
+  upheavals,     // Four upheavals, and at most one workload.
+  one_workload,  // One workload, and no other parts than those that it brings.
+};
+
 struct PartWishes {
   std::vector<Odds> odds = {};  // These replace the table's. A part with 0 is left out.
   // Otherwise a run has only the parts above, and those that they cannot do without.
   bool draws_others = false;
   std::uint32_t needs = 0;         // Only a part with Odds::kAlways may weaken these guarantees.
-  bool is_dealt = false;           // The seed may name parts of storm_deck().
+  bool is_dealt = false;           // The seed deals parts, as `deal` says.
   bool has_rules_of_0_10 = false;  // Parts also exclude each other as in that release.
+  Deal deal = Deal::named_pair;
 };
 
 // Returns parts that fit each other, in the order of the table. Each part has its own stream of

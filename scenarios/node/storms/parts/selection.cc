@@ -65,8 +65,7 @@ bool fits(const Selection& selection, const StormPart& part) {
   return selection.parts.empty() || Selection{.parts = selection.parts}.add(part).has_value();
 }
 
-// Returns the parts that the seed names, and those that they cannot do without.
-Selection dealt_by(std::uint64_t seed) {
+Selection named_by(std::uint64_t seed) {
   Selection dealt;
   const std::optional<PartPair> named = dealt_parts(seed);
   if (!named) return dealt;
@@ -76,6 +75,71 @@ Selection dealt_by(std::uint64_t seed) {
       CHECK(dealt.add(table[position]).has_value());
   }
   return dealt;
+}
+
+// Adds one of the parts that fit, in proportion to their weights.
+void deal_one(Selection& dealt, sim::ChoiceStream& chance,
+              const std::function<std::uint32_t(const StormPart&)>& weight_of) {
+  std::vector<std::uint32_t> weights;
+  for (const StormPart& part : storm_parts()) {
+    const std::uint32_t weight = dealt.has(part) ? 0 : weight_of(part);
+    weights.push_back(weight > 0 && fits(dealt, part) ? weight : 0);
+  }
+  CHECK(dealt.add(storm_parts()[chance.choose_weighted(weights)]).has_value());
+}
+
+// A workload without odds of its own works only beside the part that brings it.
+bool is_own_workload(const StormPart& part) {
+  return part.is_workload && part.per_thousand > 0;
+}
+
+// A workload is likelier if it has more effect beside the dealt parts, or they beside it.
+std::uint32_t weight_beside(const Selection& dealt, const StormPart& workload) {
+  constexpr std::uint32_t kPlain = 100;
+  if (!is_own_workload(workload)) return 0;
+  std::uint32_t weight = kPlain;
+  if (dealt.raised.contains(workload.name)) weight += dealt.raised.at(workload.name) / 2;
+  for (const Odds& odds : workload.brings) {
+    if (dealt.has(**find_part(odds.part))) weight += odds.per_thousand;
+  }
+  return weight;
+}
+
+// Most rare failures need two or three upheavals, and a second workload costs as much as it finds.
+Selection upheavals_of(std::uint64_t seed) {
+  constexpr int kUpheavals = 4;
+  sim::Choices unrecorded(seed);
+  sim::ChoiceStream& chance = unrecorded.stream("upheavals");
+  Selection dealt;
+  for (int i = 0; i < kUpheavals; ++i) deal_one(dealt, chance, &StormPart::upheaval_weight);
+  if (chance.chance(750'000))
+    deal_one(dealt, chance, [&](const StormPart& part) { return weight_beside(dealt, part); });
+  return dealt;
+}
+
+// Consecutive seeds go through all workloads.
+Selection workload_of(std::uint64_t seed) {
+  std::vector<const StormPart*> workloads;
+  for (const StormPart& part : storm_parts()) {
+    if (is_own_workload(part)) workloads.push_back(&part);
+  }
+  Selection dealt;
+  CHECK(dealt.add(*workloads[seed % workloads.size()]).has_value());
+  return dealt;
+}
+
+// Returns the parts that the seed deals, and those that they cannot do without.
+Selection dealt_by(std::optional<std::uint64_t> seed, const PartWishes& wishes) {
+  if (!seed || !wishes.is_dealt) return {};
+  if (wishes.deal == Deal::upheavals) return upheavals_of(*seed);
+  return wishes.deal == Deal::one_workload ? workload_of(*seed) : named_by(*seed);
+}
+
+// Returns how likely a part is that was neither wished nor dealt.
+std::uint32_t usual_odds(const StormPart& part, const Selection& so_far, const PartWishes& wishes) {
+  if (!wishes.draws_others || (part.is_workload && wishes.deal != Deal::named_pair)) return 0;
+  const std::uint32_t raised = so_far.raised.contains(part.name) ? so_far.raised.at(part.name) : 0;
+  return wishes.deal == Deal::one_workload ? raised : std::max(part.per_thousand, raised);
 }
 
 std::vector<std::size_t> positions_of_parts(std::uint64_t seed) {
@@ -115,11 +179,9 @@ Result<std::vector<const StormPart*>> select_parts(sim::Choices& choices,
   }
   selection.needs = wishes.needs;
   selection.has_rules_of_0_10 = wishes.has_rules_of_0_10;
-  const Selection dealt = dealt_by(wishes.is_dealt ? choices.seed().value_or(0) : 0);
+  const Selection dealt = dealt_by(choices.seed(), wishes);
   for (const StormPart& part : storm_parts()) {
-    std::uint32_t odds = part.per_thousand;
-    if (selection.raised.contains(part.name)) odds = std::max(odds, selection.raised.at(part.name));
-    if (!wishes.draws_others) odds = 0;
+    std::uint32_t odds = usual_odds(part, selection, wishes);
     if (selection.wished.contains(part.name)) odds = selection.wished.at(part.name);
     // A dealt part is drawn like the others, so that a replay has it, and shrinking can remove it.
     if (dealt.has(part)) odds = Odds::kAlways;

@@ -20,12 +20,13 @@ struct ScenarioRow {
   std::vector<std::string_view> paths;  // Some seed of a gate must reach each of these.
   StormOptions options = {};
   std::vector<Odds> parts = {};
-  bool draws_parts = false;  // A seed adds any other parts that fit, and a gate deals them out.
+  bool draws_parts = false;  // A seed adds any other parts that fit.
   // It lets a seed choose other options or parts.
   void (*vary)(sim::Choices& choices, ScenarioRow& row) = nullptr;
   // Without one, the storm starts, rages and finishes.
   std::function<void(ClusterScript&)> script = {};
   std::vector<OracleOff> without = {};
+  Deal deal = Deal::named_pair;  // It matters only with `draws_parts`.
 };
 
 using ScenarioRows = std::vector<ScenarioRow>;

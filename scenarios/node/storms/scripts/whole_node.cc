@@ -5,6 +5,15 @@ namespace keelson::scenarios::scripts {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+StormOptions never_calm(StormOptions options) {
+  options.profile.may_be_calm = false;
+  return options;
+}
+
+}  // namespace
+
 ScenarioRows whole_node_rows() {
   // clang-format off
   return {
@@ -77,6 +86,19 @@ ScenarioRows whole_node_rows() {
                "outage: a group was away during shared work"},
      .options = small_storm(),
      .draws_parts = true},
+    {.name = "upheavals",
+     .promise = "The promises of `storm` hold when four upheavals meet, such as damage, a "
+                "recovery, changes of members and wrong clocks, beside at most one workload.",
+     .paths = {"oracles: a log was followed into a new epoch"},
+     .options = never_calm(small_storm()),
+     .draws_parts = true,
+     .deal = Deal::upheavals},
+    {.name = "one_workload",
+     .promise = "Each workload keeps its promises under random faults, without any other part.",
+     .paths = {"storm: a batch was held after its read"},
+     .options = small_storm(),
+     .draws_parts = true,
+     .deal = Deal::one_workload},
   };
   // clang-format on
 }
