@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::string_view kFirstLine = "keelson-repro 1";
 constexpr std::string_view kPassesWith = "passes with";
+constexpr std::string_view kMarkPrefix = "#+";
 
 // Splits off the last word; nothing when there is no other.
 std::optional<std::pair<std::string_view, std::string_view>> split_last(std::string_view text) {
@@ -27,7 +28,7 @@ std::optional<std::pair<std::string_view, std::string_view>> split_last(std::str
   return std::pair{text.substr(0, space), text.substr(space + 1)};
 }
 
-// These two return the names of headers, with their fields. `repro` may be constant.
+// These three return the names of headers, with their fields. `repro` may be constant.
 auto single_fields(auto& repro) {
   return std::array{
       std::pair{"scenario", &repro.scenario}, std::pair{"location", &repro.location},
@@ -46,6 +47,11 @@ auto list_fields(auto& repro) {
                     std::pair{"script", &repro.script.lines},
                     std::pair{"with", &repro.script.with},
                     std::pair{"without", &repro.script.without}};
+}
+
+auto mark_fields(auto& repro) {
+  return std::array{std::pair{"reaches", &repro.marks.expected},
+                    std::pair{"must reach", &repro.marks.required}};
 }
 
 class Parser {
@@ -72,8 +78,19 @@ class Parser {
       rest_.remove_prefix(std::min(end + 1, rest_.size()));
       if (line_.empty()) has_met_empty_line_ = true;
       if (!line_.empty() && !line_.starts_with('#')) return true;
+      if (line_.starts_with(kMarkPrefix)) take_mark(line_.substr(kMarkPrefix.size()));
     }
     return false;
+  }
+
+  // Any other text is a comment, as it has always been.
+  void take_mark(std::string_view text) {
+    const std::size_t colon = text.find(':');
+    if (colon == std::string_view::npos) return;
+    const std::string_view mark = without_margins(text.substr(colon + 1));
+    for (const auto& [name, list] : mark_fields(repro_)) {
+      if (without_margins(text.substr(0, colon)) == name && !mark.empty()) list->emplace_back(mark);
+    }
   }
 
   Error bad(std::string_view what) const {
@@ -94,6 +111,9 @@ class Parser {
     const Result<void> choice =
         repro_.scenario.empty() ? lacks_scenario() : parse_choice(line_, repro_.choices);
     if (choice) return {};
+    for (const auto& [known, list] : mark_fields(repro_)) {
+      if (name == known) return bad(fmt::format("write a mark as \"{} {}\"", kMarkPrefix, line_));
+    }
     if (colon != line_.npos) return bad(fmt::format("unknown header \"{}\"", name));
     if (has_met_empty_line_) return choice.error();
     return bad("neither a header (\"name: value\") nor the empty line that ends them");
@@ -187,6 +207,10 @@ std::string to_text(const Repro& repro) {
   }
   for (const auto& [name, list] : list_fields(repro)) {
     for (const std::string& value : *list) append_header(text, name, value);
+  }
+  for (const auto& [name, list] : mark_fields(repro)) {
+    for (const std::string& mark : *list)
+      append_header(text, fmt::format("{} {}", kMarkPrefix, name), mark);
   }
   for (const auto& [name, rate] : repro.rates) {
     CHECK(rate.failed <= rate.runs);

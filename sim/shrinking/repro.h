@@ -7,13 +7,17 @@
 //             | ( "fault" | "landmark" ) ":" SP value
 //             | [ "played" SP ] ( "script" | "with" | "without" ) ":" SP value
 //             | "rate:" SP name SP failed "/" runs
-//             | "passes with:" SP choice ) LF
+//             | "passes with:" SP choice
+//             | "#+" SP ( "reaches" | "must reach" ) ":" SP mark ) LF
 //   choice  = stream SP nth SP value
 //
 // A header may come once, and the line of a list many times. Their order does not matter, and only
 // the scenario must be there. A stream's name may have spaces in it: the last two words of a choice
 // are its numbers, decimal. Choices that are not listed are 0. Written sorted by stream and nth.
 // Empty lines, blanks around a line, and lines that begin with "#" are skipped.
+//
+// A mark is written like a comment, so that releases up to 0.11.0 still read the file. People add
+// marks by hand, so a mark may also come among the choices.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +35,15 @@ namespace keelson::sim {
 inline constexpr const char* kPresentRules = "3";
 inline constexpr const char* kFullyShrunk = "fully";
 inline constexpr const char* kPartlyShrunk = "partly";
+
+// The marks of the situation that a stored run guards. A replay that misses one tests another.
+struct GuardedMarks {
+  std::vector<std::string> expected = {};  // "reaches": a miss is a warning.
+  std::vector<std::string> required = {};  // "must reach": a miss makes the file stale.
+
+  bool empty() const { return expected.empty() && required.empty(); }
+  bool operator==(const GuardedMarks&) const = default;
+};
 
 struct Repro {
   std::string scenario = {};
@@ -60,6 +73,7 @@ struct Repro {
   std::string shrunk = {};
   // For a simulated test: the path from the folder of the .repro file to the test's program.
   std::string program = {};
+  GuardedMarks marks = {};
 
   bool operator==(const Repro&) const = default;
 };

@@ -45,6 +45,8 @@ OFFENDERS = [
     *[("dropped_failure", "scenarios/programs/run/a.cc", f"void f() {{ {code}; }}\n", 1)
       for code in ("report.withdraw_failure()", "run.failure.reset()", "run.failure = {}", "std::erase_if(run.found, g)",
                    "each.decision.rule = Rule::list")],
+    ("stored_mark", "tests/regressions/a.repro", "keelson-repro 1\n#+ reaches: raft: a path\n", 2),
+    ("stored_mark", "tests/regressions/a.repro", "keelson-repro 1\n#+ must reach: raft: no such path\n", 2),
     ("mutable_static", "tools/simulate/runs/a.cc", "static int count;\n", 1),
     ("read_sentence", "scenarios/programs/run/a.cc", "bool f() { return is_lag(a); }\n", 1),
     ("stream_name", "scenarios/programs/run/a.cc", 'auto f() { return g("plan/slot/1"); }\n', 1),

@@ -36,6 +36,8 @@ DROPS_FAILURE = re.compile(
     r"|(failures|findings|\.found)\.(erase|clear|extract|pop_back)\(|erase(_if)?\([\w.>-]*(failures|findings|\.found),"
     r"|\.end = CommandResult::End::cancelled|\w(\.|->)decision(\.rule)? = (?!decide\()")
 
+STORED_RUNS = "tests/regressions/"
+
 
 def layer_of(path: str) -> str:
     return re.split(r"[/.]", path.removeprefix(ENGINE))[0]
@@ -71,6 +73,21 @@ def scenario_name(tree: Any) -> Breaches:
 
 def read_sentence(tree: Any) -> Breaches:
     return matches(tree, RELEASED_READER, DEFINE_READERS, "this is kept for released programs; read a field")
+
+
+def stored_mark(tree: Any) -> Breaches:
+    """A mark of our own stored runs must turn the gate red when it is missed, and the code must still have it."""
+    sources = "".join(text for _, text in tree.cpp(["core", "admin", "scenarios"]))
+    sources = re.sub(r'"\n *"', "", sources)  # A long literal is split over lines.
+    for path, text in tree.text_files():
+        if not path.startswith(STORED_RUNS) or not path.endswith(".repro"):
+            continue
+        for match in re.finditer(r"^#\+(?: must reach: (.+)|.*)", text, re.MULTILINE):
+            line = text.count("\n", 0, match.start()) + 1
+            if not match[1]:
+                yield path, line, "write '#+ must reach: MARK'; nothing else turns the gate red"
+            elif f'"{match[1]}"' not in sources:
+                yield path, line, f"no source has the mark '{match[1]}'; if it was renamed, rename it here too"
 
 
 def dropped_failure(tree: Any) -> Breaches:

@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import tempfile
@@ -14,6 +15,7 @@ CMAKE = """cmake_minimum_required(VERSION 3.25)
 project(small LANGUAGES CXX)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 add_executable(keelson-sim sim.cc)
+add_executable(keelson-gate gate.cc)
 add_executable(small_test test.cc)
 """
 
@@ -82,6 +84,18 @@ int main(int argc, char** argv) {
 }
 """
 
+# Replays a file that ends with its seed. Seed 4 misses its mark.
+GATE = r"""#include <cstdio>
+#include "rule.inc"
+int main(int, char** argv) {
+  int seed = 0;
+  if (std::fscanf(std::fopen(argv[2], "r"), "scenario: storm oracle: claim seed: %d", &seed) != 1) return 2;
+  if (!broken(seed)) return seed == 4 ? 4 : 0;
+  std::printf("seed %d broke 'claim' at 1.5 s: two hold it\nstorm: 1 seed, 1.500 virtual seconds\n", seed);
+  return 1;
+}
+"""
+
 RULE = """#pragma once
 inline bool broken(int seed) {
   return seed == 50;
@@ -90,6 +104,8 @@ inline int last_word() {
   return 0;
 }
 """
+PROJECT = {"CMakeLists.txt": CMAKE, "sim.cc": SIM, "gate.cc": GATE, "test.cc": TEST, "rule.inc": RULE,
+           ".gitignore": "/build/\n"}
 
 
 def patch(identity, old, new, seeds=40, oracle="claim"):
@@ -135,8 +151,7 @@ class Mutants(unittest.TestCase):
         cls.addClassCleanup(cls.folder.cleanup)
         root = cls.folder.name
         os.makedirs(os.path.join(root, "tests", "mutants"))
-        files = {"CMakeLists.txt": CMAKE, "sim.cc": SIM, "test.cc": TEST, "rule.inc": RULE, ".gitignore": "/build/\n",
-                 "tests/mutants/results.csv": "old\n"}
+        files = {**PROJECT, "tests/mutants/results.csv": "old\n"}
         files.update({f"tests/mutants/{i}.patch": text for i, (text, _) in PATCHES.items()})
         for path, text in files.items():
             with open(os.path.join(root, path), "w", encoding="utf-8") as file:
@@ -242,6 +257,52 @@ class Mutants(unittest.TestCase):
         result = self.run_mutants("--list")
         self.assertEqual(result.returncode, 1)
         self.assertIn("Z1.patch", result.stdout)
+
+
+class StoredRuns(unittest.TestCase):
+    # Each name has the seed of its stored run, the further fields of its patch, and its result.
+    PAIRS = {"found": (7, "", "killed"), "lost": (6, "", "survived"), "off_its_path": (4, "", "stale"),
+             "not_fixed": (50, "", "original fails too"), "other": (7, "# oracle: lease\n", "unexpected oracle"),
+             "unreadable": ("x", "", "failed to run"), "scripted": (None, "# scenario: storm\n# seeds: 9\n", "killed")}
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.root = pathlib.Path(folder.name)
+        planted = PATCHES["K1"][0]
+        files = {**PROJECT, "tests/mutants/K1.patch": planted}
+        for name, (seed, fields, _) in self.PAIRS.items():
+            files[f"tests/regressions/{name}.patch"] = f"# A bug is back.\n{fields}{planted[planted.index('--- '):]}"
+            if seed is not None:
+                files[f"tests/regressions/{name}.repro"] = f"scenario: storm\noracle: claim\nseed: {seed}\n"
+        for path, text in files.items():
+            (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / path).write_text(text)
+        subprocess.run(["git", "init", "-q", self.root], check=True)
+
+    def run_mutants(self, *arguments):
+        return subprocess.run([sys.executable, "-B", PROGRAM, "--source", self.root, "--jobs", "1", *arguments],
+                              capture_output=True, text=True, check=False)
+
+    def statuses(self):
+        results = (self.root / "build/mutants/results").iterdir()
+        return {each.stem: json.loads(each.read_text())["status"] for each in results}
+
+    def test_each_run_must_hold_as_it_is_and_fail_with_its_bug(self):
+        result = self.run_mutants("--stored")
+        self.assertEqual(self.statuses(), {name: pair[2] for name, pair in self.PAIRS.items()}, result.stdout)
+        self.assertEqual(result.returncode, 1)
+        # A kill of the earlier run says nothing about the one that has replaced it.
+        (self.root / "tests/regressions/found.repro").write_text("scenario: storm\noracle: claim\nseed: 5\n")
+        self.run_mutants("--stored")
+        self.assertEqual(self.statuses()["found"], "survived")
+
+    def test_a_check_includes_the_reversed_fixes_and_wants_their_runs(self):
+        self.assertIn("8 of 8 patches apply", self.run_mutants("--check").stdout)
+        (self.root / "tests/regressions/found.repro").unlink()
+        result = self.run_mutants("--check")
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("found.repro is missing", result.stdout)
 
 
 if __name__ == "__main__":

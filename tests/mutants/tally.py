@@ -16,8 +16,8 @@ BUILD_SECONDS = 20
 
 def is_found_by_gate(mutant, result, gate_seeds):
     """Whether a gate of five minutes gives its scenario as many seeds as it took to kill it. Faults
-    and paths are judged over all seeds of a gate; a test runs in every build."""
-    if mutant.test:
+    and paths are judged over all seeds of a gate; a test runs in every build, and a stored run in every gate."""
+    if mutant.test or mutant.repro:
         return True
     seeds = sum(gate_seeds.values()) if result["oracle"] == "vacuity" else gate_seeds.get(mutant.scenario, 0)
     return result["seeds"] <= seeds

@@ -47,6 +47,26 @@ TEST(ReproTest, KeepsItsLocationAndFaults) {
   EXPECT_EQ(*parse_repro(to_text(repro)), repro);
 }
 
+TEST(ReproTest, WritesMarksAsCommentsThatEarlierReleasesSkip) {
+  Repro repro = example();
+  repro.marks = {.expected = {"raft: a path"}, .required = {"kv: one", "kv: another"}};
+  const std::string lines =
+      "#+ reaches: raft: a path\n#+ must reach: kv: one\n#+ must reach: kv: another\n";
+  EXPECT_NE(to_text(repro).find(lines), std::string::npos);
+  EXPECT_EQ(parse_repro(to_text(repro))->marks, repro.marks);
+  EXPECT_EQ(parse_repro(to_text(example()) + lines)->marks, repro.marks);
+}
+
+TEST(ReproTest, OtherCommentsAreNoMarks) {
+  for (const char* comment :
+       {"# reaches: x", "#+", "#+ reaches", "#+ reaches:", "#+++ a: b", "##+ reaches: x"}) {
+    const auto read = parse_repro(to_text(example()) + comment);
+    EXPECT_TRUE(read.has_value() && *read == example()) << comment;
+  }
+  EXPECT_EQ(complaint("keelson-repro 1\nscenario: s\nreaches: x\n"),
+            "line 3: write a mark as \"#+ reaches: x\"");
+}
+
 TEST(ReproTest, MayBeEditedByHand) {
   const auto read = parse_repro(
       "keelson-repro 1\r\n# why it fails\nseed: 1\nscenario: swarm\n\n# later first\n"

@@ -111,6 +111,7 @@ class TestFront {
     }
     write_trace(simulate::job_of_repro(repro));
     if (!is_well(found)) return TestVerdict{Ending::failed, verdict(found)};
+    if (found.has_warning()) fmt::print("{}: {}\n", file, verdict(found));
     if (!found.answer.empty()) fmt::print("{}: {}\n", file, found.answer);
     return TestVerdict();
   }

@@ -18,6 +18,7 @@
 #include "sim/tripwire/tripwire.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/failures/explaining.h"
+#include "tools/simulate/failures/missed_marks.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/reports/summary_text.h"
 #include "tools/simulate/reruns/divergence.h"
@@ -147,11 +148,25 @@ std::string say_likeness(const ReplayCommand& command, const sim::Repro& recorde
       recorded.fingerprint, repeat_of(command, outcome));
 }
 
+// Prints whether a run that has passed was in the situation that its file guards.
+ExitCode check_marks(const sim::GuardedMarks& marks, const Outcome& outcome) {
+  if (marks.empty()) return ExitCode::held;
+  const MissedMarks missed = missed_marks(marks, outcome);
+  if (missed.empty()) {
+    fmt::print("the run reaches all marks that the file names\n");
+    return ExitCode::held;
+  }
+  fmt::print("{}: {}; --verbose lists the marks that it reaches\n",
+             missed.is_required ? "STALE" : "warning", say_missed(missed));
+  return missed.is_required ? ExitCode::vacuous : ExitCode::held;
+}
+
 Result<int> search_again(const ReplayCommand& command) {
   TRY(const auto result, run_regression(command.what, {.budget_ms = command.search.count(),
                                                        .workers = default_workers(),
                                                        .policy = command.flags.policy}));
-  if (!is_well(result) || result.answer.empty()) fmt::print("{}\n", verdict(result));
+  if (!is_well(result) || result.has_warning() || result.answer.empty())
+    fmt::print("{}\n", verdict(result));
   if (!result.answer.empty()) fmt::print("{}\n", result.answer);
   if (result.failure) return static_cast<int>(ExitCode::broken);
   if (!result.is_deterministic) return static_cast<int>(ExitCode::not_deterministic);
@@ -196,7 +211,9 @@ Result<int> run_again(const ReplayCommand& command, const Job& job, const sim::R
     if (stop != nullptr && stop->is_due()) {
       fmt::print("it ended before --stop-at {}\n", command.stop_at);
     }
-    return static_cast<int>(summary.exit_code());
+    const ExitCode code = summary.exit_code();
+    const bool has_passed = code == ExitCode::held && !outcome.failure;
+    return static_cast<int>(has_passed ? check_marks(recorded.marks, outcome) : code);
   };
   return report(
       run_seed(*find_scenario(job.scenario), job, choices, options, as_end_of_run(report), times));

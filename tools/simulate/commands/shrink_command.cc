@@ -156,6 +156,11 @@ Result<void> copy_unshrunk(const std::string& file, const std::string& out_file)
   return {};
 }
 
+sim::GuardedMarks marks_in(const std::string& file) {
+  const Result<sim::Repro> repro = read_repro(file);
+  return repro ? repro->marks : sim::GuardedMarks();
+}
+
 int shrink_run(const ShrinkOptions& options, const ScenarioFlags& flags) {
   auto job = find_run(options.what, options.seed, flags);
   if (!job) return usage(job.error().message);
@@ -168,6 +173,7 @@ int shrink_run(const ShrinkOptions& options, const ScenarioFlags& flags) {
   catch_stop_signals();
   WorkerPool pool(options.workers, flags.policy, options.program);
   ShrinkSettings settings{.budget_ms = options.budget.count()};
+  if (job->fixed) settings.marks = marks_in(options.what);
   const bool is_summary = !options.verbose && job->scenario.is_described();
   if (!options.json && !is_summary) {
     settings.on_failing = print_failing;

@@ -9,6 +9,7 @@
 #include "scenarios/base/faults/script_variants.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/report.h"
+#include "tools/simulate/failures/missed_marks.h"
 #include "tools/simulate/specs/repro_location.h"
 #include "tools/simulate/workers/struck_faults.h"
 
@@ -136,6 +137,7 @@ class FailureSearch {
     }
     if (!repro_.faults.empty() && missed_faults(repro_.faults, outcome.struck).empty())
       result_.has_struck = true;
+    if (missed_marks(repro_.marks, outcome).empty()) ++result_.runs_at_marks;
     ++done_[turn.kind];
     has_struck_alike_ |= has_like_faults(turn, outcome);
     return !is_found;

@@ -22,6 +22,7 @@ struct SearchResult {
   // They may have had faults like the stored ones, at other sites.
   bool is_conclusive = false;
   bool has_struck = false;  // True if some run has met all the stored faults.
+  std::uint64_t runs_at_marks = 0;  // These have reached all marks that the file names.
 };
 
 // `replayed` is the outcome of the file's own choices, with the faults that struck.

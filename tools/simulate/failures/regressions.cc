@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_verdicts.py and test_lasting_failures.py.
+// Tested by tests/tools/test_verdicts.py, test_lasting_failures.py and test_stored_marks.py.
 #include "tools/simulate/failures/regressions.h"
 
 #include <fmt/format.h>
@@ -80,8 +80,15 @@ bool is_of_node(const ScenarioSpec& scenario) {
   return this_program().claim && std::ranges::any_of(this_program().scenarios, is_it);
 }
 
-std::string say_not_found(const Regression& regression, const sim::Repro& repro) {
-  std::string text = "not found in " + counted(regression.searched_runs, "run");
+std::string say_not_found(const Regression& regression, const sim::Repro& repro,
+                          const SearchResult& result) {
+  std::string text = "not found in " + counted(result.runs, "run");
+  if (!repro.marks.empty()) {
+    if (result.runs > 0 && result.runs_at_marks == 0)
+      return text +
+             ", but none reached the file's marks, so the gate could not tell whether it is fixed";
+    text += fmt::format(", of which {} reached the file's marks", result.runs_at_marks);
+  }
   if (regression.is_stale()) return "can no longer strike, so the gate could not tell; " + text;
   const auto* const best = best_rate_of(repro);
   if (best == nullptr) {
@@ -120,6 +127,7 @@ Result<void> store_anew(OrderedRuns& runs, const SearchResult& result, const sim
     found.script = stored.script;
     found.rates[kScriptRuns] = stored.rates.at(kScriptRuns);
   }
+  if (is_it) found.marks = stored.marks;
   const std::string count = counted(regression.searched_runs, "run");
   regression.answer = is_it ? "still there: found again in " + count
                             : "not found in " + count + ", but another failure was";
@@ -179,6 +187,8 @@ class RegressionRuns {
     }
     regression.review(settings_.policy);
     if (regression.failure) return regression;
+    // An accepted failure may end the run before its marks.
+    if (!regression.is_accepted) regression.missed_marks = missed_marks(repro.marks, outcome);
     regression.missed_faults = repro.faults.empty() ? missed_sites(repro, outcome)
                                                     : missed_faults(repro.faults, outcome.struck);
     if (regression.is_deterministic) TRY(search(repro, outcome, regression));
@@ -237,12 +247,12 @@ class RegressionRuns {
     regression.has_struck_in_search =
         result.has_struck || (result.is_conclusive && !repro.faults.empty());
     if (result.has_struck) regression.missed_faults.clear();
-    regression.is_undecided = !result.is_conclusive;
+    regression.is_undecided = !result.is_conclusive || result.runs_at_marks == 0;
     // More time could not help a file that lists no faults which a search might meet.
     const bool is_lost = repro.faults.empty() && !regression.was_replayed();
     regression.is_out_of_time = regression.is_undecided && runs.is_out_of_time() && !is_lost;
     // The accepted failure may be the stored one, which no run would then report.
-    if (!regression.is_accepted) regression.answer = say_not_found(regression, repro);
+    if (!regression.is_accepted) regression.answer = say_not_found(regression, repro, result);
     return {};
   }
 
@@ -261,7 +271,10 @@ void Regression::review(const Policy& policy) {
 }
 
 std::string Regression::staleness() const {
-  if (failure || has_struck_in_search || is_out_of_time) return "";
+  if (failure) return "";
+  // No search makes up for this: the next gate may only replay the file.
+  if (missed_marks.is_required) return say_missed(missed_marks);
+  if (has_struck_in_search || is_out_of_time) return "";
   if (!missed_faults.empty()) {
     const std::size_t more = missed_faults.size() - 1;
     return fmt::format("its fault '{}' no longer strikes{}", missed_faults.front(),
@@ -269,6 +282,10 @@ std::string Regression::staleness() const {
   }
   if (2 * matched >= listed) return "";
   return fmt::format("the run asked for {} of its {} choices", matched, listed);
+}
+
+bool Regression::has_warning() const {
+  return !missed_marks.empty() && is_well(*this);
 }
 
 std::string verdict(const Regression& regression) {
@@ -281,6 +298,7 @@ std::string verdict(const Regression& regression) {
   if (regression.is_stale()) return "STALE: " + regression.staleness();
   if (!regression.was_replayed() && !regression.has_struck_in_search)
     return "UNDECIDED: it could not be replayed, and no time was left to search for it";
+  if (regression.has_warning()) return "held, but " + say_missed(regression.missed_marks);
   return regression.is_accepted ? "met an accepted failure" : "held";
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "tools/simulate/failures/missed_marks.h"
 #include "tools/simulate/workers/worker_pool.h"
 
 namespace keelson::simulate {
@@ -29,6 +30,7 @@ struct Regression {
   bool was_run = true;        // The time limit may come before the replay,
   bool is_out_of_time = false;  // or end the search early.
   std::vector<scenarios::Finding> found = {};  // `failure` is the first red one.
+  MissedMarks missed_marks = {};               // The replay has missed them.
 
   // Decides the red findings again.
   void review(const Policy& policy);
@@ -37,6 +39,8 @@ struct Regression {
   // Returns why the run no longer tests what it was stored for, or an empty string.
   std::string staleness() const;
   bool is_stale() const { return !staleness().empty(); }
+  // True if the run has missed a mark, and nothing worse is wrong with it.
+  bool has_warning() const;
   std::uint64_t match_percent() const { return listed == 0 ? 100 : 100 * matched / listed; }
 };
 

@@ -240,6 +240,7 @@ class Shrinking {
         trials_(runs, failing, settings.on_fewer_faults),
         budget_ms_(budget_ms),
         measures_rates_(settings.measures_rates),
+        marks_(settings.marks),
         times_(times),
         out_file_(out_file),
         shrunk_{failing, failing, repro_of(failing, sim::by_stream(failing.choices), out_file)} {}
@@ -269,6 +270,7 @@ class Shrinking {
       if (measures_rates_) measure_rates();
     }
     shrunk_.runs = runs_.count();
+    repro.marks = marks_;
     TRY(files::write(out_file_, sim::to_text(repro)));
     return shrunk_;
   }
@@ -332,6 +334,7 @@ class Shrinking {
   WorkerTrials trials_;
   const std::int64_t budget_ms_;
   const bool measures_rates_;
+  const sim::GuardedMarks marks_;
   const std::int64_t time_ms_ = time_left_ms();
   const RunTimes times_;
   const std::string& out_file_;

@@ -17,6 +17,7 @@ struct ShrinkSettings {
   std::function<void(const Outcome&)> on_failing = {};
   OnFewerFaults on_fewer_faults = {};
   bool measures_rates = true;  // Only a gate that stores the file needs them.
+  sim::GuardedMarks marks = {};  // The new file names them.
 };
 
 struct Shrunk {

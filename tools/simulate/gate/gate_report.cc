@@ -55,6 +55,9 @@ void list_regression(JsonMembers& members, Regression& regression) {
   members.required("matched", regression.matched);
   members.required("deterministic", regression.is_deterministic);
   members.added("missed_faults", regression.missed_faults);
+  members.added("missed_marks", regression.missed_marks.names);
+  members.added("missed_required_mark", regression.missed_marks.is_required);
+  members.added("similar_mark", regression.missed_marks.similar);
   members.added("accepted", regression.is_accepted);
   members.added("struck_in_search", regression.has_struck_in_search);
   members.added("searched_runs", regression.searched_runs);
@@ -322,7 +325,8 @@ std::string to_junit(const GateReport& report) {
   for (const Regression& each : report.regressions) {
     pugi::xml_node test = add_case(suite, "regression", each.file);
     if (!is_well(each)) add_failure(test, verdict(each), verdict(each));
-    const std::string answer = scenarios::printable_text(each.answer);
+    const std::string warning = each.has_warning() ? verdict(each) + "\n" : "";
+    const std::string answer = scenarios::printable_text(warning + each.answer);
     if (!answer.empty()) test.append_child("system-out").text() = answer.c_str();
   }
   const Summary all = judge(report);

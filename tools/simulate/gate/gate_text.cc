@@ -200,7 +200,7 @@ std::string say_answer(const Regression& regression) {
 
 std::string say_stored_failures(const std::vector<Regression>& all) {
   const auto passes = [](const Regression& each) {
-    return is_well(each) && each.was_replayed() && !each.is_accepted;
+    return is_well(each) && each.was_replayed() && !each.is_accepted && !each.has_warning();
   };
   std::string text = fmt::format("regression tests: {} of {} runs that once showed a bug now pass",
                                  std::ranges::count_if(all, passes), all.size());
@@ -209,6 +209,9 @@ std::string say_stored_failures(const std::vector<Regression>& all) {
   if (runs > 0) text += fmt::format(", as do {} like them", counted(runs, "run"));
   if (const auto lost = std::ranges::count(all, false, &Regression::was_replayed))
     text += fmt::format("; {} could not be replayed", lost);
+  const auto misses = [](const Regression& each) { return !each.missed_marks.empty(); };
+  if (const auto astray = std::ranges::count_if(all, misses))
+    text += fmt::format("; {} missed a mark", astray);
   const auto undecided = std::ranges::count(all, true, &Regression::is_undecided);
   if (undecided > 0 && runs == 0) return text + "; --search would also try runs like them\n";
   if (undecided > 0)
@@ -238,10 +241,11 @@ std::string say_known(const GateReport& report, const Summary& all) {
   return known_as_text(all, /*with_unseen=*/false);
 }
 
-// What is wrong comes first.
+// What is wrong comes first, and then the warnings.
 std::string say_each_stored_failure(std::vector<Regression> all, bool is_verbose) {
-  const std::size_t wrong =
-      std::stable_partition(all.begin(), all.end(), std::not_fn(is_well)) - all.begin();
+  std::ranges::stable_partition(all, &Regression::has_warning);
+  const std::size_t wrong = std::stable_partition(all.begin(), all.end(), std::not_fn(is_well)) -
+                            all.begin() + std::ranges::count_if(all, &Regression::has_warning);
   std::vector<std::string> texts;
   texts.reserve(all.size());
   for (const Regression& each : all) {
@@ -308,6 +312,10 @@ std::vector<std::string> problems_of(const GateReport& report, const Summary& al
     problems.push_back("NOT DETERMINISTIC: " + head_of(each));
   }
   for (const std::string& each : all.vacuities) problems.push_back("VACUOUS: " + head_of(each));
+  for (const Regression& each : report.regressions) {
+    if (each.has_warning())
+      problems.push_back(fmt::format("regression {}: {}\n", each.file, verdict(each)));
+  }
   for (const std::string& file : report.artifacts) problems.push_back("written: " + file + "\n");
   if (std::string caveats = caveats_as_text(all) + notes_as_text(all); !caveats.empty()) {
     problems.push_back(std::move(caveats));
