@@ -12,11 +12,38 @@ StormOptions never_calm(StormOptions options) {
   return options;
 }
 
+ScenarioRows rows_that_draw_parts() {
+  // clang-format off
+  return {
+    {.name = "storm",
+     .promise = "Whichever shape, workloads, faults, damage and operator a seed draws, the node "
+                "keeps every promise that those do not weaken.",
+     .paths = {"stale leader: it was replaced unawares", "outage: it began at any time",
+               "outage: a group was away during shared work"},
+     .options = small_storm(),
+     .draws_parts = true},
+    {.name = "upheavals",
+     .promise = "The promises of `storm` hold when four upheavals meet, such as damage, a "
+                "recovery, changes of members and wrong clocks, beside at most one workload.",
+     .paths = {"oracles: a log was followed into a new epoch"},
+     .options = never_calm(small_storm()),
+     .draws_parts = true,
+     .deal = Deal::upheavals},
+    {.name = "one_workload",
+     .promise = "Each workload keeps its promises under random faults, without any other part.",
+     .paths = {"storm: a batch was held after its read"},
+     .options = small_storm(),
+     .draws_parts = true,
+     .deal = Deal::one_workload},
+  };
+  // clang-format on
+}
+
 }  // namespace
 
 ScenarioRows whole_node_rows() {
   // clang-format off
-  return {
+  ScenarioRows rows = {
     {.name = "swarm",
      .promise = "Every fault and every change of membership at once break no promise.",
      .paths = {"operator: leadership handed over", "operator: learner promoted"},
@@ -79,28 +106,10 @@ ScenarioRows whole_node_rows() {
                "admin: a forged write was refused"},
      .options = beside_workload({.profile = {.strike_leaders_per_thousand = 300}}),
      .parts = {{"admin"}}},
-    {.name = "storm",
-     .promise = "Whichever shape, workloads, faults, damage and operator a seed draws, the node "
-                "keeps every promise that those do not weaken.",
-     .paths = {"stale leader: it was replaced unawares", "outage: it began at any time",
-               "outage: a group was away during shared work"},
-     .options = small_storm(),
-     .draws_parts = true},
-    {.name = "upheavals",
-     .promise = "The promises of `storm` hold when four upheavals meet, such as damage, a "
-                "recovery, changes of members and wrong clocks, beside at most one workload.",
-     .paths = {"oracles: a log was followed into a new epoch"},
-     .options = never_calm(small_storm()),
-     .draws_parts = true,
-     .deal = Deal::upheavals},
-    {.name = "one_workload",
-     .promise = "Each workload keeps its promises under random faults, without any other part.",
-     .paths = {"storm: a batch was held after its read"},
-     .options = small_storm(),
-     .draws_parts = true,
-     .deal = Deal::one_workload},
   };
   // clang-format on
+  for (ScenarioRow& row : rows_that_draw_parts()) rows.push_back(std::move(row));
+  return rows;
 }
 
 }  // namespace keelson::scenarios::scripts
