@@ -317,7 +317,7 @@ void Facts::on_probe_answer(const Observed& node, const raft::ReadResult& result
   const auto found = std::find_if(probes_.begin(), probes_.end(), [&](const Probe& probe) {
     return probe.node == node.node && probe.token == result.token;
   });
-  if (found == probes_.end()) return fail("probe claim", "an unsent probe is answered");
+  if (found == probes_.end()) return fail("probe round", "an unsent probe is answered");
   const raft::Term newest = found->newest_leader;
   probes_.erase(found);
   if (!result.read_index) return;  // 503.

@@ -18,6 +18,7 @@
 //   state machine safety   no two nodes apply different entries at an index, none skips one
 //   monotonic commit       a node's commit index does not go back while it is up
 //   probe claim            who answers 200 had not been succeeded when the probe arrived
+//   probe round            only a probe that has arrived is answered
 //   forced election        voters are told not to wait only if the last leader has let go
 //
 // Each epoch (core/raft/epoch.h) is checked as a group of its own.

@@ -10,6 +10,7 @@
 #include "core/raft/epoch.h"
 #include "scenarios/base/words.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "sim/world.h"
 
 namespace keelson::scenarios {
 
@@ -23,22 +24,36 @@ void ProbeClaim::leads(NodeId node, raft::Term term, sim::TrueTime now) {
   reigns_.push_back({node, term, now});
 }
 
-std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
+void ProbeClaim::signalled_to_stop(NodeId node, sim::Machine& process) {
+  process.spawn("note the signal",
+                [this, node, &process](Env&) { told_to_stop(node, process.world().now()); });
+}
+
+std::optional<Wrong200> ProbeClaim::examine(const ProbeObservation& probe) {
   ++judged_;
   if (probe.status != 200) return std::nullopt;
   ++answered_200_;
-  const std::string answered =
-      fmt::format("{} answered 200 on its {} leader probe {} from {} to {}",
-                  to_string(probe.node), probe.listener, probe.target, say(probe.start),
-                  say(probe.end));
+  const std::optional<std::string> stale = why_stale(probe);
+  auto wrong = stale ? Wrong200{kProbeClaim, "stale 200", *stale} : missed_refusal(probe);
+  if (!wrong) return std::nullopt;
+  wrong->message = fmt::format("{} answered 200 on its {} leader probe {} from {} to {}, but {}",
+                               to_string(probe.node), probe.listener, probe.target,
+                               say(probe.start), say(probe.end), wrong->message);
+  return wrong;
+}
+
+std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
+  const std::optional<Wrong200> wrong = examine(probe);
+  return wrong ? std::optional(wrong->message) : std::nullopt;
+}
+
+std::optional<std::string> ProbeClaim::why_stale(const ProbeObservation& probe) {
+  const auto describe = [](const Reign& reign) {
+    return fmt::format("{} had led term {} since {}", to_string(reign.node), reign.term.value,
+                       say(reign.since));
+  };
   const std::optional<raft::Term> own = last_term_led(probe.node, probe.end);
-  if (!own) {
-    const Reign* leader = reigns_.empty() ? nullptr : &reigns_.back();
-    return answered + ", but it had never led" +
-           (leader ? fmt::format("; {} had led term {} since {}", to_string(leader->node),
-                                 leader->term.value, say(leader->since))
-                   : std::string());
-  }
+  if (!own) return "it had never led" + (reigns_.empty() ? "" : "; " + describe(reigns_.back()));
   for (auto reign = reigns_.rbegin(); reign != reigns_.rend(); ++reign) {
     if (reign->node == probe.node || reign->term <= *own || reign->since > probe.end) continue;
     if (outlives(probe.node, *own, *reign)) continue;
@@ -46,23 +61,26 @@ std::optional<std::string> ProbeClaim::judge(const ProbeObservation& probe) {
       ++contested_200_;
       continue;
     }
-    return fmt::format("{}, but {} had led term {} since {}; {}'s last term was {}", answered,
-                       to_string(reign->node), reign->term.value, say(reign->since),
-                       to_string(probe.node), own->value);
+    return fmt::format("{}; {}'s last term was {}", describe(*reign), to_string(probe.node),
+                       own->value);
   }
-  if (const auto told = told_to_stop_.find(probe.node);
+  return std::nullopt;
+}
+
+std::optional<Wrong200> ProbeClaim::missed_refusal(const ProbeObservation& probe) const {
+  if (const auto told = told_to_stop_.find(probe.process.value_or(probe.node));
       told != told_to_stop_.end() && told->second < probe.start) {
-    return fmt::format("{}, but it had been told to stop at {}", answered, say(told->second));
+    return Wrong200{kProbeRefusal, "stopping", "it had been told to stop at " + say(told->second)};
   }
   if (const auto begun = handing_over_.find(probe.node);
       begun != handing_over_.end() && begun->second < probe.start) {
-    return fmt::format("{}, but it has been handing its leadership over since {}", answered,
-                       say(begun->second));
+    return Wrong200{kProbeRefusal, "handing over",
+                    "it has been handing its leadership over since " + say(begun->second)};
   }
-  if (!had_own_entry(probe)) {
-    return fmt::format("{}, but no majority held an entry of its term {}", answered, own->value);
-  }
-  return std::nullopt;
+  if (had_own_entry(probe)) return std::nullopt;
+  const raft::Term own = last_term_led(probe.node, probe.end).value_or(raft::Term());
+  return Wrong200{kProbeRefusal, "new leader",
+                  fmt::format("no majority held an entry of its term {}", own.value)};
 }
 
 bool ProbeClaim::outlives(NodeId machine, raft::Term term, const Reign& newer) const {

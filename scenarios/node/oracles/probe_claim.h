@@ -33,6 +33,19 @@ struct ProbeObservation {
   sim::TrueTime start;   // Before the connection was opened or reused.
   sim::TrueTime end;     // When the status had been received.
   int status = 0;
+  // The number of the process that was asked, if that may be a sibling of `node`.
+  std::optional<NodeId> process = {};
+};
+
+// Only a stale 200 breaks the claim. A rightful leader must refuse some probes too, and a 200 then
+// breaks the second promise.
+inline constexpr const char* kProbeClaim = "probe claim";
+inline constexpr const char* kProbeRefusal = "probe refusal";
+
+struct Wrong200 {
+  const char* oracle = nullptr;
+  const char* kind = nullptr;  // Has no nodes and times, for the fingerprint.
+  std::string message;
 };
 
 // One node's leading of one term.
@@ -48,9 +61,12 @@ class ProbeClaim {
   // REQUIRES: `now` does not go back between calls.
   void leads(NodeId node, raft::Term term, sim::TrueTime now);
 
-  // `node` was told to stop in good order: no probe that starts later may be answered 200 until it
-  // has started again.
+  // The process with this number has received the order to stop: it may answer no probe that starts
+  // later with 200, until it has started again.
   void told_to_stop(NodeId node, sim::TrueTime now) { told_to_stop_.try_emplace(node, now); }
+  // Call this with the signal. A paused or slow process receives it only with its next turn, and
+  // may first answer the probes that have waited for that turn. REQUIRES: `process` runs.
+  void signalled_to_stop(NodeId node, sim::Machine& process);
   void started_again(NodeId node) { told_to_stop_.erase(node); }
 
   // `node` was asked to hand its leadership over, and has not yet said how that ended: no probe
@@ -65,15 +81,16 @@ class ProbeClaim {
   bool outlives(NodeId machine, raft::Term term, const Reign& newer) const;
 
   // Says of a term whether an entry of it is durable on a majority, without which its leader does
-  // not know what is committed. Once this is set, a 200 without such an entry breaks the claim.
+  // not know what is committed. Once this is set, a 200 without such an entry is wrong.
   void demand_own_entry(std::function<bool(raft::Term)> is_established) {
     is_established_ = std::move(is_established);
   }
 
-  // A sentence if `probe` breaks the claim: it was answered 200 although the node never led by its
-  // end, or although another node had led a higher term since before its start; or it had been told
-  // to stop, or was handing its leadership over; or it had not committed an entry of a term that it
-  // led meanwhile.
+  // A 200 breaks the claim if the node never led by the probe's end, or if another node had led a
+  // higher term since before its start. A refusal was due if the node had been told to stop, was
+  // handing its leadership over, or had not committed an entry of a term that it led meanwhile.
+  std::optional<Wrong200> examine(const ProbeObservation& probe);
+  // Returns only the message of examine().
   std::optional<std::string> judge(const ProbeObservation& probe);
 
   // Who was last seen to become leader with the highest term; the nemesis aims by it.
@@ -88,6 +105,9 @@ class ProbeClaim {
  private:
   std::optional<raft::Term> last_term_led(NodeId node, sim::TrueTime by) const;
 
+  // These return the end of a sentence that begins with the answer.
+  std::optional<std::string> why_stale(const ProbeObservation& probe);
+  std::optional<Wrong200> missed_refusal(const ProbeObservation& probe) const;
   bool had_own_entry(const ProbeObservation& probe) const;
 
   std::vector<Reign> reigns_;  // By time of the first AppendEntries.

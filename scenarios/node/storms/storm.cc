@@ -171,7 +171,7 @@ NemesisTargets Storm::nemesis_targets() {
     if (!fault.targets.empty()) victims_.note_fault(fault.targets[0]);
   };
   targets.before_stop = [this](std::size_t node) {
-    claim().told_to_stop(NodeId(node + 1), context_.world.now());
+    claim().signalled_to_stop(NodeId(node + 1), cluster_.machine(node + 1));
   };
   targets.before_restart = [this](std::size_t node) {
     if (!options_.versions_change) return;

@@ -127,7 +127,7 @@ void OrderChecks::check_answer(const ExploredNode& node, const raft::ReadResult&
     if (contacts[disk].newest_sent > probe.arrived) fresh |= DiskSet{1} << disk;
   }
   const auto has_heard = [fresh](const VoterSets& each) { return each.have_quorum_in(fresh); };
-  demand(std::ranges::any_of(probe.voters, has_heard), "probe claim", node,
+  demand(std::ranges::any_of(probe.voters, has_heard), "probe round", node,
          "answers 200, although no quorum has heard it since the probe arrived");
 }
 

@@ -21,7 +21,7 @@ namespace keelson::scenarios {
 //   stale read        a read, with or without a lease, covers all that was committed before it
 //   lease             no voter helps to replace a leader while it owes that leader a wait
 //   loyalty           nor while it hears a leader without leases, unless that one has refused it
-//   probe claim       a quorum has heard the leader since the probe arrived
+//   probe round       a quorum has heard the leader since the probe arrived
 //   quorum            a leader that was replaced has no quorum left
 //   progress          a leader counts only what a follower has said, and no copy without a state
 //   configuration     a node uses the configurations of its log

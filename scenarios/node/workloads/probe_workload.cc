@@ -154,7 +154,8 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
                         .target = call.target.target,
                         .start = world_.now(),
                         .end = {},
-                        .status = 0};
+                        .status = 0,
+                        .process = NodeId(caller.node)};
   sim::Machine& machine = *machines_[caller.node - 1];
   const std::uint64_t traced = trace_call(
       machine, concat({call.method, " ", call.target.target, " ", call.listener}), call.node);
@@ -196,8 +197,8 @@ void ProbeWorkload::judge(const ProbeCall& call, const ProbeObservation& seen,
   if (!path.empty()) report_.reached(path);
   if (is_leader_probe(call)) {
     const std::uint64_t contested_before = claim_.contested_200();
-    if (const auto broken = claim_.judge(seen)) {
-      report_.fail("probe claim", "stale 200", *broken, world_.now());
+    if (const auto wrong = claim_.examine(seen)) {
+      report_.fail(wrong->oracle, wrong->kind, wrong->message, world_.now());
     }
     if (seen.status == 200 && call.node != to_string(seen.node)) {
       report_.reached("probe: a sibling answered 200");

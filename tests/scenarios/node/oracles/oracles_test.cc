@@ -145,8 +145,8 @@ class Story : ApplyObserver {
             seen.status = status;
             seen.end = world_.now();
           });
-      if (const auto violation = claim_.judge(seen)) {
-        report_.fail("probe claim", "stale 200", *violation, world_.now());
+      if (const auto wrong = claim_.examine(seen)) {
+        report_.fail(wrong->oracle, wrong->kind, wrong->message, world_.now());
       }
       if (const auto violation = judge_probe_answer(call, result)) {
         report_.fail("probe protocol", violation->kind, violation->message, world_.now());

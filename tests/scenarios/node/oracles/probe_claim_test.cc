@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/world.h"
 #include "tests/scenarios/node/oracles/node_ids.h"
 
 namespace keelson::scenarios {
@@ -95,6 +96,68 @@ TEST_F(ProbeClaimTest, ALeaderWithoutAnEntryOfItsTermOnAMajorityIsRed) {
   EXPECT_TRUE(probe(kN1, ms(55), ms(60)));
   established = raft::Term(7);
   EXPECT_FALSE(probe(kN1, ms(55), ms(60)));
+}
+
+TEST(ProbeOraclesTest, OnlyAStale200BreaksTheClaim) {
+  const auto nothing = [](ProbeClaim&) {};
+  const struct {
+    NodeId asked;
+    void (*event)(ProbeClaim&);
+    const char* fingerprint;
+  } cases[] = {
+      {kN1, nothing, ""},
+      {kN2, nothing, "probe claim/stale 200"},
+      {kN1, [](ProbeClaim& claim) { claim.leads(kN2, raft::Term(6), ms(2)); },
+       "probe claim/stale 200"},
+      {kN1, [](ProbeClaim& claim) { claim.told_to_stop(kN1, ms(2)); }, "probe refusal/stopping"},
+      {kN1, [](ProbeClaim& claim) { claim.handing_over(kN1, ms(2)); },
+       "probe refusal/handing over"},
+      {kN1, [](ProbeClaim& claim) { claim.demand_own_entry([](raft::Term) { return false; }); },
+       "probe refusal/new leader"},
+      {kN1,
+       [](ProbeClaim& claim) {
+         claim.told_to_stop(kN1, ms(2));
+         claim.leads(kN2, raft::Term(6), ms(3));
+       },
+       "probe claim/stale 200"},
+  };
+  for (const auto& [asked, event, fingerprint] : cases) {
+    ProbeClaim claim;
+    claim.leads(kN1, raft::Term(5), ms(1));
+    event(claim);
+    const auto wrong = claim.examine({asked, "s3", "/healthz/leader", ms(10), ms(20), 200});
+    EXPECT_EQ(wrong ? std::string(wrong->oracle) + "/" + wrong->kind : "", fingerprint);
+  }
+}
+
+TEST(ProbeOraclesTest, AStopCountsFromTheNextTurnOfTheProcessThatWasAsked) {
+  using std::chrono::milliseconds;
+  const struct {
+    void (*delay)(sim::Machine&);
+    std::int64_t turn_ms;
+  } cases[] = {
+      {[](sim::Machine&) {}, 10},
+      {[](sim::Machine& process) { process.pause(); }, 100},
+      {[](sim::Machine& process) { process.set_slowness(milliseconds(30)); }, 40},
+      {[](sim::Machine& process) { process.occupy(milliseconds(50)); }, 60},
+  };
+  for (const auto& [delay, turn_ms] : cases) {
+    ProbeClaim claim;
+    claim.leads(kN1, raft::Term(5), ms(1));
+    sim::Choices choices(1);
+    sim::World world(choices);
+    sim::Machine& sibling = world.add_machine("n2");
+    sibling.start([](Env& env) { (void)env.stop_requested.wait(Deadline::never()); });
+    world.run_for(milliseconds(10));
+    delay(sibling);
+    claim.told_to_stop(kN1, world.now());
+    claim.signalled_to_stop(kN2, sibling);
+    world.run_for(milliseconds(90));
+    sibling.resume();
+    world.run_for(milliseconds(100));
+    EXPECT_FALSE(claim.examine({kN1, "s3", "/", ms(turn_ms), ms(200), 200, kN2})) << turn_ms;
+    EXPECT_TRUE(claim.examine({kN1, "s3", "/", ms(turn_ms + 1), ms(200), 200, kN2})) << turn_ms;
+  }
 }
 
 }  // namespace
