@@ -224,8 +224,9 @@ void Readiness::take(const Standing& standing) {
   }
   if (standing.is_member || !may_be_member(raft_, id)) return;
   if (standing.term >= raft_.core(id).current_term()) {
-    // The first configuration has the index 0, which would mean that there is no news.
-    raft_.note_removal(id, std::max(standing.configuration, raft::LogIndex(1)));
+    // The founders' configuration has the index 0 in any epoch, since a restored cluster goes on in
+    // that of its backup. So the news is dated by the commit index, at which it is also true.
+    raft_.note_removal(id, std::max(standing.commit_index, raft::LogIndex(1)));
   }
 }
 

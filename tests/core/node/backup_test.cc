@@ -9,6 +9,7 @@
 #include "admin/run_node.h"
 #include "core/coordinator/transaction.h"
 #include "core/kv/spread.h"
+#include "core/recovery/recovery.h"
 #include "scenarios/programs/protocols/http/http_client.h"
 #include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
@@ -96,8 +97,7 @@ class BackupTest : public testing::Test {
     return serve_alone(machine, NodeId(9));
   }
 
-  // Starts the node of the cluster "another" that is on the machine; ready when this returns.
-  Node& serve_alone(sim::Machine& machine, NodeId id) {
+  static NodeConfig config_in_another(const sim::Machine& machine, NodeId id) {
     const auto listen = [&machine](int port) { return fmt::format("{}:{}", machine.name(), port); };
     NodeConfig config = scenarios::scenario_config(1, 2);
     config.cluster_id = "another";
@@ -109,7 +109,12 @@ class BackupTest : public testing::Test {
     config.dynamodb_listen = listen(9001);
     config.sqs_listen = listen(9002);
     config.admin_listen = listen(8080);
-    machine.start([this, config](Env& env) {
+    return config;
+  }
+
+  // Starts the node of the cluster "another" that is on the machine; ready when this returns.
+  Node& serve_alone(sim::Machine& machine, NodeId id) {
+    machine.start([this, config = config_in_another(machine, id)](Env& env) {
       (void)run_node(env, config, {.on_started = [this](Node& node) { started_ = &node; }});
     });
     CHECK(nodes_.world().run_until(
@@ -177,6 +182,48 @@ TEST_F(BackupTest, ANewClusterBeginsWithTheContentOfTheOldOne) {
 }
 
 // Two of three are gone for good. The third goes on under another name, with all that it has.
+// The parameter says whether the old cluster was recovered. The new one then begins in that epoch.
+class RestoredEpochTest : public BackupTest, public testing::WithParamInterface<bool> {};
+
+TEST_P(RestoredEpochTest, ANodeThatJoinsOneGroupLearnsThatItIsNotInTheOther) {
+  nodes_.elect(GroupId(0));
+  nodes_.elect(GroupId(1));
+  write(1, 0, 10);
+  if (GetParam()) {
+    for (const std::size_t lost : {2, 3}) nodes_.cluster().machine(lost).kill();
+    nodes_.run_for(2s);
+    ASSERT_TRUE(nodes_.on(1, [&](Node& node) {
+      return node.recovery().recover({GroupId(0), GroupId(1)}, {NodeId(2), NodeId(3)},
+                                     Deadline::in(nodes_.cluster().machine(1).clock(), 5s));
+    }));
+    nodes_.run_for(2s);
+  }
+  const Bytes file = take(1);
+  sim::Machine& first = nodes_.world().add_machine("first");
+  Node& founder = begin_anew(first, file);
+  nodes_.run_for(1s);
+
+  sim::Machine& second = nodes_.world().add_machine("second");
+  NodeConfig config = config_in_another(second, NodeId(10));
+  config.peers[NodeId(9)] = "first:7000";
+  Node* joiner = nullptr;
+  second.start([&](Env& env) {
+    (void)run_node(env, config, {.on_started = [&](Node& node) { joiner = &node; }});
+  });
+  first.spawn("add", [&](Env& env) {
+    const raft::AddLearner learner{.id = NodeId(10), .address = "second:7000", .incarnation = {}};
+    EXPECT_TRUE(founder.raft().change_configuration(GroupId(1), learner, raft::LogIndex(),
+                                                    Deadline::in(env.clock, 5s)));
+  });
+  nodes_.run_for(10s);
+  ASSERT_NE(joiner, nullptr);
+  EXPECT_TRUE(joiner->raft().core(GroupId(0)).is_removed());
+  EXPECT_FALSE(joiner->raft().core(GroupId(1)).is_removed());
+  second.kill();
+}
+
+INSTANTIATE_TEST_SUITE_P(Recovered, RestoredEpochTest, testing::Bool());
+
 TEST_F(BackupTest, ASurvivorOfALostMajorityGoesOnAlone) {
   nodes_.elect(GroupId(0));
   nodes_.elect(GroupId(1));
