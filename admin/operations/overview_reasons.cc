@@ -9,6 +9,7 @@
 
 #include "admin/operations/overview.h"
 #include "core/http/date.h"
+#include "core/raft/lag.h"
 
 namespace keelson::admin {
 
@@ -432,8 +433,9 @@ void Overview::judge_lag(const NodeReports& reports, std::vector<Reason>& reason
       if (has_applied_all && is_any_silent && leader_report(reports, group) == nullptr) continue;
       reasons.push_back(
           {.code = "lagging",
-           .text = fmt::format("{} lags in {}: it is {} entries behind.", to_string(node),
-                               to_string(group), latest.at(group).value - said.applied_index.value),
+           .text = fmt::format(
+               "{} lags in {}: it is {} entries behind.", to_string(node), to_string(group),
+               raft::entries_behind(said.applied_index.value, latest.at(group).value)),
            .node = node,
            .group = group});
     }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include "core/raft/lag.h"
 
 namespace keelson {
 
@@ -50,7 +51,7 @@ void write_peer_lag(api::Metrics& metrics, const std::string& group, const raft:
     metrics
         .gauge(kPeerLag, "Entries of the leader's log that are not known to be in the peer's",
                {{"group", group}, {"peer", to_string(peer)}})
-        .set(static_cast<std::int64_t>(last - std::min(last, match.value)));
+        .set(static_cast<std::int64_t>(raft::entries_behind(match.value, last)));
   }
 }
 

@@ -1,5 +1,6 @@
 // Tested by tests/real/operations/operator_test.py.
 #include "tools/ctl/operator.h"
+#include "core/raft/lag.h"
 
 #include <fmt/format.h>
 
@@ -51,7 +52,7 @@ std::string what_it_waits_for(const GroupView& group, const ChangeOptions& chang
                        "--peers that name the others?", change.node);
   }
   return fmt::format("{} is {} entries behind", change.node,
-                     group.last_log_index - member->match_index);
+                     raft::entries_behind(member->match_index, group.last_log_index));
 }
 
 std::string body_of(const ChangeOptions& change, std::uint64_t index) {
@@ -164,7 +165,7 @@ std::string Operator::who_lags() {
     for (const MemberView& member : group->members) {
       if (member.id == group->leader || keeps_up(id, *group, member)) continue;
       return fmt::format("{}: {} is {} entries behind", id, member.id,
-                         group->last_log_index - member.match_index);
+                         raft::entries_behind(member.match_index, group->last_log_index));
     }
   }
   return {};
@@ -288,11 +289,11 @@ int Operator::wait_until_caught_up(const std::string& group, const std::string& 
       return kUnreachable;
     }
     if (member != nullptr) {
-      progress(member->match_index == 0
-                   ? fmt::format("{}: {} has not connected yet, or waits for its snapshot", group,
-                                 node)
-                   : fmt::format("{}: {} is {} entries behind", group, node,
-                                 view->last_log_index - member->match_index));
+      progress(
+          member->match_index == 0
+              ? fmt::format("{}: {} has not connected yet, or waits for its snapshot", group, node)
+              : fmt::format("{}: {} is {} entries behind", group, node,
+                            raft::entries_behind(member->match_index, view->last_log_index)));
     }
     pause();
   }

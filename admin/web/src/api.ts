@@ -215,6 +215,12 @@ export interface Group {
   members: Member[];
 }
 
+// As entries_behind() of core/raft/lag.h: the jump of the indexes after a recovery counts as no entries.
+export function entriesBehind(group: Group, member: Member): number {
+  const gap = Math.max(0, group.last_log_index - member.match_index);
+  return gap < 2 ** 40 ? gap : (group.last_log_index % 2 ** 32) + 1;
+}
+
 export interface Cluster {
   node_id: string;
   cluster_id: string;

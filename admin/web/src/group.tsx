@@ -2,15 +2,15 @@
 // that is shown: if somebody was faster, it is refused, and the preview was true.
 import type { JSX } from "preact";
 
-import { call, type Group as Answer, type Member } from "./api";
+import { call, entriesBehind, type Group as Answer, type Member } from "./api";
 import { useData } from "./data";
 import { type Deed, useDeed } from "./forms";
 import { Reading, Verb } from "./parts";
 
 function lagOf(group: Answer, member: Member): string {
   if (member.id === group.leader_id) return "leads";
-  const behind = group.last_log_index - member.match_index;
-  return behind <= 0 ? "caught up" : `${behind} behind`;
+  const behind = entriesBehind(group, member);
+  return behind === 0 ? "caught up" : `${behind} behind`;
 }
 
 function voters(group: Answer, change: number): string {

@@ -1,6 +1,6 @@
 // Another node in the place of a dead one, in all groups that it belonged to: the new one is given their data first, and
 // then gets the vote. Whoever asks again after this was broken off goes on where it stood.
-import { ApiError, call, type Cluster, type Group } from "./api";
+import { ApiError, call, type Cluster, entriesBehind, type Group } from "./api";
 import type { Deed } from "./forms";
 
 const LAG_MAX = 16; // Entries; what is missing then is on its way.
@@ -27,7 +27,8 @@ async function step(id: string, dead: string, node: string, address: string, tel
   }
   const lag = group.last_log_index - coming.match_index;
   if (coming.match_index === 0 || lag > LAG_MAX) {
-    tell(coming.match_index === 0 ? `${id}: waits for ${node} to answer` : `${id}: ${node} lacks ${lag} entries`);
+    const lacks = `lacks ${entriesBehind(group, coming)} entries`;
+    tell(coming.match_index === 0 ? `${id}: waits for ${node} to answer` : `${id}: ${node} ${lacks}`);
     return false;
   }
   if (leaving?.role === "voter" && coming.role === "learner") {

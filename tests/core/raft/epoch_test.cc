@@ -1,5 +1,6 @@
 #include "core/raft/epoch.h"
 
+#include "core/raft/lag.h"
 #include "tests/core/raft/raft_fixture.h"
 
 namespace keelson::raft {
@@ -69,6 +70,22 @@ TEST_F(EpochTest, ARemovalInTheOldEpochDeletesNothing) {
   EXPECT_FALSE(raft().is_removed());
   raft().note_removal(first_index_of(kLaterEpoch), now_);
   EXPECT_TRUE(raft().is_removed());
+}
+
+TEST(LagTest, TheJumpToAnEpochCountsAsNoEntries) {
+  const Epoch first = epoch_after(Term(3), LogIndex(900), NodeId(1));
+  const std::uint64_t one = first_index_of(first).value;
+  const std::uint64_t two =
+      first_index_of(epoch_after(first_term_of(first), LogIndex(one + 50), NodeId(2))).value;
+  const struct {
+    std::uint64_t reached, last, behind;
+  } cases[] = {
+      {0, 900, 900},     {900, 900, 0},      {901, 900, 0},     {1, 1UL << 33, (1UL << 33) - 1},
+      {0, one + 9, 10},  {900, one + 9, 10}, {one, one + 9, 9}, {one + 50, two, 1},
+      {two, one + 50, 0}};
+  for (const auto& [reached, last, behind] : cases) {
+    EXPECT_EQ(entries_behind(reached, last), behind) << reached << " " << last;
+  }
 }
 
 }  // namespace
