@@ -259,38 +259,67 @@ std::optional<Expiry> expiry_of(const LifecycleRules& rules, std::string_view ke
 
 namespace {
 
+// What is gone or cannot be read expires nothing. It must not keep clients from their objects.
+bool is_gone_or_damaged(const Refusal& refusal) {
+  return refusal.error.status == 404 || refusal.error.code == error::internal_error.code;
+}
+
 Outcome<LifecycleRules> read_rules(const Context& context, Deadline deadline,
                                    const std::string& bucket) {
-  TRY(const auto found, context.store.get({lifecycle_record_key(bucket)}, deadline));
-  if (!found[0]) return LifecycleRules();
-  TRY(const LifecycleRecord record, decode_record<LifecycleRecord>(found[0]->value));
-  return rules_of(record);
+  const auto found = context.store.get({lifecycle_record_key(bucket)}, deadline);
+  if (!found && !is_gone_or_damaged(found.error())) return found.error();
+  if (!found || !found->front()) return LifecycleRules();
+  const auto record = decode_record<LifecycleRecord>(found->front()->value);
+  auto rules = record ? rules_of(*record) : record.error();
+  return rules ? *std::move(rules) : LifecycleRules();
+}
+
+Outcome<void> look_up_expiration(const Context& context, const Call& call, std::string_view etag,
+                                 const ObjectRecord* object, HttpHeaders& headers) {
+  const auto& [bucket, key, operation, parameters] = call.request;
+  if (object != nullptr)
+    return add_expiration(context, call.deadline(), bucket, key, *object, headers);
+  TRY(const FoundObject current, context.store.find_object(bucket, key, call.deadline()));
+  if (current.record.head.etag != etag) return {};
+  return add_expiration(context, call.deadline(), bucket, key, current.record, headers);
 }
 
 }  // namespace
 
-void add_expiration(const Context& context, Deadline deadline, const std::string& bucket,
-                    const std::string& key, const ObjectRecord& object, HttpHeaders& headers) {
-  const auto rules = read_rules(context, deadline, bucket);
-  const auto expiry = rules ? expiry_of(*rules, key, object) : std::nullopt;
-  if (!expiry) return;
+Outcome<void> add_expiration(const Context& context, Deadline deadline, const std::string& bucket,
+                             const std::string& key, const ObjectRecord& object,
+                             HttpHeaders& headers) {
+  TRY(const LifecycleRules rules, read_rules(context, deadline, bucket));
+  const auto expiry = expiry_of(rules, key, object);
+  if (!expiry) return {};
   headers.set("x-amz-expiration", "expiry-date=\"" + http_date(expiry->at_ms) + "\", rule-id=\"" +
                                       percent_encode(expiry->rule) + '"');
+  return {};
 }
 
-void add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,
-                    const std::string& key, std::int64_t created_ms, HttpHeaders& headers) {
-  const auto rules = read_rules(context, deadline, bucket);
-  if (!rules) return;
+Outcome<void> add_expiration_of_write(const Context& context, const Call& call,
+                                      std::string_view etag, const ObjectRecord* object,
+                                      HttpHeaders& headers) {
+  if (!context.store.known_settings(call.request.bucket).record.has_rules) return {};
+  const auto added = look_up_expiration(context, call, etag, object, headers);
+  if (added || is_gone_or_damaged(added.error())) return {};
+  return Refusal::of({StoreFailure::Kind::unknown, added.error().message});
+}
+
+Outcome<void> add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,
+                             const std::string& key, std::int64_t created_ms,
+                             HttpHeaders& headers) {
+  TRY(const LifecycleRules rules, read_rules(context, deadline, bucket));
   std::optional<Expiry> first;
-  for (const LifecycleRule& rule : *rules) {
+  for (const LifecycleRule& rule : rules) {
     if (rule.upload_days == 0 || !rule.is_enabled || !key.starts_with(rule.prefix)) continue;
     const std::int64_t at_ms = midnight_after(created_ms, rule.upload_days);
     if (!first || at_ms < first->at_ms) first = Expiry{at_ms, rule.id};
   }
-  if (!first) return;
+  if (!first) return {};
   headers.set("x-amz-abort-date", http_date(first->at_ms));
   headers.set("x-amz-abort-rule-id", percent_encode(first->rule));
+  return {};
 }
 
 // --- the setting ---

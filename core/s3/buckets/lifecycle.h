@@ -61,13 +61,20 @@ struct Expiry {
 std::optional<Expiry> expiry_of(const LifecycleRules& rules, std::string_view key,
                                 const ObjectRecord& object);
 
-// Tells a client when the object goes ("x-amz-expiration"). Suspends. Without an answer of the
-// store, nothing is added. REQUIRES: the bucket has rules, or may have.
-void add_expiration(const Context& context, Deadline deadline, const std::string& bucket,
-                    const std::string& key, const ObjectRecord& object, HttpHeaders& headers);
+// Tells a client when the object goes ("x-amz-expiration"). Rules that are lost expire nothing, and
+// add nothing. Suspends. Errors: those of the store. REQUIRES: the bucket has rules, or may have.
+Outcome<void> add_expiration(const Context& context, Deadline deadline, const std::string& bucket,
+                             const std::string& key, const ObjectRecord& object,
+                             HttpHeaders& headers);
 // The same for an upload in parts ("x-amz-abort-date").
-void add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,
-                    const std::string& key, std::int64_t created_ms, HttpHeaders& headers);
+Outcome<void> add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,
+                             const std::string& key, std::int64_t created_ms, HttpHeaders& headers);
+// The same for the object that the call has written. Without `object`, the current one is read, and
+// counts if it has this ETag. Errors: only that the write's outcome is unknown, because it is too
+// late to say that nothing was done. REQUIRES: the store knows the bucket's settings.
+Outcome<void> add_expiration_of_write(const Context& context, const Call& call,
+                                      std::string_view etag, const ObjectRecord* object,
+                                      HttpHeaders& headers);
 
 // GET returns the version of the rules in this header. A PUT or DELETE that has it changes only
 // that version; "0" stands for no rules.

@@ -302,9 +302,7 @@ Answer Copies::copy_object(const Call& call) {
   HttpResponse response = xml_answer(xml);
   add_new_version(record.head, response.headers);
   add_version_of_source(source, response.headers);
-  if (context_.store.known_settings(bucket).record.has_rules) {
-    add_expiration(context_, call.deadline(), bucket, key, record, response.headers);
-  }
+  TRY(add_expiration_of_write(context_, call, record.head.etag, &record, response.headers));
   return response;
 }
 

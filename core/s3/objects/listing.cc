@@ -597,8 +597,8 @@ Answer Listing::parts(const Call& call) {
   add_checksum(xml, upload.record);
   for (const NumberedPart& part : page.parts) add_part(xml, part);
   HttpResponse response = xml_answer(xml);
-  add_abort_date(context_, call.deadline(), call.request.bucket, call.request.key,
-                 upload.record.created_ms, response.headers);
+  TRY(add_abort_date(context_, call.deadline(), call.request.bucket, call.request.key,
+                     upload.record.created_ms, response.headers));
   return response;
 }
 

@@ -85,8 +85,10 @@ Answer Multipart::create(const Call& call) {
   UploadRecord record{.created_ms = context_.clock.wall_ms(),
                       .bucket_created_ms = in.record.created_ms,
                       .headers = {}};
+  HttpHeaders abort_headers;  // They are read first, so that a failure leaves no upload behind.
   if (in.record.has_rules) {
     TRY(record.created_ms, date_of_write(context_, call.deadline()));
+    TRY(add_abort_date(context_, call.deadline(), bucket, key, record.created_ms, abort_headers));
   }
   TRY(record.headers, kept_headers(call.http.headers));
   TRY(record.tags, tags_of_header(call.http.headers));
@@ -110,9 +112,7 @@ Answer Multipart::create(const Call& call) {
     response.headers.add("x-amz-checksum-algorithm", record.checksum_algorithm);
     response.headers.add("x-amz-checksum-type", record.checksum_type);
   }
-  if (in.record.has_rules) {
-    add_abort_date(context_, call.deadline(), bucket, key, record.created_ms, response.headers);
-  }
+  for (const auto& [name, value] : abort_headers) response.headers.add(name, value);
   return response;
 }
 
@@ -367,12 +367,13 @@ Answer Multipart::complete(const Call& call) {
       return Refusal{error::no_such_upload};
     }
     TRY(check_claims(call.http.headers, checksum_of(done.checksums), done.checksums));
+    if (home.has_rules) TRY(context_.store.read_settings(bucket, call.deadline()));
     return completed(call, done);
   }
   return Refusal{error::slow_down};
 }
 
-HttpResponse Multipart::completed(const Call& call, const CompletedRecord& done) const {
+Answer Multipart::completed(const Call& call, const CompletedRecord& done) const {
   const auto& [bucket, key, operation, parameters] = call.request;
   XmlWriter xml("CompleteMultipartUploadResult", kS3Namespace);
   xml.add("Location",
@@ -383,11 +384,7 @@ HttpResponse Multipart::completed(const Call& call, const CompletedRecord& done)
   add_checksums(done.checksums, xml);
   HttpResponse response = xml_answer(xml);
   if (!done.version.empty()) response.headers.set("x-amz-version-id", done.version);
-  if (!context_.store.known_settings(bucket).record.has_rules) return response;
-  const auto current = context_.store.find_object(bucket, key, call.deadline());
-  if (current && current->record.head.etag == done.etag) {
-    add_expiration(context_, call.deadline(), bucket, key, current->record, response.headers);
-  }
+  TRY(add_expiration_of_write(context_, call, done.etag, nullptr, response.headers));
   return response;
 }
 

@@ -49,7 +49,7 @@ class Multipart {
                                               const std::vector<AskedPart>& asked);
   Outcome<bool> try_to_complete(const Call& call, BytesView upload,
                                 const std::vector<AskedPart>& asked, CompletedRecord& done);
-  HttpResponse completed(const Call& call, const CompletedRecord& done) const;
+  Answer completed(const Call& call, const CompletedRecord& done) const;
 
   Context context_;
 };

@@ -270,11 +270,21 @@ bool is_large(const Call& call) {
   return {};
 }
 
-// NewVersion holds the values that stay the same in all attempts to commit an object.
+// NewVersion holds the values that outlast an attempt to commit an object.
 struct NewVersion {
   Bytes write;                     // Empty: not drawn yet.
   std::optional<ObjectLock> lock;  // The one that the request asks for.
+  bool has_rules = false;          // The last attempt has found lifecycle rules.
 };
+
+// The answer goes by the settings that the node remembers. Other buckets may have pushed them out
+// while the write waited for the log.
+[[gnu::noinline]] Outcome<void> recall_rules(const Context& context, const Call& call) {
+  if (context.store.known_settings(call.request.bucket).record.has_rules) return {};
+  const auto settings = context.store.read_settings(call.request.bucket, call.deadline());
+  if (settings) return {};
+  return Refusal::of({StoreFailure::Kind::unknown, settings.error().message});
+}
 
 // Adds the object and its events to a batch for any bucket. `rereads` distrusts cached settings.
 // Not inlined: its large variables would stay on the stack of every PUT that waits for the log.
@@ -285,6 +295,7 @@ struct NewVersion {
   const auto look = rereads || version.lock ? KeyVersions::read : KeyVersions::guess;
   TRY(const KeyVersions& versions, look(context, call.deadline(), bucket, key));
   record.lock = version.lock;
+  version.has_rules = versions.settings().has_rules;
   // A missing bucket has no locks either, but its own error.
   if (record.lock && !versions.settings().has_locks) {
     TRY(context.store.find_bucket(bucket, call.deadline()));
@@ -356,6 +367,7 @@ Outcome<std::optional<std::size_t>> commit_object(const Context& context, const 
                    : plan_put(context, call, version, attempt > 0, record, whole));
     if (note) whole.mutations.push_back(note(record.head));
     TRY(kv::BatchOutcome&& outcome, context.store.execute(std::move(whole), call.deadline()));
+    if (outcome.applied && version.has_rules) TRY(recall_rules(context, call));
     if (outcome.applied) return std::optional<std::size_t>();
     if (outcome.failed_condition == 0) {
       if (std::exchange(plain, 0) == 0) return Refusal{error::no_such_bucket};
@@ -408,14 +420,11 @@ namespace {
 
 [[gnu::noinline]] Answer answer_put(const Context& context, const Call& call,
                                     const ObjectRecord& record) {
-  const auto& [bucket, key, operation, parameters] = call.request;
   HttpResponse response;
   response.headers.add("ETag", record.head.quoted_etag());
   add_checksums(record.checksums, response.headers);
   add_new_version(record.head, response.headers);
-  if (context.store.known_settings(bucket).record.has_rules) {
-    add_expiration(context, call.deadline(), bucket, key, record, response.headers);
-  }
+  TRY(add_expiration_of_write(context, call, record.head.etag, &record, response.headers));
   return response;
 }
 
@@ -430,8 +439,8 @@ namespace {
   add_version(found, response.headers);
   add_lock(record.lock, response.headers);
   if (found.bucket_has_rules && !call.request.parameter("versionId")) {
-    add_expiration(context, call.deadline(), call.request.bucket, call.request.key, record,
-                   response.headers);
+    TRY(add_expiration(context, call.deadline(), call.request.bucket, call.request.key, record,
+                       response.headers));
   }
   response.headers.add("Last-Modified", http_date(record.head.modified_ms));
   if (response.status == 304) return response;

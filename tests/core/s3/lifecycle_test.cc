@@ -229,6 +229,90 @@ TEST_F(S3LifecycleTest, AnUploadInPartsIsToldItsExpiry) {
             "expiry-date=\"Thu, 16 Nov 2023 00:00:00 GMT\", rule-id=\"one\"");
 }
 
+// Each request that is told of a rule, while the store fails at one of its reads.
+class S3RuleHeaderTest : public S3LifecycleTest {
+ protected:
+  struct Asked {
+    std::string method;
+    std::string target;  // "UPLOAD" stands for a new upload with one part.
+    std::string header;
+    HttpHeaders headers = {};
+  };
+
+  S3RuleHeaderTest() {
+    set(rule(days(1) + "<AbortIncompleteMultipartUpload><DaysAfterInitiation>1"
+                       "</DaysAfterInitiation></AbortIncompleteMultipartUpload>"));
+    put_as("a");
+  }
+
+  // Returns nothing if the request has fewer reads.
+  std::optional<HttpResponse> ask_while_read_fails(const Asked& asked, int failing) {
+    const std::string upload =
+        "/bucket/b?uploadId=" +
+        std::string(xml_of(ask("POST", "/bucket/b?uploads")).get("UploadId"));
+    const std::string etag(ask("PUT", upload + "&partNumber=1", {}, "x").headers.get("ETag"));
+    const bool is_upload = asked.target == "UPLOAD";
+    const Bytes parts = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + etag +
+                        "</ETag></Part></CompleteMultipartUpload>";
+    int reads = 0;
+    store_.before_call = [&] { store_.failure.reset(); };
+    store_.before_get = [&] {
+      if (++reads == failing) store_.failure = Error{ErrorCode::timed_out, "no answer"};
+    };
+    version_before_ = store_.version;
+    HttpResponse answer = ask(asked.method, is_upload ? upload : asked.target, asked.headers,
+                              is_upload && asked.method == "POST" ? parts : "");
+    store_.before_call = store_.before_get = {};
+    store_.failure.reset();
+    if (reads < failing) return std::nullopt;
+    return answer;
+  }
+
+  const std::vector<Asked> requests_ = {
+      {"HEAD", "/bucket/a", "x-amz-expiration"},
+      {"GET", "/bucket/a", "x-amz-expiration"},
+      {"PUT", "/bucket/c", "x-amz-expiration"},
+      {"PUT", "/bucket/d", "x-amz-expiration", {{"x-amz-copy-source", "/bucket/a"}}},
+      {"POST", "/bucket/e?uploads", "x-amz-abort-date"},
+      {"GET", "UPLOAD", "x-amz-abort-date"},
+      {"POST", "UPLOAD", "x-amz-expiration"}};
+  std::uint64_t version_before_ = 0;
+};
+
+TEST_F(S3RuleHeaderTest, AnAnswerHasItsHeaderOrFailsAndNeverDeniesAWrite) {
+  for (const Asked& asked : requests_) {
+    int failing = 1;
+    for (; const auto answer = ask_while_read_fails(asked, failing); ++failing) {
+      SCOPED_TRACE(asked.method + " " + asked.target + ", read " + std::to_string(failing));
+      const bool has_written = store_.version != version_before_;
+      if (answer->status == 200) {
+        EXPECT_NE(answer->headers.get(asked.header), "");
+      } else {
+        EXPECT_GE(answer->status, 500);
+        EXPECT_EQ(answer->headers.get("x-keelson-outcome") == "unknown", has_written);
+      }
+    }
+    EXPECT_GT(failing, 2);
+  }
+}
+
+TEST_F(S3RuleHeaderTest, AWriteIsToldItsExpiryAlthoughTheNodeForgetsTheSettingsMeanwhile) {
+  store_.before_execute = [&] {
+    EXPECT_TRUE(s3_->context().store.remember_settings("bucket", std::nullopt).has_value());
+  };
+  EXPECT_NE(ask("PUT", "/bucket/c").headers.get("x-amz-expiration"), "");
+}
+
+TEST_F(S3RuleHeaderTest, RulesThatCannotBeReadFailNoRequest) {
+  store_.values.at(lifecycle_record_key("bucket")).value = "\xff";
+  for (const Asked& asked : requests_) {
+    if (asked.target == "UPLOAD") continue;
+    const HttpResponse answer = ask(asked.method, asked.target, asked.headers);
+    EXPECT_EQ(answer.status, 200) << asked.method << " " << asked.target;
+    EXPECT_EQ(answer.headers.get(asked.header), "");
+  }
+}
+
 TEST_F(S3LifecycleTest, AVersionStaysIfANewerOneIsRemovedMeanwhile) {
   set_versioning("Enabled");
   for (int i = 0; i < 3; ++i) put_as("a");
