@@ -105,7 +105,8 @@ GroupStatus NodeControl::describe(GroupId group) const {
                      .is_joint = configuration.is_joint(),
                      .members = {},
                      .is_leader = core.role() == raft::Role::leader,
-                     .is_transferring = core.is_transferring()};
+                     .is_transferring = core.is_transferring(),
+                     .move_obstacle = node_.coordinator().shard_mover().obstacle(group)};
   const auto match_indexes = core.match_indexes();
   for (const NodeId id : configuration.nodes()) {
     const raft::Member* const member = configuration.find(id);

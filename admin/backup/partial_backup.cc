@@ -95,9 +95,7 @@ Result<Source> open_backup_without_lost_groups(const BackupGround& ground, bool 
     }
     auto source = try_to_open(ground, survey, may_be_partial, deadline);
     if (source || source.error().code != ErrorCode::conflict) return source;
-    if (ground.env.clock.now() + kPause >= deadline.at) {
-      return Error{ErrorCode::unavailable, source.error().message};
-    }
+    if (ground.env.clock.now() + kPause >= deadline.at) return source;
     ground.env.scheduler.sleep_for(kPause);
   }
 }

@@ -25,7 +25,8 @@ struct BackupGround {
 };
 
 // Returns null if every group has its majority. Suspends. Errors: not_found (a group with keys is
-// down, and `may_be_partial` is false), unavailable, timed_out.
+// down, and `may_be_partial` is false), conflict (a shard still moves at the deadline, or a leader
+// changes), unavailable, timed_out.
 Result<std::unique_ptr<api::BodySource>> open_backup_without_lost_groups(const BackupGround& ground,
                                                                          bool may_be_partial,
                                                                          Deadline deadline);

@@ -47,19 +47,22 @@ json::value to_json(const ShardsStatus& shards) {
 json::object to_json(const GroupStatus& group) {
   json::array members;
   for (const MemberStatus& member : group.members) members.push_back(to_json(member));
-  return {{"group_id", to_string(group.group_id)},
-          {"leader_id", group.leader_id ? json::value(to_string(*group.leader_id)) : json::value()},
-          {"term", group.term.value},
-          {"commit_index", group.commit_index.value},
-          {"applied_index", group.applied_index.value},
-          {"last_log_index", group.last_log_index.value},
-          {"snapshot_index", group.snapshot_index.value},
-          {"state_digest", hex(group.state_digest)},
-          {"configuration_index", group.configuration_index.value},
-          {"is_joint", group.is_joint},
-          {"members", std::move(members)},
-          {"is_leader", group.is_leader},
-          {"is_transferring", group.is_transferring}};
+  json::object all{
+      {"group_id", to_string(group.group_id)},
+      {"leader_id", group.leader_id ? json::value(to_string(*group.leader_id)) : json::value()},
+      {"term", group.term.value},
+      {"commit_index", group.commit_index.value},
+      {"applied_index", group.applied_index.value},
+      {"last_log_index", group.last_log_index.value},
+      {"snapshot_index", group.snapshot_index.value},
+      {"state_digest", hex(group.state_digest)},
+      {"configuration_index", group.configuration_index.value},
+      {"is_joint", group.is_joint},
+      {"members", std::move(members)},
+      {"is_leader", group.is_leader},
+      {"is_transferring", group.is_transferring}};
+  if (!group.move_obstacle.empty()) all["move_obstacle"] = group.move_obstacle;
+  return all;
 }
 
 std::string cluster_json(const ClusterStatus& status, const std::string& timestamp) {

@@ -37,6 +37,7 @@ struct GroupStatus {
   bool is_leader = false;             // By its own belief: no quorum was asked.
   bool is_transferring = false;       // This node is handing the lead over.
   bool is_elsewhere = false;          // This node has no replica of the group.
+  std::string move_obstacle = {};     // See kv::ShardMover::obstacle().
 };
 
 struct ClusterStatus {

@@ -147,6 +147,9 @@ api::HttpResponse OperatorApi::backup(const api::HttpRequest& request, const Cal
     return unavailable("groups_down", source.error().message);
   }
   if (source && *source == nullptr) source = open_backup(caller, deadline);
+  if (!source && source.error().code == ErrorCode::conflict) {
+    if (auto refusal = refuse_for_move(caller)) return *std::move(refusal);
+  }
   if (!source) return unavailable("unavailable", source.error().message);
   api::HttpResponse response = answer_of_type("application/octet-stream");
   response.headers.add("Content-Disposition", "attachment; filename=\"keelson.backup\"");
@@ -188,11 +191,34 @@ Result<std::uint64_t> OperatorApi::shards_at_rest(const Caller& caller, Deadline
     TRY(const MapLabel map, read_map(caller, deadline));
     if (!map.is_moving) return map.version;
     if (clock_.now() + kRetryInterval >= deadline.at) {
-      return Error{ErrorCode::unavailable,
+      return Error{ErrorCode::conflict,
                    "a shard is moving: no backup is taken before it has arrived"};
     }
     control_.wait_for_leader_change(default_group(), Deadline::in(clock_, kRetryInterval));
   }
+}
+
+// Says which shard moves, and what holds it up. Only the leader of its group knows the latter. The
+// wait for the move has used up the request's time, so these questions get a little of their own.
+std::optional<api::HttpResponse> OperatorApi::refuse_for_move(const Caller& caller) {
+  const Deadline soon = Deadline::in(clock_, std::chrono::milliseconds(500));
+  const auto map = look_up(default_group(), kShards, caller, soon);
+  const json::value* const found = map ? map->if_contains("move") : nullptr;
+  if (found == nullptr || !found->is_object()) return std::nullopt;
+  json::object move = found->get_object();
+  const auto source = parse_group_id(text_in(move, "source"));
+  if (!source || !find(view_, *source)) return std::nullopt;
+  const auto group = look_up(*source, kDescribe, caller, soon);
+  const std::string obstacle = group ? text_in(*group, "move_obstacle") : group.error().message;
+  std::string message = fmt::format(
+      "a shard is moving: no backup is taken before the shard at \"{}\" has gone from {} to {}",
+      text_in(move, "from"), to_string(*source), text_in(move, "target"));
+  if (!obstacle.empty()) message += ". The move is held up: " + obstacle;
+  move["obstacle"] = obstacle;
+  api::HttpResponse refusal = unavailable("unavailable", message);
+  refusal.body =
+      json::serialize(json::object{{"error", "unavailable"}, {"message", message}, {"move", move}});
+  return refusal;
 }
 
 Result<OperatorApi::MapLabel> OperatorApi::read_map(const Caller& caller, Deadline deadline) {

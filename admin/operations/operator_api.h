@@ -10,9 +10,9 @@
 //   POST drain                this node ends in good order; 202 {node_id, draining}. Not while a
 //                             group needs it for a majority, unless {"forced": true}
 //   GET  backup               admin/backup/backup_format.h, made while it is sent. Waits until
-//                             no shard moves; 503 unavailable if one still does then. 503
-//                             groups_down if a group with keys has no majority; ?partial=true
-//                             leaves it out instead
+//                             no shard moves; 503 unavailable if one still does then, with
+//                             that `move` and its `obstacle`. 503 groups_down if a group with keys
+//                             has no majority; ?partial=true leaves it out instead
 //
 // What is a matter of the group's leader is carried out there (admin/cluster/leader_requests.h).
 //
@@ -73,6 +73,7 @@ class OperatorApi {
   Response backup(const api::HttpRequest& request, const Caller& caller, Deadline deadline);
   Result<std::unique_ptr<api::BodySource>> open_backup(const Caller& caller, Deadline deadline);
   Result<std::uint64_t> shards_at_rest(const Caller& caller, Deadline deadline);
+  std::optional<Response> refuse_for_move(const Caller& caller);
   Result<MapLabel> read_map(const Caller& caller, Deadline deadline);
   // The leader's answer to a question that a caller's request comes down to.
   Result<boost::json::object> look_up(GroupId group, const char* verb, const Caller& caller,

@@ -61,8 +61,19 @@ void ShardMover::loop() {
     const raft::Epoch epoch = raft::epoch_of(raft_.core(options_.default_group()).current_term());
     if (shards_.map().version() < raft::first_index_of(epoch).value) continue;
     // What fails is begun again, here or at the next leader.
-    if (move && client_.leads(move->source)) (void)carry_on(*move);
+    if (!move || !client_.leads(move->source)) continue;
+    if (const auto done = carry_on(*move); !done) note_obstacle(*move, done.error().message);
   }
+}
+
+void ShardMover::note_obstacle(const ShardMove& move, std::string why) {
+  held_up_ = move;
+  obstacle_ = std::move(why);
+}
+
+std::string ShardMover::obstacle(GroupId source) const {
+  const bool is_current = shards_.map().move() == held_up_ && held_up_.source == source;
+  return is_current && client_.leads(source) ? obstacle_ : std::string();
 }
 
 void ShardMover::found_shards() {
@@ -120,6 +131,7 @@ Result<void> ShardMover::fence(const ShardMove& move) {
     TRY(const CommandResult fenced, command(move.source, FenceRange{move.number, move.range}));
     if (!fenced.lock) return {};
     SOMETIMES(env_.marks, "kv: a move waited for a transaction");
+    note_obstacle(move, "a transaction holds a lock in the shard");
     const auto is_gone =
         resolver_.resolve(move.source, *fenced.lock, Deadline::in(env_.clock, kStepTime()));
     if (!is_gone || !*is_gone) env_.scheduler.sleep_for(kLockPatience);
@@ -213,9 +225,11 @@ Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& sta
   TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
   if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
   for (const GroupId group : {GroupId(0), move.target}) {
-    if (!raft.has_group(group) || !raft.all_members_speak(group, raft::kVersionOfLostValues)) {
-      return Error{ErrorCode::unavailable, "a value is lost, and a member is down or too old"};
-    }
+    if (raft.has_group(group) && raft.all_members_speak(group, raft::kVersionOfLostValues))
+      continue;
+    return Error{ErrorCode::unavailable,
+                 "a value of the shard is lost, and a member of " + to_string(group) +
+                     " is down or too old. Start, upgrade or remove that member"};
   }
   return rows;
 }

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/coordinator/coordinator_options.h"
@@ -37,10 +38,14 @@ class ShardMover {
   void stop();
 
   ShardCounts counts() const { return counts_; }
+  // Says what has last held up the move of a shard out of this group. It is empty if nothing has,
+  // and on all nodes but the group's leader.
+  std::string obstacle(GroupId source) const;
 
  private:
   void loop();
   void found_shards();
+  void note_obstacle(const ShardMove& move, std::string why);
   Result<void> carry_on(const ShardMove& move);
   Result<void> copy_and_fence(const ShardMove& move);
   Result<void> fence(const ShardMove& move);
@@ -59,6 +64,8 @@ class ShardMover {
   raft::RaftNode& raft_;
   StateStore& state_;
   ShardCounts counts_;
+  ShardMove held_up_;  // `obstacle_` is about this move, in this phase.
+  std::string obstacle_;
   TaskGroup fibers_;
 };
 

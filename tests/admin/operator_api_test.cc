@@ -348,8 +348,12 @@ TEST_F(OperatorApiTest, ABackupWaitsUntilNoShardMoves) {
   control.on_backup = [&] { EXPECT_FALSE(cluster.map.map.move()); };
   ASSERT_TRUE(cluster.map.map.apply(kv::MoveShard{"b/", GroupId(1)}));
   EXPECT_EQ(ask("GET", "backup").status, 503);
+  cluster.now.groups[0].move_obstacle = "a value of the shard is lost";
   const auto refused = ask("GET", "backup");
-  EXPECT_NE(refused.body.find("a shard is moving"), std::string::npos) << refused.body;
+  EXPECT_EQ(json_of(refused).at("message"),
+            "a shard is moving: no backup is taken before the shard at \"b%2F\" has gone from g0 "
+            "to g1. The move is held up: a value of the shard is lost");
+  EXPECT_EQ(json_of(refused).at("move").at("obstacle"), "a value of the shard is lost");
   EXPECT_EQ(control.backups, 0);
   control.waits = 0;
   control.on_wait = [&](Deadline deadline) {

@@ -177,6 +177,49 @@ TEST_F(DamageTest, AShardMovesWithALostValue) {
   }
 }
 
+// The parameter says whether the shard has moved before, which stores the value as a lost one.
+class HeldUpMoveTest : public DamageTest, public testing::WithParamInterface<bool> {};
+
+TEST_P(HeldUpMoveTest, ItsLeaderSaysWhatItWaitsFor) {
+  cluster_.put("cat", 1500);
+  world_.run_for(1s);
+  lose(cluster_.objects().at("cat"));
+  const Bytes key = api::s3::object_record_key("data", "cat");
+  kv::Coordinator& store = cluster_.nodes().node(1)->coordinator();
+  const auto begin_move = [&] {
+    const GroupId target(1 - store.group_of(key).value);
+    Bytes from;
+    for (const kv::Shard& shard : store.shards().shards()) {
+      if (shard.from <= key) from = shard.from;
+    }
+    cluster_.on(1, [&](Env&, Node&) {
+      *store.shard_directory().change(kv::MoveShard{from, target}, store.shards().version(),
+                                      Deadline::never());
+    });
+  };
+  if (GetParam()) begin_move();
+  world_.run_for(2s);
+  cluster_.nodes().machine(3).kill();
+  world_.run_for(3s);
+  const GroupId source = store.group_of(key);
+  begin_move();
+  const auto obstacles = [&] {
+    return store.shard_mover().obstacle(source) +
+           cluster_.nodes().node(2)->coordinator().shard_mover().obstacle(source);
+  };
+  world_.run_for(2s);
+  EXPECT_EQ(obstacles(),
+            GetParam() ? "a value of the shard is lost, and a member of g0 is down or too old. "
+                         "Start, upgrade or remove that member"
+                       : "the stored data is damaged, and n3 has not given its copy");
+  cluster_.nodes().machine(3).restart();
+  world_.run_for(5s);
+  EXPECT_NE(store.group_of(key), source);
+  EXPECT_EQ(obstacles(), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(Lost, HeldUpMoveTest, testing::Bool());
+
 TEST_F(DamageTest, LostItemsCanBeOverwrittenAndDeleted) {
   table("CreateTable", R"(,"BillingMode":"PAY_PER_REQUEST",
       "AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],

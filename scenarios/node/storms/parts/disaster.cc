@@ -351,8 +351,35 @@ class Disaster : public DrawnEpisode {
     unwind_if_failed();
   }
 
+  // A shard with a lost value moves only while all members of g0 and of its target are up. A
+  // damaged value first waits for each member of its own group, which may have the last good copy.
+  bool does_move_wait_for_lost_machine() {
+    const std::optional<kv::ShardMove> move = shards_.move();
+    if (!has("damage") || !move || move->is_switched) return false;
+    const auto has_lost_member = [this](GroupId group) {
+      return std::ranges::any_of(groups_.at(group).nodes(), [this](NodeId id) {
+        return lost_.contains(machine_of(id).value);
+      });
+    };
+    bool does_wait = false;
+    const auto read_shard = [&](Node& node, Deadline) {
+      const auto rows = node.state().scan_with_lost(
+          move->source, kv::first_user_key(move->range.from), move->range.to, SIZE_MAX);
+      if (!rows) {
+        does_wait = rows.error().code == ErrorCode::unavailable && has_lost_member(move->source);
+        return does_wait;
+      }
+      does_wait = std::ranges::any_of(*rows, &kv::Row::is_lost) &&
+                  (has_lost_member(GroupId(0)) || has_lost_member(move->target));
+      return true;
+    };
+    achieve(kLeader, "a shard that moves could not be read", read_shard, move->source);
+    return does_wait;
+  }
+
   // Returns a backup, after which clients go on. A partial one follows a loss of two machines. It
-  // breaks off at a damaged value that only those may still have, and the result is then empty.
+  // breaks off at a damaged value that only those may still have, or waits for a move that needs
+  // them. The result is then empty.
   Bytes back_up(bool is_partial) {
     if (is_partial) {
       await_copies();
@@ -367,6 +394,12 @@ class Disaster : public DrawnEpisode {
     while (answer.status != 200) {
       const bool is_late = wait.is_over();
       if (is_late && is_partial && answer.status == 0 && has("damage")) return {};
+      if (is_late && is_partial && does_move_wait_for_lost_machine()) {
+        require(!JsonText(answer.body).text("/move/obstacle").empty(), "backup", "no reason",
+                "the refusal does not say what the move waits for: " + answer.body);
+        reached("all protocols: a lost value held up a move and a backup");
+        return {};
+      }
       require(!is_late, "liveness", "backup", "no backup was taken: " + answer.body);
       sleep(milliseconds(100));
       if (!is_partial) copied_until_ = now();
