@@ -14,15 +14,25 @@ namespace keelson::scenarios {
 
 namespace {
 
-// In the model this replica is wiped. So it must hear nothing that it could answer.
+// By directory that was rolled back: the directories that have seen a later state of it.
+using Witnesses = std::map<Incarnation, std::set<Incarnation>>;
+
+// In the model this replica is wiped. So it must hear nothing from a witness, and from other peers
+// nothing that it could answer or count.
 class RolledBackReplica final : public raft::ReplicaObserver {
  public:
-  RolledBackReplica(model::GroupModel& group, const raft::Options& options)
-      : group_(group), self_(group.replica_of(options.id, options.incarnation)) {}
+  RolledBackReplica(model::GroupModel& group, const raft::Options& options,
+                    const std::set<Incarnation>& witnesses)
+      : group_(group),
+        self_(group.replica_of(options.id, options.incarnation)),
+        witnesses_(witnesses) {}
 
-  void on_received(NodeId from, Incarnation, const raft::Message&) override {
+  void on_received(NodeId from, Incarnation incarnation, const raft::Message& message) override {
     // A sibling was restored with it, and cannot tell. Two siblings never vote in one group.
     if (share_machine(from, group_.directory(self_).node)) return;
+    // Every peer tells the epochs that it knows, as refused votes, as soon as it connects.
+    const auto* const vote = std::get_if<raft::RequestVoteReply>(&message);
+    if (vote != nullptr && !vote->vote_granted && !witnesses_.contains(incarnation)) return;
     group_.fail(
         self_, "greet.has_forgotten_nothing",
         "its disk was rolled back, and it listens to " + to_string(from) + " as the same member");
@@ -37,6 +47,7 @@ class RolledBackReplica final : public raft::ReplicaObserver {
  private:
   model::GroupModel& group_;
   const model::Replica self_;
+  const std::set<Incarnation>& witnesses_;
 };
 
 }  // namespace
@@ -62,8 +73,17 @@ class ModelCheck::Groups {
   }
   model::GroupModel& default_group() { return groups_.at({newest_, GroupId(0)}); }
 
+  // An image has lost what its directory had seen, and a later directory never saw it.
+  void roll_back(Incarnation directory) {
+    std::set<Incarnation>& own = rolled_back[directory];
+    for (const auto& [peer, cluster] : clusters_) {
+      if (!rolled_back.contains(peer)) own.insert(peer);
+    }
+    for (auto& [other, witnesses] : rolled_back) witnesses.erase(directory);
+  }
+
   model::Shared shared;
-  std::set<Incarnation> rolled_back;
+  Witnesses rolled_back;
 
  private:
   std::map<Incarnation, ClusterIdentity> clusters_;
@@ -77,8 +97,9 @@ ModelCheck::ModelCheck(RunContext& context, Cluster& cluster)
       [this](sim::Machine& machine,
              const raft::StartedReplica& replica) -> std::unique_ptr<raft::ReplicaObserver> {
         model::GroupModel& group = groups_->group_of(machine, replica);
-        if (groups_->rolled_back.contains(replica.options.incarnation)) {
-          return std::make_unique<RolledBackReplica>(group, replica.options);
+        const auto image = groups_->rolled_back.find(replica.options.incarnation);
+        if (image != groups_->rolled_back.end()) {
+          return std::make_unique<RolledBackReplica>(group, replica.options, image->second);
         }
         return std::make_unique<model::ReplicaSteps>(group, replica);
       });
@@ -95,7 +116,7 @@ std::uint64_t ModelCheck::begin_probe() {
 }
 
 void ModelCheck::on_rolled_back(Incarnation directory) {
-  groups_->rolled_back.insert(directory);
+  groups_->roll_back(directory);
 }
 
 // Any sibling may have confirmed the probe, and its disk may have been wiped since.

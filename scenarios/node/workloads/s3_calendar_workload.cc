@@ -174,6 +174,16 @@ std::map<std::string, ListedKey> listed_keys(const api::XmlElement& page) {
 
 }  // namespace
 
+std::string S3ExpiryWorkload::Rule::xml() const {
+  const std::string kept =
+      fmt::format("<NewerNoncurrentVersions>{}</NewerNoncurrentVersions>", versions_kept);
+  return fmt::format(
+      "<Status>Enabled</Status><Prefix>{0}</Prefix><Expiration><Days>{1}</Days></Expiration>"
+      "<NoncurrentVersionExpiration><NoncurrentDays>{1}</NoncurrentDays>{2}"
+      "</NoncurrentVersionExpiration>",
+      prefix, days, versions_kept == 0 ? "" : kept);
+}
+
 bool S3ExpiryWorkload::prepare(Client& client) {
   (void)put(client, "/expiring", {});
   const S3Told told = ask(client, set_versioning("expiring"));
@@ -200,8 +210,9 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
   constexpr std::int64_t kDaysUntilDue = 400;
   if (calendar_.has_wrong_clock() || !list(client)) return false;
   if (!calendar_.days_pass()) return true;
+  if (ending_ != Ending::not_begun && is_last_rule_replaced(client)) ending_ = Ending::not_begun;
   if (ending_ == Ending::not_begun) {
-    if (!set_rule(client, {.prefix = "logs/", .days = 1})) return false;
+    if (!set_rule(client, last_rule())) return false;
     calendar_.pass_days(kDaysUntilDue);
     ending_ = Ending::objects_are_due;
   }
@@ -221,19 +232,25 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
 bool S3ExpiryWorkload::set_rule(Client& client, const Rule& rule) {
   HttpRequest request{.method = rule.days == 0 ? "DELETE" : "PUT", .target = "/expiring?lifecycle"};
   if (rule.days > 0) {
-    const std::string kept =
-        fmt::format("<NewerNoncurrentVersions>{}</NewerNoncurrentVersions>", rule.versions_kept);
-    request.body = fmt::format(
-        "<LifecycleConfiguration><Rule><Status>Enabled</Status><Prefix>{0}</Prefix>"
-        "<Expiration><Days>{1}</Days></Expiration><NoncurrentVersionExpiration>"
-        "<NoncurrentDays>{1}</NoncurrentDays>{2}</NoncurrentVersionExpiration>"
-        "</Rule></LifecycleConfiguration>",
-        rule.prefix, rule.days, rule.versions_kept == 0 ? "" : kept);
+    request.body =
+        "<LifecycleConfiguration><Rule>" + rule.xml() + "</Rule></LifecycleConfiguration>";
   }
   rules_.begin_change(rule);
   const Outcome outcome = ask(client, request).outcome;
   rules_.end_change(outcome, world_.now());
+  if (outcome == Outcome::unknown) ++open_changes_;
   return outcome == Outcome::ok;
+}
+
+// A change without an answer may take effect after the last rule was set. Each can do so only once.
+bool S3ExpiryWorkload::is_last_rule_replaced(Client& client) {
+  if (open_changes_ == 0) return false;
+  const S3Told told = ask(client, {.target = "/expiring?lifecycle"});
+  if (told.outcome != Outcome::ok && told.status != 404) return false;
+  // The node adds an ID at the beginning of the rule.
+  if (told.response.body.find(last_rule().xml()) != Bytes::npos) return false;
+  --open_changes_;
+  return true;
 }
 
 void S3ExpiryWorkload::write_key(Client& client) {

@@ -151,6 +151,8 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
     std::string prefix = {};
     std::int64_t days = 0;  // For current and for old versions. 0: the bucket has no rule.
     std::size_t versions_kept = 0;
+
+    std::string xml() const;  // The content of its element.
   };
   struct Version {
     std::string id;
@@ -172,7 +174,9 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
   void act(Client& client) override;
   bool look_at_all(Client& client) override;
 
+  static Rule last_rule() { return {.prefix = "logs/", .days = 1}; }
   bool set_rule(Client& client, const Rule& rule);
+  bool is_last_rule_replaced(Client& client);
   void write_key(Client& client);
   void write_versions(Client& client, const std::string& name, Key key, std::uint64_t count);
   void overwrite_held_key(Client& client);
@@ -186,6 +190,7 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
 
   const BatchHolds& holds_;
   SettingHistory<Rule> rules_{Rule{{}, 0, 0}};
+  std::size_t open_changes_ = 0;  // So many changes of the rule may still take effect.
   std::map<std::string, Key> keys_;
   std::size_t keys_begun_ = 0;
   enum class Ending { not_begun, objects_are_due, everything_is_due } ending_ = Ending::not_begun;
