@@ -40,7 +40,10 @@ std::vector<kv::KeyRange> greatest_loss_of(const Survey& survey, const Replica& 
     const bool is_ahead =
         std::pair(one->last_term, one->last_index) > std::pair(best.last_term, best.last_index);
     if (!one->has_data || (!is_as_far && !is_ahead)) continue;
-    if (is_as_far && (one->is_forecast || state_of(*one) == ReplicaState::whole))
+    // A node that has left the group deletes its replica as soon as it hears of that.
+    const bool stays = one == &best || best.configuration.members.empty() ||
+                       best.configuration.find(one->node) != nullptr;
+    if (stays && is_as_far && (one->is_forecast || state_of(*one) == ReplicaState::whole))
       forecast = common_ranges(forecast, one->forecast);
     // After its merge, any of them may be the best, unless that merge has saved no user's row yet.
     for (const kv::KeyRange& range : one->merge_loss) {

@@ -107,16 +107,13 @@ std::optional<std::vector<kv::KeyRange>> Salvage::examine(GroupId group) {
   if (begun < last.repeat_at) return last.missing;
   last.repeat_at = Deadline::never().at;
   examinations_.spawn("examination", [this, group, begun, is_damaged, &last] {
-    // A log without a gap makes the state anew. If it has one, the merge begins with the state's
-    // doubts, although a peer's entry may still make them needless.
-    const raft::Log& log = raft_.core(group).log();
-    const bool has_first_entry = log.start().index == raft::LogIndex();
-    const std::vector<kv::KeyRange> none;
-    const auto missing = has_first_entry && log.damaged().empty() ? none : find_missing(group);
+    const auto missing = find_missing(group);
     const auto lost = missing ? make_forecast(group, Doubts(*missing)) : missing;
     last.was_damaged = is_damaged;
     last.missing = missing ? std::optional(*missing) : std::nullopt;
-    if (has_first_entry) last.missing = none;
+    // A log with its first entry makes the state anew. The forecast does not count on that, because
+    // the node may cut the log before an operator gives the order.
+    if (raft_.core(group).log_start().index == raft::LogIndex()) last.missing.emplace();
     last.forecast = lost ? *lost : std::vector<kv::KeyRange>(1);
     last.repeat_at = env_.clock.now() + std::chrono::seconds(5) + 10 * (env_.clock.now() - begun);
   });

@@ -289,6 +289,21 @@ TEST(PlanTest, AShorterLogSavesNoRowThatADamagedEntryBeyondItsEndHasWritten) {
   }
 }
 
+TEST(PlanTest, TheGreatestLossCountsOnNoNodeThatHasLeftTheGroup) {
+  const Machine hurt{bad_page, {1, 1, 1}};
+  for (const bool has_left : {false, true}) {
+    Survey survey = Situation(2, {hurt, hurt, Machine{whole, {1, 1}}}).survey();
+    for (auto [node, report] : std::map(survey.reports())) {
+      Replica& replica = report.replicas[0];
+      replica.last_command.at = {raft::LogIndex(2), raft::Term(1)};
+      if (replica.is_damaged) replica.forecast = {range_of_key("a row")};
+      if (replica.is_damaged && has_left) replica.configuration.members.erase(NodeId(3));
+      survey.add(report);
+    }
+    EXPECT_EQ(plan(survey).groups.at(0).greatest_loss.size(), has_left ? 1U : 0U);
+  }
+}
+
 TEST(PlanTest, OnlyAnOperatorMayLeaveOneCopyAndNoneMayOverruleARunningSuccessor) {
   const Machine hurt{bad_page, {1, 1}};
   for (const std::size_t voters : {2, 3}) {
