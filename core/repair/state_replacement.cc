@@ -71,7 +71,8 @@ void StateReplacement::start() {
 
 std::string StateReplacement::problem() const {
   for (const auto& [group, error] : state_.damage().groups()) {
-    if (error.code == ErrorCode::corrupt) return error.message;
+    if (error.code != ErrorCode::corrupt) continue;
+    return error.message + (lacks_room_ ? "; a new state does not fit: free some disk space" : "");
   }
   return state_.set_aside_state().is_kept() ? "it was set aside" : "";
 }
@@ -107,12 +108,20 @@ void StateReplacement::replace_damaged_state() {
     const auto group = raft_.group_that_needs_this_node();
     return group && raft_.core(*group).configuration().voters_count() > 2;
   };
-  if (damage.groups().empty() || must_wait()) return;
+  if (damage.groups().empty() || !can_start_again() || must_wait()) return;
   if (!are_checked(damaged)) return;
   for (const GroupId group : held) hand_over(group);
-  if (!are_checked(held) || !take_turns(held) || must_wait()) return;
+  if (!are_checked(held) || !take_turns(held) || !can_start_again() || must_wait()) return;
   SOMETIMES(env_.marks, "node: a damaged state was given up for a checked one");
   raft_.end_with_damaged_state({ErrorCode::corrupt, problem()});
+}
+
+// A damaged state still votes and serves most rows, and a node that cannot start does neither.
+bool StateReplacement::can_start_again() {
+  const bool lacks_room = !state_.set_aside_state().has_room_for_empty_state();
+  if (!std::exchange(lacks_room_, lacks_room) && lacks_room)
+    env_.log.event("node", "keeps its damaged state, because the disk has no room for a new one");
+  return !lacks_room;
 }
 
 void StateReplacement::hand_over(GroupId group) {

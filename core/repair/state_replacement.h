@@ -4,8 +4,9 @@
 //   1. The node hands over the damaged groups, and goes on serving what it can read.
 //   2. The leader of each of its groups reads its own replica to the end.
 //   3. Each leader gives the node its turn, so that a majority of the voters keeps its state.
-//   4. The node sets its state aside and ends. After the restart, the log or snapshots fill a new
-//      one. A node that cannot apply a write or open its state begins with this step.
+//   4. The node sets its state aside and ends, if its disk has room for an empty one. After the
+//      restart, the log or snapshots fill that. A node that cannot apply a write or open its state
+//      begins with this step.
 //   5. The old state is released (core/state/set_aside_state.h) when the new one is complete. If
 //      the disk cannot hold both, it is released once step 2 has shown that the new one fits.
 //
@@ -57,6 +58,7 @@ class StateReplacement {
   void run();
   void replace_damaged_state();
   void release_old_state();
+  bool can_start_again();
   bool new_state_fits_only_alone(const std::vector<GroupId>& missing);
   void hand_over(GroupId group);
   bool are_checked(const std::vector<GroupId>& groups);
@@ -77,6 +79,7 @@ class StateReplacement {
   // These peers may be about to give up their states, until those times.
   std::map<GroupId, std::map<NodeId, Instant>> turns_;
   std::uint64_t free_bytes_max_ = 0;
+  bool lacks_room_ = false;  // An empty state did not fit at the last look.
   TaskGroup fibers_;
 };
 

@@ -18,6 +18,14 @@ auto members_of(Any<KeyRange> auto& range) {
 
 namespace {
 
+constexpr std::uint64_t kFilesOfEmptyState = 128 << 10;
+
+std::uint64_t size_of_first_set_aside(Disk& disk, const std::string& folder) {
+  const auto file = disk.open(folder + "/state.db.damaged", OpenMode::existing, Deadline::never());
+  const auto size = file ? (*file)->size() : file.error();
+  return size ? *size : 0;
+}
+
 Result<void> run_for_store(StateWriter& writer, const char* sql, std::uint64_t store) {
   TRY(SqliteStatement statement, writer.database().prepare(sql));
   return statement.bind(1, store).run();
@@ -162,17 +170,22 @@ raft::LogIndex StateStore::SetAside::saved_in_use(GroupId group) const {
   return saved.contains(group) ? saved.at(group).label.index : raft::LogIndex();
 }
 
+// A released state makes way for the next one.
+bool StateStore::SetAside::has_room_for_empty_state() {
+  Disk& disk = parts_.env.disk;
+  const auto free = disk.free_bytes();
+  if (!free || *free >= kFilesOfEmptyState) return true;
+  return !is_kept_ &&
+         *free + size_of_first_set_aside(disk, parts_.options.folder) >= kFilesOfEmptyState;
+}
+
 // Large values stay where they are. Free pages count, because a state that was set aside does not
 // tell them, and the estimate must not grow with the restart.
 std::uint64_t StateStore::SetAside::bytes_to_salvage() {
-  constexpr std::uint64_t kFilesOfEmptyState = 128 << 10;
   constexpr std::uint64_t kOneTransaction = 512 << 10;
   const auto whole = parts_.files->database_size();
   const std::uint64_t in_use = std::max(parts_.pages * SqliteFiles::kPageSize, whole ? *whole : 0);
-  const auto file = parts_.env.disk.open(parts_.options.folder + "/state.db.damaged",
-                                         OpenMode::existing, Deadline::never());
-  const auto size = file ? (*file)->size() : file.error();
-  const std::uint64_t old = size ? *size : 0;
+  const std::uint64_t old = size_of_first_set_aside(parts_.env.disk, parts_.options.folder);
   const auto with_wal = [&](std::uint64_t rows) {
     return rows + rows / 8 + std::min(rows, kOneTransaction);
   };

@@ -69,6 +69,8 @@ class StateStore::SetAside {
   Result<std::vector<KeyRange>> examine_in_use(GroupId group);
   // Returns the index up to which the files of the state in use have the group. Never suspends.
   raft::LogIndex saved_in_use(GroupId group) const;
+  // True if the node could start again, were the state in use set aside now.
+  bool has_room_for_empty_state();
   // Estimates how much more of the disk the salvaged rows of all groups take.
   std::uint64_t bytes_to_salvage();
   // No row of the group is older than this index. Returns nothing if that is not known.

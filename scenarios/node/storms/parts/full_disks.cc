@@ -132,7 +132,7 @@ class FullDamage : public FullDisks {
     for (const NodeId node : place_.voters) scrub(node);
     sleep(8 * timeout_);
     if (lives() == before) reached("full disks: damaged nodes went on serving");
-    achieve(kAnyNode, "an unasked recovery has stopped a cluster that was serving",
+    achieve(kAnyNode, "a repair on full disks has stopped a cluster that was serving",
             [this](Node& node, Deadline end) {
               return node.coordinator().get({key_of(0)}, end) &&
                      node.coordinator().execute({.mutations = {{prefix_, std::nullopt}}}, end);
