@@ -11,6 +11,7 @@
 #include "core/node/small_files.h"
 #include "core/placement/checked_file.h"
 #include "core/placement/regroup.h"
+#include "core/state/set_aside_state.h"
 
 namespace keelson {
 
@@ -40,6 +41,17 @@ Result<Shape> decode_shape(BytesView bytes) {
 
 placement::CheckedFile shape_file() {
   return {"SHAPE", "keelson shape 1\n"};
+}
+
+// Suspends.
+std::set<NodeId> members_in_set_aside_state(kv::StateStore& state) {
+  std::set<NodeId> members;
+  const auto labels = state.set_aside_state().labels();
+  if (!labels) return members;
+  for (const auto& [group, label] : *labels) {
+    for (const NodeId id : label.configuration.nodes()) members.insert(id);
+  }
+  return members;
 }
 
 }  // namespace
@@ -214,19 +226,19 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
   return true;
 }
 
-void ClusterShape::start(const raft::RaftNode& raft) {
+void ClusterShape::start(const raft::RaftNode& raft, kv::StateStore& state) {
   versions_ = std::make_unique<PeerVersions>(raft, transport_, config_.node_id);
   versions_->recall(shape_.lowest_version);
   compare_with_log(raft.core(GroupId(0)).configuration());
   if (shape_.ignores_log)
     fibers_.spawn("new members", [this, &raft] { note_addresses_of_new_members(raft); });
-  fibers_.spawn("cluster shape", [this, &raft] {
+  fibers_.spawn("cluster shape", [this, &raft, &state] {
     while (true) {
       env_.scheduler.sleep_for(5 * config_.heartbeat_interval);
       ask_for_missing_addresses(raft.core(GroupId(0)));
       compare_with_new_peers();
       forget_former_members(raft);
-      dial_unlisted_siblings(raft);
+      dial_unlisted_siblings(raft, state);
       warn_of_bootstrap(raft.core(GroupId(0)).configuration());
       // A peer may not reach the older member. It asks this node in each new session.
       if (versions_->lowest() < shape_.lowest_version) transport_.renew_sessions();
@@ -314,18 +326,23 @@ void ClusterShape::forget_former_members(const raft::RaftNode& raft) {
 
 // Only the default group has the addresses of siblings, and an operator can give another group to a
 // node that is not in that one. The address of the sibling's machine is enough to reach it.
-void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft) {
-  std::set<NodeId> unlisted;
+void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateStore& state) {
+  std::set<NodeId> members;
+  // Every sibling dials the first nodes. But two that have set their states aside know of each
+  // other only from those, and a recovery needs them connected.
+  if (core_of(config_.node_id) > 0) members = members_in_set_aside_state(state);
   for (const GroupId group : raft.groups()) {
     if (raft.core(group).is_removed()) continue;
-    for (const NodeId id : raft.core(group).configuration().nodes()) {
-      if (core_of(id) == 0 || share_machine(id, config_.node_id)) continue;
-      if (raft.core(GroupId(0)).configuration().find(id) != nullptr) continue;
-      const auto& known = configured_.contains(machine_of(id)) ? configured_ : shape_.addresses;
-      if (!known.contains(machine_of(id))) continue;
-      transport_.set_fallback(id, known.at(machine_of(id)));
-      unlisted.insert(id);
-    }
+    for (const NodeId id : raft.core(group).configuration().nodes()) members.insert(id);
+  }
+  std::set<NodeId> unlisted;
+  for (const NodeId id : members) {
+    if (core_of(id) == 0 || share_machine(id, config_.node_id)) continue;
+    if (raft.core(GroupId(0)).configuration().find(id) != nullptr) continue;
+    const auto& known = configured_.contains(machine_of(id)) ? configured_ : shape_.addresses;
+    if (!known.contains(machine_of(id))) continue;
+    transport_.set_fallback(id, known.at(machine_of(id)));
+    unlisted.insert(id);
   }
   for (const NodeId id : std::exchange(unlisted_siblings_, unlisted)) {
     if (!unlisted.contains(id)) transport_.set_fallback(id, {});

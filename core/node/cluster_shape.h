@@ -25,6 +25,7 @@
 #include "core/node/node_config.h"
 #include "core/node/peer_versions.h"
 #include "core/runtime/task_group.h"
+#include "core/state/state_store.h"
 #include "core/transport/transport.h"
 
 namespace keelson {
@@ -66,8 +67,8 @@ class ClusterShape {
   // cannot tell it, so --groups counts if only they answer. Errors: as above.
   Result<bool> learn(ClusterIdentity cluster, const std::vector<NodeId>& members,
                      Deadline deadline);
-  // Keeps the addresses up to date. `raft` must live until stop().
-  void start(const raft::RaftNode& raft);
+  // Keeps the addresses up to date. The references must live until stop().
+  void start(const raft::RaftNode& raft, kv::StateStore& state);
   void stop() { fibers_.stop(); }
 
   void on_connected(NodeId peer);
@@ -92,7 +93,7 @@ class ClusterShape {
   void take_addresses(NodeId from, const Shape& theirs);
   void compare_with_new_peers();
   void forget_former_members(const raft::RaftNode& raft);
-  void dial_unlisted_siblings(const raft::RaftNode& raft);
+  void dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateStore& state);
   void warn_of_bootstrap(const raft::Configuration& members);
   Result<void> store(Deadline deadline);
 
