@@ -1,6 +1,8 @@
 // Tested by tests/core/node/damage_merge_test.cc and the scenario damaged_pages.
 #include "core/recovery/merge.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -134,11 +136,12 @@ Result<std::vector<kv::KeyRange>> set_aside_doubts(GroupId group, const raft::Ra
 }
 
 Merge::Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
-             const std::vector<kv::KeyRange>& missing, CallPeer call)
+             const std::vector<kv::KeyRange>& missing, CallPeer call, EventLog& log)
     : group_(group),
       core_(core),
       state_(state),
       call_(std::move(call)),
+      log_(log),
       at_{state.label(group).index, state.label(group).term},
       doubts_(missing) {}
 
@@ -402,13 +405,29 @@ Result<void> Merge::take_rows(NodeId donor) {
   const bool is_in_log =
       other.index >= core_.log_start().index && core_.log().contains(other.index, other.term);
   const bool has_same_history = other.term == at_.term || (is_in_log && follows_log());
-  if (other.index == raft::LogIndex() || !has_same_history) return {};
-  Doubts wanted(doubts_.ranges());
+  if (other.index == raft::LogIndex()) return refuse(donor, "it has no state");
+  const auto refuse_state = [&](const std::string& why) {
+    return refuse(donor, fmt::format("its state ends at entry {} of term {}, {}", other.index.value,
+                                     other.term.value, why));
+  };
+  if (!has_same_history) return refuse_state("which this node's log does not have");
+  const std::vector<kv::KeyRange> doubted_before = doubts_.ranges();
+  Doubts wanted(doubted_before);
   for (const kv::KeyRange& range : theirs.missing) wanted.remove(range);
-  if (wanted.is_empty()) return {};
+  if (wanted.is_empty()) return refuse(donor, "it lacks the same rows");
   TRY(const std::vector<kv::KeyRange> outdated, outdated_at(donor, theirs));
   for (const kv::KeyRange& range : outdated) wanted.remove(range);
   for (const kv::KeyRange& range : wanted.ranges()) TRY(take_range(donor, other, range));
+  if (doubts_.ranges() != doubted_before) return {};
+  return refuse_state("and nothing shows that its rows are those of this node's entry " +
+                      std::to_string(at_.index.value));
+}
+
+// A refusal is no error, and a later stop of the merge may yet take the donor's rows.
+Result<void> Merge::refuse(NodeId donor, const std::string& reason) {
+  if (std::exchange(refusals_[donor], reason) == reason) return {};
+  log_.event("recovery", fmt::format("{}: takes no rows from {} for now: {}", to_string(group_),
+                                     to_string(donor), reason));
   return {};
 }
 

@@ -1,13 +1,17 @@
 // Merge: brings one damaged replica of a sealed group to the end of its log, with its peers' help.
 //
 // The rows come first, and the log afterwards, because a write may depend on any row. The replicas
-// have saved their states at different indexes. So a recovery stops at each of those, and lets all
-// replicas that have reached it take from each other what they doubt (doubts.h).
+// have saved their states at different indexes, and their logs begin and end at different ones. So
+// a recovery stops at each of those, and lets all replicas that have reached it take from each
+// other what they doubt (doubts.h).
 #pragma once
 
 #include <functional>
+#include <map>
+#include <string>
 #include <vector>
 
+#include "core/base/event_log.h"
 #include "core/raft/raft.h"
 #include "core/recovery/doubts.h"
 #include "core/recovery/logged_rows.h"
@@ -39,7 +43,7 @@ class Merge {
  public:
   // The replica's state lacks the rows in `missing`. The references outlive this object.
   Merge(GroupId group, const raft::Raft& core, kv::StateStore& state,
-        const std::vector<kv::KeyRange>& missing, CallPeer call);
+        const std::vector<kv::KeyRange>& missing, CallPeer call, EventLog& log);
 
   GroupId group() const { return group_; }
   bool is_finished() const { return is_finished_; }
@@ -78,6 +82,7 @@ class Merge {
   Result<void> take(const kv::KeyRange& range, const std::vector<kv::Row>& rows);
   Result<void> remove_rivals_of(const kv::Row& row);
   Result<void> take_rows(NodeId donor);
+  Result<void> refuse(NodeId donor, const std::string& reason);
   Result<void> take_range(NodeId donor, const raft::LogStart& its_state, const kv::KeyRange& range);
   Result<std::vector<kv::KeyRange>> outdated_at(NodeId donor, const Reply& its_doubts);
   Result<void> read_rows(NodeId donor, const raft::LogStart& its_state, kv::KeyRange range,
@@ -87,6 +92,8 @@ class Merge {
   const raft::Raft& core_;
   kv::StateStore& state_;
   const CallPeer call_;
+  EventLog& log_;
+  std::map<NodeId, std::string> refusals_;  // The log has these reasons already.
   raft::LogStart at_;
   Doubts doubts_;
   bool is_finished_ = false;

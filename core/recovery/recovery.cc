@@ -260,7 +260,8 @@ Result<Survey> Recovery::seal_and_merge(const Survey& before, const ReportReques
     std::set<raft::LogIndex> stops;
     std::vector<NodeId> damaged;
     for (const Replica* const replica : sealed.replicas_of(group)) {
-      stops.insert({replica->applied, replica->last_index});
+      // A former leader may be behind this log at its saved index, and have left it at its end.
+      stops.insert({replica->log_start.index, replica->applied, replica->last_index});
       if (may_take(*replica, Step::merge) && !is_void(sealed, *replica))
         damaged.push_back(replica->node);
     }

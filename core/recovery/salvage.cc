@@ -71,7 +71,7 @@ Result<void> Salvage::begin_merge(GroupId group) {
   if (!missing) return Error{ErrorCode::io_error, "the saved rows cannot be read"};
   TRY(const std::vector<kv::KeyRange> earlier, stored_doubts(group, core, state_));
   missing->insert(missing->end(), earlier.begin(), earlier.end());
-  Merge merge(group, core, state_, *missing, call_);
+  Merge merge(group, core, state_, *missing, call_, env_.log);
   TRY(merge.take_logged_rows(unsure.value_or(kv::UnsureRows())));
   merges_.emplace(group, std::move(merge));
   return {};
