@@ -49,6 +49,23 @@ TEST_F(CopyCensusTest, TheLastCopyCountsOnlyWhileItIsCurrent) {
   EXPECT_EQ(census.rows_without_copy().size(), 1);
 }
 
+TEST_F(CopyCensusTest, ItNamesTheLastGoodCopy) {
+  CopyCensus census({}, logs_);
+  census.on_applied(group_, write_);
+  logs_.on_durable_entry(NodeId(2), group_, write_, {});
+  for (const std::size_t machine : {0, 2}) {
+    census.note(machine, vault_row_);
+    census.note(machine, entry_);
+  }
+  const auto copy = census.good_copy_of_row_with("vault-o01");
+  ASSERT_TRUE(copy);
+  EXPECT_EQ(copy->machine, 1);
+  EXPECT_EQ(copy->entry, *entry_.entries.begin());
+  EXPECT_FALSE(census.good_copy_of_row_with("vault-o02"));
+  EXPECT_EQ(census.good_copies_of_entries_without(0).at(0).machine, 1);
+  EXPECT_TRUE(census.good_copies_of_entries_without(1).empty());
+}
+
 TEST_F(CopyCensusTest, ADeletedStateHasNoCopyOfEarlierWrites) {
   CopyCensus census({}, logs_);
   census.on_removed(2, group_);

@@ -144,7 +144,7 @@ class VaultRoutine : public Routine {
     }
     if (is_called_lost)
       blame("a good copy was not used",
-            client().last_answer() + ", although a disk had a good copy");
+            client().last_answer() + ", although " + vault_.name_good_copy(name));
     if (!value) return false;
     if (are_losses_accepted() && vault_.lost.contains(name)) return true;  // It may be older.
     histories_[name].note_read(value->empty() ? "" : digest_of(*value), {begun, now()});
@@ -159,6 +159,13 @@ class VaultRoutine : public Routine {
 
   void blame(std::string_view kind, const std::string& message) {
     ground_.report.fail("damage", kind, message, now());
+  }
+
+  // An await() asks again and again, and a search of the disks is dear.
+  void note_lack(const std::string& name) {
+    const auto [copy, is_new] = good_copies_.try_emplace(name);
+    if (is_new) copy->second = vault_.name_good_copy(name);
+    note_detail(fmt::format("{} is missing, although {}", name, copy->second));
   }
 
   bool audit() override {
@@ -233,7 +240,7 @@ class VaultRoutine : public Routine {
       return kind_of_record(name) == RecordKind::item && !found.contains(name) &&
              !vault_.lost.contains(name);
     });
-    if (lacking != registers_.end()) note_detail("it lacks " + *lacking);
+    if (lacking != registers_.end()) note_lack(*lacking);
     return lacking == registers_.end();
   }
 
@@ -254,8 +261,11 @@ class VaultRoutine : public Routine {
 
   bool lists_all() {
     if (!vault_.lost.empty()) vault_.accept_losses();
-    return std::ranges::all_of(
-        kListings, [this](const char* kind) { return find_unlisted(kind, vault_.lost) == ""; });
+    return std::ranges::all_of(kListings, [this](const char* kind) {
+      const std::optional<std::string> unlisted = find_unlisted(kind, vault_.lost);
+      if (unlisted && !unlisted->empty()) note_lack(*unlisted);
+      return unlisted == "";
+    });
   }
 
   // Short pages begin and end at the lost entries, in either direction.
@@ -299,7 +309,7 @@ class VaultRoutine : public Routine {
     std::erase_if(unreceived_,
                   [this](const std::string& name) { return vault_.lost.contains(name); });
     if (ground_.do_days_pass) return true;  // Their retention may be over.
-    if (!unreceived_.empty()) note_detail("no queue has " + *unreceived_.begin());
+    if (!unreceived_.empty()) note_lack(*unreceived_.begin());
     return unreceived_.empty();
   }
 
@@ -309,6 +319,7 @@ class VaultRoutine : public Routine {
   std::map<std::string, RegisterHistory> histories_;
   std::set<std::string> unreceived_;
   std::set<std::string> absent_;
+  std::map<std::string, std::string> good_copies_;  // By the name of the record.
 };
 
 }  // namespace

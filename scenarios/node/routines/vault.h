@@ -22,6 +22,8 @@ struct Vault {
   void give_up(const kv::Row& row);
 
   std::function<void()> accept_losses;  // It asks the operator for that, and does not wait.
+  // It says which node had a good copy of the record, from which entry, and in which file.
+  std::function<std::string(const std::string& name)> name_good_copy;
   bool is_damaged = false;
   // The operator could not wait for the audit, because gaps held up the move of a shard.
   bool were_gaps_accepted = false;

@@ -22,7 +22,9 @@ class DamageBench {
   static constexpr std::size_t kPage = 4096;
 
   explicit DamageBench(std::size_t nodes, std::uint64_t seed = 1, std::size_t groups = 1)
-      : choices(seed), cluster(context, config(nodes, groups), /*restarts=*/true) {}
+      : DamageBench(config(nodes, groups), seed) {}
+  explicit DamageBench(const NodeConfig& own, std::uint64_t seed = 1)
+      : choices(seed), cluster(context, own, /*restarts=*/true) {}
   ~DamageBench() { EXPECT_FALSE(report.failed()) << report.failure()->message; }
   DamageBench(const DamageBench&) = delete;
   DamageBench& operator=(const DamageBench&) = delete;

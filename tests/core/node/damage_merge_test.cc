@@ -1,6 +1,7 @@
 // Damage on several nodes at once, where what is left must be put together.
 #include "admin/backup/go_on_alone.h"
 #include "core/kv/lost_value.h"
+#include "core/placement/placement.h"
 #include "core/recovery/gap_guard.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
@@ -174,6 +175,112 @@ TEST(DamageMergeTest, AReplicaThatIsBehindPassesADamagedEntryThatItsPeersHaveCut
   }
   erase_in_log(bench, 3, "cat");
   ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
+// The two others cut their logs behind the leader's saved state. It then keeps an entry that they
+// never get, and they save their states in a later term. Returns that leader. All nodes are down.
+std::size_t leave_leader_behind(DamageBench& bench) {
+  Cluster& nodes = bench.cluster.nodes();
+  const std::size_t old = nodes.leader_of(GroupId(0)).value();
+  const std::array others{1 + old % 3, 1 + (old + 1) % 3};
+  bench.cluster.put("before", 400);
+  bench.world.run_for(200ms);
+  for (const std::size_t node : others)
+    bench.cluster.on(node, [](Env&, Node& its_node) { *its_node.raft().compact_now(); });
+  for (const std::size_t node : others) nodes.machine(node).crash();
+  bench.cluster.on(old, [](Env& env, Node& node) {
+    (void)node.coordinator().client().command(GroupId(0), kv::CollectGarbage(), {},
+                                              Deadline::in(env.clock, 50ms));
+  });
+  nodes.machine(old).crash();
+  for (const std::size_t node : others) nodes.machine(node).restart();
+  bench.world.run_for(100ms);
+  bench.cluster.put("after", 400);
+  bench.world.run_for(200ms);
+  for (const std::size_t node : others)
+    bench.cluster.on(node, [](Env&, Node& its_node) { CHECK(its_node.state().make_durable()); });
+  bench.stop();
+  return old;
+}
+
+TEST(DamageMergeTest, AFormerLeaderGivesItsRowsAndTheLogSaysWhyADonorDoesNot) {
+  std::string log;
+  DamageBench bench(3);
+  fill_state(bench);
+  const std::size_t old = leave_leader_behind(bench);
+  for (const std::size_t node : {1, 2, 3}) {
+    erase_page_with(bench, node, bench.cluster.objects().at(node == old ? "small-50" : "small-30"));
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  bench.world.trace().set_listener([&](const sim::TraceEvent& event) { log += event.detail; });
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.read_all(bench.all_objects(), "");
+  EXPECT_THAT(log, testing::ContainsRegex("g0: takes no rows from n. for now: it lacks the same"));
+  EXPECT_THAT(log, HasSubstr("which this node's log does not have"));
+}
+
+TEST(DamageMergeTest, SiblingsThatHaveSetTheirStatesAsideFindEachOther) {
+  NodeConfig config = DamageBench::config(3, 3);
+  config.cores = 2;
+  DamageBench bench(config);
+  bench.cluster.on(1, [](Env&, Node& node) {
+    // The founders of an added group would name the siblings without any state.
+    const placement::Configure order{.is_on = true, .groups_per_machine = 0};
+    EXPECT_TRUE(node.placement().change(order, Deadline::never()));
+  });
+  bench.world.run_for(10s);
+  fill_state(bench);
+  bench.stop();
+  // These are n2.1 and n3.1. The others stay down, so that no snapshot tells them of each other.
+  for (const std::size_t node : {5, 6}) {
+    bench.erase(node, "state/state.db-wal", 0, 32);
+    bench.cluster.nodes().machine(node).restart();
+  }
+  bench.world.run_for(3s);
+  Node* const sibling = bench.cluster.nodes().node(5);
+  ASSERT_NE(sibling, nullptr);
+  ASSERT_TRUE(sibling->raft().core(GroupId(0)).configuration().members.empty());
+  EXPECT_THAT(sibling->recovery().epochs().connected_peers(),
+              testing::Contains(bench.cluster.nodes().id_of(6)));
+}
+
+TEST(DamageMergeTest, APlanAnnouncesWhatACutOfTheLogWouldCost) {
+  NodeConfig config = DamageBench::config(1);
+  config.wal_segment_bytes = 1 << 20;
+  DamageBench bench(config);
+  bench.put_many("small", 60, 400);
+  for (const char* const name : {"first", "second"}) {
+    bench.cluster.put(name, 100);
+    bench.cluster.on(1, [](Env&, Node& node) { CHECK(node.state().make_durable()); });
+  }
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
+  bench.world.run_for(2s);
+  recovery::Plan plan;
+  bench.cluster.on(1, [&](Env& env, Node& node) {
+    ASSERT_EQ(node.raft().core(GroupId(0)).log_start().index, raft::LogIndex());
+    (void)node.recovery().survey(Deadline::never(), /*examines=*/true);
+    env.scheduler.sleep_for(200ms);
+    plan = recovery::plan(node.recovery().survey(Deadline::never(), /*examines=*/true));
+    *node.raft().compact_now();
+  });
+  ASSERT_TRUE(bench.heals_by_recovery());
+  ASSERT_TRUE(bench.is_listed("small-30"));
+  bench.listed = plan.groups.at(0).greatest_loss;
+  EXPECT_TRUE(bench.is_listed("small-30"));
+}
+
+TEST(DamageMergeTest, ANodeKeepsItsDamagedStateUntilAnEmptyOneFits) {
+  DamageBench bench(3);
+  fill_state(bench);
+  erase_page_with(bench, 3, bench.cluster.objects().at("small-30"));
+  bench.cluster.disk(3).leave_free(60 << 10);
+  const auto process = bench.cluster.nodes().machine(3).incarnation();
+  bench.world.run_for(3s);
+  ASSERT_EQ(bench.cluster.nodes().machine(3).incarnation(), process);
+  EXPECT_THAT(bench.overview(), HasSubstr("a new state does not fit"));
+  bench.cluster.disk(3).set_capacity(std::nullopt);
+  ASSERT_TRUE(bench.heals());
   bench.cluster.read_all(bench.all_objects(), "");
 }
 

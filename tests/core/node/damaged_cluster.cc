@@ -4,6 +4,7 @@
 
 #include "core/recovery/plan.h"
 #include "core/recovery/recovery.h"
+#include "scenarios/node/storms/harm/disk_spots.h"
 
 namespace keelson::scenarios {
 
@@ -113,12 +114,20 @@ std::set<std::string> DamagedCluster::read_all(const std::set<std::string>& owed
       context_.fail("damage", "wrong bytes", got + " with bytes that were not written last");
     } else if (owed.contains(name)) {
       context_.fail("damage", "a good copy was not used",
-                    fmt::format("{}, although a disk had a good copy: {}", got, response.body));
+                    fmt::format("{}, although a disk had a good copy{}: {}", got, places_of(body),
+                                response.body));
     } else if (response.body.find(failure) == Bytes::npos) {
       context_.fail("damage", "an unclear error", fmt::format("{}: {}", got, response.body));
     }
   }
   return failed;
+}
+
+std::string DamagedCluster::places_of(const Bytes& body) {
+  std::string places;
+  for (std::size_t node = 1; node <= cluster_.size(); ++node)
+    places += fmt::format("; n{} has it in {}", node, files_with(disk(node), body));
+  return places;
 }
 
 void DamagedCluster::on(std::size_t node, const std::function<void(Env&, Node&)>& work) {

@@ -55,6 +55,7 @@ class DamagedCluster {
 
  private:
   void expect(const HttpRequest& request, int status);
+  std::string places_of(const Bytes& body);
 
   RunContext& context_;
   sim::ChoiceStream& chance_;

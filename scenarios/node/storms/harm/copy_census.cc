@@ -222,15 +222,20 @@ std::vector<kv::Row> CopyCensus::rows_without_copy() const {
   return rows;
 }
 
+std::optional<CopyCensus::Copy> CopyCensus::good_copy_without(std::size_t absent,
+                                                              const EntryName& entry) const {
+  const auto& [group, index, term] = entry;
+  for (std::size_t machine = 0; machine < options_.voters; ++machine) {
+    const bool is_damaged = lost_.contains(machine) && lost_.at(machine).entries.contains(entry);
+    if (machine == absent || is_damaged) continue;
+    if (logs_.has_stored(NodeId(machine + 1), group, {index, term})) return Copy{machine, entry};
+  }
+  return std::nullopt;
+}
+
 bool CopyCensus::has_all_without(std::size_t absent) const {
   const auto has_good_copy = [&](const EntryName& entry) {
-    const auto& [group, index, term] = entry;
-    for (std::size_t machine = 0; machine < options_.voters; ++machine) {
-      const bool is_damaged = lost_.contains(machine) && lost_.at(machine).entries.contains(entry);
-      if (machine == absent || is_damaged) continue;
-      if (logs_.has_stored(NodeId(machine + 1), group, {index, term})) return true;
-    }
-    return false;
+    return good_copy_without(absent, entry).has_value();
   };
   const auto has_row = [&](const Bytes& key) {
     for (std::size_t machine = 0; machine < options_.voters; ++machine) {
@@ -243,6 +248,36 @@ bool CopyCensus::has_all_without(std::size_t absent) const {
   return std::ranges::all_of(lost_, [&](const auto& each) {
     return !is_total(each.second) && std::ranges::all_of(each.second.entries, has_good_copy);
   });
+}
+
+std::optional<CopyCensus::Copy> CopyCensus::good_copy_of_row_with(BytesView text) const {
+  std::optional<Copy> best;
+  std::tuple<std::ptrdiff_t, raft::LogIndex, bool> best_rank;
+  for (const auto& [key, write] : writes_) {
+    if ((key + write.value).find(text) == Bytes::npos) continue;
+    const auto lacks_it = [this, &key = key](const DamageCost& cost) {
+      return lacks_row(cost, key);
+    };
+    for (const std::size_t machine : holders_of(write.group)) {
+      if (lost_.contains(machine) && lacks_it(lost_.at(machine))) continue;
+      const std::tuple rank(count_machines(lost_, lacks_it), write.entry.index,
+                            has_current_copy(machine, key));
+      if (best && rank <= best_rank) continue;
+      best = Copy{machine, {write.group, write.entry.index, write.entry.term}, row_of(key)};
+      best_rank = rank;
+    }
+  }
+  return best;
+}
+
+std::vector<CopyCensus::Copy> CopyCensus::good_copies_of_entries_without(std::size_t absent) const {
+  DamageCost all;
+  for (const auto& [machine, cost] : lost_) all.add(cost);
+  std::vector<Copy> copies;
+  for (const EntryName& entry : all.entries) {
+    if (auto copy = good_copy_without(absent, entry)) copies.push_back(*std::move(copy));
+  }
+  return copies;
 }
 
 }  // namespace keelson::scenarios

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -24,6 +25,12 @@ class CopyCensus {
     bool do_replicas_move = false;  // Otherwise the first `voters` machines have all rows.
     bool harms_states = false;
     bool do_shards_move = false;
+  };
+  // The machine has stored the entry, which has written the row.
+  struct Copy {
+    std::size_t machine;
+    EntryName entry;
+    kv::Row row = {};
   };
 
   // `logs` outlives this object.
@@ -62,6 +69,11 @@ class CopyCensus {
   // shards move, they also need one of each row, because a fenced shard waits for the last copy.
   bool has_all_without(std::size_t absent) const;
 
+  // These two name the copies that the demands above rest on. The first takes the most damaged of
+  // the rows that have `text` in their keys or values.
+  std::optional<Copy> good_copy_of_row_with(BytesView text) const;
+  std::vector<Copy> good_copies_of_entries_without(std::size_t absent) const;
+
  private:
   struct Write {
     Bytes value;
@@ -84,6 +96,7 @@ class CopyCensus {
   bool lacks_row(const DamageCost& cost, const Bytes& key) const;
   std::set<Bytes> rows_at_risk(const Losses& losses) const;
   bool has_current_copy(std::size_t machine, const Bytes& key) const;
+  std::optional<Copy> good_copy_without(std::size_t absent, const EntryName& entry) const;
   bool is_majority(std::ptrdiff_t machines) const {
     return 2 * static_cast<std::size_t>(machines) > options_.voters;
   }

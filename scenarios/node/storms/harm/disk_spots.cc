@@ -186,6 +186,25 @@ std::vector<Spot> find_spots(const sim::SimDisk& disk, Structure structure,
   return spots;
 }
 
+std::string files_with(const sim::SimDisk& disk, BytesView bytes) {
+  std::vector<std::string> paths;
+  for (const auto& [path, file] : disk.visible_content().files) {
+    if (file.find(bytes) != Bytes::npos) paths.push_back(path);
+  }
+  return paths.empty() ? "no file any more" : fmt::to_string(fmt::join(paths, " and "));
+}
+
+std::string files_with(const sim::SimDisk& disk, const EntryName& entry) {
+  for (const Spot& spot : find_spots(disk, Structure::log, {})) {
+    if (spot.cost.entries.contains(entry)) return spot.path;
+  }
+  return "wal/";  // It is in the last batch, or has been cut since.
+}
+
+std::string files_with_row(const sim::SimDisk& disk, BytesView key, BytesView value) {
+  return files_with(disk, value.size() < key.size() ? key : value);
+}
+
 Injury draw_injury(sim::ChoiceStream& chance, const std::vector<Spot>& spots, const Spot& aim) {
   using Kind = sim::HarmKind;
   Injury injury{aim, sim::pick<Kind>(chance, {Kind::flipped_bits, Kind::zeroed_sector,

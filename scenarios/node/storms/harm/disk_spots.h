@@ -52,6 +52,12 @@ using KeysOfValues = std::map<Bytes, std::set<Bytes>>;
 std::vector<Spot> find_spots(const sim::SimDisk& disk, Structure structure,
                              const KeysOfValues& large_values);
 
+// These name the files that have the bytes or the entry now, for the report of a failure.
+std::string files_with(const sim::SimDisk& disk, BytesView bytes);
+std::string files_with(const sim::SimDisk& disk, const EntryName& entry);
+// A short value is too common to be looked for, so its key stands for it.
+std::string files_with_row(const sim::SimDisk& disk, BytesView key, BytesView value);
+
 // An injury begins in one spot, and may reach into its neighbours.
 struct Injury : Spot {
   sim::HarmKind kind;

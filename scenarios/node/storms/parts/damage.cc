@@ -62,6 +62,7 @@ class Damage : public DrawnEpisode {
     storm_.keep_all_nodes();
     storm_.add_observer(removals_);
     vault_.accept_losses = [this] { operator_.accept_losses(); };
+    vault_.name_good_copy = std::bind_front(&Damage::name_good_copy, this);
     storm_.add(vault_routine({context_.world, context_.report, draft.loss, cluster_.size(), false,
                               has("passing_days")},
                              vault_),
@@ -303,6 +304,26 @@ class Damage : public DrawnEpisode {
     context_.world.at(now() + milliseconds(50), [this] { watch_copies(); });
   }
 
+  std::string name_good_copy(const std::string& record) {
+    const auto copy = census_.good_copy_of_row_with(record);
+    if (!copy) return "no damage has reached a row of " + record;
+    const auto& [group, index, term] = copy->entry;
+    return fmt::format(
+        "n{} had a good copy of {}, from entry {} of {}, which is in {}", copy->machine + 1, record,
+        index.value, to_string(group),
+        files_with_row(disk_of(copy->machine), copy->row.key, copy->row.value.value));
+  }
+
+  std::string name_good_entries_without(std::size_t absent) {
+    std::string text;
+    for (const CopyCensus::Copy& copy : census_.good_copies_of_entries_without(absent)) {
+      const auto& [group, index, term] = copy.entry;
+      text += fmt::format("; n{} has entry {} of {} in {}", copy.machine + 1, index.value,
+                          to_string(group), files_with(disk_of(copy.machine), copy.entry));
+    }
+    return text;
+  }
+
   void demand_service_without(std::size_t absent) {
     const auto start = take_down(absent, "while the others must serve");
     const std::vector<std::size_t> all = storm_.core();
@@ -313,7 +334,8 @@ class Damage : public DrawnEpisode {
     storm_.healed_core().set_nodes(others);
     if (!storm_.healed_core().demand_leader()) {
       return context_.report.add_to_failure(
-          fmt::format("; n{} is down, but the others have a good copy of every entry", absent + 1));
+          fmt::format("; n{} is down, but the others have a good copy of every entry{}", absent + 1,
+                      name_good_entries_without(absent)));
     }
     reached("damage: a majority with all data served");
     storm_.healed_core().set_nodes(all);
@@ -430,7 +452,7 @@ class Damage : public DrawnEpisode {
       for (std::size_t at = 0; at < body.size(); at += chunk) {
         if (response.body.find(body.substr(at, chunk)) != Bytes::npos) continue;
         context_.fail("damage", "backup",
-                      fmt::format("a backup lacks {}, of which a disk had a good copy", name));
+                      fmt::format("a backup lacks {}, although {}", name, name_good_copy(name)));
       }
     }
   }

@@ -95,7 +95,8 @@ void RepairChecks::check_history(std::size_t founder) {
     if (holder.damage.entries.contains({group_, dropped->index, dropped->term})) continue;
     if (states_.leads_to(*dropped, holder.stored)) {
       refuse("a good copy was not used",
-             fmt::format("but n{} also has entry {}", node, dropped->index.value));
+             fmt::format("but n{} also has entry {}, in {}", node, dropped->index.value,
+                         files_with_entry(node, *dropped)));
     }
   }
   if (dropped != committed_.end() && !has_consent_)
@@ -226,18 +227,44 @@ void RepairChecks::check_loss(const Copy& last, const Bytes& key, const TrueStat
   if (!has_consent_) fail("a loss without consent", last, key, "is given up without an operator");
   const raft::Log& log = core_of(last.node).log();
   const bool has_token = !holders_[last.node].may_lack_any_row() && truth.has_token_of(mention);
-  if (mention.is_blind && has_token && log.has_intact(mention.entry.index))
-    fail("a good copy was not used", last, key, "is given up, but the log has its last write");
+  if (mention.is_blind && has_token && log.has_intact(mention.entry.index)) {
+    fail("a good copy was not used", last, key,
+         fmt::format("is given up, but its log has the last write in entry {}, in {}",
+                     mention.entry.index.value, files_with_entry(last.node, mention.entry)));
+  }
   // Only the log can show that a copy is still current.
   for (const Copy& copy : copies_) {
     if (holders_[copy.node].may_lack_any_row() || copy.doubts.intersects(range_of_key(key)) ||
-        copy.at.index < std::max(mention.entry.index, log.start().index) ||
-        !states_.leads_to(copy.at, last.at)) {
+        copy.at.index < mention.entry.index || !states_.leads_to(copy.at, last.at) ||
+        (copy.at.index < log.start().index && !can_follow_log_to(copy, log.start()))) {
       continue;
     }
     fail("a good copy was not used", last, key,
-         fmt::format("is given up, but n{} has it as of entry {}", copy.node, copy.at.index.value));
+         "is given up, but " + name_copy(copy.node, copy.at, key));
   }
+}
+
+// The nodes choose where a merge stops, so a copy also counts at the entries that they pass over.
+bool RepairChecks::can_follow_log_to(const Copy& copy, const raft::LogStart& entry) {
+  const Holder& holder = holders_[copy.node];
+  if (cluster_.node(copy.node) == nullptr || !holder.damage.entries.empty() ||
+      copy.doubts.intersects({Bytes(kv::kPreparedRows), kv::end_of(kv::kPreparedRows)})) {
+    return false;
+  }
+  return core_of(copy.node).log_start().index <= copy.at.index &&
+         states_.leads_to(entry, holder.stored);
+}
+
+std::string RepairChecks::name_copy(std::size_t node, const raft::LogStart& at, const Bytes& key) {
+  const kv::VersionedValue* const row = states_.at(at).find(key);
+  if (row == nullptr)
+    return fmt::format("n{} shows as of entry {} that it is absent", node, at.index.value);
+  return fmt::format("n{} has it as of entry {}, in {}", node, at.index.value,
+                     files_with_row(cluster_.machine(node).disk(), key, row->value));
+}
+
+std::string RepairChecks::files_with_entry(std::size_t node, const raft::LogStart& entry) {
+  return files_with(cluster_.machine(node).disk(), EntryName{group_, entry.index, entry.term});
 }
 
 // Returns the state with what the node has left of the lost rows.
@@ -277,14 +304,24 @@ TrueState RepairChecks::check_remains(const Copy& last, Rows rows, const TrueSta
 bool RepairChecks::may_lose_value(const Bytes& key) {
   const kv::VersionedValue* const row = committed().find(key);
   if (row == nullptr || row->value.size() < Vault::kLargeBytes) return false;
-  if (lost_values_.contains({key, row->version})) return true;
+  if (!undamaged_holder_of(key)) lost_values_.emplace(key, row->version);
+  return lost_values_.contains({key, row->version});
+}
+
+std::string RepairChecks::name_good_copy(const Bytes& key) {
+  if (const auto node = undamaged_holder_of(key))
+    return name_copy(*node, holders_[*node].stored, key);
+  return fmt::format("no recovery up to entry {} has given it up", committed_.back().index.value);
+}
+
+std::optional<std::size_t> RepairChecks::undamaged_holder_of(const Bytes& key) {
+  const kv::VersionedValue* const row = committed().find(key);
   for (const auto& [node, holder] : holders_) {
-    if (holder.may_lack_any_row() || holder.damage.rows.contains(key)) continue;
+    if (row == nullptr || holder.may_lack_any_row() || holder.damage.rows.contains(key)) continue;
     const kv::VersionedValue* const copy = states_.at(holder.stored).find(key);
-    if (copy != nullptr && copy->version == row->version) return false;
+    if (copy != nullptr && copy->version == row->version) return node;
   }
-  lost_values_.emplace(key, row->version);
-  return true;
+  return std::nullopt;
 }
 
 raft::LogStart RepairChecks::label_of(std::size_t node) {

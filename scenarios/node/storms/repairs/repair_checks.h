@@ -58,6 +58,8 @@ class RepairChecks : public ApplyObserver {
   bool has_lost_track() const { return has_lost_track_; }
   // True if the key has a large value, and every copy of that is damaged.
   bool may_lose_value(const Bytes& key);
+  // Says why the row must be readable, for the report of a failure.
+  std::string name_good_copy(const Bytes& key);
   // Checks the rows of a replica that calls itself whole. Suspends.
   void check_replica(std::size_t node);
 
@@ -86,11 +88,15 @@ class RepairChecks : public ApplyObserver {
                                       const TrueState& truth) const;
   void check_doubts(const Copy& copy, const TrueState& truth);
   void check_loss(const Copy& last, const Bytes& key, const TrueState& truth);
+  bool can_follow_log_to(const Copy& copy, const raft::LogStart& entry);
   TrueState check_remains(const Copy& last, Rows rows, const TrueState& truth);
 
   const raft::Raft& core_of(std::size_t node) { return cluster_.node(node)->raft().core(group_); }
   raft::LogStart label_of(std::size_t node);
   bool is_checked(const Bytes& key) const;
+  std::optional<std::size_t> undamaged_holder_of(const Bytes& key);
+  std::string name_copy(std::size_t node, const raft::LogStart& at, const Bytes& key);
+  std::string files_with_entry(std::size_t node, const raft::LogStart& entry);
   void fail(std::string_view kind, const Copy& copy, const Bytes& key, std::string_view what);
 
   RunContext& context_;

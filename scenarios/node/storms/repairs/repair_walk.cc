@@ -56,9 +56,12 @@ class RepairWalk {
     on(leader(), 1s, [this](Node& node, Deadline deadline) { rows_.fill(node, deadline); });
     for (auto rounds = 1 + draws_.choose(2); rounds > 0 && goes_on(); --rounds) {
       write_history();
-      if (size_ > 2 && extras_.chance(150'000)) fork_logs();
+      const bool leaves_leader_behind = size_ > 2 && forks_.chance(200'000);
+      if (size_ > 2 && (extras_.chance(150'000) || leaves_leader_behind))
+        fork_logs(leaves_leader_behind);
       checks_.set_consent(false);
       damage_disks();
+      left_behind_.reset();
       repair_without_some();
       if (draws_.chance(150'000)) strike_amid_repair();
       repair_with_all();
@@ -185,15 +188,25 @@ class RepairWalk {
     (void)context_.run_for(10ms);
   }
 
-  // The longest log is then not the latest.
-  void fork_logs() {
+  // The longest log is then not the latest. If the old leader is left behind, neither its state nor
+  // its log ends at an entry that the others have: they cut their logs before the fork, and save
+  // their states after it.
+  void fork_logs(bool leaves_leader_behind) {
     const std::size_t old = leader();
+    std::vector<std::size_t> others;
     for (std::size_t node = 1; node <= size_; ++node) {
-      if (node != old) hold_down(node);
+      if (node != old) others.push_back(node);
     }
+    if (leaves_leader_behind) {
+      left_behind_ = old;
+      write_rows(old);
+      save(others, 1'000'000);
+    }
+    for (const std::size_t node : others) hold_down(node);
     for (auto left = 3 + extras_.choose(4); left > 0; --left) write_rows(old);
     replace_leader(old);
     write_rows(leader());
+    if (leaves_leader_behind) save(others, 0);
     (void)context_.run_for(kOutlineDelay);
   }
 
@@ -221,15 +234,19 @@ class RepairWalk {
     }
   }
 
-  // Half of the injuries strike what another has struck, in whichever structure.
+  // Half of the injuries strike what another has struck, in whichever structure. A leader that was
+  // left behind keeps its rows, and the others lose the same ones, so that it has their last copy.
   void damage(std::size_t node, Structure structure, std::string_view file = {}) {
     const std::vector<Spot> spots = find_spots(disk_of(node), structure, rows_.large_values());
     DamageCost& own = checks_.holder(node).damage;
     for (auto left = 1 + draws_.rarely(400'000, 3); left > 0; --left) {
-      const bool meets = draws_.chance(500'000);
+      const bool meets = draws_.chance(500'000) || left_behind_.has_value();
       std::vector<std::uint32_t> weights;
-      for (const Spot& spot : spots)
-        weights.push_back(spot.path.starts_with(file) ? weight_of(spot.cost, meets) : 0);
+      for (const Spot& spot : spots) {
+        const bool is_spared = node == left_behind_ && !spot.cost.rows.empty();
+        weights.push_back(spot.path.starts_with(file) && !is_spared ? weight_of(spot.cost, meets)
+                                                                    : 0);
+      }
       if (std::ranges::count(weights, 0U) == std::ssize(weights)) return;
       const Injury injury = draw_injury(draws_, spots, spots[draws_.choose_weighted(weights)]);
       // Damage to both a log and its outline counts as a lost disk.
@@ -437,6 +454,7 @@ class RepairWalk {
   RunContext& context_;
   sim::ChoiceStream& draws_ = context_.choices.stream("repairs/walk");
   sim::ChoiceStream& extras_ = context_.choices.stream("repairs/extras");
+  sim::ChoiceStream& forks_ = context_.choices.stream("repairs/forks");
   const bool scrubs_ = extras_.chance(200'000);  // Otherwise the walk reads the states, for speed.
   const NodeConfig config_ = draw_small_cluster(draws_, scrubs_);
   const std::size_t size_ = config_.peers.size();
@@ -451,6 +469,7 @@ class RepairWalk {
   std::set<std::size_t> held_;  // The service manager restarts all other nodes.
   AnnouncedLoss announced_{context_};
   DamageCost victims_;
+  std::optional<std::size_t> left_behind_;  // See fork_logs().
   bool is_over_ = false;
 };
 

@@ -130,7 +130,8 @@ bool WalkedRows::check_get(kv::Store& store, const Bytes& key, Deadline deadline
     return true;
   }
   if (!truth.is_lost(key) && !checks_.may_lose_value(key))
-    fail("a good copy was not used", key, "says that it is lost");
+    fail("a good copy was not used", key,
+         "says that it is lost, but " + checks_.name_good_copy(key));
   const kv::VersionedValue* const row = truth.find(key);
   if (row != nullptr && (row->value == TrueState::kUndecided || !truth.is_lost(key)))
     failed_[key] = row->version;

@@ -348,7 +348,8 @@ class CalmRequests {
     s_.start_node(kCopyNode);
     const sim::TrueTime limit = s_.now() + 20s;
     while (s_.recover(kKeptNode, {kLostGroup}, {kLostNode}).status != 200) {
-      s_.require(s_.now() < limit, "liveness", "a group with a good copy was not recovered");
+      s_.require(s_.now() < limit, "liveness", "a group with a good copy was not recovered",
+                 "g1 was not recovered, although n3 has a whole replica of it in state/ and wal/");
       s_.sleep(5ms);
     }
     const std::vector<recovery::Finding> findings = await_repair();

@@ -1,6 +1,7 @@
 // Disks lose their data, or damage it.
 #include <fmt/format.h>
 
+#include "scenarios/node/storms/harm/disk_spots.h"
 #include "scenarios/node/storms/scripts/rows.h"
 #include "sim/disk/sim_disk.h"
 
@@ -185,6 +186,7 @@ void last_copy(ClusterScript& s) {
   };
   put_all("old", kOldObjects, kBytes);  // Only these are on n3.
   cut_logs(s);
+  const raft::LogIndex saved = s.serving_node(kSurvivor)->state().applied_index(GroupId(0));
   s.kill(kSurvivor);
   put_all("new", chance.choose(10), kBytes);
   put_all("object", 24, 400);
@@ -210,9 +212,12 @@ void last_copy(ClusterScript& s) {
   for (const auto& [name, body] : bodies) {
     const HttpResponse got = s.insist({"GET", "/data/" + name}, /*repeats_from=*/503);
     const bool may_lack = got.status == 404 && !name.starts_with("old");
-    s.require(may_lack || (got.status == 200 && got.body == body), "damage",
-              got.status == 200 ? "wrong bytes" : "a good copy was not used",
-              fmt::format("GET {} got {}, and not what was written", name, got.status));
+    if (may_lack || (got.status == 200 && got.body == body)) continue;
+    s.fail("damage", got.status == 200 ? "wrong bytes" : "a good copy was not used",
+           fmt::format("GET {} got {}, and not what was written; n3 had saved the old objects as "
+                       "of entry {}, and has this one in {}",
+                       name, got.status, saved.value,
+                       files_with(disk, BytesView(body).substr(0, 400))));
   }
   s.finish_unhealed();
 }
