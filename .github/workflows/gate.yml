@@ -1,7 +1,17 @@
-# Every push to Keelson itself is gated by fresh seeds that its commit decides.
+# Every push to Keelson itself is gated by fresh seeds that its commit decides. A failure that the
+# build before the push has too is only a warning. The nightly run belongs to no change, so it excuses nothing.
 name: gate
-on: [push, pull_request]
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "23 2 * * *"
+defaults:
+  run:
+    shell: bash
 env:
+  IS_NIGHTLY: ${{ github.event_name == 'schedule' }}
+  BASE: ${{ github.event_name == 'schedule' && github.run_id || github.sha }}
   CCACHE_DIR: /var/cache/ccache
   CCACHE_MAXSIZE: 1G
 jobs:
@@ -9,20 +19,43 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:12
     steps:
+      - name: git  # Without it, the checkout is no repository.
+        run: apt-get update && apt-get install -y git
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
       - uses: actions/cache@v5
         with:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
-      - name: build
+      - name: install
+        run: tools/setup
+      # The cache mostly has the base's objects from its own run, and the two builds share it.
+      - name: build the base
+        if: env.IS_NIGHTLY == 'false'
+        env:
+          # The checkout of a pull request is its merge, whose first parent is the base.
+          BASE_OF_PULL: ${{ github.event_name == 'pull_request' && 'HEAD~' || '' }}
+          PUSHED_BRANCH: ${{ github.ref_type == 'branch' && github.ref_name || '' }}
+          DEFAULT_BRANCH: ${{ github.event.repository.default_branch }}
+          BEFORE_PUSH: ${{ github.event.before }}
         run: |
-          tools/setup
-          tools/build keelson-sim
+          build_base() { tools/ci/action/keelson-before "$@" -- sh -c 'tools/setup && tools/build keelson-sim'; }
+          before=$(build_base --commit "$BASE_OF_PULL" --branch "$PUSHED_BRANCH" --default-branch "$DEFAULT_BRANCH" \
+            --previous "$BEFORE_PUSH")
+          if [ -z "$before" ]; then
+            release=$(python3 -c 'from tests.support.releases import RELEASES; print(RELEASES[-1])')
+            echo "::notice::This change has no base that builds, so the last release ($release) stands in for it"
+            before=$(build_base --commit "$release")
+          fi
+          if [ -n "$before" ]; then install -D "$before/build/bin/keelson-sim" build/bin/keelson-sim-before; fi
+      - name: build
+        run: tools/build keelson-sim
       - uses: actions/upload-artifact@v6
         with:
           name: program
-          path: build/bin/keelson-sim
+          path: build/bin/keelson-sim*
   shard:
     runs-on: ubuntu-latest
     container: debian:12
@@ -34,7 +67,6 @@ jobs:
     env:
       SHARD: ${{ matrix.shard }}
       SHARDS: 4
-      COMMIT: ${{ github.sha }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v7
@@ -44,16 +76,21 @@ jobs:
       - name: install
         run: |
           tools/setup
-          chmod +x build/bin/keelson-sim
+          chmod +x build/bin/keelson-sim*
       - uses: actions/cache@v5
         with:
           path: out/shares.json
           key: gate-shares-${{ matrix.shard }}-${{ github.sha }}
           restore-keys: gate-shares-${{ matrix.shard }}-
+      # A change of timing gives a seed another run, so a rare old failure is mostly undecided. The search near the
+      # stored failures also meets old ones, and does not ask the earlier build. So it runs only at night.
       - name: gate
         run: |
           mkdir -p out
-          build/bin/keelson-sim gate --time 5m --twice 100 --search 2m --base "$COMMIT" --shard "$SHARD/$SHARDS" \
+          flags=()
+          if [ "$IS_NIGHTLY" = true ]; then flags=(--search 2m); fi
+          if [ -e build/bin/keelson-sim-before ]; then flags=(--before build/bin/keelson-sim-before --allow-undecided); fi
+          build/bin/keelson-sim gate --time 5m --twice 100 --base "$BASE" --shard "$SHARD/$SHARDS" "${flags[@]}" \
             --shares out/shares.json --out "out/shard-$SHARD" --json > "out/shard-$SHARD.json"
       - uses: actions/upload-artifact@v6
         if: always()
@@ -83,8 +120,6 @@ jobs:
     container: debian:12
     needs: shard
     if: always()
-    env:
-      COMMIT: ${{ github.sha }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/download-artifact@v7
@@ -100,13 +135,25 @@ jobs:
         run: |
           tools/setup
           chmod +x build/bin/keelson-sim
-          build/bin/keelson-sim merge out/shard-*.json --junit out/junit.xml
+          build/bin/keelson-sim merge out/shard-*.json --allow-undecided --junit out/junit.xml | tee out/verdict.txt
+      - name: summary
+        if: always()
+        run: |
+          { echo '````'; cat out/verdict.txt; echo '````'; } >> "$GITHUB_STEP_SUMMARY"
+          for file in out/shard-*/*.repro; do
+            if [[ ! -e $file || $file = */canary-* || $file = *.shrunk.repro ]]; then continue; fi
+            kind=$(sed -n 's/^fingerprint: //p' "$file")
+            line="The artifact $(basename "$(dirname "$file")") has the failure \`$kind\` as \`$(basename "$file")\`"
+            echo "* $line" >> "$GITHUB_STEP_SUMMARY"
+            echo "::warning::$line"
+          done
+      # The merge has given the verdict. This check is made for releases, and so exits with 1 for an old failure too.
       - name: count what ran twice
         if: always()
         run: |
           mkdir -p out/reports
           cp out/shard-*.json out/reports
-          tools/release_check out/reports --base "$COMMIT" --least 1
+          { tools/release_check out/reports --base "$BASE" --least 1 || [ $? -eq 1 ]; } | grep 'ran twice'
       - uses: actions/upload-artifact@v6
         if: always()
         with:
