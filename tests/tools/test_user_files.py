@@ -77,6 +77,15 @@ def test_files_copies_what_the_run_wrote_until_its_failure(sim):
     assert "it has n1, c" in sim("files", "my.toml", "--seed", "1", "--out", "x", "--machine", "n7", expect=2).stderr
 
 
+def test_files_can_copy_what_a_program_overwrites_later(sim):
+    script = "echo early > /srv/state; sleep 0.5; echo late > /srv/state; exec sleep 1000"
+    sim.save(f'[[machine]]\nname = "n1"\n{shell(script)}{IDLE_CLIENT}{NO_STORM}{PROMISE}')
+    for time, text in ("0.4s", "early\n"), ("0.9s", "late\n"):
+        sim("files", "my.toml", "--seed", "1", "--out", time, "--at", time)
+        assert (sim.folder / time / "n1/srv/state").read_text() == text
+    assert "--stop" in sim("files", "my.toml", "--seed", "1", "--out", "x", "--at", "1s", "--stop", expect=2).stderr
+
+
 @pytest.mark.parametrize("ending, storm", [("", NO_STORM), ("echo FATAL", '[storm]\nfaults = ["pause"]\n')])
 def test_files_can_wait_for_what_programs_write_at_their_exit(sim, ending, storm):
     script = f"trap 'echo 7 > /srv/coverage; exit' TERM; (sleep 3; {ending or ':'}) & while :; do sleep 0.1; done"

@@ -1,16 +1,21 @@
 // `keelson-sim files`: copies the files that a run has written out of its simulated disks.
-// Tested by tests/tools/test_user_files.py.
+// Tested by tests/tools/test_user_files.py and test_reruns.py.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <sys/stat.h>
 
+#include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "scenarios/base/clean_stop.h"
+#include "scenarios/base/time_grammar.h"
+#include "scenarios/base/words.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "tools/common/files.h"
@@ -32,6 +37,7 @@ struct FilesCommand {
   std::string below = "/";
   std::string out_directory;
   bool stops = false;
+  std::optional<sim::Duration> at;
 };
 
 // A file that a program has only opened stays in the machine's root folder, and the disk has an
@@ -71,6 +77,76 @@ Result<std::uint64_t> copy_disk(const sim::DiskContent& disk, const std::string&
   return count;
 }
 
+struct Disks {
+  std::vector<std::string> machines;                 // The run has these at that moment.
+  std::map<std::string, sim::DiskContent> contents;  // The command asks for these.
+};
+
+Disks disks_in(const sim::World& world, const FilesCommand& command) {
+  Disks disks;
+  for (const auto& machine : world.machines()) {
+    disks.machines.push_back(machine->name());
+    if (!command.machine.empty() && machine->name() != command.machine) continue;
+    disks.contents[machine->name()] = machine->disk().visible_content();
+  }
+  return disks;
+}
+
+std::string say_moment(const FilesCommand& command, const Outcome& outcome) {
+  if (command.at) return "at " + scenarios::say(*command.at);
+  if (command.stops) return "after SIGTERM at the end of the run";
+  return outcome.failure ? "at the failure of the run" : "at the end of the run";
+}
+
+int write_disks(const Disks& disks, const FilesCommand& command, const Outcome& outcome) {
+  if (disks.contents.empty() && !command.machine.empty()) {
+    return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
+                             fmt::join(disks.machines, ", ")));
+  }
+  for (const auto& [name, disk] : disks.contents) {
+    const auto directory = std::filesystem::path(command.out_directory) / name;
+    const Result<std::uint64_t> count = copy_disk(disk, command.below, directory);
+    if (!count) return usage("--out: " + count.error().message);
+    fmt::print("{}: {} {}\n", directory.string(), counted(*count, "file"),
+               say_moment(command, outcome));
+  }
+  return 0;
+}
+
+// The files are written only after the run, because the simulator may begin it anew.
+int run_and_copy(const Job& job, const FilesCommand& command) {
+  std::optional<Disks> disks;
+  sim::World* running = nullptr;
+  const auto take_disks = [&] { disks = disks_in(*running, command); };
+  scenarios::RunOptions options;
+  scenarios::CleanStop clean_stop;
+  if (command.stops) options.watcher = &clean_stop;
+  options.on_world = [&](sim::World* world) {
+    if (world == nullptr) return command.at ? void() : take_disks();
+    running = world;
+    disks.reset();
+    // One nanosecond later, all events of that moment have happened.
+    if (command.at) world->at(sim::TrueTime{command.at->count() + 1}, take_disks);
+  };
+  const auto on_crash = [&](const Outcome& outcome) {
+    if (!disks) {
+      (void)usage("the disks are lost, because the run " + verdict_of(*outcome.failure));
+      return;
+    }
+    const int code = write_disks(*disks, command, outcome);
+    std::fflush(stdout);
+    if (const auto& forks = this_program().forks) forks->clean_up();
+    std::_Exit(code);
+  };
+  sim::Choices choices = choices_of(job);
+  const Outcome outcome = run_seed(*find_scenario(job.scenario), job, choices, options, on_crash);
+  if (!disks && command.at) {
+    return usage(fmt::format("--at: the run ends at {}; leave the flag out for its last files",
+                             scenarios::say(sim::Duration(outcome.virtual_ns))));
+  }
+  return write_disks(disks.value_or(Disks()), command, outcome);
+}
+
 // Exits 0 also when the run fails, as `show` does.
 Result<int> copy_files(const FilesCommand& command, const ScenarioFlags& flags) {
   TRY(const Job job, find_run(command.what, command.seed, flags));
@@ -82,42 +158,14 @@ Result<int> copy_files(const FilesCommand& command, const ScenarioFlags& flags) 
   if (std::error_code ignored; !std::filesystem::is_empty(command.out_directory, ignored)) {
     return usage(fmt::format("--out: '{}' is not empty", command.out_directory));
   }
-  std::vector<std::string> names;
-  std::map<std::string, sim::DiskContent> disks;
-  sim::World* running = nullptr;
-  scenarios::RunOptions options;
-  scenarios::CleanStop clean_stop;
-  if (command.stops) options.watcher = &clean_stop;
-  options.on_world = [&](sim::World* world) {
-    if (world != nullptr) {
-      running = world;
-      return;
-    }
-    for (const auto& machine : running->machines()) {
-      names.push_back(machine->name());
-      if (!command.machine.empty() && machine->name() != command.machine) continue;
-      disks[machine->name()] = machine->disk().visible_content();
-    }
-  };
-  const auto give_up = [](const Outcome& outcome) {
-    (void)usage("the disks are lost, because the run " + verdict_of(*outcome.failure));
-  };
-  sim::Choices choices = choices_of(job);
-  const Outcome outcome = run_seed(*find_scenario(job.scenario), job, choices, options, give_up);
-  if (disks.empty() && !command.machine.empty()) {
-    return usage(fmt::format("--machine: this run has no machine '{}'; it has {}", command.machine,
-                             fmt::join(names, ", ")));
-  }
-  for (const auto& [name, disk] : disks) {
-    const auto directory = std::filesystem::path(command.out_directory) / name;
-    const Result<std::uint64_t> count = copy_disk(disk, command.below, directory);
-    if (!count) return usage("--out: " + count.error().message);
-    fmt::print("{}: {} {}\n", directory.string(), counted(*count, "file"),
-               command.stops     ? "after SIGTERM at the end of the run"
-               : outcome.failure ? "at the failure of the run"
-                                 : "at the end of the run");
-  }
-  return 0;
+  return run_and_copy(job, command);
+}
+
+Result<void> read_time(const std::string& text, FilesCommand& command) {
+  const auto time = scenarios::parse_time(text);
+  if (!time) return bad_input(fmt::format("'{}' is not a time, such as 3.2s or 750ms", text));
+  command.at = *time;
+  return {};
 }
 
 }  // namespace
@@ -125,7 +173,7 @@ Result<int> copy_files(const FilesCommand& command, const ScenarioFlags& flags) 
 void add_files(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
   const auto options = std::make_shared<FilesCommand>();
   cli::Command command =
-      app.add_command("files", "Copy the files that a run wrote, as they were when it ended");
+      app.add_command("files", "Copy the files that a run wrote, at its end or at a given time");
   add_scenario_argument(command, flags, "what RUN", options->what,
                         "A .repro file, or a scenario with --seed");
   command.add("--seed N", options->seed, "Seed of the scenario").by_default("none");
@@ -133,9 +181,17 @@ void add_files(cli::Command& app, Command& chosen, ScenarioFlags& flags) {
       .required();
   command.add("--machine NAME", options->machine, "Copy only from this machine").by_default("all");
   command.add("--below PATH", options->below, "Copy only this file or directory of each machine");
+  const auto store_time = [options](const std::string& text) { return read_time(text, *options); };
+  const cli::Option at =
+      command
+          .add_parsed("--at TIME", store_time,
+                      "Copy the files as they are at this simulated time, such as 3.2s")
+          .by_default("the end of the run");
   if (this_program().read_scenario != nullptr) {
-    command.add_switch("--stop", options->stops,
-                       "First stop the services with SIGTERM, so that they write coverage data");
+    command
+        .add_switch("--stop", options->stops,
+                    "First stop the services with SIGTERM, so that they write coverage data")
+        .excludes(at);
   }
   command.on_chosen(
       [&, options] { chosen = [&, options] { return copy_files(*options, flags); }; });
