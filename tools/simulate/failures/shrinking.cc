@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "scenarios/base/faults/fault_choices.h"
 #include "scenarios/base/faults/needed_faults.h"
 #include "scenarios/base/faults/script_variants.h"
@@ -30,11 +31,15 @@ namespace {
 // The shrinker's first passes remove any such pieces as they remove faults: all, and then halves.
 using Piece = std::optional<sim::PartOfFault>;
 
-void remove_pieces(WorkerTrials& trials, const sim::FindFault& piece_of) {
+void halve_pieces(WorkerTrials& trials, const sim::FindFault& piece_of) {
   const auto family_of = [&](const sim::DrawnChoice& choice) {
     return piece_of(choice) ? "all" : "";
   };
   (void)sim::shrink(trials.smallest().choices, trials, piece_of, family_of, sim::Passes::first);
+}
+
+void remove_pieces(WorkerTrials& trials, const sim::FindFault& piece_of) {
+  (void)trials.thoroughly([&] { halve_pieces(trials, piece_of); });
 }
 
 Piece storm_part_of(const sim::DrawnChoice& choice) {
@@ -101,22 +106,52 @@ void thin_out_test_of_cluster(WorkerTrials& trials) {
   remove_pieces(trials, storm_part_of);
 }
 
-// The first passes of shrinking a test, or a storm over a cluster. They drop whole pieces, and so
-// make all later runs cheaper.
-// Drops parts, then a test's faults, and then its operations. Other runs stay as they are.
-void thin_out_storm(WorkerTrials& trials) {
+// Returns the choices without some parts, and with another timing. The first tries lack only one
+// part each, and keep the timing.
+sim::ChoicesByStream without_some_parts(const Outcome& run, std::vector<std::string> parts,
+                                        std::size_t number) {
+  sim::ChoicesByStream choices = sim::by_stream(run.choices);
+  if (number < parts.size()) {
+    choices.erase(parts[number]);
+    return choices;
+  }
+  const auto lot_of = [number](const std::string& stream) { return hash64(stream, number); };
+  std::ranges::sort(parts, {}, lot_of);
+  parts.resize(number % 2 == 0 ? (parts.size() + 3) / 4 : 1);
+  for (const std::string& part : parts) choices.erase(part);
+  std::erase_if(choices, [&](const auto& stream) {
+    using enum sim::StreamKind;
+    const sim::StreamKind kind = sim::row_of_stream(stream.first).kind;
+    return (kind == schedule || kind == network) && lot_of(stream.first) % 8 == 0;
+  });
+  return choices;
+}
+
+// Without any one part a storm has another timing, in which a rare failure seldom comes again. So
+// one pass does not show that a part is needed, and each gets further tries.
+bool remove_parts_in_other_timings(WorkerTrials& trials) {
+  constexpr std::size_t kTriesForPart = 12;
+  const std::vector<std::string> parts =
+      sim::faults_among(trials.smallest().choices, storm_part_of);
+  const auto candidate = [&](std::size_t number) -> std::optional<sim::ChoicesByStream> {
+    if (number >= kTriesForPart * parts.size()) return std::nullopt;
+    return without_some_parts(trials.smallest(), parts, number);
+  };
+  return trials.first_failing(candidate).has_value();
+}
+
+// The first passes of shrinking a test. They drop whole pieces, and so make all later runs cheaper:
+// first parts, then faults, and then operations.
+// REQUIRES: the run has calls or values of a test.
+void thin_out_test(WorkerTrials& trials) {
   constexpr std::pair<std::size_t, std::size_t> kReadable = {0, 2};
   const auto is_of_storm = [](const sim::DrawnChoice& choice) {
     return sim::row_of_stream(choice.stream).kind == sim::StreamKind::node_storm;
   };
   const Outcome& left = trials.smallest();
   if (left.call_sites.empty()) {
-    if (std::ranges::none_of(left.choices, is_of_storm)) {
-      if (!left.values.empty()) remove_faults_and_operations(trials);
-      return;
-    }
-    return left.values.empty() ? remove_pieces(trials, storm_part_of)
-                               : thin_out_test_of_cluster(trials);
+    return std::ranges::any_of(left.choices, is_of_storm) ? thin_out_test_of_cluster(trials)
+                                                          : remove_faults_and_operations(trials);
   }
   remove_all(trials, storm_part_of);
   if (weight_of(left).first > 0) (void)take_other_faults(trials);
@@ -284,16 +319,17 @@ class Shrinking {
 
   Result<void> shrink_choices(std::int64_t until_percent) {
     allow(until_percent);
-    if (is_minimal_ || runs_.is_over()) return {};
+    if (is_done_ || runs_.is_over()) return {};
     Outcome& left = shrunk_.outcome;
-    thin_out_storm(trials_);
+    thin_out(until_percent);
     // A simpler value may need fewer faults, and the other way round.
     (void)trials_.shrink_values();
-    do {
-      (void)sim::shrink(trials_.smallest().choices, trials_, scenarios::part_of_fault,
-                        families_of(trials_.struck()), sim::Passes::all);
-    } while (trials_.shrink_values());
-    is_minimal_ = !runs_.is_over();
+    const bool has_all_verdicts = trials_.thoroughly([this] {
+      do {
+        run_passes(sim::Passes::all);
+      } while (trials_.shrink_values());
+    });
+    is_done_ = !runs_.is_over();
     Job again = job_like(trials_.smallest(), sim::by_stream(trials_.smallest().choices));
     again.times = times_;
     again.wants_choices = again.wants_faults = true;
@@ -303,8 +339,31 @@ class Shrinking {
       return Error{ErrorCode::corrupt, "the shrunk run does not fail again: not deterministic"};
     }
     shrunk_.repro = repro_of(left, sim::by_stream(left.choices), out_file_);
-    shrunk_.repro.shrunk = is_minimal_ ? sim::kFullyShrunk : sim::kPartlyShrunk;
+    shrunk_.repro.shrunk = is_done_ && has_all_verdicts ? sim::kFullyShrunk : sim::kPartlyShrunk;
     return {};
+  }
+
+  void thin_out(std::int64_t until_percent) {
+    const Outcome& run = trials_.smallest();
+    if (!run.call_sites.empty() || !run.values.empty()) return thin_out_test(trials_);
+    find_needed_parts(until_percent);
+    (void)trials_.thoroughly([this] { run_passes(sim::Passes::first); });
+  }
+
+  // The parts decide how long a storm is, so the usual limits would cut off many candidates.
+  void find_needed_parts(std::int64_t until_percent) {
+    (void)trials_.patiently([&] {
+      halve_pieces(trials_, storm_part_of);
+      allow(until_percent * 2 / 3);  // The rest is for the faults and the other choices.
+      while (remove_parts_in_other_timings(trials_)) {
+      }
+      allow(until_percent);
+    });
+  }
+
+  void run_passes(sim::Passes passes) {
+    (void)sim::shrink(trials_.smallest().choices, trials_, scenarios::part_of_fault,
+                      families_of(trials_.struck()), passes);
   }
 
   void measure_rates() {
@@ -340,7 +399,7 @@ class Shrinking {
   const std::string& out_file_;
   Shrunk shrunk_;
   const NewRuns new_runs_{shrunk_.repro, shrunk_.failing};
-  bool is_minimal_ = false;
+  bool is_done_ = false;  // No pass finds a smaller run.
 };
 
 }  // namespace

@@ -22,7 +22,7 @@ class Curve {
         options_(options),
         on_progress_(on_progress),
         fixed_(sim::by_stream(failing.choices)),
-        limits_(limits_beyond(failing)) {
+        limits_{.events = limits_far_beyond(failing).events, .time = limits_beyond(failing).time} {
     runs_.set_budget(options.budget_ms * static_cast<std::int64_t>(pool.size()));
     // The share changes where something is drawn, and nowhere else.
     times_.insert(0);
@@ -77,9 +77,11 @@ class Curve {
     };
     runs_.run(job, [&](std::size_t number, const Outcome& outcome) {
       CurvePoint& point = points_.at(waiting[number]);
-      ++point.runs;
       if (outcome.failure && outcome.failure->fingerprint == failing_.failure->fingerprint) {
         ++point.failed;
+        ++point.runs;
+      } else if (!has_met_limit(outcome) || outcome.virtual_ns > limits_.time.ns) {
+        ++point.runs;
       }
       if (on_progress_) on_progress_(seeds_);
       return true;

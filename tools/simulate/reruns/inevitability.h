@@ -1,6 +1,9 @@
 // Inevitability: from when on a failing run could not but fail. The choices up to some time are
 // kept and all later ones drawn anew, many times; the share of such runs that fail in the same way
 // rises from the chance of a fresh seed to certainty, and where it rises most is the cause.
+//
+// A run ends once it is well past the time of the failure. One that another limit stops before that
+// does not count.
 #pragma once
 
 #include <cstdint>

@@ -75,8 +75,10 @@ sim::Rate NewRuns::measure(OrderedRuns& runs, const OrderedRuns::Jobs& jobs,
                            const std::function<bool(sim::Rate)>& goes_on) const {
   sim::Rate rate;
   runs.run(jobs, [&](std::size_t, const Outcome& outcome) {
+    const bool has_failed = likeness_to(repro_, outcome) == scenarios::Likeness::same;
+    if (!has_failed && has_met_limit(outcome)) return true;
     ++rate.runs;
-    if (likeness_to(repro_, outcome) == scenarios::Likeness::same) ++rate.failed;
+    if (has_failed) ++rate.failed;
     return goes_on(rate);
   });
   return rate;

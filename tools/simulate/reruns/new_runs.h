@@ -29,6 +29,7 @@ class NewRuns {
   Job of_kind(std::string_view kind, std::uint64_t seed) const;
 
   // Counts the runs with the recorded failure, for as long as `goes_on` and the budget allow.
+  // A run that a limit has ended without that failure does not count.
   sim::Rate measure(OrderedRuns& runs, const OrderedRuns::Jobs& jobs,
                     const std::function<bool(sim::Rate)>& goes_on) const;
 

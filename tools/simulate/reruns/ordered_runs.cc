@@ -38,9 +38,21 @@ scenarios::RunLimits limits_beyond(const Outcome& failing) {
           .time = {failing.failure->at.ns / 4 * 5 + 2'000'000'000}};
 }
 
+scenarios::RunLimits limits_far_beyond(const Outcome& failing) {
+  CHECK(failing.failure.has_value());
+  if (failing.failure->oracle == scenarios::promise::kLimits) return {};
+  return {.events = 50 * failing.events + 1'000'000};
+}
+
 RunTimes times_beyond(const Outcome& like, std::int64_t least_ms) {
   const std::int64_t run_ms = least_ms + 20 * like.processor_ns / 1'000'000;
   return {.run_ms = run_ms, .event_ms = std::min(run_ms, RunTimes().event_ms)};
+}
+
+bool has_met_limit(const Outcome& outcome) {
+  if (!outcome.failure) return outcome.is_cut_off;
+  return outcome.failure->oracle == scenarios::promise::kLimits ||
+         outcome.failure->oracle == scenarios::promise::kStuck;
 }
 
 OrderedRuns::~OrderedRuns() {

@@ -22,8 +22,12 @@ Job job_like(const Outcome& run, sim::ChoicesByStream choices);
 // Runs that are like a failing one are cut off when they take much longer than it did until it
 // failed. REQUIRES: it failed.
 scenarios::RunLimits limits_beyond(const Outcome& failing);
+// These limits stop only a run that seems never to end. REQUIRES: it failed.
+scenarios::RunLimits limits_far_beyond(const Outcome& failing);
 // Returns a limit of processor time far above that of `like`, and at least `least_ms`.
 RunTimes times_beyond(const Outcome& like, std::int64_t least_ms);
+// True if a limit of any kind has ended the run. It has not passed, and might have failed later.
+bool has_met_limit(const Outcome& outcome);
 
 // Runs a row of jobs on all workers, and hands their outcomes back in the row's order. A result
 // thus does not depend on the number of workers. The budget counts processor time, so a busy host
@@ -48,7 +52,7 @@ class OrderedRuns {
 
   // It is asked for job 0, 1, ... until it has none. Some jobs are asked for ahead, and in vain.
   using Jobs = std::function<std::optional<Job>(std::size_t number)>;
-  // It returns false to end the row. It never gets a run that was cut off.
+  // It returns false to end the row. It never gets a run that the time limit has cut off.
   using Take = std::function<bool(std::size_t number, Outcome outcome)>;
   void run(const Jobs& jobs, const Take& take);
   void run_each(const std::vector<Job>& jobs, const Take& take);

@@ -49,6 +49,8 @@ std::vector<sim::ChoicesByStream> changes_to_try(const Outcome& failing) {
 
 // Other tests of a command may fail with and without any fault.
 bool has_passed(const Outcome& outcome) {
+  if (has_met_limit(outcome) || !outcome.discarded.empty() || !outcome.skipped.empty())
+    return false;
   return !outcome.failure || fails_anyway(outcome);
 }
 
@@ -85,7 +87,7 @@ std::optional<show::Comparison> compare_with_passing_run(WorkerPool& pool,
   Job job = job_of_repro(repro);
   job.wants_lines = true;
   const Outcome failing = run_one(pool, job);
-  if (has_passed(failing)) return std::nullopt;
+  if (!failing.failure || has_passed(failing)) return std::nullopt;
   job.fixed = with_changes(repro.choices, repro.passes_with);
   const Outcome passing = run_one(pool, job);
   if (!has_passed(passing)) return std::nullopt;

@@ -9,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "scenarios/base/faults/fault_choices.h"
 #include "scenarios/base/promise_table.h"
 
@@ -61,6 +62,13 @@ std::vector<sim::Choice> take_fault_of(const OwnCallSite& call, sim::ChoicesBySt
   return draws;
 }
 
+// A run that has ended is the same under all limits.
+std::uint64_t key_of(Job job) {
+  job.limits = {};
+  job.times = {};
+  return hash64(to_json_line(job));
+}
+
 }  // namespace
 
 WorkerTrials::WorkerTrials(OrderedRuns& runs, const Outcome& failing, OnFewerFaults on_fewer_faults)
@@ -68,7 +76,32 @@ WorkerTrials::WorkerTrials(OrderedRuns& runs, const Outcome& failing, OnFewerFau
       failing_(failing),
       smallest_(failing),
       on_fewer_faults_(std::move(on_fewer_faults)) {
+  set_usual_limits(failing);
   note_progress(failing.choices);
+}
+
+void WorkerTrials::set_usual_limits(const Outcome& like) {
+  limits_ = limits_beyond(like);
+  times_ = like.failure->oracle == scenarios::promise::kStuck ? kTimesIfStuck
+                                                              : times_beyond(like, 2'000);
+}
+
+bool WorkerTrials::patiently(const std::function<void()>& pass) {
+  limits_ = limits_far_beyond(failing_);
+  times_.run_ms = std::max(times_.run_ms, times_beyond(failing_, 10'000).run_ms);
+  has_cut_off_ = false;
+  pass();
+  // The usual limits must not cut off a run that is like the smallest one.
+  const scenarios::RunLimits usual = limits_beyond(failing_);
+  const bool is_longer = smallest_.events > usual.events || smallest_.failure->at > usual.time;
+  set_usual_limits(is_longer ? smallest_ : failing_);
+  return !has_cut_off_;
+}
+
+bool WorkerTrials::thoroughly(const std::function<void()>& pass) {
+  has_cut_off_ = false;
+  pass();
+  return !has_cut_off_ || patiently(pass);
 }
 
 bool WorkerTrials::fails_as_demanded(const Outcome& outcome) const {
@@ -77,12 +110,19 @@ bool WorkerTrials::fails_as_demanded(const Outcome& outcome) const {
 }
 
 std::optional<sim::Trials::Found> WorkerTrials::first_failing(const Candidates& candidate) {
-  const auto job = [&](std::size_t number) -> std::optional<Job> {
-    std::optional<sim::ChoicesByStream> choices = candidate(number);
-    return choices ? std::optional(job_for(smallest_, *std::move(choices))) : std::nullopt;
+  std::vector<std::size_t> numbers;  // These candidates have become jobs.
+  std::size_t next = 0;
+  const auto job = [&](std::size_t) -> std::optional<Job> {
+    for (; std::optional<sim::ChoicesByStream> choices = candidate(next); ++next) {
+      Job fresh = job_for(smallest_, *std::move(choices));
+      if (passed_.contains(key_of(fresh))) continue;
+      numbers.push_back(next++);
+      return fresh;
+    }
+    return std::nullopt;
   };
   const std::optional<std::size_t> taken = take_first(job);
-  return taken ? std::optional(Found{*taken, smallest_.choices}) : std::nullopt;
+  return taken ? std::optional(Found{numbers.at(*taken), smallest_.choices}) : std::nullopt;
 }
 
 // A candidate that has passed, because a fault of a client may have missed its call.
@@ -120,7 +160,10 @@ std::optional<std::size_t> WorkerTrials::take_first(const OrderedRuns::Jobs& job
         return false;
       }
       const Job done = std::move(ahead.extract(next).mapped());
+      const std::size_t planned = retries.size();
       plan_retry({next++, done.fixed.value_or(sim::ChoicesByStream()), done}, outcome, retries);
+      has_cut_off_ = has_cut_off_ || has_met_limit(outcome);
+      if (!has_met_limit(outcome) && retries.size() == planned) passed_.insert(key_of(done));
       is_paused = retries.size() == runs_.workers();
       return !is_paused;
     });
@@ -156,6 +199,7 @@ std::optional<WorkerTrials::Taken> WorkerTrials::first_failing_retry(std::vector
         taken = Taken{due[i].number, std::move(outcome)};
         return false;
       }
+      has_cut_off_ = has_cut_off_ || has_met_limit(outcome);
       plan_retry(due[i], outcome, retries);
       return true;
     });
@@ -176,6 +220,7 @@ bool WorkerTrials::take_redrawn(const sim::ChoicesByStream& fixed,
 
 void WorkerTrials::go_back_to(Outcome earlier) {
   smallest_ = std::move(earlier);
+  passed_.clear();
   note_progress(smallest_.choices);
 }
 
@@ -227,10 +272,8 @@ std::optional<std::size_t> WorkerTrials::take_simpler(std::size_t value, bool on
 
 Job WorkerTrials::job_for(const Outcome& like, sim::ChoicesByStream choices) const {
   Job job = job_like(like, std::move(choices));
-  job.limits = limits_beyond(failing_);
-  job.times = failing_.failure->oracle == scenarios::promise::kStuck
-                  ? kTimesIfStuck
-                  : times_beyond(failing_, 2'000);
+  job.limits = limits_;
+  job.times = times_;
   job.wants_choices = job.wants_faults = true;
   return job;
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "scenarios/base/own_calls.h"
@@ -20,7 +21,8 @@ using OnFewerFaults = std::function<void(std::size_t faults, std::uint64_t runs)
 
 // A candidate fails as demanded if its failure has the oracle and the fingerprint of the failure
 // that is shrunk. It is cut off when it takes much longer than that: by events, by virtual time,
-// and, as a loop within one event has neither, by processor time.
+// and, as a loop within one event has neither, by processor time. Such a candidate has not passed,
+// so thoroughly() gives it more time.
 class WorkerTrials : public sim::Trials {
  public:
   // `failing` is the run that is shrunk. REQUIRES: it failed, and has its choices.
@@ -31,6 +33,13 @@ class WorkerTrials : public sim::Trials {
   bool is_over() const override { return runs_.is_over(); }
 
   bool fails_as_demanded(const Outcome& outcome) const;
+
+  // Runs a pass of the shrinker with limits that stop only endless candidates. Returns false if
+  // they have stopped any.
+  bool patiently(const std::function<void()>& pass);
+  // Runs the pass with the usual limits, which is quicker. If they have cut off any candidate, it
+  // goes on with patiently(). Returns false if a candidate is still without a verdict.
+  bool thoroughly(const std::function<void()>& pass);
 
   // These two shrink what a property has generated, and return whether any value has become
   // simpler. The first only drops elements of lists, which takes far fewer runs.
@@ -61,6 +70,7 @@ class WorkerTrials : public sim::Trials {
   std::vector<std::uint64_t> cuts_of(std::size_t value);
   std::optional<std::size_t> take_simpler(std::size_t value, bool only_cuts, std::size_t first);
   Job job_for(const Outcome& like, sim::ChoicesByStream choices) const;
+  void set_usual_limits(const Outcome& like);
   void note_progress(const std::vector<sim::DrawnChoice>& left);
 
   OrderedRuns& runs_;
@@ -68,6 +78,10 @@ class WorkerTrials : public sim::Trials {
   Outcome smallest_;
   const OnFewerFaults on_fewer_faults_;
   std::size_t faults_left_ = 0;
+  scenarios::RunLimits limits_;
+  RunTimes times_;
+  bool has_cut_off_ = false;
+  std::set<std::uint64_t> passed_;  // These jobs have run to their end since `smallest_` changed.
 };
 
 // Returns how many single faults were drawn.
