@@ -131,6 +131,11 @@ Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline de
       case CommitOutcome::Kind::aborted: break;
     }
     if (commit.failed_condition()) {
+      const auto has_failed = [](const auto& part) {
+        return part.second.failed_condition.has_value();
+      };
+      if (std::ranges::count_if(commit.parts, has_failed) > 1)
+        SOMETIMES(env_.marks, "kv: conditions of a batch failed in several groups");
       return BatchOutcome{.applied = false, .failed_condition = split.first_failed(commit.parts)};
     }
     if (commit.has_moved()) return Error{ErrorCode::conflict, outcome.why};

@@ -109,8 +109,10 @@ Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
       raft::epoch_of(raft_.core(move.target).current_term()) != raft::Epoch()) {
     TRY(const ReadReply gaps, client_.read(move.target, {.keys = {Bytes(kGapsRow)}},
                                            Deadline::in(env_.clock, kStepTime())));
-    if (gaps.values.at(0) && Gaps::of(*gaps.values[0]).intersects(move.range))
+    if (gaps.values.at(0) && Gaps::of(*gaps.values[0]).intersects(move.range)) {
+      SOMETIMES(env_.marks, "kv: a move waited for the gaps of its target");
       return Error{ErrorCode::unavailable, "the target's gaps are not accepted"};
+    }
   }
   ShardCopy copy(env_, client_, raft_, state_, move);
   const auto copied = copy.copy_all();

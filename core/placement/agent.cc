@@ -56,6 +56,7 @@ Survey Agent::answer(const RollCall& call) {
     }
     const std::optional<NodeId> leader = raft_.core(group).leader();
     if (leader && leader != options_.self && (heard == nullptr || heard->leader == kNoNode)) {
+      SOMETIMES(env_.marks, "placement: a follower named a leader that the planner has not heard");
       survey.unheard_leaders.push_back(*leader);
     }
   }

@@ -124,6 +124,7 @@ void RaftNode::end_with_damaged_state(const Error& error) {
   // Only what is surely lost: after io_error the same state may be read at the next start, and what
   // the log has forgotten is nowhere else on this node.
   if (is_setting_aside_) {
+    SOMETIMES(env_.marks, "raft: the end of a node waited until its state was set aside");
     // Every other use of the state fails meanwhile. Ending for that would cut the renaming off, in
     // the same way at each start.
     env_.scheduler.sleep_for(std::chrono::seconds(10));

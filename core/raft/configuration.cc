@@ -83,6 +83,8 @@ bool Raft::forget_if_removed(std::size_t chunks_queued) {
   if (chunks_queued > 0) return false;
   if (handed_out_index_ == LogIndex() || handed_out_index_ < commit_index_) return false;
   SOMETIMES(marks_, "raft: log of a group forgotten after a removal");
+  if (log_.last_index() > handed_out_index_)
+    SOMETIMES(marks_, "raft: a removed node kept entries after its commit index");
   compact(handed_out_index_);
   needs_snapshot_ = true;
   check_invariants();

@@ -47,6 +47,7 @@ void Raft::end_term(Instant now) {
   for (const NodeId id : committed_configuration().nodes()) {
     if (id == options_.id || configuration().is_voter(id)) continue;
     if (!committed_configuration().is_voter(id)) continue;
+    SOMETIMES(marks_, "raft: a former voter was told of a term that a repair has ended");
     reply(id, RequestVote{.term = persistent_.current_term,
                           .last_log_index = log_.last_index(),
                           .last_log_term = log_.last_term()});

@@ -55,6 +55,7 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
   // A removal cuts the log and deletes the state. A crash between the two leaves a state that the
   // log cannot continue, and nothing else would delete it.
   if (core.needs_snapshot() && last_applied(group) > LogIndex()) {
+    SOMETIMES(env_.marks, "raft: a start deleted a state that its log cannot continue");
     to_apply_.push_back({&find(group), RemoveState{}});
     to_apply_changed_.notify_one();
   }

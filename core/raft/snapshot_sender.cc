@@ -125,6 +125,7 @@ bool RaftNode::CatchUp::await_leadership() {
   }
   // The only voter leads before its vote is durable, and no follower may hear of that term yet.
   while (progress() != nullptr && !core.promises_are_durable()) {
+    SOMETIMES(node_.env_.marks, "raft: a snapshot waited for its term to be durable");
     if (node_.env_.clock.now() >= deadline.at) return false;
     node_.env_.scheduler.sleep_for(std::chrono::milliseconds(1));
   }

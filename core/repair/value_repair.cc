@@ -125,6 +125,8 @@ Bytes ValueRepair::serve(BytesView request) {
   const raft::Raft& core = raft_.core(group);
   // Only the recovery gets a sealed replica past a damaged entry, and it waits for this answer.
   const bool is_stuck = core.is_replaced() && core.last_applicable() < core.last_log_index();
+  if (is_stuck)
+    SOMETIMES(env_.marks, "repair: a replica that is stuck at an entry was asked for a value");
   const bool may_be_in_log = !core.needs_snapshot() && !is_stuck &&
                              state_.applied_index(group) < core.last_log_index() &&
                              state_.memory(group).clock.last.value < wanted.version;

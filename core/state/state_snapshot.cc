@@ -159,7 +159,11 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
   bool is_sent_as_lost(const Error& error) {
     if (error.code == kValueIsLost) return true;
     if (error.code != ErrorCode::unavailable || !owned_) return false;
-    if (label_.term == raft::first_term_of(raft::epoch_of(label_.term))) return true;
+    if (label_.term == raft::first_term_of(raft::epoch_of(label_.term))) {
+      SOMETIMES(parts_.env.marks,
+                "state: the first snapshot of an epoch left an unreadable value out");
+      return true;
+    }
     const auto body = decode_body_reference(keys_.bytes(2));
     return body && !parts_.damage.file_error({store_, last_key_, keys_.integer(1), *body});
   }
@@ -169,6 +173,7 @@ class StateStore::OpenSnapshot final : public raft::Snapshot {
     last_key_ = keys_.bytes(0);
     auto value = value_of(keys_);
     const bool is_lost = !value && is_sent_as_lost(value.error());
+    if (!value && !is_lost) SOMETIMES(parts_.env.marks, "state: a snapshot waited for a value");
     if (is_lost) {
       TRY(const BodyReference body, decode_body_reference(keys_.bytes(2)));
       const std::string name = owned_ ? "" : parts_.damage.name_of(last_key_);

@@ -34,6 +34,7 @@ int main(int argc, char** argv) {
   if (last_word() == 0) return 0;
   std::printf("[  FAILED  ] RuleTest.LastWord (0 ms)\n");
   std::fflush(stdout);
+  if (last_word() == 6) std::fputs("CHECK failed: the last word", stderr);
   if (last_word() == 6) std::abort();
   return 1;
 }
@@ -264,6 +265,7 @@ class StoredRuns(unittest.TestCase):
     PAIRS = {"found": (7, "", "killed"), "lost": (6, "", "survived"), "off_its_path": (4, "", "stale"),
              "not_fixed": (50, "", "original fails too"), "other": (7, "# oracle: lease\n", "unexpected oracle"),
              "unreadable": ("x", "", "failed to run"), "scripted": (None, "# scenario: storm\n# seeds: 9\n", "killed")}
+    ABORTS = {"aborted": ("last word", "killed"), "aborted_otherwise": ("first word", "unexpected oracle")}
 
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
@@ -275,6 +277,8 @@ class StoredRuns(unittest.TestCase):
             files[f"tests/regressions/{name}.patch"] = f"# A bug is back.\n{fields}{planted[planted.index('--- '):]}"
             if seed is not None:
                 files[f"tests/regressions/{name}.repro"] = f"scenario: storm\noracle: claim\nseed: {seed}\n"
+        for name, (words, _) in self.ABORTS.items():
+            files[f"tests/regressions/{name}.patch"] = PATCHES["T4"][0].replace("id: T4", f"aborts with: {words}")
         for path, text in files.items():
             (self.root / path).parent.mkdir(parents=True, exist_ok=True)
             (self.root / path).write_text(text)
@@ -290,7 +294,7 @@ class StoredRuns(unittest.TestCase):
 
     def test_each_run_must_hold_as_it_is_and_fail_with_its_bug(self):
         result = self.run_mutants("--stored")
-        self.assertEqual(self.statuses(), {name: pair[2] for name, pair in self.PAIRS.items()}, result.stdout)
+        self.assertEqual(self.statuses(), {name: row[-1] for name, row in (self.PAIRS | self.ABORTS).items()}, result.stdout)
         self.assertEqual(result.returncode, 1)
         # A kill of the earlier run says nothing about the one that has replaced it.
         (self.root / "tests/regressions/found.repro").write_text("scenario: storm\noracle: claim\nseed: 5\n")
@@ -298,7 +302,7 @@ class StoredRuns(unittest.TestCase):
         self.assertEqual(self.statuses()["found"], "survived")
 
     def test_a_check_includes_the_reversed_fixes_and_wants_their_runs(self):
-        self.assertIn("8 of 8 patches apply", self.run_mutants("--check").stdout)
+        self.assertIn("10 of 10 patches apply", self.run_mutants("--check").stdout)
         (self.root / "tests/regressions/found.repro").unlink()
         result = self.run_mutants("--check")
         self.assertEqual(result.returncode, 1)

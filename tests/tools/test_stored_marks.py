@@ -7,6 +7,8 @@ from typing import Any
 
 import pytest
 
+from tests.scenarios.programs.harness_support import NEEDS_X86, CommandLine
+from tests.scenarios.programs.test_antithesis import assertion, reporter, say
 from tests.support import ROOT
 from tests.support.commands import Finished, run
 
@@ -91,3 +93,21 @@ def test_the_marks_follow_a_failure_into_its_new_files(folder: Folder) -> None:
     found = folder.run("replay", str(folder.file), "--search", "1m", expect=1).split("the new file is ")[1].strip()
     folder.run("shrink", found, "--jobs", "1", "--out", str(folder.file))
     assert marks in folder.file.read_text()
+
+
+def program_with(*assertions: object) -> str:
+    return reporter(say(*assertions)).replace("faults = []", 'faults = ["kill"]')
+
+
+@NEEDS_X86
+def test_an_assertion_of_a_program_is_a_mark_whose_loss_leaves_the_gate_green(programs: pathlib.Path,
+                                                                              tmp_path: pathlib.Path) -> None:
+    sim = CommandLine(programs, tmp_path)
+    sim.save(program_with(assertion("Always", "nothing is lost", False)))
+    sim("run", "my.toml", "--seed", "1", "--out", "stored", expect=1)
+    file, = (tmp_path / "stored").glob("*.repro")
+    file.write_text(file.read_text() + "#+ reaches: a torn record was dropped\n")
+    for message, missed in (("a torn record was dropped", []), ("another branch", ["a torn record was dropped"])):
+        sim.save(program_with(assertion("Always", "nothing is lost"), assertion("Reachable", message)))
+        stored, = sim.gate("--seeds", "9", "--regressions", "stored", "--search", "0", "--no-controls")["regressions"]
+        assert stored["missed_marks"] == missed

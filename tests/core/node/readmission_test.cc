@@ -54,6 +54,13 @@ class ReadmissionTest : public testing::Test {
     nodes_.run_for(200ms);
     nodes_.world().network().set_conditions(machine(1), machine(3), {.bytes_per_second = 1 << 18});
   }
+  void crash_and_lose_state() {
+    save_state(3);
+    machine(3).crash();
+    auto content = machine(3).disk().visible_content();
+    std::erase_if(content.files, [](const auto& file) { return file.first.starts_with("state/"); });
+    machine(3).disk().fill(content);
+  }
   // The learner n3 loses its state just before it gets a vote. The only voter then restarts with a
   // state from before the start of n3's log.
   void expect_to_survive(const raft::ConfigurationChange& promotion) {
@@ -62,11 +69,7 @@ class ReadmissionTest : public testing::Test {
     save_state(1);
     ASSERT_TRUE(write("unsaved", 1));
     nodes_.run_for(100ms);
-    save_state(3);
-    machine(3).crash();
-    auto content = machine(3).disk().visible_content();
-    std::erase_if(content.files, [](const auto& file) { return file.first.starts_with("state/"); });
-    machine(3).disk().fill(content);
+    crash_and_lose_state();
     ASSERT_FALSE(change(promotion));
     ASSERT_TRUE(core(1).configuration().is_voter(kReturning));
     machine(3).restart();
@@ -154,6 +157,50 @@ TEST_F(ReadmissionTest, ALeaderThatCrashesAsItsRemovalIsCommittedDeletesItsState
   set_cut(false);
   nodes_.run_for(5s);
   EXPECT_EQ(node(1).state().label({}).index.value, 0U);
+}
+
+TEST_F(ReadmissionTest, AVoterThatCannotStandLearnsOfItsRemovalFromTheNextLeader) {
+  write_much_for_a_slow_link();
+  nodes_.run_for(5s);
+  crash_and_lose_state();
+  machine(3).restart();
+  nodes_.run_for(1s);
+  ASSERT_TRUE(core(3).needs_snapshot() && core(3).leader() == kLeader);
+  machine(3).pause();
+  nodes_.run_for(10s);
+  ASSERT_TRUE(change(raft::Remove{kReturning}));
+  ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+    return at.raft().transfer_leadership({}, kOther, within(1s)).has_value();
+  }));
+  nodes_.run_for(10s);
+  machine(3).resume();
+  nodes_.run_for(10s);
+  EXPECT_TRUE(core(3).is_removed());
+}
+
+TEST_F(ReadmissionTest, TheOnlyVoterSendsNoSnapshotInATermThatItHasNotStored) {
+  write_much_for_a_slow_link();
+  remove();
+  ASSERT_TRUE(change(raft::Remove{kOther}) && change(raft::AddLearner{kReturning, {}, disk_}));
+  nodes_.run_for(500ms);
+  ASSERT_TRUE(core(3).needs_snapshot());
+  // A request for a vote ends its term in the midst of the snapshot.
+  const raft::RequestVote request{.term = core(1).current_term().next(),
+                                  .last_log_index = {},
+                                  .last_log_term = {},
+                                  .leadership_transfer = true};
+  nodes_.begin_on(1, [&](Node& at) { at.raft().receive(kReturning, disk_, {}, request); });
+  nodes_.run_for(100ms);
+  ASSERT_EQ(nodes_.leader(), 0U);
+  machine(1).disk().stick();
+  ASSERT_TRUE(
+      nodes_.world().run_until([this] { return nodes_.leader() == 1; }, nodes_.world().now() + 2s));
+  const raft::Term unstored = core(1).current_term();
+  nodes_.run_for(200ms);
+  EXPECT_LT(core(3).current_term().value, unstored.value);
+  machine(1).disk().unstick();
+  nodes_.run_for(10s);
+  EXPECT_FALSE(core(3).needs_snapshot());
 }
 
 }  // namespace

@@ -105,6 +105,23 @@ TEST(WrongClockTest, AStepOfOneClockIsIgnoredBesideAnEarlierReleaseAndADeadNode)
               2000);
 }
 
+TEST(WrongClockTest, AStepOfAllClocksIsFollowedAfterThePeersWereRolledBack) {
+  WorldOfNodes nodes;
+  scenarios::Cluster& cluster = nodes.cluster();
+  nodes.elect();
+  nodes.run_for(1s);
+  for (const std::size_t each : {2, 3}) {
+    cluster.set_protocol_version(each, raft::kVersionOfMarks - 1);
+    cluster.machine(each).kill();
+    cluster.machine(each).restart();
+    nodes.run_for(5s);
+  }
+  for (sim::Machine* const each : cluster.machines()) each->clock().step_wall(kWrongByMs);
+  nodes.run_for(10s);
+  EXPECT_NEAR(cluster.node(1)->queues().clock.wall_ms(), cluster.machine(1).clock().wall_ms(),
+              2000);
+}
+
 TEST(WrongClockTest, TheReadingOfADeadNodeCountsOnlyWhileAVoterThatShouldTellIsMissing) {
   for (const std::size_t voters_that_tell : {1, 3}) {
     ManualClock machine;

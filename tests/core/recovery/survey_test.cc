@@ -67,6 +67,32 @@ TEST(SurveyTest, AGroupIsLostIfItsDamagedLeaderOwesASnapshotToAllOthers) {
   }
 }
 
+TEST(SurveyTest, AGroupIsLostIfOnlyALearnerIsWhole) {
+  std::vector reports{voter(1, 1, 9), voter(2, 1, 9), voter(3, 1, 9)};
+  for (NodeReport& report : reports) {
+    Replica& replica = report.replicas[0];
+    replica.configuration.members.at(NodeId(3)).is_voter = false;
+    replica.may_stand = replica.is_damaged = report.id != NodeId(3);
+  }
+  EXPECT_TRUE(survey_of(reports).is_lost(kG0));
+  reports[0].replicas[0].is_damaged = false;
+  EXPECT_FALSE(survey_of(reports).is_lost(kG0));
+}
+
+TEST(SurveyTest, AnUnaskedRecoveryKeepsANodesReserveOnlyUntilItHasRestartedIt) {
+  for (const bool has_restarted : {false, true}) {
+    std::vector reports{voter(1, 1, 9), voter(2, 1, 9), voter(3, 1, 9)};
+    for (NodeReport& report : reports) {
+      report.bytes_to_salvage = 100;
+      report.reserve_bytes = 50;
+      report.replicas[0].is_damaged = true;
+      report.replicas[0].is_set_aside = has_restarted;
+    }
+    const Plan planned = plan(survey_of(reports), {.is_unasked = true});
+    EXPECT_EQ(planned.rooms.at(NodeId(1)).needed_bytes, has_restarted ? 100U : 150U);
+  }
+}
+
 TEST(SurveyTest, AGroupIsNotLostWhileTheNodesStillAddIt) {
   constexpr GroupId kG1(1);
   const auto with_g1 = [&](NodeReport report, bool has_data) {

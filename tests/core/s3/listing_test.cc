@@ -266,6 +266,17 @@ TEST_F(S3ListingTest, AScanThatEndsEarlyIsGoneOnWith) {
   EXPECT_EQ(pages_v2("max-keys=10"), "a b c") << "no page is empty but the last";
 }
 
+TEST_F(S3ListingTest, TheNextPageBeginsAfterTheLastKeyAndNotWhereTheScanEnded) {
+  put_keys({"a", "b"});
+  store_.scan_stop = object_record_key("bucket", "a5");
+  const XmlElement first = list("list-type=2");
+  ASSERT_EQ(page(first), "a | more");
+  put_keys({"a1"});
+  store_.scan_stop.clear();
+  const std::string token = percent_encode(first.get("NextContinuationToken"));
+  EXPECT_EQ(page("list-type=2&continuation-token=" + token), "a1 b");
+}
+
 // --- uploads and parts ---
 
 class S3UploadListingTest : public S3ListingTest {

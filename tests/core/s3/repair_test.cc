@@ -130,6 +130,19 @@ TEST_F(S3RepairTest, WhateverIsLostAllThatIsListedCanBeReadAndRemoved) {
   }
 }
 
+TEST_F(S3RepairTest, ABucketKeepsVersionsAgainIfOnlyAnObjectShowsThatItDid) {
+  auto rows = store_.values;
+  write("/bucket?versioning",
+        "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>");
+  for (const char* const body : {"lost", "kept"}) write("/bucket/key", body);
+  const Bytes object = object_record_key("bucket", "key");
+  rows[object] = store_.values.at(object);
+  recoveries_.lose(all_places("bucket"), 0);
+  store_.values = rows;
+  repair();
+  EXPECT_NE(read("/bucket?versioning").find("<Status>"), std::string::npos);
+}
+
 TEST_F(S3RepairTest, BucketsThatTheListHasLostAreListedAndCollected) {
   write("/bucket/key", text_);
   write("/other/key", text_);

@@ -111,6 +111,22 @@ TEST_F(SqsDeadLettersTest, ATaskDoesNotBringExpiredMessagesBack) {
   EXPECT_EQ(bodies("jobs"), Bodies{"a"});
 }
 
+TEST_F(SqsDeadLettersTest, ATaskMovesAnEarlierMessageAlsoIfItBeginsAtANodeThatLags) {
+  create_pair();
+  const kv::Timestamp before = store_.now();
+  advance(1s);
+  post("dead", "a");
+  store_.lagging_time = before;
+  const std::string task =
+      ask("StartMessageMoveTask", source_of("") + ",'DestinationArn':'" + kArn + "jobs'}");
+  ASSERT_NE(value_of(task, "TaskHandle"), "");
+  store_.lagging_time.reset();
+  advance(10ms);
+  EXPECT_TRUE(on_fiber([&] { return janitor_.work_off(); }));
+  advance(10ms);
+  EXPECT_EQ(bodies("jobs"), Bodies{"a"});
+}
+
 TEST_F(SqsDeadLettersTest, ATaskNamesAMissingQueueAsItsReasonToFail) {
   const std::string source = "{'SourceArn':'" + std::string(kArn) + "dead'";
   const std::pair<std::string, std::string> table[] = {

@@ -22,6 +22,17 @@ class SqsFifoTest : public SqsFixture {
   }
 };
 
+TEST_F(SqsFifoTest, AReceiptHasExpiredAlsoAtANodeWhoseTimeIsBehindTheReceive) {
+  to_group("g", "1");
+  const kv::Timestamp before = store_.now();
+  advance(1s);
+  const std::string handle = value_of(receive("q.fifo", ",'VisibilityTimeout':0"), "ReceiptHandle");
+  store_.lagging_time = before;
+  EXPECT_TRUE(remove("q.fifo", handle).ends_with("The receipt handle has expired."));
+  store_.lagging_time.reset();
+  EXPECT_EQ(bodies("q.fifo"), Bodies{"1"});
+}
+
 TEST_F(SqsFifoTest, AGroupComesInOrderAndOnePartAtATime) {
   for (const char* const body : {"1", "2", "3", "4"}) to_group("g", body);
   const std::string first = receive("q.fifo", ",'MaxNumberOfMessages':2");

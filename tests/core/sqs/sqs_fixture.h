@@ -23,7 +23,9 @@ class TimedStore : public RememberingStore {
     next_version = [this] { return last_ = std::max(last_ + 1, wall().value); };
   }
 
-  kv::Timestamp now() override { return std::max(kv::Timestamp(last_), wall()); }
+  kv::Timestamp now() override {
+    return lagging_time.value_or(std::max(kv::Timestamp(last_), wall()));
+  }
 
   Result<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) override {
     ++batches;
@@ -34,14 +36,22 @@ class TimedStore : public RememberingStore {
     ++reads;
     const bool are_messages = keys.at(0).size() > kKindAt && keys[0][kKindAt] == 'b';
     if (are_messages && others_delete_what_is_read) return {{std::nullopt}};
-    return FakeStore::get(std::move(keys), deadline);
+    TRY(auto rows, FakeStore::get(std::move(keys), deadline));
+    for (const auto& row : rows) {
+      if (row) observe(*row);
+    }
+    return rows;
   }
   Result<kv::ScanReply> scan(kv::ScanRequest request, Deadline deadline) override {
     ++reads;
     rows_scanned_most = std::max(rows_scanned_most, request.rows_limit);
-    return FakeStore::scan(std::move(request), deadline);
+    TRY(kv::ScanReply reply, FakeStore::scan(std::move(request), deadline));
+    for (const kv::ScannedRow& row : reply.rows) observe(row.value);
+    return reply;
   }
 
+  // If it is set, this node's time is behind. It only moves on to that of the rows that it reads.
+  std::optional<kv::Timestamp> lagging_time;
   bool others_delete_what_is_read = false;
   std::size_t batches = 0;
   std::size_t reads = 0;
@@ -49,6 +59,9 @@ class TimedStore : public RememberingStore {
 
  private:
   kv::Timestamp wall() const { return kv::timestamp_of(clock_.wall_ms()); }
+  void observe(const kv::VersionedValue& row) {
+    if (lagging_time) lagging_time = std::max(*lagging_time, kv::Timestamp(row.version));
+  }
 
   const Clock& clock_;
   std::uint64_t last_ = 0;

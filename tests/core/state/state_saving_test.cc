@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/runtime/task_group.h"
 #include "core/state/state_unsaved.h"
 #include "tests/core/state/state_fixture.h"
 
@@ -197,6 +198,51 @@ TEST_F(StateSavingTest, WhatComesAndGoesIsNeitherThereNorSaved) {
     ASSERT_TRUE(store->make_durable());
     EXPECT_EQ(rows(), 1u);
   });
+}
+
+// Old versions are kept, so the entry reads each key before it writes it.
+raft::Committed entry_that_writes(const std::vector<Bytes>& keys, std::uint64_t index) {
+  Batch batch;
+  for (const Bytes& key : keys) batch.mutations.push_back({key, Bytes(200, 'v')});
+  Bytes data = encode_command(batch);
+  set_stamp(data, {Timestamp(index), Timestamp()});
+  return {kGroup, {raft::Term(1), raft::LogIndex(index), raft::EntryKind::command, data}};
+}
+
+TEST(StoppedStateTest, NoHalfOfAnEntryIsSaved) {
+  std::vector<Bytes> keys(200);  // They lie on many pages.
+  for (std::size_t i = 0; i < keys.size(); ++i) keys[i] = "key/" + std::to_string(i);
+  StateStoreOptions options = small_options();
+  options.unsaved_bytes_limit = 1 << 20;
+  int refused_saves = 0;
+  for (Duration moment = {}; moment < 3ms; moment += 300us) {
+    OneMachine machine;
+    machine.run([&](Env& env) {
+      const auto store = opened(env);
+      ASSERT_TRUE(store->apply({entry_that_writes(keys, 1)}) && store->make_durable());
+    });
+    machine.run([&](Env& env) {
+      const auto store = opened(env, options);
+      ASSERT_TRUE(store->apply({entry_that_writes({"other"}, 2)}));
+      machine.disk().slow_down(100us);
+      TaskGroup applying(env.scheduler);
+      applying.spawn("applies", [&] { (void)store->apply({entry_that_writes(keys, 3)}); });
+      env.scheduler.sleep_for(moment);
+      applying.stop();
+      if (!store->make_durable()) ++refused_saves;
+    });
+    machine.run([&](Env& env) {
+      const auto store = opened(env);
+      const auto values = values_of(*store, kGroup, keys);
+      ASSERT_TRUE(values);
+      const std::uint64_t version = store->label(kGroup).index.value == 3 ? 3 : 1;
+      const auto is_of_label = [&](const auto& value) {
+        return value && value->version == version;
+      };
+      EXPECT_TRUE(std::ranges::all_of(*values, is_of_label)) << moment.count();
+    });
+  }
+  EXPECT_GT(refused_saves, 0) << "Some stops must come inside the entry.";
 }
 
 TEST(UnsavedTest, WhatIsForgottenWasNeverThere) {
