@@ -32,7 +32,10 @@ class RolledBackReplica final : public raft::ReplicaObserver {
     if (share_machine(from, group_.directory(self_).node)) return;
     // Every peer tells the epochs that it knows, as refused votes, as soon as it connects.
     const auto* const vote = std::get_if<raft::RequestVoteReply>(&message);
-    if (vote != nullptr && !vote->vote_granted && !witnesses_.contains(incarnation)) return;
+    if (vote != nullptr && !vote->vote_granted && !witnesses_.contains(incarnation)) {
+      group_.shared().context.report.reached("model: an image heard an epoch from another image");
+      return;
+    }
     group_.fail(
         self_, "greet.has_forgotten_nothing",
         "its disk was rolled back, and it listens to " + to_string(from) + " as the same member");

@@ -250,6 +250,7 @@ bool S3ExpiryWorkload::is_last_rule_replaced(Client& client) {
   // The node adds an ID at the beginning of the rule.
   if (told.response.body.find(last_rule().xml()) != Bytes::npos) return false;
   --open_changes_;
+  report_.reached("s3 expiry: a late change replaced the last rule");
   return true;
 }
 
