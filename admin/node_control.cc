@@ -92,15 +92,15 @@ NodeStatus NodeControl::node_status() const {
 GroupStatus NodeControl::describe(GroupId group) const {
   const raft::Raft& core = node_.raft().core(group);
   const raft::Configuration& configuration = core.configuration();
+  const kv::StateStore::Digested applied = node_.state().digested(group);
   GroupStatus status{.group_id = group,
                      .leader_id = core.leader(),
                      .term = core.current_term(),
                      .commit_index = core.commit_index(),
-                     // Of one moment: the digest is that of the state up to this index.
-                     .applied_index = node_.state().label(group).index,
+                     .applied_index = applied.index,
                      .last_log_index = core.last_log_index(),
                      .snapshot_index = core.log_start().index,
-                     .state_digest = node_.state().digest(group),
+                     .state_digest = applied.digest,
                      .configuration_index = configuration.index,
                      .is_joint = configuration.is_joint(),
                      .members = {},

@@ -26,6 +26,7 @@ class StateStore::Application {
     CHECK(entry.index == group.label.index.next() ||
           (raft::begins_epoch(entry) && entry.index > group.label.index));
     CHECK(entry.term >= group.label.term);
+    const std::pair before(group.label.index, group.digest);
     group.label.index = entry.index;
     group.label.term = entry.term;
     group.is_saved = false;
@@ -43,7 +44,10 @@ class StateStore::Application {
       }
       case raft::EntryKind::command: break;
     }
-    return apply_command(id, group, entry.data);
+    group.before_entry = before;
+    Result<Bytes> result = apply_command(id, group, entry.data);
+    group.before_entry.reset();
+    return result;
   }
 
  private:
@@ -217,6 +221,13 @@ raft::LogIndex StateStore::applied_index(GroupId group) const {
 }
 
 std::uint64_t StateStore::digest(GroupId group) const { return parts_->group(group).digest; }
+
+StateStore::Digested StateStore::digested(GroupId group) const {
+  const GroupState& state = parts_->group(group);
+  const auto [index, digest] =
+      state.before_entry.value_or(std::pair(state.label.index, state.digest));
+  return {index, digest};
+}
 
 std::uint64_t StateStore::tokens_remembered(GroupId group) const {
   return parts_->group(group).tokens.count();

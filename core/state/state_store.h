@@ -204,6 +204,12 @@ class StateStore final : public raft::StateMachine {
   // A chain over every entry applied and its outcome: equal on two nodes with equal labels, or
   // their state machines have parted. Never suspends.
   std::uint64_t digest(GroupId group) const;
+  // Returns the digest together with its index, also while an entry is half applied.
+  struct Digested {
+    raft::LogIndex index;
+    std::uint64_t digest = 0;
+  };
+  Digested digested(GroupId group) const;
   // Over keys, values and versions in order, then the remembered tokens and their outcomes, oldest
   // first; walks all of the group, and applying waits. May suspend. Errors: io_error, corrupt.
   Result<std::uint64_t> content_digest(GroupId group);

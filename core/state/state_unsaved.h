@@ -101,6 +101,9 @@ struct GroupState {
   std::uint64_t store = 0;
   raft::StateLabel label;
   std::uint64_t digest = 0;
+  // An entry changes the label first and the digest last, and may suspend in between. Meanwhile
+  // this has the index and the digest from before it.
+  std::optional<std::pair<raft::LogIndex, std::uint64_t>> before_entry;
   TokenIndex tokens;
   GroupMemory memory;  // Its clock is written as the row kClockRow when it is saved.
   bool is_saved = true;  // Its row in the database is this, or one on its way there.
