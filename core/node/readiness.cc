@@ -163,7 +163,9 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
   for (auto& [id, group] : groups_) {
     const bool is_member = !coordinator_.client().is_outside(id);
     const auto leader = reachable_leader(id);
-    if (leader && is_member) group.led_at = env_.clock.now();
+    // A node that awaits its first snapshot knows no members, but it hears the leader.
+    if (leader && (is_member || (raft_.has_group(id) && raft_.core(id).leader() == leader)))
+      group.led_at = env_.clock.now();
     if (leader && (may_be_member(raft_, id) || !group.is_confirmed)) asked[*leader].push_back(id);
     // Nobody tells a node that was removed while it was away. One that cannot stand for election
     // does not even notice that its leader is gone. So the other nodes are asked in turn.

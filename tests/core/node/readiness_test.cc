@@ -97,6 +97,21 @@ TEST_F(ReadinessTest, AWipedNodeIsReadyOnlyWithAllItsVotes) {
   }
 }
 
+TEST_F(ReadinessTest, AWipedNodeThatHearsItsLeaderIsNotReadyWithoutAnAnswer) {
+  hand_over(GroupId(0), 4);
+  machine(3).kill();
+  machine(3).disk().wipe();
+  nodes_.cluster().start();
+  const auto hears_leader = [this] {
+    return nodes_.cluster().node(3) != nullptr && core(3, GroupId(1)).leader() == NodeId(1);
+  };
+  ASSERT_TRUE(nodes_.world().run_until(hears_leader, nodes_.world().now() + 5s));
+  nodes_.world().network().cut(machine(3), machine(1));
+  EXPECT_FALSE(nodes_.world().run_until([&] { return is_ready(3); }, nodes_.world().now() + 3s));
+  nodes_.world().network().heal_all();
+  start_until_ready(3);
+}
+
 TEST_F(ReadinessTest, ARestartedNodeIsReadyOnlyWithWhatItMissed) {
   machine(2).kill();
   ASSERT_TRUE(write_to_g1(1, 500));
