@@ -258,7 +258,10 @@ bool AdminWorkload::ended_are_refused(Client& client) {
 bool AdminWorkload::look_at_audit(Client& client) {
   const std::string endpoint = fmt::format("audit?limit={}", kRecordsMost);
   // A node cannot ask a member of which it has not heard yet, so the look is then repeated.
-  const std::size_t asked = client.protocol.any_node();
+  std::size_t asked = client.protocol.any_node();
+  // A shrunk run draws the first node every time, and that one may have left.
+  for (std::size_t turn = 0; turn < cluster_.size() && is_outside(cluster_, asked); ++turn)
+    asked = 1 + asked % cluster_.first_nodes();
   const auto members = agreed_members(cluster_, asked);
   const AdminSending sending =
       client.protocol.send(asked, {.endpoint = endpoint, .bearer = token_}, {});

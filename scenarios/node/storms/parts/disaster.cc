@@ -92,7 +92,8 @@ class Disaster : public DrawnEpisode {
 
   // It would remove survivors, and so cost further groups their majorities.
   void rest_operator(bool rests) {
-    if (has("member_changes")) storm_.member_operator()->set_resting(rests);
+    // A shrunk run may have the part without its operator.
+    if (storm_.options().changes_members()) storm_.member_operator()->set_resting(rests);
   }
 
   std::vector<sim::Machine*> nodes_of(std::size_t machine) {

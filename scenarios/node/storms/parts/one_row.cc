@@ -21,7 +21,7 @@ constexpr std::size_t kFreshBytes = 2000;
 // The operators and the planner wait, so that the row stays on its replicas.
 void hold_replicas(ClusterScript& s, bool are_held) {
   if (ShardOperator* const mover = s.storm().shard_operator()) mover->set_paused(are_held);
-  if (s.has("member_changes")) {
+  if (s.storm_options().changes_members()) {
     s.storm().member_operator()->set_resting(are_held);
   } else if (s.storm_options().places_groups) {
     pin_groups(s, are_held);
