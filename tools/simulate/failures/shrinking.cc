@@ -346,19 +346,16 @@ class Shrinking {
   void thin_out(std::int64_t until_percent) {
     const Outcome& run = trials_.smallest();
     if (!run.call_sites.empty() || !run.values.empty()) return thin_out_test(trials_);
-    find_needed_parts(until_percent);
+    // The parts decide how long a storm is, so the usual limits would cut off many candidates.
+    (void)trials_.patiently([this] { halve_pieces(trials_, storm_part_of); });
     (void)trials_.thoroughly([this] { run_passes(sim::Passes::first); });
-  }
-
-  // The parts decide how long a storm is, so the usual limits would cut off many candidates.
-  void find_needed_parts(std::int64_t until_percent) {
-    (void)trials_.patiently([&] {
-      halve_pieces(trials_, storm_part_of);
-      allow(until_percent * 2 / 3);  // The rest is for the faults and the other choices.
+    // These tries seldom succeed, so they get only what the passes above have left of a third.
+    allow(until_percent / 3);
+    (void)trials_.patiently([this] {
       while (remove_parts_in_other_timings(trials_)) {
       }
-      allow(until_percent);
     });
+    allow(until_percent);
   }
 
   void run_passes(sim::Passes passes) {
