@@ -198,6 +198,7 @@ void SimDisk::heal() {
 
 bool SimDisk::fails(DiskOperation kind, const std::string& path) {
   if (kind == DiskOperation::change_names) return false;
+  if (access_watcher_) access_watcher_(kind, path);
   const auto index = static_cast<std::size_t>(kind);
   constexpr FileFault kFaults[3] = {FileFault::read_error, FileFault::write_error,
                                     FileFault::sync_error};

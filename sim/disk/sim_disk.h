@@ -204,6 +204,15 @@ class SimDisk : private EventTarget {
   std::optional<TrueTime> last_error_at() const { return last_error_at_; }
   void note_error();
 
+  // `watcher` is called before each read, write and sync, which a fault that it arms will strike.
+  using AccessWatcher = std::function<void(DiskOperation operation, const std::string& path)>;
+  void watch_accesses(AccessWatcher watcher) { access_watcher_ = std::move(watcher); }
+  // True while an operation may take much longer than on a healthy disk.
+  bool is_slow() const {
+    return is_stuck_ || slowness_.count() > 0 || conditions_.tail_per_million > 0;
+  }
+  std::uint64_t free_bytes() const;
+
   // Null ends the watching.
   void set_tap(DiskTap* tap) { tap_ = tap; }
   // What a loss of power would leave of the file for sure. Nothing if its name is not durable.
@@ -302,13 +311,13 @@ class SimDisk : private EventTarget {
                                   const Bytes& replacement);
   // How many of `wanted` further bytes there is space for.
   std::uint64_t space_for(std::uint64_t wanted) const;
-  std::uint64_t free_bytes() const;
   Error no_space(const std::string& path);
   void note_fault(std::string_view text);
 
   World& world_;
   Machine& machine_;
   DiskTap* tap_ = nullptr;
+  AccessWatcher access_watcher_;
   std::function<void()> hand_over_;  // Set while a KernelDisk uses this disk.
   DiskConditions conditions_;
 

@@ -58,6 +58,19 @@ CallResult call_endpoint(Env& env, const Endpoint& to, const HttpRequest& reques
   return {.end = CallResult::End::never_sent, .response = {}, .why = "the node has another date"};
 }
 
+// Each follower answers a leader probe with 503, and other 4xx are what a workload expects.
+void note_if_refused(const Endpoint& to, const HttpRequest& request, const Exchange& got) {
+  constexpr std::size_t kBytesShown = 200;
+  const bool is_refusal = got.status == 0 || got.status == 409 || got.status >= 500;
+  if (!is_refusal || request.target.ends_with("/leader")) return;
+  const std::string answer =
+      got.status == 0 ? "no answer: " + got.why
+                      : fmt::format("{} {}", got.status, got.response.body.substr(0, kBytesShown));
+  Cluster::note_refusal(to.world,
+                        fmt::format("{} {} at n{} got {}", request.method,
+                                    request.target.substr(0, kBytesShown), to.node, answer));
+}
+
 }  // namespace
 
 bool is_refused_for_its_time(const HttpResponse& response, std::int64_t signed_ms) {
@@ -81,6 +94,7 @@ Exchange send_request(Env& env, const Endpoint& to, const HttpRequest& request, 
   if (got.end == CallResult::End::malformed) got.violation = "not HTTP/1.1: " + got.why;
   const std::string answer = how.read ? how.read(got) : std::to_string(got.status);
   if (is_traced) trace_return(client, call, got.outcome, answer);
+  if (how.is_demanded) note_if_refused(to, request, got);
   return got;
 }
 

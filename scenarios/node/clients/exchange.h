@@ -45,6 +45,8 @@ struct Sending {
   std::string words = {};
   // Corrects the outcome by the rules of a protocol, and returns the answer's words for the trace.
   std::function<std::string(Exchange&)> read = {};
+  // Otherwise no progress depends on the answer, so a refusal explains no failure.
+  bool is_demanded = true;
 };
 
 // Suspends. `env` is that of the calling machine.

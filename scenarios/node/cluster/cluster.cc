@@ -105,6 +105,22 @@ class Cluster::CoreRoutes : public Network {
   Network& network_;
 };
 
+class Cluster::WatchedLog : public EventLog {
+ public:
+  WatchedLog(const Cluster& cluster, std::size_t number, EventLog& log)
+      : cluster_(cluster), number_(number), log_(log) {}
+
+  void event(std::string_view component, std::string_view text) override {
+    log_.event(component, text);
+    if (cluster_.log_watcher_) cluster_.log_watcher_(number_, component);
+  }
+
+ private:
+  const Cluster& cluster_;
+  const std::size_t number_;
+  EventLog& log_;
+};
+
 void Cluster::reroute(std::function<Address(std::size_t from, const Address& asked)> reroute) {
   hosted_->reroute = std::move(reroute);
 }
@@ -117,6 +133,11 @@ ClientAccess Cluster::client_access(const sim::World& world) {
 SigningKeys* Cluster::signing_keys(const sim::World& world) {
   const auto* const hosted = dynamic_cast<const Hosted*>(world.system());
   return hosted == nullptr ? nullptr : &hosted->cluster.signing_keys_;
+}
+
+void Cluster::note_refusal(const sim::World& world, std::string words) {
+  if (const auto* const hosted = dynamic_cast<const Hosted*>(world.system()))
+    hosted->cluster.last_refusal_ = {world.now(), std::move(words)};
 }
 
 std::optional<std::size_t> Cluster::leader_of(GroupId group) const {
@@ -181,8 +202,9 @@ void Cluster::start() {
     if (started.is_running()) continue;
     started.start([this, number](Env& own) {
       CoreRoutes routes(*this, number, own.network);
+      WatchedLog log(*this, number, own.log);
       Env env{own.clock,   routes,      own.disk,           own.random, own.scheduler,
-              own.workers, own.process, own.stop_requested, own.log,    own.marks};
+              own.workers, own.process, own.stop_requested, log,        own.marks};
       // However the incarnation ends, nobody finds its node any more.
       struct Registration {
         Node*& place;

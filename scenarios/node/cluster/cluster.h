@@ -26,6 +26,7 @@ constexpr int kDynamodbPort = 9001;
 constexpr int kSqsPort = 9002;
 constexpr int kAdminPort = 8080;
 constexpr int kSharedPort = 4566;  // Only if NodeConfig::shared_listen is not empty.
+constexpr int kMetricsPort = 9100;  // Only if NodeConfig::metrics_listen is not empty.
 
 // All clients of a run reach the cluster in this way, whichever workload they belong to.
 struct ClientAccess {
@@ -104,6 +105,10 @@ class Cluster {
   // process that is told to stop waits for it first, as it does for requests. REQUIRES: all that it
   // asks has deadlines.
   bool spawn_client(std::size_t number, std::function<void(Env&, Node&)> body);
+  // True if the node has been told to stop, and has not ended yet.
+  bool is_stopping(std::size_t number) const {
+    return node(number) != nullptr && clients_.at(number - 1) == nullptr;
+  }
   // Returns the number of the node that leads the group in the highest term, by its own word.
   std::optional<std::size_t> leader_of(GroupId group) const;
   // Why the last start of the node failed; empty if it did not.
@@ -130,6 +135,10 @@ class Cluster {
       sim::Machine& machine, const raft::StartedReplica& replica)>;
   void observe_replicas(ObserveReplica observe) { observe_replica_ = std::move(observe); }
 
+  // `watcher` is called on a node's fiber for each line that the node logs.
+  using LogWatcher = std::function<void(std::size_t number, std::string_view component)>;
+  void watch_logs(LogWatcher watcher) { log_watcher_ = std::move(watcher); }
+
   // Another machine has taken an address. A node's connection goes where `reroute` says, which gets
   // that node's number. An empty function ends this.
   void reroute(std::function<Address(std::size_t from, const Address& asked)> reroute);
@@ -142,10 +151,26 @@ class Cluster {
   // All clients of the world share these. Returns null if it has no cluster.
   static SigningKeys* signing_keys(const sim::World& world);
 
+  // A demand for progress that fails shows what the cluster has last refused a client.
+  struct Refusal {
+    sim::TrueTime at;
+    std::string words;
+  };
+  static void note_refusal(const sim::World& world, std::string words);
+  const std::optional<Refusal>& last_refusal() const { return last_refusal_; }
+  // A client inside a node passes each result through this, which notes an error as a refusal.
+  template <typename Value>
+  bool is_granted(const Result<Value>& result) const {
+    if (!result)
+      note_refusal(world_, world_.running()->name() + " refused: " + result.error().message);
+    return result.has_value();
+  }
+
  private:
   class Observer;
   class CoreRoutes;
   class Hosted;
+  class WatchedLog;
 
   NodeConfig config_of(std::size_t number) const;
 
@@ -167,7 +192,9 @@ class Cluster {
   std::vector<AdminKeys> admin_keys_;
   std::function<void(NodeConfig&)> change_flags_;
   ObserveReplica observe_replica_;
+  LogWatcher log_watcher_;
   mutable SigningKeys signing_keys_;
+  mutable std::optional<Refusal> last_refusal_;
   ClientAccess client_access_;
   std::unique_ptr<Hosted> hosted_;
 };

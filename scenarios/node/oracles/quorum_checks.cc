@@ -210,6 +210,22 @@ bool QuorumChecks::could_decide(GroupId id, const std::set<NodeId>& nodes) const
   return false;
 }
 
+std::vector<raft::Configuration> QuorumChecks::configurations_since(GroupId id,
+                                                                    raft::LogIndex index) const {
+  const auto group = groups_.find(id);
+  if (group == groups_.end()) return {founders_};
+  const Configurations& applied = group->second.applied;
+  std::vector<raft::Configuration> all{configuration_at(group->second, index)};
+  if (const auto after = applied.upper_bound(index); after != applied.begin())
+    all.front().index = std::prev(after)->first;
+  const auto& proposed = group->second.proposed;
+  for (auto later = proposed.upper_bound(index); later != proposed.end(); ++later) {
+    for (const auto& [term, configuration] : later->second)
+      all.emplace_back(configuration).index = later->first;
+  }
+  return all;
+}
+
 bool QuorumChecks::would_elect(GroupId id, NodeId candidate, const std::set<NodeId>& votes) const {
   const auto member = members_.find({candidate, id});
   if (founders_.members.empty() || member == members_.end()) return false;

@@ -15,6 +15,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/raft/epoch.h"
 #include "core/raft/state_machine.h"
@@ -63,6 +64,9 @@ class QuorumChecks {
 
   // Whether these nodes are a quorum of some configuration that the group has had.
   bool could_decide(GroupId group, const std::set<NodeId>& nodes) const;
+
+  // See RaftChecks::configurations_since().
+  std::vector<raft::Configuration> configurations_since(GroupId group, raft::LogIndex index) const;
 
   // Whether these votes would elect the candidate, by the configuration in its durable log.
   bool would_elect(GroupId group, NodeId candidate, const std::set<NodeId>& votes) const;

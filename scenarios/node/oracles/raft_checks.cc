@@ -350,6 +350,7 @@ void RaftChecks::on_installed(NodeId node, GroupId id, const raft::StateLabel& l
 void RaftChecks::on_removed(NodeId node, GroupId id) {
   Member& member = members_[{node, id}];
   member.last_applied = {};
+  ++member.states_dropped;
   member.has_restarted = false;
 }
 
@@ -449,6 +450,42 @@ bool RaftChecks::has_fallen_behind(NodeId node, GroupId id) const {
     return other.first.second == id && raft::epoch_of(start.term) == raft::epoch_of(last) &&
            !has_stored(node, id, start);
   });
+}
+
+RaftChecks::Replica RaftChecks::replica(NodeId node, GroupId id) const {
+  Replica replica{.has_lost_disk = wiped_.contains(node)};
+  const auto found = members_.find({node, id});
+  if (found == members_.end()) return replica;
+  const Member& member = found->second;
+  if (!member.may_have_lost_term) replica.durable_term = member.durable.current_term;
+  replica.durable_last = member.durable_last();
+  if (!member.has_restarted) replica.applied = member.last_applied;
+  replica.states_dropped = member.states_dropped;
+  return replica;
+}
+
+std::optional<NodeId> RaftChecks::leader_of(GroupId id, raft::Term term) const {
+  const auto group = groups_.find(id);
+  if (group == groups_.end() || !group->second.leaders.contains(term)) return std::nullopt;
+  return group->second.leaders.at(term);
+}
+
+std::optional<std::uint64_t> RaftChecks::digest_after(GroupId id, raft::LogIndex index) const {
+  const auto group = groups_.find(id);
+  const auto* const state = group == groups_.end() ? nullptr : group->second.states.find(index);
+  if (state == nullptr || !*state) return std::nullopt;
+  return (*state)->digest;
+}
+
+bool RaftChecks::may_be_committed(GroupId id, raft::LogIndex index) const {
+  // A recovery commits the first entries of its epoch without a quorum.
+  if (index <= highest_applied(id) || epoch_of_index(index) > epoch_of_index(highest_applied(id)))
+    return true;
+  std::set<NodeId> holders = wiped_;
+  for (const auto& [key, member] : members_) {
+    if (key.second == id && member.durable_last() >= index) holders.insert(key.first);
+  }
+  return quorums_.could_decide(id, holders);
 }
 
 void RaftChecks::note_leader(Group& group, NodeId from, GroupId id, raft::Term term,

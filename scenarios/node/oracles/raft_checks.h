@@ -141,6 +141,26 @@ class RaftChecks {
   // True if another node has cut an entry from its log that this one never got.
   bool has_fallen_behind(NodeId node, GroupId group) const;
 
+  // --- for checks of what a node says ---
+
+  struct Replica {
+    raft::Term durable_term = {};
+    raft::LogIndex durable_last = {};
+    std::optional<raft::LogIndex> applied = {};  // It is unknown after a start.
+    std::uint64_t states_dropped = 0;
+    bool has_lost_disk = false;
+  };
+  Replica replica(NodeId node, GroupId group) const;
+  std::optional<NodeId> leader_of(GroupId group, raft::Term term) const;
+  std::optional<std::uint64_t> digest_after(GroupId group, raft::LogIndex index) const;
+  // False only if no quorum can ever have stored an entry of this index.
+  bool may_be_committed(GroupId group, raft::LogIndex index) const;
+  // Returns the configuration at this index of the applied log, and then all later ones that were
+  // ever sent or stored.
+  std::vector<raft::Configuration> configurations_since(GroupId group, raft::LogIndex index) const {
+    return quorums_.configurations_since(group, index);
+  }
+
  private:
   // Indexes leap at each epoch, and are dense within one.
   template <typename T>
@@ -150,6 +170,12 @@ class RaftChecks {
       const auto position = static_cast<std::uint32_t>(index.value);
       if (items.size() <= position) items.resize(position + 1);
       return items[position];
+    }
+    const T* find(raft::LogIndex index) const {
+      const auto items = epochs.find(epoch_of_index(index));
+      const auto position = static_cast<std::uint32_t>(index.value);
+      if (items == epochs.end() || items->second.size() <= position) return nullptr;
+      return &items->second[position];
     }
     std::map<raft::Epoch, std::vector<T>> epochs;
   };
@@ -197,6 +223,7 @@ class RaftChecks {
     raft::LogStart durable_start;           // The durable log: where it begins,
     std::vector<raft::Term> durable_terms;  // and the terms of its entries.
     raft::LogIndex last_applied;
+    std::uint64_t states_dropped = 0;
     bool has_restarted = false;             // And has not applied anything since.
     bool may_have_lost_term = false;        // Its disk may have less than `durable`.
 

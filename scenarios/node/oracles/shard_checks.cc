@@ -59,6 +59,11 @@ void ShardChecks::take(const Step& step, const kv::DropRange& drop) {
 }
 
 void ShardChecks::take(const Step& step, const kv::ChangeShards& change) {
+  if (change.version + 1 == maps_.size()) {
+    kv::ShardMap next = maps_.back();
+    if (next.apply(change.change) && next.version() == maps_.size())
+      maps_.push_back(std::move(next));
+  }
   if (first_checked_ == UINT64_MAX && std::holds_alternative<kv::MoveShard>(change.change)) {
     first_checked_ = change.version + 1;
   }

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/kv/command.h"
 #include "core/kv/hlc.h"
@@ -27,7 +28,13 @@ class ShardChecks {
   void on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now);
 
   // Checks only the moves that begin from now on, as after a restore.
-  void forget_moves() { first_checked_ = UINT64_MAX; }
+  void forget_moves() {
+    first_checked_ = UINT64_MAX;
+    maps_.clear();
+  }
+
+  // Returns each shard map that the log has had, by its version. It is empty after forget_moves().
+  const std::vector<kv::ShardMap>& maps() const { return maps_; }
 
   // Moves whose rows were dropped in the end.
   std::uint64_t ended() const { return ended_; }
@@ -59,6 +66,7 @@ class ShardChecks {
   Report& report_;
   std::map<GroupId, raft::LogIndex> applied_;
   std::map<std::uint64_t, Move> moves_;
+  std::vector<kv::ShardMap> maps_{kv::ShardMap()};
   // Steps of the moves before this one may be in logs that were lost, or never seen.
   std::uint64_t first_checked_ = 0;
   std::uint64_t ended_ = 0;

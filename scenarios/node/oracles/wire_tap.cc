@@ -13,7 +13,12 @@ namespace keelson::scenarios {
 
 WireTap::WireTap(const sim::World& world, GroupId default_group, RaftChecks& raft,
                  ProbeClaim& claim, Report& report)
-    : world_(world), default_group_(default_group), raft_(raft), claim_(claim), report_(report) {}
+    : world_(world),
+      default_group_(default_group),
+      raft_(raft),
+      claim_(claim),
+      report_(report),
+      made_(world.now()) {}
 
 void WireTap::add_node(const sim::Machine& machine, NodeId node) {
   if (nodes_.size() <= machine.index()) nodes_.resize(machine.index() + 1);
@@ -41,6 +46,18 @@ void WireTap::on_write(const sim::Machine& from, const sim::Machine& to,
     demand(on_frame(*from_node, *to_node, frame), "broken message");
   };
   demand(stream_of(from, to, connection).take(bytes, hear), "broken frame");
+}
+
+void WireTap::on_read(const sim::Machine& reader, const sim::Machine& writer,
+                      std::uint64_t /*connection*/, BytesView bytes) {
+  if (stale_probes_ != nullptr) stale_probes_->on_read(writer, bytes);
+  if (node_of(reader) && node_of(writer))
+    last_read_[{reader.index(), writer.index()}] = world_.now();
+}
+
+sim::TrueTime WireTap::last_read(const sim::Machine& reader, const sim::Machine& writer) const {
+  const auto found = last_read_.find({reader.index(), writer.index()});
+  return found == last_read_.end() ? made_ : found->second;
 }
 
 PeerStream& WireTap::stream_of(const sim::Machine& from, const sim::Machine& to,

@@ -31,10 +31,10 @@ class WireTap : public sim::NetworkTap {
 
   void on_write(const sim::Machine& from, const sim::Machine& to, std::uint64_t connection,
                 BytesView bytes) override;
-  void on_read(const sim::Machine&, const sim::Machine& writer, std::uint64_t,
-               BytesView bytes) override {
-    if (stale_probes_ != nullptr) stale_probes_->on_read(writer, bytes);
-  }
+  void on_read(const sim::Machine& reader, const sim::Machine& writer, std::uint64_t connection,
+               BytesView bytes) override;
+  // Returns when one node has last read bytes of another, or else when the tap was made.
+  sim::TrueTime last_read(const sim::Machine& reader, const sim::Machine& writer) const;
   // Tells `probes` what is read from now on. It outlives the tap.
   void tell_reads_to(StaleProbes& probes) { stale_probes_ = &probes; }
 
@@ -67,6 +67,8 @@ class WireTap : public sim::NetworkTap {
     PeerStream* stream = nullptr;
   };
   std::map<std::pair<std::uint32_t, std::uint32_t>, HeardLast> heard_last_;
+  const sim::TrueTime made_;
+  std::map<std::pair<std::uint32_t, std::uint32_t>, sim::TrueTime> last_read_;  // Reader, writer.
   std::uint64_t frames_ = 0;
   std::uint64_t raft_messages_ = 0;
   std::uint64_t calls_ = 0;

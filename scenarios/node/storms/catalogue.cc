@@ -71,7 +71,9 @@ void run_row(ScenarioRow row, RunContext& context) {
   };
   row.options.has_model = !is_off(Oracle::model);
   row.options.model_sees_probes = !is_off(Oracle::model_of_probes);
-  PartWishes wishes = row.draws_parts ? wishes_of_storm() : PartWishes{.odds = row.parts};
+  row.options.knows_all_orders = !row.script;
+  PartWishes wishes = row.draws_parts ? wishes_of_storm() : PartWishes();
+  wishes.odds = row.parts;
   wishes.deal = row.deal;
   StormDraft draft(context, row.options, wishes);
   draft.may_end_logs = is_off(Oracle::logs);

@@ -374,12 +374,13 @@ void ClusterScript::achieve(std::size_t node, const char* what, const NodeWork& 
 
 void ClusterScript::set_role(GroupId group, NodeId node, MemberRole role) {
   storm().oracles().follow_members();
-  const auto take_step = [group, role, id = checked(node)](Node& at, Deadline deadline) {
+  const auto take_step = [this, group, role, id = checked(node)](Node& at, Deadline deadline) {
     const raft::Raft& core = at.raft().core(group);
     if (!core.may_change_configuration()) return false;
     const auto step = step_to_role(core.configuration(), id, role);
     if (!step) return true;
-    if (!at.raft().change_configuration(group, *step, core.configuration().index, deadline))
+    if (!cluster().is_granted(
+            at.raft().change_configuration(group, *step, core.configuration().index, deadline)))
       return false;
     return role != MemberRole::voter || std::holds_alternative<raft::Promote>(*step);
   };
@@ -387,9 +388,10 @@ void ClusterScript::set_role(GroupId group, NodeId node, MemberRole role) {
 }
 
 void ClusterScript::hand_over(GroupId group, NodeId node) {
-  const auto transfer = [group, id = checked(node)](Node& at, Deadline deadline) {
+  const auto transfer = [this, group, id = checked(node)](Node& at, Deadline deadline) {
     const raft::Raft& core = at.raft().core(group);
-    if (core.leader() != id) (void)at.raft().transfer_leadership(group, id, deadline);
+    if (core.leader() != id)
+      cluster().is_granted(at.raft().transfer_leadership(group, id, deadline));
     return core.leader() == id;
   };
   achieve(kLeader, "a group did not change its leader", transfer, group);
@@ -397,21 +399,22 @@ void ClusterScript::hand_over(GroupId group, NodeId node) {
 
 void ClusterScript::compact(NodeId node) {
   achieve(node, "a healthy node did not cut its log",
-          [](Node& at, Deadline) { return at.raft().compact_now().has_value(); });
+          [this](Node& at, Deadline) { return cluster().is_granted(at.raft().compact_now()); });
 }
 
 std::uint64_t ClusterScript::change_shards(const kv::ShardChange& change) {
   std::uint64_t before = 0;
   achieve(kLeader, "the cluster did not change its shards", [&](Node& node, Deadline deadline) {
     before = node.coordinator().shards().version();
-    return node.coordinator().shard_directory().change(change, before, deadline).has_value();
+    return cluster().is_granted(
+        node.coordinator().shard_directory().change(change, before, deadline));
   });
   return before;
 }
 
 void ClusterScript::write(const std::vector<kv::Mutation>& rows, std::size_t node) {
   achieve(node, "a healthy cluster took no write", [&](Node& at, Deadline deadline) {
-    return at.coordinator().execute({.mutations = rows}, deadline).has_value();
+    return cluster().is_granted(at.coordinator().execute({.mutations = rows}, deadline));
   });
 }
 

@@ -61,10 +61,9 @@ bool WorkloadSet::demand_of(const Clients& clients, const std::string& what,
                             const std::function<bool()>& condition) {
   CatchUpWait wait(context_, clients.demands.bound);
   if (wait.demand(clients.demands.protocol, what, condition)) return true;
-  const auto& failure = context_.report.failure();
-  if (failure && failure->oracle == "liveness" && !clients.workload->last_failure().empty()) {
-    context_.report.add_to_failure("; last of all, " + clients.workload->last_failure());
-  }
+  // The clients of another workload may have been refused since.
+  if (!clients.workload->last_failure().empty())
+    Cluster::note_refusal(context_.world, clients.workload->last_failure());
   return false;
 }
 
@@ -90,6 +89,8 @@ Storm::Storm(RunContext& context, StormOptions options)
     operator_ = std::make_unique<Operator>(context_.world, cluster_, *options_.operations, claim(),
                                            context_.report);
     operator_->aim_at(victims_);
+    operator_->check_answers_by(
+        [this] { return oracles_.follows_logs() ? &oracles_.raft() : nullptr; });
   }
   probes_ = std::make_unique<ProbeWorkload>(
       context_.world, oracles_.probe_options(nemesis_->plan().conditions.links), claim(),
@@ -133,6 +134,7 @@ void Storm::add_shard_operator(const S3WorkloadOptions& s3_options) {
   shard_operator_ = std::make_unique<ShardOperator>(context_.world, cluster_, std::move(options),
                                                     context_.report);
   shard_operator_->aim_at(victims_);
+  shard_operator_->check_answers_by(std::bind_front(&ClusterOracles::shard_maps, &oracles_));
 }
 
 void Storm::before_batch(Scheduler& scheduler, const kv::Batch& batch) {
@@ -257,8 +259,20 @@ bool Storm::node_ended(std::size_t node, sim::EndReason reason, const std::strin
   return is_harmed;
 }
 
+void Storm::explain_lack_of_progress() {
+  constexpr std::string_view kOracles[] = {"liveness", "every node serves", "unfinished"};
+  constexpr Duration kRecent = seconds(5);
+  const std::optional<Failure>& failure = context_.report.failure();
+  const std::optional<Cluster::Refusal>& refusal = cluster_.last_refusal();
+  if (!failure || std::ranges::count(kOracles, failure->oracle) == 0) return;
+  if (!refusal || failure->at - refusal->at > kRecent) return;
+  context_.report.add_to_failure("; last of all, " + refusal->words);
+}
+
 void run_storm(RunContext& context, StormOptions options) {
-  Storm(context, std::move(options)).run();
+  Storm storm(context, std::move(options));
+  storm.run();
+  storm.explain_lack_of_progress();
 }
 
 // --- the phases: the set-up, safety under faults, and progress afterwards ---
@@ -350,7 +364,11 @@ void Storm::rage() {
   if (limits_work_ && context_.choices.stream("storm/limits work").chance(970'000)) watch_work();
   if (operator_) watch_snapshots(0, {});
   if (options_.stop_clocks_per_thousand > 0) watch_for_leaders(0);
-  if (play_episodes()) context_.run_until(std::max(rage_ends_, context_.world.now()));
+  if (play_episodes()) {
+    while (context_.run_until(std::max(rage_ends_, context_.world.now())) &&
+           context_.world.now() < rage_ends_) {
+    }
+  }
   for (const auto& [kind, count] : nemesis_->begun()) {
     context_.report.count(name_of(kind), count);
   }
@@ -375,6 +393,10 @@ void Storm::rage_on(Duration span) {
   wake_clients();
   nemesis_->resume(span);
   nemesis_->prolong(context_.world.now() + span - rage_began_);
+  prolong(span);
+}
+
+void Storm::prolong(Duration span) {
   rage_ends_ = std::max(rage_ends_, context_.world.now() + span);
 }
 
@@ -469,7 +491,8 @@ void Storm::demand_progress() {
     return;
   }
   if (shard_operator_ && !core_.demand_settled_shards(*shard_operator_)) return;
-  if (core_.demand_whole_service()) core_.demand_undisturbed_leader(*nemesis_);
+  if (core_.demand_voters() && core_.demand_whole_service())
+    core_.demand_undisturbed_leader(*nemesis_);
 }
 
 void Storm::check() {

@@ -165,6 +165,8 @@ class Storm : public ApplyBroadcast {
   bool calm_down();
   // Random faults strike again, for at least this long.
   void rage_on(Duration span);
+  // The healing comes no sooner than after this span, but no further faults are planned for it.
+  void prolong(Duration span);
   void let_clients_rest(bool do_rest);
   bool is_raging() const {
     return rage_ends_ != sim::TrueTime() && !nemesis_->is_over() && !nemesis_->is_held();
@@ -214,6 +216,8 @@ class Storm : public ApplyBroadcast {
   void demand_progress();
   void stop_orderly() { core_.stop_orderly(); }
   void check();
+  // Adds the cluster's last refusal to a failure of progress. Call it once, after the run.
+  void explain_lack_of_progress();
 
   // Whether the nodes of the core have applied the same entries in every group.
   bool core_has_converged() { return core_.has_converged(); }

@@ -13,6 +13,7 @@
 #include "core/placement/placement.h"
 #include "scenarios/base/client_trace.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
+#include "scenarios/node/oracles/member_checks.h"
 
 namespace keelson::scenarios {
 
@@ -193,6 +194,7 @@ void Operator::transfer(Node& leader, GroupId group) {
   cluster_.spawn_client(number, [this, &leader, &machine, group, target, traced,
                                  order = orders_](Env& env, Node&) {
     const NodeId node = leader.config().node_id;
+    const raft::Term term = leader.raft().core(group).current_term();
     // Probes speak of the default group. While one transfer is under way another is refused.
     const bool turns_probes_red =
         group == GroupId(0) && !leader.raft().is_transferring(group);
@@ -201,7 +203,16 @@ void Operator::transfer(Node& leader, GroupId group) {
                                                         Deadline::in(env.clock, kPatience));
     if (turns_probes_red) claim_.handed_over(node);
     trace_return(machine, traced, done ? nullptr : &done.error());
-    if (done) report_.reached("operator: leadership handed over");
+    if (!done) return;
+    report_.reached("operator: leadership handed over");
+    const RaftChecks* const logs = logs_ ? logs_() : nullptr;
+    const raft::Term now = leader.raft().core(group).current_term();
+    if (logs == nullptr || (now > term && logs->leader_of(group, now).value_or(node) == *done))
+      return;
+    report_.fail("self report", "transfer",
+                 fmt::format("{} answered that {} has taken over {}, which is not so",
+                             to_string(node), to_string(*done), to_string(group)),
+                 world_.now());
   });
 }
 
@@ -242,20 +253,50 @@ std::optional<Operator::Change> Operator::draw_change(GroupId group,
 }
 
 void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
-  const raft::LogIndex expected = leader.raft().core(group).configuration().index;
+  const raft::Configuration seen = leader.raft().core(group).configuration();
+  const std::uint64_t alone_at = orders_.use_count() == 1 ? changes_ordered_ + 1 : 0;
+  ++changes_ordered_;
   const std::size_t number = cluster_.number_of(leader.config().node_id);
   sim::Machine& machine = cluster_.machine(number);
   const std::string what = fmt::format("{} of {}", name_of(change), to_string(group));
   world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());
-  cluster_.spawn_client(number, [this, &leader, &machine, group, change, expected, what, traced,
-                                 order = orders_](Env& env, Node&) {
-    const auto done = leader.raft().change_configuration(group, change, expected,
+  cluster_.spawn_client(number, [this, &leader, &machine, group, change, seen, what, traced,
+                                 alone_at, order = orders_](Env& env, Node&) {
+    const auto done = leader.raft().change_configuration(group, change, seen.index,
                                                          Deadline::in(env.clock, kPatience));
     trace_return(machine, traced, done ? nullptr : &done.error());
-    if (done) return report_.reached(name_of(change));
+    check_answer(group, change, seen, done, alone_at == changes_ordered_);
+    if (cluster_.is_granted(done)) return report_.reached(name_of(change));
     world_.trace().remark(fmt::format("{} fails: {}", what, done.error().message));
   });
+}
+
+void Operator::check_answer(GroupId group, const Change& change, const raft::Configuration& seen,
+                            const Result<raft::LogIndex>& answer, bool was_alone) {
+  const RaftChecks* const logs = logs_ ? logs_() : nullptr;
+  if (logs == nullptr) return;
+  const raft::Configuration wanted = members_after(seen, change);
+  const std::vector<raft::Configuration> since = logs->configurations_since(group, seen.index);
+  const auto is_outcome = [&](const raft::Configuration& members) {
+    return members.index > seen.index && have_same_roles(members, wanted) &&
+           (!answer || members.index == *answer);
+  };
+  const bool has_happened = std::ranges::any_of(since, is_outcome);
+  const auto fail = [&](const char* kind, const char* how) {
+    report_.fail("self report", kind,
+                 fmt::format("the order to change {} from '{}' to '{}' {}", to_string(group),
+                             raft::describe(seen), raft::describe(wanted), how),
+                 world_.now());
+  };
+  if (answer && !has_happened)
+    fail("granted order", "was granted, but no log has those members at that index");
+  // Only an order removes a member, and a conflict means that another one came first.
+  const bool is_definite = !answer && answer.error().code != ErrorCode::timed_out &&
+                           answer.error().code != ErrorCode::conflict &&
+                           answer.error().code != ErrorCode::not_leader;
+  if (is_definite && has_happened && was_alone && wanted.members.size() < seen.members.size())
+    fail("refused order", "was refused, but it has taken effect");
 }
 
 // --- after the storm ---
@@ -287,7 +328,8 @@ void Operator::confirm(Node& leader, GroupId group) {
   const Reign reign = reign_of(leader, group);
   const std::size_t number = cluster_.number_of(reign.first);
   cluster_.spawn_client(number, [this, group, reign, order = orders_](Env& env, Node& node) {
-    if (node.raft().confirm_leadership(group, Deadline::in(env.clock, kPatience))) {
+    if (cluster_.is_granted(
+            node.raft().confirm_leadership(group, Deadline::in(env.clock, kPatience)))) {
       confirmed_[group] = reign;
     }
   });
@@ -394,10 +436,25 @@ void ShardOperator::act() {
             change, version, Deadline::in(env.clock, kOrderPatience));
         trace_return(machine, traced, done ? nullptr : &done.error());
         if (done) report_.reached(splits ? "shards: split" : "shards: began to move");
+        if (done) check_granted(change, version);
         world_.trace().remark(fmt::format(
             "shards: {} asked of {}: {}", splits ? "a split" : "a move",
             to_string(its_node.config().node_id), done ? "done" : done.error().message));
       });
+}
+
+void ShardOperator::check_granted(const kv::ShardChange& change, std::uint64_t version) {
+  if (!maps_ || maps_().empty()) return;
+  const std::vector<kv::ShardMap>& maps = maps_();
+  if (version + 1 < maps.size()) {
+    kv::ShardMap wanted = maps[version];
+    if (wanted.apply(change) && wanted == maps[version + 1]) return;
+  }
+  report_.fail("self report", "granted order",
+               fmt::format("a change of version {} of the shard map was granted, but the log "
+                           "lacks it",
+                           version),
+               world_.now());
 }
 
 kv::ShardChange ShardOperator::draw_split() {
@@ -448,8 +505,8 @@ bool achieve_in_node(RunContext& context, Cluster& cluster, std::size_t number, 
 
 bool turn_placement_on(RunContext& context, Cluster& cluster) {
   const placement::Configure on{.is_on = true, .lost_after_ms = 1000, .groups_per_machine = 0};
-  const auto order = [on](Node& node, Deadline deadline) {
-    return node.placement().change(on, deadline).has_value();
+  const auto order = [on, &cluster](Node& node, Deadline deadline) {
+    return cluster.is_granted(node.placement().change(on, deadline));
   };
   return achieve_in_node(context, cluster, 1, "a healthy cluster did not turn placement on", order);
 }

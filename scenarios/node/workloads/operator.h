@@ -15,6 +15,7 @@
 #include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/probe_claim.h"
+#include "scenarios/node/oracles/raft_checks.h"
 #include "scenarios/node/workloads/victims.h"
 #include "sim/choices.h"
 #include "sim/world.h"
@@ -57,6 +58,8 @@ class Operator {
   void stop() { is_stopped_ = true; }
 
   void aim_at(Victims& victims) { victims_ = &victims; }
+  // Each answer is compared with the logs that `logs` returns, unless that is null.
+  void check_answers_by(std::function<const RaftChecks*()> logs) { logs_ = std::move(logs); }
   // It gives no orders of its own while it rests.
   void set_resting(bool is_resting) { is_resting_ = is_resting; }
   // The same, for the storm's own reason. Its end must not end an episode's rest.
@@ -95,6 +98,9 @@ class Operator {
   static std::optional<Change> step_towards(const std::vector<NodeId>& wanted,
                                             const raft::Configuration& present);
   void carry_out(Node& leader, GroupId group, const Change& change);
+  // `seen` has the members from which the change was ordered.
+  void check_answer(GroupId group, const Change& change, const raft::Configuration& seen,
+                    const Result<raft::LogIndex>& answer, bool was_alone);
 
   sim::World& world_;
   Cluster& cluster_;
@@ -107,6 +113,8 @@ class Operator {
   Victims* victims_ = nullptr;
   bool is_stopped_ = false;
   bool is_settling_ = false;
+  std::function<const RaftChecks*()> logs_;
+  std::uint64_t changes_ordered_ = 0;
   std::map<GroupId, Reign> confirmed_;
   // Every fiber that carries out an order holds a copy, until it ends or dies with its process.
   const std::shared_ptr<const bool> orders_ = std::make_shared<const bool>(true);
@@ -136,11 +144,16 @@ class ShardOperator {
   void set_paused(bool is_paused) { is_paused_ = is_paused; }
   void aim_at(Victims& victims) { victims_ = &victims; }
 
+  // Each answer is compared with the log's shard maps, unless `maps` returns none.
+  using ShardMaps = std::function<const std::vector<kv::ShardMap>&()>;
+  void check_answers_by(ShardMaps maps) { maps_ = std::move(maps); }
+
   // Whether no shard is moving, by what every one of these nodes (from 1) knows.
   bool is_settled(const std::vector<std::size_t>& nodes) const;
 
  private:
   void act();
+  void check_granted(const kv::ShardChange& change, std::uint64_t version);
   kv::ShardChange draw_split();
   kv::ShardChange draw_move(const kv::ShardMap& known);
 
@@ -152,6 +165,7 @@ class ShardOperator {
   Victims* victims_ = nullptr;
   bool is_stopped_ = false;
   bool is_paused_ = false;
+  ShardMaps maps_;
 };
 
 // What an operator does inside the nodes' processes. These functions run the world, and return

@@ -82,9 +82,9 @@ ProgramParts built_in_storms() {
 #endif
   parts.groups = {
       {"The storm, which flags can change (see `run --help` and `list --parts`)", {"storm"}},
-      {"Other mixes of the storm's parts", {"upheavals", "one_workload"}},
       {"The claim, that " + parts.claim->sentence,
        {"replaced_leader", "late_replies", "raft_walk", "stale_leader", "*probe*"}},
+      {"Other mixes of the storm's parts", {"upheavals", "one_workload"}},
       {"Elections, links and clocks",
        {"default_group", "election_storm", "*partition", "*clock*", "pause", "figure_eight",
         "lease_edges", "split_votes", "false_refusals", "swizzle", "swarm", "without_leader",

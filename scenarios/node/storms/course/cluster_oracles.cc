@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "scenarios/node/oracles/entry_checks.h"
+#include "scenarios/node/oracles/member_checks.h"
 
 namespace keelson::scenarios {
 
@@ -33,7 +34,7 @@ ClusterOracles::ClusterOracles(RunContext& context, Cluster& cluster, const Node
   }
   begin_logs(config.cluster_id);
   entries_ = std::make_unique<EntryChecks>(context.report);
-  if (options.probes) watch_for_stalls();
+  watch_nodes();
 }
 
 ClusterOracles::~ClusterOracles() {
@@ -62,13 +63,14 @@ void ClusterOracles::start() {
 }
 
 // A shorter stall fits into the allowance of a probe.
-void ClusterOracles::watch_for_stalls() {
+void ClusterOracles::watch_nodes() {
+  watch_.look();
   for (std::size_t node = 0; node < cluster_.size(); ++node) {
     sim::Machine& machine = cluster_.machine(node + 1);
     if (machine.is_paused() || machine.clock().is_frozen())
       last_stalled_[node] = context_.world.now();
   }
-  context_.world.at(context_.world.now() + milliseconds(50), [this] { watch_for_stalls(); });
+  context_.world.at(context_.world.now() + milliseconds(50), [this] { watch_nodes(); });
 }
 
 // --- logs ---
@@ -76,15 +78,14 @@ void ClusterOracles::watch_for_stalls() {
 void ClusterOracles::begin_logs(const std::string& cluster_id) {
   Report& report = context_.report;
   claim_ = {};
+  ++logs_begun_;
   logs_ = std::make_unique<Logs>(
       Logs{cluster_id, RaftChecks(report), StampCheck(report), ShardChecks(report)});
   logs_->wire = std::make_unique<WireTap>(context_.world, GroupId(0), logs_->raft, claim_, report);
   logs_->wire->tell_reads_to(stale_probes_);
   context_.world.network().set_tap(logs_->wire.get());
   logs_->raft.expect_durable_evidence();
-  raft::Configuration founders;
-  for (const auto& [id, address] : config_.peers) founders.members[id] = {};
-  logs_->raft.set_founders(std::move(founders));
+  logs_->raft.set_founders(members_of(GroupId(0)));
   logs_->raft.tell_lone_leaders_to([this](NodeId node, GroupId group, raft::Term term) {
     if (group == GroupId(0)) claim_.leads(node, term, context_.world.now());
   });
@@ -144,6 +145,7 @@ void ClusterOracles::on_starting(const sim::Machine& machine, const NodeConfig& 
     read_restored_logs();
   }
   const std::size_t number = cluster_.number_of(machine);
+  watch_.on_starting(number, config);
   claim_.started_again(NodeId(number));
   claim_.handed_over(NodeId(number));
   LogTap& tap = *logs_->taps[number - 1];
@@ -195,8 +197,26 @@ void ClusterOracles::on_result(GroupId group, const raft::Entry& entry, BytesVie
 }
 
 void ClusterOracles::note_members(GroupId group, const raft::Configuration& members) {
-  raft::Configuration& latest = logs_->members[group];
-  if (members.index >= latest.index) latest = members;
+  const raft::Configuration before = members_of(group);
+  const bool is_known = logs_->members.contains(group) || logs_->cluster_id == config_.cluster_id;
+  if (members.index < before.index) return;
+  logs_->members[group] = members;
+  // A recovery names the members of its epoch anew.
+  const bool is_recovered = epoch_of_index(members.index) != epoch_of_index(before.index);
+  if (!is_known || is_recovered) return;
+  // A planner adds a voter before it removes one of three.
+  const bool is_planned = options_.places_groups && seats_of(members).size() >= 3;
+  const std::string wrong = find_lost_seat(before, members, may_have_orders() || is_planned);
+  if (!wrong.empty())
+    context_.fail("members", "a vote was lost", "in " + to_string(group) + ", " + wrong);
+}
+
+raft::Configuration ClusterOracles::members_of(GroupId group) const {
+  const auto changed = logs_->members.find(group);
+  if (changed != logs_->members.end()) return changed->second;
+  raft::Configuration founders;
+  for (const auto& [id, address] : config_.peers) founders.members[id] = {};
+  return founders;
 }
 
 void ClusterOracles::on_installed(const sim::Machine& machine, GroupId group,

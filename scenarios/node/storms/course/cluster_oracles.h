@@ -18,6 +18,7 @@
 #include "scenarios/node/oracles/shard_checks.h"
 #include "scenarios/node/oracles/turn_check.h"
 #include "scenarios/node/oracles/wire_tap.h"
+#include "scenarios/node/storms/course/node_watch.h"
 #include "scenarios/node/storms/course/storm_options.h"
 #include "scenarios/node/workloads/probe_workload.h"
 
@@ -44,12 +45,27 @@ class ClusterOracles : public ApplyObserver {
   void end_logs();
   // A script changes members, so the logs say from now on who belongs to a group.
   void follow_members() { follows_members_ = true; }
+  // False if nothing but a planner changes members.
+  bool may_have_orders() const {
+    return !options_.knows_all_orders || options_.changes_members() || follows_members_;
+  }
   // See Storm::take_image().
   std::function<void()> take_image(std::size_t node, Incarnation directory);
 
   ProbeClaim& claim() { return claim_; }
   const RaftChecks& raft() const { return logs_->raft; }
   const LogTap& log_of(std::size_t node) const { return *logs_->taps[node]; }
+  const NodeWatch& watch() const { return watch_; }
+  const NodeConfig& config() const { return config_; }
+  bool follows_logs() const { return !logs_->have_ended; }
+  // The number grows with each restore. What was known of the earlier logs is void then.
+  std::uint64_t logs_begun() const { return logs_begun_; }
+  // Returns the latest members that any node has applied.
+  raft::Configuration members_of(GroupId group) const;
+  const std::vector<kv::ShardMap>& shard_maps() const { return logs_->shards.maps(); }
+  sim::TrueTime last_heard(std::size_t reader, std::size_t writer) const {
+    return logs_->wire->last_read(cluster_.machine(reader + 1), cluster_.machine(writer + 1));
+  }
   std::size_t group_count() const { return group_count_; }
   std::optional<std::size_t> latest_leader() const;
   bool belongs_to(GroupId group, std::size_t node) const;
@@ -98,7 +114,7 @@ class ClusterOracles : public ApplyObserver {
   void begin_logs(const std::string& cluster_id);
   void read_restored_logs();
   void note_members(GroupId group, const raft::Configuration& members);
-  void watch_for_stalls();
+  void watch_nodes();
   bool has_state(std::size_t node) const;
   bool is_admitted(std::size_t node) const;
   void check_no_false_rollback();
@@ -114,10 +130,12 @@ class ClusterOracles : public ApplyObserver {
   ProbeClaim claim_;
   StaleProbes stale_probes_{cluster_, claim_, context_.report};
   TurnCheck turn_check_{context_.report, config_.state_slice_rows};
+  NodeWatch watch_{context_, cluster_, *this};
   std::unique_ptr<ModelCheck> model_;
   std::unique_ptr<LeaseChecks> leases_;  // It is null without leases, or with broken clocks.
   std::unique_ptr<EntryChecks> entries_;
   std::unique_ptr<Logs> logs_;
+  std::uint64_t logs_begun_ = 0;
   bool compares_leases_ = false;
   bool follows_members_ = false;
   std::set<std::size_t> rolled_back_;

@@ -12,6 +12,7 @@
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
+#include "scenarios/node/oracles/member_checks.h"
 #include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/disk/sim_disk.h"
 
@@ -24,7 +25,6 @@ constexpr Duration kRepeatAfter = std::chrono::milliseconds(20);
 bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDemand& demand,
                     const std::vector<std::string>& targets) {
   std::size_t answered = 0;
-  std::string last = "no answer";
   client.start([&](Env& env) {
     const Endpoint admin{context.world, demand.node, kAdminPort, Endpoint::Access::direct};
     std::unique_ptr<HttpClient> connection;
@@ -38,8 +38,9 @@ bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDema
         ++answered;
         continue;
       }
-      last = fmt::format("{} {}{}", result.response.status, result.response.body.substr(0, 200),
-                         result.why);
+      Cluster::note_refusal(context.world,
+                            fmt::format("it got {} {}{}", result.response.status,
+                                        result.response.body.substr(0, 200), result.why));
       env.scheduler.sleep_for(kRepeatAfter);
     }
   });
@@ -48,8 +49,8 @@ bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDema
   client.kill();  // It refers to this function's variables.
   if (!is_done && !context.report.failed()) {
     context.fail("every node serves", "admin",
-                 fmt::format("n{} did not answer GET {} with 200 in a healthy cluster: {}",
-                             demand.node, targets[answered], last));
+                 fmt::format("n{} did not answer GET {} with 200 in a healthy cluster", demand.node,
+                             targets[answered]));
   }
   return !context.report.failed();
 }
@@ -58,13 +59,13 @@ bool demand_answers(RunContext& context, sim::Machine& client, const ServiceDema
 bool demand_reads(RunContext& context, Cluster& cluster, const ServiceDemand& demand) {
   const auto is_done = std::make_shared<bool>(false);
   const Duration attempt_time = demand.bound / 4;
-  const auto read_all = [is_done, attempt_time](Env& env, Node& node) {
+  const auto read_all = [is_done, attempt_time, &cluster](Env& env, Node& node) {
     const Deadline deadline = Deadline::in(env.clock, attempt_time);
     const kv::ShardMap map = node.coordinator().shards();
     for (const kv::Shard& shard : map.shards()) {
       // A shard may begin at a lost value. The oracles of damage check whether it may be lost.
       const auto read = node.coordinator().get({kv::first_user_key(shard.from)}, deadline);
-      if (!read && read.error().code != kv::kValueIsLost) return;
+      if (!cluster.is_granted(read) && read.error().code != kv::kValueIsLost) return;
     }
     *is_done = true;
   };
@@ -153,14 +154,21 @@ bool HealedCore::core_serves(Env& env) {
     if (answered_200 != http_listeners().size() || (leader && !must_lead)) return false;
     if (!leader) leader = position;
   }
-  if (!leader) return false;
+  if (!leader) {
+    Cluster::note_refusal(context_.world, "no node passed its leader probes");
+    return false;
+  }
   S3Client s3(env, Cluster::address(*leader + 1, kS3Port), "bucket-a",
               root_keys(config_.credentials));
   if (!options_.keeps_writes || options_.own_cluster)
     (void)s3.create_bucket(Deadline::in(env.clock, seconds(1)));
-  return s3.perform("progress", {.kind = Call::Kind::put, .value = "made", .expected = {}},
-                    Deadline::in(env.clock, seconds(1)))
-             .outcome == Outcome::ok;
+  const bool has_written =
+      s3.perform("progress", {.kind = Call::Kind::put, .value = "made", .expected = {}},
+                 Deadline::in(env.clock, seconds(1)))
+          .outcome == Outcome::ok;
+  if (!has_written)
+    Cluster::note_refusal(context_.world, fmt::format("the leader n{} took no write", *leader + 1));
+  return has_written;
 }
 
 bool HealedCore::demand_leader() {
@@ -176,6 +184,42 @@ bool HealedCore::demand_leader() {
       [&] { return serves; });
   judge_.kill();  // It refers to this function's variables.
   return has_served;
+}
+
+bool HealedCore::demand_voters() {
+  std::string missing;
+  const auto has_all = [&] {
+    missing.clear();
+    for (GroupId group(0); group.value < oracles_.group_count() && missing.empty();
+         group = group.next())
+      missing = find_missing_vote(group);
+    return missing.empty();
+  };
+  if (!oracles_.follows_logs()) return true;
+  // After a recovery, a planner may have to build several replicas, one after the other.
+  CatchUpWait wait(context_, options_.liveness_bound * (options_.places_groups ? 3 : 1));
+  while (!has_all() && !wait.is_over()) context_.run_for(milliseconds(20));
+  if (!missing.empty())
+    context_.fail("liveness", "too few voters", "after faults ended, " + missing);
+  return !context_.report.failed();
+}
+
+// It goes by the logs, because a node that has lost a vote may not know that it is owed one.
+std::string HealedCore::find_missing_vote(GroupId group) const {
+  const raft::Configuration members = oracles_.members_of(group);
+  std::set<NodeId> owed = seats_of(members);
+  if (!oracles_.may_have_orders() && !options_.places_groups) {
+    for (const auto& [id, address] : config_.peers) owed.insert(id);
+  }
+  for (const NodeId id : owed) {
+    const bool is_alive = std::ranges::count(core_, cluster_.number_of(id) - 1) > 0;
+    if (!is_alive || members.is_voter(id)) continue;
+    return fmt::format("{} did not get its vote in {} back, whose members are '{}'", to_string(id),
+                       to_string(group), raft::describe(members));
+  }
+  if (oracles_.may_have_orders() || !options_.places_groups || owed.size() >= 3) return {};
+  return fmt::format("the planner left {} with the members '{}'", to_string(group),
+                     raft::describe(members));
 }
 
 bool HealedCore::demand_whole_service() {

@@ -42,6 +42,8 @@ class HealedCore {
 
   bool demand_leader();
   bool demand_settled_shards(ShardOperator& mover);
+  // Each group is as strong again as the orders of the run have left it.
+  bool demand_voters();
   // Every node serves every group, and the replicas are equal.
   bool demand_whole_service();
   void demand_undisturbed_leader(Nemesis& nemesis);
@@ -50,6 +52,7 @@ class HealedCore {
 
  private:
   bool core_serves(Env& env);
+  std::string find_missing_vote(GroupId group) const;
   void compare_contents();
 
   RunContext& context_;

@@ -69,6 +69,9 @@ struct StormOptions {
   std::optional<NodeConfig> own_cluster = {};
   // A user's own clients need not expect the refusals that only a small knob makes likely.
   bool draws_refusals = true;
+  // No script and no client changes members, so a group owes all voters that it began with, unless
+  // these options have an operator or a planner.
+  bool knows_all_orders = false;
 
   bool changes_members() const { return operations && operations->changes_membership; }
 };

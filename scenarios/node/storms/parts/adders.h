@@ -35,6 +35,16 @@ void demand_peer_refused(ClusterScript& s, std::size_t node, const std::vector<B
 // lost_answers.cc
 void add_lost_answers(StormDraft& draft);
 
+// aimed_faults.cc
+void add_file_errors(StormDraft& draft);
+void add_step_faults(StormDraft& draft);
+
+// monitor.cc
+void add_monitor(StormDraft& draft);
+
+// needed_machine.cc
+void add_needed_machine(StormDraft& draft);
+
 // outage.cc
 void add_outage(StormDraft& draft);
 

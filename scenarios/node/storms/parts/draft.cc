@@ -123,6 +123,7 @@ void StormDraft::run(const std::function<void(ClusterScript&)>& script) {
     storm().run();
   }
   stop_machines(context.world);
+  if (made_storm) made_storm->explain_lack_of_progress();
   if (!parts.empty()) context.report.add_to_failure(" (" + sentence_of(list_of(parts)) + ")");
 }
 

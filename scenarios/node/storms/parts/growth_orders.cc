@@ -99,9 +99,10 @@ class GrowthOrders : public DrawnEpisode {
   }
 
   void give(const placement::Order& order) {
-    achieve(
-        kAnyNode, "a healthy cluster did not take an operator's order",
-        [&](Node& node, Deadline end) { return node.placement().change(order, end).has_value(); });
+    achieve(kAnyNode, "a healthy cluster did not take an operator's order",
+            [&](Node& node, Deadline end) {
+              return cluster_.is_granted(node.placement().change(order, end));
+            });
   }
 
   void hold_back(std::uint64_t brake, bool is_held) {
@@ -133,7 +134,7 @@ class GrowthOrders : public DrawnEpisode {
     achieve(kAnyNode, "a healthy cluster did not list its tasks",
             [&](Node& node, Deadline deadline) {
               const auto status = node.placement().status(deadline);
-              if (!status) return false;
+              if (!cluster_.is_granted(status)) return false;
               for (const placement::Task& task : status->directory.tasks) {
                 if (task.moves_replica()) last = task;
               }
@@ -159,6 +160,8 @@ class GrowthOrders : public DrawnEpisode {
 
 void add_growth_orders(StormDraft& draft) {
   draft.spare_durable_data();
+  // Its orders may hold back a repair. It demands the voters itself, once it has taken them back.
+  draft.options.knows_all_orders = false;
   draft.add_episode<GrowthOrders>();
 }
 

@@ -93,8 +93,9 @@ void drain_a_node(ClusterScript& s) {
 void pin_groups(ClusterScript& s, bool are_pinned) {
   for (GroupId group(0); group.value < s.storm().group_count(); group = group.next()) {
     s.achieve(kAnyNode, "a healthy cluster did not take an operator's order",
-              [=](Node& node, Deadline end) {
-                return node.placement().change(placement::Pin{group, are_pinned}, end).has_value();
+              [=, &s](Node& node, Deadline end) {
+                return s.cluster().is_granted(
+                    node.placement().change(placement::Pin{group, are_pinned}, end));
               });
   }
 }

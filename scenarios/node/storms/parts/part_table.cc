@@ -471,8 +471,9 @@ std::vector<StormPart> episode_rows() {
      {{"one_voter", 150}}},
     // With fewer voters, the machine is no minority.
     upheaval(1, {"wiped_machine", "A machine returns with an empty disk",
-     add_wiped_machine, 30, kThreeVoters}),
-    upheaval(1, {"joining_machine", "A new machine joins", add_joining_machine, 30, kAllFeatures}),
+     add_wiped_machine, 30, kThreeVoters, 0, {{"file_errors", 500}}}),
+    upheaval(1, {"joining_machine", "A new machine joins",
+     add_joining_machine, 30, kAllFeatures, 0, {{"file_errors", 500}}}),
     // An earlier release takes a file with two secrets for one secret.
     {"new_peer_secret", "The peers' secret is replaced", add_new_peer_secret, 30, kNewVersions},
     {"lost_keys", "A machine starts without its credentials",
@@ -490,7 +491,7 @@ std::vector<StormPart> episode_rows() {
     upheaval(1, {"drain", "An operator stops a node in an orderly way",
      add_drain, 30, 0, 0, {{"two_cores", 300}}}),
     workload({"crowds", "Large and slow requests use up the memory",
-     add_crowds, 60, kOpenServices}),
+     add_crowds, 60, kOpenServices, 0, {{"file_errors", 500}}}),
     {"full_listener", "Idle clients use up the connections of a listener", add_full_listener, 30},
     upheaval(12, {"recovery", "Machines are lost for good, and the operator forces a recovery",
      add_disaster, 55, kBeforeLoss | kThreeVoters, kLoss,
@@ -502,7 +503,8 @@ std::vector<StormPart> episode_rows() {
      add_disaster, 10, kBeforeLoss | kThreeVoters, kLoss, with_jobs({{"placement"}})}),
     // It counts as a lost disk. Only peers that tell marks notice it, if they have been members.
     upheaval(1, {"restored_image", "A machine starts from an old image of its disks",
-     add_restored_image, 120, kThreeVoters | kFixedMembers | kToldMarks, kFaultBudget}),
+     add_restored_image, 120, kThreeVoters | kFixedMembers | kToldMarks, kFaultBudget,
+     {{"file_errors", 400}}}),
     upheaval(6, {"cluster_images",
      "All machines start from images that were taken one after the other",
      add_cluster_images, 30, kToldMarks, kFaultBudget | kOneEpoch,
@@ -562,6 +564,12 @@ std::vector<StormPart> shape_rows() {
      &StormDraft::add_episode<SmallKnobs>, 500},
     {"shared_victims", "Episodes, operators and faults mostly strike the same node and row",
      add_shared_victims, 400},
+    {"monitor", "An operator reads what the nodes say of themselves, and checks each answer",
+     add_monitor, 500},
+    {"needed_machine", "A minority is away, and an operator gives orders that would need it",
+     add_needed_machine, 120},
+    {"file_errors", "Any file of a node may give an error", add_file_errors, 200},
+    {"step_faults", "Long faults begin at steps of a node", add_step_faults, 200},
   };
 }
 

@@ -57,7 +57,7 @@ void configure(NodeConfig& config, const TourOptions& options) {
 void configure_for_tours(NodeConfig& config, const TourOptions& options) {
   configure(config, options);
   config.allowed_origins = {"https://app.example", "http://devbox:4566"};
-  config.metrics_listen = Cluster::address(config.node_id.value, 9100);
+  config.metrics_listen = Cluster::address(config.node_id.value, kMetricsPort);
   if (options.root) {
     config.admin_keys.operators["reader"] = {"secret", AdminRole::read_only};
     config.admin_keys.session_key = Bytes(64, 'k');

@@ -37,7 +37,6 @@ class WatchedCluster {
 
  private:
   using Text = ManualCheck::Text;
-  static constexpr int kMetricsPort = 9100;
   static constexpr std::size_t kBuckets = 5;
   static constexpr std::array kMachines{NodeId(1), NodeId(2), NodeId(3)};
 

@@ -33,6 +33,7 @@ ScenarioRows rows_that_draw_parts() {
      .promise = "Each workload keeps its promises under random faults, without any other part.",
      .paths = {"storm: a batch was held after its read"},
      .options = small_storm(),
+     .parts = {{"step_faults", 400}},
      .draws_parts = true,
      .deal = Deal::one_workload},
   };

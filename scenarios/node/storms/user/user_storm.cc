@@ -162,6 +162,7 @@ struct UserStorm::State {
     has_other_machines = base.clients.size() > before.size() + during.size() + after.size();
     base.draws_refusals = base.clients.empty() && !has_verbs();
     const bool has_own_code = !base.draws_refusals || !invariants.empty();
+    base.knows_all_orders = !has_own_code;
     const bool has_own_subject = !base.draws_refusals && !has_rules_of_0_10;
     if (has_own_subject && !recipe.options.draws_parts.is_set()) recipe.parts.draws_others = false;
     if (has_verbs() && !has_rules_of_0_10) fit_parts_to_verbs(recipe.parts, spare_nodes > 0);

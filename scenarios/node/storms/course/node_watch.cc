@@ -1,0 +1,244 @@
+// Tested by every storm, and by the planted bugs O01 to O04.
+#include "scenarios/node/storms/course/node_watch.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/node/readiness.h"
+#include "scenarios/node/oracles/member_checks.h"
+#include "scenarios/node/storms/course/cluster_oracles.h"
+#include "sim/disk/sim_disk.h"
+
+namespace keelson::scenarios {
+
+namespace {
+
+using std::chrono::milliseconds;
+
+// A silent connection ends after 4 s by a clock that may be slow, and is looked at once a second.
+constexpr Duration kUntilDisconnected = milliseconds(6000);
+// A node with much room looks at its disk once a second.
+constexpr Duration kUntilRoomIsKnown = milliseconds(2000);
+
+bool has_quorum_among(const raft::Configuration& members,
+                      const std::function<bool(NodeId)>& counts) {
+  std::set<NodeId> nodes;
+  for (const NodeId id : members.nodes()) {
+    if (counts(id)) nodes.insert(id);
+  }
+  return scenarios::is_quorum(members, nodes);
+}
+
+}  // namespace
+
+NodeWatch::NodeWatch(RunContext& context, Cluster& cluster, const ClusterOracles& oracles)
+    : context_(context), cluster_(cluster), oracles_(oracles), nodes_(cluster.size()) {}
+
+void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
+  Watched& watched = nodes_[number - 1];
+  watched.started = watched.stalled = context_.world.now();
+  watched.version = config.protocol_version_max;
+  watched.highest_version = std::max(watched.highest_version, watched.version);
+  watched.owed = reigns_;
+  watched.leading.clear();
+}
+
+void NodeWatch::look() {
+  follow_reigns();
+  for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+    follow_machine(number);
+    Node* const node = cluster_.node(number);
+    if (node == nullptr || !oracles_.follows_logs()) continue;
+    context_.report.count("beliefs of nodes compared");
+    check_readiness(number, *node);
+    check_disk(number, *node);
+    check_peers(number, *node);
+    check_proposals(number, *node);
+  }
+}
+
+// --- the truth ---
+
+void NodeWatch::follow_reigns() {
+  std::map<GroupId, Reign> reigns;
+  std::set<GroupId> contested;
+  for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+    Node* const node = cluster_.node(number);
+    if (node == nullptr) continue;
+    for (const GroupId group : node->raft().groups()) {
+      const raft::Raft& core = node->raft().core(group);
+      if (core.role() != raft::Role::leader) continue;
+      Reign reign{number, core.current_term(), context_.world.now(),
+                  std::min(core.commit_index(), oracles_.raft().highest_applied(group))};
+      const auto last = reigns_.find(group);
+      if (last != reigns_.end() && last->second.term == reign.term)
+        reign.since = last->second.since;
+      if (!reigns.emplace(group, reign).second) contested.insert(group);
+    }
+  }
+  for (const GroupId group : contested) reigns.erase(group);
+  reigns_ = std::move(reigns);
+}
+
+void NodeWatch::follow_machine(std::size_t number) {
+  const sim::TrueTime now = context_.world.now();
+  sim::Machine& machine = cluster_.machine(number);
+  Watched& watched = nodes_[number - 1];
+  Node* const node = cluster_.node(number);
+  if (node == nullptr || machine.is_paused() || machine.clock().is_frozen()) watched.stalled = now;
+  if (machine.disk().is_slow()) watched.disk_slow = now;
+  const std::uint64_t free = machine.disk().free_bytes();
+  const std::uint64_t reserve = oracles_.config().disk_reserve_bytes;
+  if (free <= 10 * reserve) watched.short_of_room = now;
+  if (free >= reserve / 4) watched.not_full = now;
+}
+
+bool NodeWatch::has_lacked_room(std::size_t number, sim::TrueTime since) const {
+  const std::optional<sim::TrueTime> last = nodes_[number - 1].short_of_room;
+  return last && *last >= since;
+}
+
+// The result is empty unless the node itself has been running for that long.
+std::set<NodeId> NodeWatch::unheard_at(std::size_t number, Duration span) const {
+  const sim::TrueTime now = context_.world.now();
+  std::set<NodeId> unheard;
+  if (!oracles_.follows_logs() || now - nodes_[number - 1].stalled < span) return unheard;
+  for (std::size_t other = 1; other <= cluster_.size(); ++other) {
+    if (other != number && now - oracles_.last_heard(number - 1, other - 1) >= span)
+      unheard.insert(cluster_.id_of(other));
+  }
+  return unheard;
+}
+
+// A leader calls a follower silent after two heartbeats. The rest allows for a slow machine.
+std::set<NodeId> NodeWatch::silent_at(std::size_t number) const {
+  const NodeConfig& config = oracles_.config();
+  return unheard_at(number, 6 * config.heartbeat_interval + milliseconds(500));
+}
+
+// --- the beliefs ---
+
+void NodeWatch::fail(std::size_t number, std::string_view kind, const std::string& what) {
+  context_.fail("self report", kind, to_string(cluster_.id_of(number)) + " " + what);
+}
+
+void NodeWatch::check_readiness(std::size_t number, Node& node) {
+  const std::string lack = find_lack(number, node);
+  if (lack.empty()) return;
+  context_.report.reached("self report: a node had a reason not to be ready");
+  if (node.readiness().is_machine_ready()) fail(number, "ready", "is ready, although " + lack);
+}
+
+// Returns why the node must not be ready, or an empty text.
+std::string NodeWatch::find_lack(std::size_t number, Node& node) {
+  if (cluster_.is_stopping(number)) return "it was told to stop";
+  const NodeId id = cluster_.id_of(number);
+  const std::set<NodeId> unheard = unheard_at(number, kUntilDisconnected);
+  const auto is_heard = [&](NodeId other) { return !unheard.contains(other); };
+  const auto hears_other_machine = [&](const sim::Machine* machine) {
+    const NodeId other = cluster_.id_of(cluster_.number_of(*machine));
+    return !share_machine(other, id) && is_heard(other);
+  };
+  // A leader needs some election timeouts to give up.
+  const auto may_be_led = [&](GroupId group) {
+    const auto leader = node.raft().core(group).leader();
+    return has_quorum_among(node.raft().core(group).configuration(), is_heard) ||
+           (leader && share_machine(*leader, id) &&
+            node.config().election_timeout > milliseconds(1000));
+  };
+  if (!unheard.empty() && cluster_.size() == cluster_.first_nodes() &&
+      std::ranges::none_of(cluster_.machines(), hears_other_machine) &&
+      std::ranges::none_of(node.raft().groups(), may_be_led))
+    return "it has heard no other machine for " + say(kUntilDisconnected);
+
+  Watched& watched = nodes_[number - 1];
+  const sim::TrueTime now = context_.world.now();
+  // A group without a leader does not count, and a node that starts first waits for one.
+  const bool is_young = now - watched.started < 2 * node.config().election_timeout;
+  std::erase_if(watched.owed, [&](const auto& each) {
+    const auto reign = reigns_.find(each.first);
+    if (reign == reigns_.end() || reign->second.since != each.second.since) return true;
+    const Duration silence = now - oracles_.last_heard(number - 1, reign->second.leader - 1);
+    return !is_young &&
+           (silence > node.config().election_timeout / 2 || watched.stalled == now ||
+            !node.raft().has_group(each.first) || !node.raft().core(each.first).leader());
+  });
+  for (const auto& [group, reign] : watched.owed) {
+    const raft::Configuration members = oracles_.members_of(group);
+    if (!seats_of(members).contains(id) || !node.raft().has_group(group)) continue;
+    if (node.raft().last_applied(group) < reign.committed && members.index <= reign.committed)
+      return fmt::format("it lacks entries that {} had before its start", to_string(group));
+    if (!members.is_voter(id)) return "it has not got its vote back in " + to_string(group);
+  }
+  return {};
+}
+
+void NodeWatch::check_disk(std::size_t number, Node& node) {
+  const Watched& watched = nodes_[number - 1];
+  const sim::TrueTime now = context_.world.now();
+  if (now - std::max(watched.stalled, watched.disk_slow) < kUntilRoomIsKnown) return;
+  if (!node.raft().disk_is_full()) {
+    if (now - watched.not_full < kUntilRoomIsKnown) return;
+    fail(number, "room", "takes writes, although its disk has long been full");
+  } else if (!watched.short_of_room || now - *watched.short_of_room >= kUntilRoomIsKnown) {
+    fail(number, "room", "says that its disk is full, although it has long had room");
+  }
+}
+
+// Jobs use a new feature once all members speak its version. A drain asks who else is there.
+void NodeWatch::check_peers(std::size_t number, Node& node) {
+  const raft::RaftNode& raft = node.raft();
+  const NodeId id = cluster_.id_of(number);
+  const std::set<NodeId> unheard = unheard_at(number, kUntilDisconnected);
+  const auto is_other = [&](NodeId other) { return other != id && !unheard.contains(other); };
+  for (const GroupId group : raft.groups()) {
+    const raft::Configuration& members = raft.core(group).configuration();
+    for (const NodeId peer : members.nodes()) {
+      if (peer == id || cluster_.number_of(peer) > cluster_.size()) continue;
+      const Watched& its = nodes_[cluster_.number_of(peer) - 1];
+      const sim::TrueTime since = std::max(its.started, nodes_[number - 1].stalled);
+      const bool is_known = context_.world.now() - since >= 2 * kUntilDisconnected;
+      const std::uint32_t version = unheard.contains(peer) ? 0
+                                    : is_known             ? its.version
+                                                           : its.highest_version;
+      if (!raft.all_members_speak(group, version + 1)) continue;
+      fail(number, "versions",
+           fmt::format("believes that all of {} speak version {}, but {} {}", to_string(group),
+                       version + 1, to_string(peer), version == 0 ? "is gone" : "does not"));
+    }
+    if (members.is_voter(id) && members.voters_count() > 1 &&
+        !has_quorum_among(members, is_other) && !raft.group_that_needs_this_node()) {
+      fail(number, "needed",
+           fmt::format("would accept a drain, although {} has no majority without it",
+                       to_string(group)));
+    }
+  }
+}
+
+// A configuration that is new in the same term was proposed since the last look.
+void NodeWatch::check_proposals(std::size_t number, Node& node) {
+  std::map<GroupId, Leading>& leading = nodes_[number - 1].leading;
+  for (const GroupId group : node.raft().groups()) {
+    const raft::Raft& core = node.raft().core(group);
+    if (core.role() != raft::Role::leader) {
+      leading.erase(group);
+      continue;
+    }
+    Leading& last = leading[group];
+    if (last.term == core.current_term() && last.members.index == core.configuration().index)
+      continue;
+    if (last.term == core.current_term()) {
+      const std::string wrong =
+          find_needed_absentee(last.members, core.configuration(), silent_at(number));
+      if (!wrong.empty()) {
+        context_.fail("members", "a change needs an absent voter",
+                      fmt::format("{} changed {} without hearing all: {}",
+                                  to_string(cluster_.id_of(number)), to_string(group), wrong));
+      }
+    }
+    last = {core.current_term(), core.configuration()};
+  }
+}
+
+}  // namespace keelson::scenarios
