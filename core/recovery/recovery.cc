@@ -172,21 +172,30 @@ Result<Recovery::Beginning> Recovery::catch_up(const Survey& sealed, GroupId gro
   return beginning;
 }
 
-// All begin at once, because the first would soon send the others snapshots. That also serves an
-// equal replica which fails here.
+// The voters begin at once, because the first would soon send the others snapshots. That also
+// serves an equal replica which fails here. The learners wait for the first voter: if only they had
+// the epoch, no node could lead it, and its members would no longer show the rollbacks.
 Result<Reply> Recovery::refound(const Beginning& beginning, const RefoundRequest& request,
                                 Deadline deadline) {
   // Only equal replicas begin the same epoch.
   CHECK(beginning.nodes.size() == 1 || request.digest != 0);
   Result<Reply> founded = Reply();
+  std::vector<NodeId> voters;
+  std::vector<NodeId> learners;
+  for (const NodeId node : beginning.nodes)
+    (beginning.plan.members.is_voter(node) ? voters : learners).push_back(node);
   TaskGroup calls(env_.scheduler);
-  for (const NodeId node : beginning.nodes) {
+  for (const NodeId node : voters) {
     calls.spawn("refounding", [&, node] {
-      auto reply = call(node, {request}, deadline);
-      if (node == beginning.plan.founder) founded = std::move(reply);
+      const auto reply = call(node, {request}, deadline);
+      if (node == beginning.plan.founder) founded = reply;
+      if (!reply) return;
+      for (const NodeId learner : std::exchange(learners, {}))
+        calls.spawn("refounding", [&, learner] { (void)call(learner, {request}, deadline); });
     });
   }
   (void)calls.join(Deadline::never());
+  if (!learners.empty()) SOMETIMES(env_.marks, "recovery: a learner waited in vain for a voter");
   return founded;
 }
 

@@ -1,11 +1,17 @@
 // After each durable step of a recovery, each node in turn loses its power or its disk.
+#include "scenarios/node/workloads/operator.h"
 #include "tests/core/node/damage_fixture.h"
 
 namespace keelson::scenarios::recovery_steps_test {
 
 using namespace std::chrono_literals;
 
-enum class Accident : std::uint8_t { equal_images, images_with_cut_logs, bad_pages };
+enum class Accident : std::uint8_t {
+  equal_images,
+  images_with_cut_logs,
+  equal_learner,  // Only the learner n3 can begin the epoch together with the founder n2.
+  bad_pages,
+};
 
 // Three nodes begin a recovery by themselves. Any two of them have every object.
 class Recovering : public DamageBench, private sim::DiskTap {
@@ -67,18 +73,29 @@ class Recovering : public DamageBench, private sim::DiskTap {
       erase(node, kDatabase, page_with(node, fmt::format("small-{}0", node)), kPage);
   }
 
+  void make_learner(NodeId id) {
+    cluster.on(cluster.nodes().leader_of(GroupId(0)).value_or(1), [id](Env& env, Node& node) {
+      const raft::Configuration present = node.raft().core(GroupId(0)).configuration();
+      const auto step = step_to_role(present, id, MemberRole::learner);
+      EXPECT_TRUE(node.raft().change_configuration(GroupId(0), step.value(), present.index,
+                                                   Deadline::in(env.clock, 1s)));
+    });
+  }
+
   // No disk has room for a second copy.
   void restore_images(Accident accident) {
     put_many("large", 4, 150'000);
+    if (accident == Accident::equal_learner) make_learner(NodeId(3));
     settle();
     std::vector<sim::DiskContent> images;
     for (const std::size_t node : {1, 2, 3}) {
       cluster.put("passing", 10);
       cluster.remove("passing");
-      if (accident == Accident::images_with_cut_logs) cluster.compact();
+      if (accident != Accident::equal_images) cluster.compact();
       world.run_for(600ms);
       images.push_back(cluster.disk(node).visible_content());
     }
+    if (accident == Accident::equal_learner) images[1] = cluster.disk(2).visible_content();
     stop();
     for (const std::size_t node : {1, 2, 3}) {
       cluster.disk(node).fill(images[node - 1]);
@@ -121,11 +138,15 @@ TEST_P(RecoveryStepsTest, OnlyReplicasThatCannotBecomeEqualGetSnapshots) {
   std::uint64_t snapshots = 0;
   for (const std::size_t node : {1, 2, 3})
     snapshots += bench.cluster.nodes().node(node)->raft().snapshot_counts().installed;
-  EXPECT_EQ(snapshots, GetParam() == Accident::equal_images ? 0U : 2U);
+  const std::map<Accident, std::uint64_t> expected{{Accident::equal_images, 0},
+                                                   {Accident::images_with_cut_logs, 2},
+                                                   {Accident::equal_learner, 1},
+                                                   {Accident::bad_pages, 2}};
+  EXPECT_EQ(snapshots, expected.at(GetParam()));
 }
 
 INSTANTIATE_TEST_SUITE_P(Accidents, RecoveryStepsTest,
                          testing::Values(Accident::equal_images, Accident::images_with_cut_logs,
-                                         Accident::bad_pages));
+                                         Accident::equal_learner, Accident::bad_pages));
 
 }  // namespace keelson::scenarios::recovery_steps_test
