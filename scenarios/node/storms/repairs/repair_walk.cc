@@ -390,8 +390,27 @@ class RepairWalk {
 
   // --- after the repair ---
 
+  bool reports_read_error() {
+    for (std::size_t node = 1; node <= size_; ++node) {
+      Node* const running = cluster_.node(node);
+      if (running != nullptr && !running->value_repair().problem().empty()) return true;
+    }
+    return false;
+  }
+
+  // A node reports a read error until it tries the value again. It first pauses for ten times as
+  // long as its last round took, and that round may have waited for a leader.
+  void await_retry_of_values() {
+    if (!goes_on() || !reports_read_error()) return;
+    context_.report.reached("repair walk: the report of a read error outlasted the error");
+    if (context_.demand("repair", "a node still reports a read error that has passed", 2min,
+                        [&] { return !goes_on() || !reports_read_error(); }))
+      repair_with_all();
+  }
+
   // The scrub must have found all damage, and its repair must outlast a loss of power.
   void check_repair_lasts() {
+    await_retry_of_values();
     std::set<std::size_t> waiting;  // These have reported a value without a copy, and try it later.
     for (std::size_t node = 1; node <= size_; ++node) {
       Node* const running = cluster_.node(node);
