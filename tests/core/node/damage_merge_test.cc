@@ -323,6 +323,30 @@ TEST(DamageMergeTest, ACheckOfPagesGoesOnOverSeveralAttempts) {
   EXPECT_THAT(check_slowly(), HasSubstr("found damage"));
 }
 
+// n1 seems whole, so the recovery chooses it. Only n2 has a good copy of one of its pages, and a
+// new epoch would make that copy void.
+TEST(DamageMergeTest, ARecoveryFindsUnnoticedDamageBeforeItBeginsAnEpoch) {
+  NodeConfig config = DamageBench::config(5);
+  config.scrub_interval = {};
+  DamageBench bench(config);
+  fill_state(bench);
+  bench.stop();
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
+  bench.erase(2, "state/state.db-wal", 0, 32);
+  Cluster& nodes = bench.cluster.nodes();
+  for (const std::size_t node : {1, 2}) nodes.machine(node).restart();
+  // The order must come at once. n2 would soon ask for a snapshot, which reads the page.
+  const auto are_connected = [&] {
+    return nodes.node(1) != nullptr && nodes.node(2) != nullptr &&
+           !nodes.node(1)->recovery().epochs().connected_peers().empty();
+  };
+  ASSERT_TRUE(bench.world.run_until(are_connected, bench.world.now() + 2s));
+  ASSERT_EQ(nodes.node(1)->state_replacement().problem(), "");
+  for (int tries = 0; tries < 5 && bench.follow_advice(); ++tries) bench.world.run_for(2s);
+  EXPECT_FALSE(bench.is_listed("small-30"));
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
 // Only n1 has the new epoch, and the object "young". All nodes are down afterwards.
 void recover_on_one_node(DamageBench& bench) {
   fill_state(bench);

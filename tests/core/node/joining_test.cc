@@ -78,6 +78,17 @@ class JoiningTest : public testing::Test {
     return nodes_.at(2)->raft().core(GroupId(0)).configuration().find(NodeId(number)) != nullptr;
   }
 
+  // Asks the leader that n2 knows, and leaves time for an election.
+  void change(GroupId group, const raft::ConfigurationChange& what) {
+    const std::size_t leader = nodes_.at(2)->raft().core(group).leader().value().value;
+    world_.machine(name(leader)).spawn("test", [=, &raft = nodes_.at(leader)->raft()](Env& env) {
+      const auto changed = raft.change_configuration(
+          group, what, raft.core(group).configuration().index, Deadline::in(env.clock, 1s));
+      EXPECT_TRUE(changed) << changed.error().message;
+    });
+    world_.run_for(2s);
+  }
+
   sim::DiskContent take_disk(std::size_t number) {
     stop(number);
     return world_.machine(name(number)).disk().visible_content();
@@ -114,6 +125,36 @@ TEST_F(JoiningTest, OneAddressOfAnyMemberIsEnough) {
   start(1, joining("n5:7000"));
   EXPECT_TRUE(is_at_home(1));
   EXPECT_TRUE(nodes_.at(2)->raft().core(GroupId(3)).configuration().is_voter(NodeId(1)));
+}
+
+// n1 is down while n4 joins, and then loses its state. It knows of n4 only because n4 connects to
+// it.
+TEST_F(JoiningTest, AFormerMemberWithoutItsStateFindsALeaderThatJoinedLater) {
+  write(1, 50);
+  world_.machine("n1").spawn("test", [this](Env&) { CHECK(nodes_.at(1)->raft().compact_now()); });
+  world_.run_for(1s);
+  sim::DiskContent disk = take_disk(1);
+  start(4, knowing(founder().peers));
+  world_.run_for(5s);
+  for (const GroupId group : nodes_.at(4)->raft().groups()) {
+    if (group != GroupId(0)) change(group, raft::AddLearner{NodeId(4), "n4:7000", {}});
+    change(group, raft::Promote{NodeId(4)});
+    for (const std::size_t number : {1, 3, 2}) change(group, raft::Remove{NodeId(number)});
+  }
+  stop(2);
+  stop(3);
+  std::erase_if(disk.files, [](const auto& file) { return file.first.starts_with("state/"); });
+  put_disk(1, disk);
+  start(1, founder());
+  world_.run_for(5s);
+  ASSERT_TRUE(nodes_.contains(1));
+  Node& former = *nodes_.at(1);
+  for (const GroupId group : nodes_.at(4)->raft().groups()) {
+    ASSERT_TRUE(former.raft().core(group).needs_snapshot());
+    ASSERT_EQ(former.raft().core(group).configuration().find(NodeId(4)), nullptr);
+    ASSERT_EQ(former.coordinator().client().reachable_leader(group), NodeId(4));
+  }
+  write(1, 1);
 }
 
 TEST_F(JoiningTest, WrongFlagsDoNoHarmAtTheFirstStartOrTheNext) {
