@@ -83,14 +83,24 @@ class Parser {
     return false;
   }
 
-  // Any other text is a comment, as it has always been.
+  // People type these lines. Earlier releases took them for comments, so none is refused. One that
+  // is not understood counts as an expected mark, whose warning then shows the mistake.
   void take_mark(std::string_view text) {
-    const std::size_t colon = text.find(':');
-    if (colon == std::string_view::npos) return;
-    const std::string_view mark = without_margins(text.substr(colon + 1));
+    const std::size_t colon = std::min(text.find(':'), text.size());
+    std::string field(without_margins(text.substr(0, colon)));
+    for (char& each : field)
+      each = each == '-' || each == '_'
+                 ? ' '
+                 : static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
+    const std::string_view mark = without_margins(text.substr(std::min(colon + 1, text.size())));
     for (const auto& [name, list] : mark_fields(repro_)) {
-      if (without_margins(text.substr(0, colon)) == name && !mark.empty()) list->emplace_back(mark);
+      if (field != name || mark.empty()) continue;
+      list->emplace_back(mark);
+      return;
     }
+    // A row of plus signs is a banner.
+    if (!field.empty() && !text.starts_with('+'))
+      repro_.marks.expected.emplace_back(without_margins(text));
   }
 
   Error bad(std::string_view what) const {

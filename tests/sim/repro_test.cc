@@ -58,13 +58,22 @@ TEST(ReproTest, WritesMarksAsCommentsThatEarlierReleasesSkip) {
 }
 
 TEST(ReproTest, OtherCommentsAreNoMarks) {
-  for (const char* comment :
-       {"# reaches: x", "#+", "#+ reaches", "#+ reaches:", "#+++ a: b", "##+ reaches: x"}) {
+  for (const char* comment : {"# reaches: x", "#+", "#+++ a: b", "##+ reaches: x"}) {
     const auto read = parse_repro(to_text(example()) + comment);
     EXPECT_TRUE(read.has_value() && *read == example()) << comment;
   }
   EXPECT_EQ(complaint("keelson-repro 1\nscenario: s\nreaches: x\n"),
             "line 3: write a mark as \"#+ reaches: x\"");
+}
+
+TEST(ReproTest, NoMistypedMarkIsDropped) {
+  const auto marks_of = [](const char* line) {
+    return parse_repro(to_text(example()) + line)->marks;
+  };
+  for (const char* line : {"#+ must-reach: x", "#+ Must Reach : x", "#+must_reach:x"})
+    EXPECT_EQ(marks_of(line).required, std::vector<std::string>{"x"}) << line;
+  for (const char* line : {"#+ must reach x", "#+ must reach:", "#+ reach: x"})
+    EXPECT_EQ(marks_of(line).expected, std::vector<std::string>{line + 3}) << line;
 }
 
 TEST(ReproTest, MayBeEditedByHand) {
