@@ -89,7 +89,15 @@ Request upload_request(Client& client, Text method, const UploadName& name) {
   return request;
 }
 
-// Only the request that has completed an upload still finds it.
+Texts etags_in(Text completion) {
+  Texts etags;
+  for (auto at = completion.find("<ETag>"); at != Bytes::npos;
+       at = completion.find("<ETag>", at + 1))
+    etags.emplace_back(completion.substr(at, completion.find("</ETag>", at) - at));
+  return etags;
+}
+
+// Only a completion with the same parts still finds an upload that is complete.
 Upload* open_upload(Prediction& must, const UploadName& name, Text actions) {
   Upload* const upload = find_upload(must.account, name);
   if (upload != nullptr && (upload->completion.empty() || must.request.method == "POST")) {
@@ -100,7 +108,9 @@ Upload* open_upload(Prediction& must, const UploadName& name, Text actions) {
   must.facts["s3:ObjectCreationOperation"] = boolean(must.request.method == "POST");
   if (open_bucket(must, name.target, actions) == nullptr) return nullptr;
   const bool is_found =
-      upload != nullptr && either(upload->completion, must.request.body) == must.request.body;
+      upload != nullptr &&
+      (upload->completion.empty() || (must.request.method == "POST" &&
+                                      etags_in(upload->completion) == etags_in(must.request.body)));
   return must.refuse_if(!is_found, "404 NoSuchUpload") ? nullptr : upload;
 }
 
@@ -190,6 +200,7 @@ void predict_completion(Prediction& must, const UploadName& name, const Texts& n
     upload->as_begun = std::exchange(upload->object, object);
     upload->completion = must.request.body;
   } else {
+    must.refuse_if(mistake == "checksum", "400 BadDigest");
     set(must.headers, {{"x-amz-version-id", when(upload->object.id != "null", upload->object.id)},
                        {"x-amz-expiration", must.chosen("x-amz-expiration")}});
   }
