@@ -238,18 +238,22 @@ bool S3ExpiryWorkload::set_rule(Client& client, const Rule& rule) {
   rules_.begin_change(rule);
   const Outcome outcome = ask(client, request).outcome;
   rules_.end_change(outcome, world_.now());
-  if (outcome == Outcome::unknown) ++open_changes_;
+  if (outcome == Outcome::unknown) open_changes_.push_back(rule);
   return outcome == Outcome::ok;
 }
 
 // A change without an answer may take effect after the last rule was set. Each can do so only once.
 bool S3ExpiryWorkload::is_last_rule_replaced(Client& client) {
-  if (open_changes_ == 0) return false;
+  if (open_changes_.empty()) return false;
   const S3Told told = ask(client, {.target = "/expiring?lifecycle"});
   if (told.outcome != Outcome::ok && told.status != 404) return false;
   // The node adds an ID at the beginning of the rule.
-  if (told.response.body.find(last_rule().xml()) != Bytes::npos) return false;
-  --open_changes_;
+  const auto is_in_force = [&told](const Rule& rule) {
+    return rule.days == 0 ? told.status == 404 : told.response.body.find(rule.xml()) != Bytes::npos;
+  };
+  const auto late = std::ranges::find_if(open_changes_, is_in_force);
+  if (is_in_force(last_rule()) || late == open_changes_.end()) return false;
+  open_changes_.erase(late);
   report_.reached("s3 expiry: a late change replaced the last rule");
   return true;
 }

@@ -190,7 +190,7 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
 
   const BatchHolds& holds_;
   SettingHistory<Rule> rules_{Rule{{}, 0, 0}};
-  std::size_t open_changes_ = 0;  // So many changes of the rule may still take effect.
+  std::vector<Rule> open_changes_;  // These got no answer, and may still take effect.
   std::map<std::string, Key> keys_;
   std::size_t keys_begun_ = 0;
   enum class Ending { not_begun, objects_are_due, everything_is_due } ending_ = Ending::not_begun;
