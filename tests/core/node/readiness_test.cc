@@ -11,17 +11,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
-NodeConfig five_nodes_and_three_groups() {
+NodeConfig five_nodes_and_three_groups(std::size_t snapshot_chunk_bytes) {
   NodeConfig config = scenarios::scenario_config(5, 3);
   config.balance_interval = Duration::zero();
   config.append_bytes_max = 1 << 10;  // Catching up takes many round trips.
   config.inflight_appends_max = 1;
+  config.snapshot_chunk_bytes = snapshot_chunk_bytes;
   return config;
 }
 
 // g0 has all five nodes, g1 has n1 to n3, and g2 has n3 to n5.
 class ReadinessTest : public testing::Test {
  protected:
+  explicit ReadinessTest(std::size_t snapshot_chunk_bytes = NodeConfig().snapshot_chunk_bytes)
+      : nodes_(five_nodes_and_three_groups(snapshot_chunk_bytes)) {}
+
   void SetUp() override {
     keep(GroupId(1), 1, {4, 5});
     keep(GroupId(2), 4, {1, 2});
@@ -82,7 +86,12 @@ class ReadinessTest : public testing::Test {
         nodes_.world().run_until([&] { return is_ready(number); }, nodes_.world().now() + 20s));
   }
 
-  WorldOfNodes nodes_{five_nodes_and_three_groups()};
+  WorldOfNodes nodes_;
+};
+
+class SlowSnapshotTest : public ReadinessTest {
+ protected:
+  SlowSnapshotTest() : ReadinessTest(1 << 10) {}
 };
 
 TEST_F(ReadinessTest, AWipedNodeIsReadyOnlyWithAllItsVotes) {
@@ -97,17 +106,23 @@ TEST_F(ReadinessTest, AWipedNodeIsReadyOnlyWithAllItsVotes) {
   }
 }
 
-TEST_F(ReadinessTest, AWipedNodeThatHearsItsLeaderIsNotReadyWithoutAnAnswer) {
+// The slow link keeps the connection and the snapshot going, but each question times out.
+TEST_F(SlowSnapshotTest, AWipedNodeThatHearsItsLeaderIsNotReadyWithoutAnAnswer) {
   hand_over(GroupId(0), 4);
+  ASSERT_TRUE(write_to_g1(1, 200));
+  ASSERT_TRUE(nodes_.on(1, [](Node& node) { return node.raft().compact_now(); }));
   machine(3).kill();
   machine(3).disk().wipe();
   nodes_.cluster().start();
-  const auto hears_leader = [this] {
-    return nodes_.cluster().node(3) != nullptr && core(3, GroupId(1)).leader() == NodeId(1);
+  const auto knows_leader = [this] {
+    Node* const node = nodes_.cluster().node(3);
+    return node != nullptr && core(3, GroupId(1)).leader() == NodeId(1) &&
+           node->coordinator().client().reachable_leader(GroupId(1)) == NodeId(1);
   };
-  ASSERT_TRUE(nodes_.world().run_until(hears_leader, nodes_.world().now() + 5s));
-  nodes_.world().network().cut(machine(3), machine(1));
+  ASSERT_TRUE(nodes_.world().run_until(knows_leader, nodes_.world().now() + 5s));
+  nodes_.world().network().clog(machine(3), machine(1), 270ms);
   EXPECT_FALSE(nodes_.world().run_until([&] { return is_ready(3); }, nodes_.world().now() + 3s));
+  EXPECT_EQ(core(3, GroupId(1)).configuration().find(NodeId(3)), nullptr);
   nodes_.world().network().heal_all();
   start_until_ready(3);
 }
