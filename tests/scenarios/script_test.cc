@@ -28,6 +28,36 @@ std::string message_of(const RunResult& result) {
   return result.failure.value_or(Failure()).message;
 }
 
+TEST(ScriptTest, AFailureOfProgressEndsWithTheLastRefusal) {
+  const RunResult result = run_steps([](ClusterScript& s) {
+    s.start();
+    s.kill(NodeId(s.leader() % 3 + 1));
+    s.sleep(std::chrono::seconds(1));
+    s.set_role(GroupId(0), s.latest_leader(), MemberRole::none);
+  });
+  EXPECT_TRUE(message_of(result).ends_with("does not answer, and the new majority needs it"))
+      << message_of(result);
+}
+
+// A recovery leaves such members if it goes on from the replica of a sibling.
+TEST(ScriptTest, TheOperatorSettlesADefaultGroupInWhichASiblingVotes) {
+  const NodeId sibling = node_on_core(NodeId(3), 1);
+  const auto give_vote = [sibling](Node& node, Deadline deadline) {
+    const raft::Configuration members = node.raft().core(GroupId(0)).committed_configuration();
+    (void)node.raft().change_configuration(
+        GroupId(0), raft::Replace{.voter = NodeId(3), .learner = sibling}, members.index, deadline);
+    return members.is_voter(sibling) && !members.is_joint();
+  };
+  const RunResult result = run_seed(1, [&](RunContext& context) {
+    StormDraft draft(context, small_storm(), {.odds = {{"two_cores"}, {"member_changes"}}});
+    draft.run([&](ClusterScript& s) {
+      s.start();
+      s.achieve(kLeader, "the sibling got no vote", give_vote);
+    });
+  });
+  EXPECT_EQ(message_of(result), "");
+}
+
 TEST(ScriptTest, AFailureUnwindsTheScriptAfterAllMachinesHaveStopped) {
   constexpr Duration kSecond = std::chrono::seconds(1);
   const std::pair<const char*, std::function<void(ClusterScript&)>> failures[] = {

@@ -29,8 +29,11 @@ TEST(StormPartsTest, SeedsDrawEveryPartAndMostRunsAreSmall) {
   for (std::uint64_t seed = 1; seed <= 2000; ++seed) {
     const auto parts = parts_of_seed(seed, {.draws_others = true});
     drawn.insert(parts.begin(), parts.end());
-    // Sharing victims adds no work.
-    if (std::ssize(parts) - std::ranges::count(parts, "shared_victims") <= 8) ++small;
+    // Sharing victims adds no work, and these two add little.
+    const auto is_dear = [](auto part) {
+      return part != "shared_victims" && part != "monitor" && part != "file_errors";
+    };
+    if (std::ranges::count_if(parts, is_dear) <= 8) ++small;
   }
   for (const StormPart& part : storm_parts()) EXPECT_TRUE(drawn.contains(part.name)) << part.name;
   EXPECT_GT(small, 1200);
@@ -155,6 +158,10 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"growth_orders", "growth: a move was undone"},
       {"drain", "operator: a node was drained"},
       {"full_listener", "probe: it met a full listener"},
+      {"monitor", "monitor: the overview came to the truth"},
+      {"needed_machine", "members: a leader got an order that needs an absent voter"},
+      {"file_errors", "file errors: a small or rare file was not written"},
+      {"step_faults", "step faults: a fault began at a step"},
       {"wrong_row", "scrub: found damage"},
       {"tight_disk", "node: the old state made room for the new one"},
       {"fresh_damage", "damage: a new value was struck"},

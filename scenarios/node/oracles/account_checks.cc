@@ -80,6 +80,8 @@ std::string check_followers(const ReplicaAccount& said, const RaftChecks& raft) 
 
 std::string check_members(const ReplicaAccount& said, const RaftChecks& raft) {
   const RaftChecks::Replica own = raft.replica(said.node, said.group);
+  // A snapshot gets into the state before Raft hears of its members.
+  if (said.applied_index > said.commit_index) return {};
   if (said.voters == 0) return {};  // A node that joins does not know the founders.
   // A proposal that has reached neither a disk nor a peer is known to the node alone.
   if (own.durable_term != said.term || own.durable_last < said.last_log_index) return {};

@@ -85,6 +85,7 @@ Storm::Storm(RunContext& context, StormOptions options)
   }
   add_object_clients();
   nemesis_ = std::make_unique<Nemesis>(context_.world, nemesis_targets(), draw_plan());
+  oracles_.watch().allow_for(nemesis_->disturbances());
   if (options_.operations) {
     operator_ = std::make_unique<Operator>(context_.world, cluster_, *options_.operations, claim(),
                                            context_.report);

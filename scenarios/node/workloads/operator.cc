@@ -39,8 +39,11 @@ bool is_left_to_planner(GroupId group, NodeId id) {
 // Returns the members that the operator may change.
 raft::Configuration own_members(Node& leader, GroupId group) {
   raft::Configuration present = leader.raft().core(group).configuration();
-  std::erase_if(present.members,
-                [=](const auto& each) { return is_left_to_planner(group, each.first); });
+  // A recovery that goes on from a sibling's replica gives it a vote in the default group, too.
+  std::erase_if(present.members, [=](const auto& each) {
+    const auto& [id, member] = each;
+    return is_left_to_planner(group, id) && !member.is_voter && !member.regains_vote;
+  });
   return present;
 }
 
@@ -254,6 +257,7 @@ std::optional<Operator::Change> Operator::draw_change(GroupId group,
 
 void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const raft::Configuration seen = leader.raft().core(group).configuration();
+  const raft::Term term = leader.raft().core(group).current_term();
   const std::uint64_t alone_at = orders_.use_count() == 1 ? changes_ordered_ + 1 : 0;
   ++changes_ordered_;
   const std::size_t number = cluster_.number_of(leader.config().node_id);
@@ -261,42 +265,49 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const std::string what = fmt::format("{} of {}", name_of(change), to_string(group));
   world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());
-  cluster_.spawn_client(number, [this, &leader, &machine, group, change, seen, what, traced,
+  cluster_.spawn_client(number, [this, &leader, &machine, group, change, seen, what, traced, term,
                                  alone_at, order = orders_](Env& env, Node&) {
     const auto done = leader.raft().change_configuration(group, change, seen.index,
                                                          Deadline::in(env.clock, kPatience));
     trace_return(machine, traced, done ? nullptr : &done.error());
-    check_answer(group, change, seen, done, alone_at == changes_ordered_);
+    const raft::Configuration wanted = members_after(seen, change);
+    const raft::Raft& core = leader.raft().core(group);
+    const bool is_only_removal = alone_at == changes_ordered_ && core.current_term() == term &&
+                                 wanted.members.size() < seen.members.size();
+    if (done) check_granted(group, wanted, *done);
+    if (!done && is_only_removal) check_refused(group, wanted, done.error(), core.configuration());
     if (cluster_.is_granted(done)) return report_.reached(name_of(change));
     world_.trace().remark(fmt::format("{} fails: {}", what, done.error().message));
   });
 }
 
-void Operator::check_answer(GroupId group, const Change& change, const raft::Configuration& seen,
-                            const Result<raft::LogIndex>& answer, bool was_alone) {
+void Operator::check_granted(GroupId group, const raft::Configuration& wanted,
+                             raft::LogIndex index) {
   const RaftChecks* const logs = logs_ ? logs_() : nullptr;
   if (logs == nullptr) return;
-  const raft::Configuration wanted = members_after(seen, change);
-  const std::vector<raft::Configuration> since = logs->configurations_since(group, seen.index);
   const auto is_outcome = [&](const raft::Configuration& members) {
-    return members.index > seen.index && have_same_roles(members, wanted) &&
-           (!answer || members.index == *answer);
+    return members.index == index && have_same_roles(members, wanted);
   };
-  const bool has_happened = std::ranges::any_of(since, is_outcome);
-  const auto fail = [&](const char* kind, const char* how) {
-    report_.fail("self report", kind,
-                 fmt::format("the order to change {} from '{}' to '{}' {}", to_string(group),
-                             raft::describe(seen), raft::describe(wanted), how),
-                 world_.now());
-  };
-  if (answer && !has_happened)
-    fail("granted order", "was granted, but no log has those members at that index");
-  // Only an order removes a member, and a conflict means that another one came first.
-  const bool is_definite = !answer && answer.error().code != ErrorCode::timed_out &&
-                           answer.error().code != ErrorCode::conflict &&
-                           answer.error().code != ErrorCode::not_leader;
-  if (is_definite && has_happened && was_alone && wanted.members.size() < seen.members.size())
-    fail("refused order", "was refused, but it has taken effect");
+  if (index > wanted.index &&
+      std::ranges::any_of(logs->configurations_since(group, wanted.index), is_outcome))
+    return;
+  report_.fail("self report", "granted order",
+               fmt::format("the order to give {} the members '{}' was granted, but no log has "
+                           "them at index {}",
+                           to_string(group), raft::describe(wanted), index.value),
+               world_.now());
+}
+
+// Only an order removes a member. A conflict means that another change came first.
+void Operator::check_refused(GroupId group, const raft::Configuration& wanted, const Error& error,
+                             const raft::Configuration& present) {
+  if (error.code == ErrorCode::timed_out || error.code == ErrorCode::conflict) return;
+  if (present.index == wanted.index || !have_same_roles(present, wanted)) return;
+  report_.fail("self report", "refused order",
+               fmt::format("the order to give {} the members '{}' was refused, but they are in "
+                           "force: {}",
+                           to_string(group), raft::describe(wanted), error.message),
+               world_.now());
 }
 
 // --- after the storm ---
@@ -340,8 +351,9 @@ std::vector<NodeId> Operator::voters() const {
   if (leader == nullptr) return {};
   std::vector<NodeId> voters;
   for (const auto& [id, member] : leader->raft().core(GroupId(0)).configuration().members) {
-    if (member.is_voter || member.regains_vote) voters.push_back(id);
+    if (member.is_voter || member.regains_vote) voters.push_back(machine_of(id));
   }
+  std::ranges::sort(voters);
   return voters;
 }
 

@@ -75,7 +75,8 @@ class Operator {
   // confirmed it as the leader, and nothing that was asked for earlier can change it any more.
   bool is_settled() const;
   // The voters of the default group, as its leader knows them, with those that have lost their disk
-  // and get their vote back; empty until settle() has found a leader that a quorum confirms.
+  // and get their vote back; empty until settle() has found a leader that a quorum confirms. A
+  // machine's first node stands for a sibling that has its vote.
   std::vector<NodeId> voters() const;
 
  private:
@@ -98,9 +99,10 @@ class Operator {
   static std::optional<Change> step_towards(const std::vector<NodeId>& wanted,
                                             const raft::Configuration& present);
   void carry_out(Node& leader, GroupId group, const Change& change);
-  // `seen` has the members from which the change was ordered.
-  void check_answer(GroupId group, const Change& change, const raft::Configuration& seen,
-                    const Result<raft::LogIndex>& answer, bool was_alone);
+  // `wanted` has the index of the members from which the change was ordered.
+  void check_granted(GroupId group, const raft::Configuration& wanted, raft::LogIndex index);
+  void check_refused(GroupId group, const raft::Configuration& wanted, const Error& error,
+                     const raft::Configuration& present);
 
   sim::World& world_;
   Cluster& cluster_;

@@ -56,7 +56,7 @@ class ClusterOracles : public ApplyObserver {
   const RaftChecks& raft() const { return logs_->raft; }
   const LogTap& log_of(std::size_t node) const { return *logs_->taps[node]; }
   const NodeWatch& watch() const { return watch_; }
-  const NodeConfig& config() const { return config_; }
+  NodeWatch& watch() { return watch_; }
   bool follows_logs() const { return !logs_->have_ended; }
   // The number grows with each restore. What was known of the earlier logs is void then.
   std::uint64_t logs_begun() const { return logs_begun_; }

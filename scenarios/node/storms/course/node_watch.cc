@@ -1,4 +1,4 @@
-// Tested by every storm, and by the planted bugs O01 to O04.
+// Tested by every storm, and by the planted bugs whose ids begin with O.
 #include "scenarios/node/storms/course/node_watch.h"
 
 #include <fmt/format.h>
@@ -16,8 +16,6 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// A silent connection ends after 4 s by a clock that may be slow, and is looked at once a second.
-constexpr Duration kUntilDisconnected = milliseconds(6000);
 // A node with much room looks at its disk once a second.
 constexpr Duration kUntilRoomIsKnown = milliseconds(2000);
 
@@ -38,8 +36,12 @@ NodeWatch::NodeWatch(RunContext& context, Cluster& cluster, const ClusterOracles
 void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
   Watched& watched = nodes_[number - 1];
   watched.started = watched.stalled = context_.world.now();
-  watched.version = config.protocol_version_max;
-  watched.highest_version = std::max(watched.highest_version, watched.version);
+  watched.highest_version = std::max(watched.highest_version, config.protocol_version_max);
+  watched.reserve_bytes = config.disk_reserve_bytes;
+  // A follower is silent after two heartbeats, and a connection ends after two election timeouts.
+  // A leader needs as long to give up. The rest allows for slow clocks and for rare looks.
+  watched.until_silent = 6 * config.heartbeat_interval + milliseconds(300);
+  watched.until_disconnected = 6 * config.election_timeout + milliseconds(500);
   watched.owed = reigns_;
   watched.leading.clear();
 }
@@ -56,6 +58,7 @@ void NodeWatch::look() {
     check_peers(number, *node);
     check_proposals(number, *node);
   }
+  looked_ = context_.world.now();
 }
 
 // --- the truth ---
@@ -86,12 +89,11 @@ void NodeWatch::follow_machine(std::size_t number) {
   sim::Machine& machine = cluster_.machine(number);
   Watched& watched = nodes_[number - 1];
   Node* const node = cluster_.node(number);
-  if (node == nullptr || machine.is_paused() || machine.clock().is_frozen()) watched.stalled = now;
-  if (machine.disk().is_slow()) watched.disk_slow = now;
-  const std::uint64_t free = machine.disk().free_bytes();
-  const std::uint64_t reserve = oracles_.config().disk_reserve_bytes;
-  if (free <= 10 * reserve) watched.short_of_room = now;
-  if (free >= reserve / 4) watched.not_full = now;
+  const bool is_disturbed =
+      disturbances_ != nullptr && disturbances_->touched(machine.name(), looked_, now);
+  if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen())
+    watched.stalled = now;
+  if (machine.disk().free_bytes() <= 10 * watched.reserve_bytes) watched.short_of_room = now;
 }
 
 bool NodeWatch::has_lacked_room(std::size_t number, sim::TrueTime since) const {
@@ -111,10 +113,8 @@ std::set<NodeId> NodeWatch::unheard_at(std::size_t number, Duration span) const 
   return unheard;
 }
 
-// A leader calls a follower silent after two heartbeats. The rest allows for a slow machine.
 std::set<NodeId> NodeWatch::silent_at(std::size_t number) const {
-  const NodeConfig& config = oracles_.config();
-  return unheard_at(number, 6 * config.heartbeat_interval + milliseconds(500));
+  return unheard_at(number, nodes_[number - 1].until_silent);
 }
 
 // --- the beliefs ---
@@ -130,28 +130,24 @@ void NodeWatch::check_readiness(std::size_t number, Node& node) {
   if (node.readiness().is_machine_ready()) fail(number, "ready", "is ready, although " + lack);
 }
 
+// A sibling or the node itself may still lead a group whose only voter it is.
+bool NodeWatch::is_cut_off(std::size_t number, Node& node) const {
+  const NodeId id = cluster_.id_of(number);
+  const std::set<NodeId> unheard = unheard_at(number, nodes_[number - 1].until_disconnected);
+  if (cluster_.size() > cluster_.first_nodes() || unheard.size() + 1 < cluster_.size())
+    return false;
+  const auto is_only_voter = [&](GroupId group) {
+    return has_quorum_among(node.raft().core(group).configuration(),
+                            [id](NodeId other) { return other == id; });
+  };
+  return !unheard.empty() && std::ranges::none_of(node.raft().groups(), is_only_voter);
+}
+
 // Returns why the node must not be ready, or an empty text.
 std::string NodeWatch::find_lack(std::size_t number, Node& node) {
   if (cluster_.is_stopping(number)) return "it was told to stop";
   const NodeId id = cluster_.id_of(number);
-  const std::set<NodeId> unheard = unheard_at(number, kUntilDisconnected);
-  const auto is_heard = [&](NodeId other) { return !unheard.contains(other); };
-  const auto hears_other_machine = [&](const sim::Machine* machine) {
-    const NodeId other = cluster_.id_of(cluster_.number_of(*machine));
-    return !share_machine(other, id) && is_heard(other);
-  };
-  // A leader needs some election timeouts to give up.
-  const auto may_be_led = [&](GroupId group) {
-    const auto leader = node.raft().core(group).leader();
-    return has_quorum_among(node.raft().core(group).configuration(), is_heard) ||
-           (leader && share_machine(*leader, id) &&
-            node.config().election_timeout > milliseconds(1000));
-  };
-  if (!unheard.empty() && cluster_.size() == cluster_.first_nodes() &&
-      std::ranges::none_of(cluster_.machines(), hears_other_machine) &&
-      std::ranges::none_of(node.raft().groups(), may_be_led))
-    return "it has heard no other machine for " + say(kUntilDisconnected);
-
+  if (is_cut_off(number, node)) return "it has long heard no other machine";
   Watched& watched = nodes_[number - 1];
   const sim::TrueTime now = context_.world.now();
   // A group without a leader does not count, and a node that starts first waits for one.
@@ -174,34 +170,34 @@ std::string NodeWatch::find_lack(std::size_t number, Node& node) {
   return {};
 }
 
+// A disk can be full between two looks, so a belief is wrong only if it has been so for long.
 void NodeWatch::check_disk(std::size_t number, Node& node) {
-  const Watched& watched = nodes_[number - 1];
+  Watched& watched = nodes_[number - 1];
   const sim::TrueTime now = context_.world.now();
-  if (now - std::max(watched.stalled, watched.disk_slow) < kUntilRoomIsKnown) return;
-  if (!node.raft().disk_is_full()) {
-    if (now - watched.not_full < kUntilRoomIsKnown) return;
-    fail(number, "room", "takes writes, although its disk has long been full");
-  } else if (!watched.short_of_room || now - *watched.short_of_room >= kUntilRoomIsKnown) {
-    fail(number, "room", "says that its disk is full, although it has long had room");
-  }
+  const sim::SimDisk& disk = cluster_.machine(number).disk();
+  const bool says_full = node.raft().disk_is_full();
+  const bool is_wrong =
+      says_full ? watched.short_of_room != now : disk.free_bytes() < watched.reserve_bytes / 4;
+  if (!is_wrong || disk.is_slow()) watched.may_be_right_about_room = now;
+  if (now - std::max(watched.stalled, watched.may_be_right_about_room) < kUntilRoomIsKnown) return;
+  fail(number, "room",
+       says_full ? "says that its disk is full, although it has long had room"
+                 : "takes writes, although its disk has long been full");
 }
 
 // Jobs use a new feature once all members speak its version. A drain asks who else is there.
 void NodeWatch::check_peers(std::size_t number, Node& node) {
   const raft::RaftNode& raft = node.raft();
   const NodeId id = cluster_.id_of(number);
-  const std::set<NodeId> unheard = unheard_at(number, kUntilDisconnected);
+  const std::set<NodeId> unheard = unheard_at(number, nodes_[number - 1].until_disconnected);
   const auto is_other = [&](NodeId other) { return other != id && !unheard.contains(other); };
   for (const GroupId group : raft.groups()) {
     const raft::Configuration& members = raft.core(group).configuration();
     for (const NodeId peer : members.nodes()) {
       if (peer == id || cluster_.number_of(peer) > cluster_.size()) continue;
-      const Watched& its = nodes_[cluster_.number_of(peer) - 1];
-      const sim::TrueTime since = std::max(its.started, nodes_[number - 1].stalled);
-      const bool is_known = context_.world.now() - since >= 2 * kUntilDisconnected;
-      const std::uint32_t version = unheard.contains(peer) ? 0
-                                    : is_known             ? its.version
-                                                           : its.highest_version;
+      // Late messages can keep up the session of an earlier process, with its version.
+      const std::uint32_t version =
+          unheard.contains(peer) ? 0 : nodes_[cluster_.number_of(peer) - 1].highest_version;
       if (!raft.all_members_speak(group, version + 1)) continue;
       fail(number, "versions",
            fmt::format("believes that all of {} speak version {}, but {} {}", to_string(group),

@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/base/faults/disturbances.h"
 #include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
 
@@ -25,6 +26,8 @@ class NodeWatch {
   // The arguments outlive this object.
   NodeWatch(RunContext& context, Cluster& cluster, const ClusterOracles& oracles);
 
+  // A node is held to no bound while these touch it. They outlive the last look.
+  void allow_for(const Disturbances& disturbances) { disturbances_ = &disturbances; }
   void on_starting(std::size_t number, const NodeConfig& config);
   // It draws nothing, and changes no node. Call it every 50 ms.
   void look();
@@ -48,13 +51,15 @@ class NodeWatch {
   };
   struct Watched {
     sim::TrueTime started;
-    std::uint32_t version = 0;
     std::uint32_t highest_version = 0;  // It covers all starts.
+    // These come from the settings of the present process.
+    std::uint64_t reserve_bytes = 0;
+    Duration until_silent{};
+    Duration until_disconnected{};
     // These are the last times at which the simulator saw each of these.
     sim::TrueTime stalled;
-    sim::TrueTime disk_slow;
     std::optional<sim::TrueTime> short_of_room;
-    sim::TrueTime not_full;
+    sim::TrueTime may_be_right_about_room;
     // The process must have caught up with these reigns before it is ready.
     std::map<GroupId, Reign> owed;
     std::map<GroupId, Leading> leading;  // It is of the last look.
@@ -64,6 +69,7 @@ class NodeWatch {
   void follow_machine(std::size_t number);
   std::set<NodeId> unheard_at(std::size_t number, Duration span) const;
   void check_readiness(std::size_t number, Node& node);
+  bool is_cut_off(std::size_t number, Node& node) const;
   std::string find_lack(std::size_t number, Node& node);
   void check_disk(std::size_t number, Node& node);
   void check_peers(std::size_t number, Node& node);
@@ -73,6 +79,8 @@ class NodeWatch {
   RunContext& context_;
   Cluster& cluster_;
   const ClusterOracles& oracles_;
+  const Disturbances* disturbances_ = nullptr;
+  sim::TrueTime looked_;
   std::vector<Watched> nodes_;
   std::map<GroupId, Reign> reigns_;
 };

@@ -233,7 +233,8 @@ class Monitor : public DrawnEpisode {
       if (static_cast<std::size_t>(left) > members.voters_count() / 2 + 1) continue;
       facts.troubles.insert(to_string(group) + " would not survive the loss of a node");
     }
-    add_wrong_clocks(all, asked, answered, facts);
+    // Only in the simulator does a sibling have another clock than its machine.
+    if (core_of(asked_node) == 0) add_wrong_clocks(all, asked, answered, facts);
     return facts;
   }
 

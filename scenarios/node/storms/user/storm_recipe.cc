@@ -80,6 +80,19 @@ Result<void> add_names(StormRecipe& recipe) {
   return {};
 }
 
+// These parts only add faults of the usual kinds. So a user who chooses the faults gets them only
+// by naming them.
+void leave_out_further_faults(StormRecipe& recipe) {
+  const ClusterOptions& options = recipe.options;
+  if (options.script.empty() && options.faults.kinds.empty() && options.faults.actions_most > 0 &&
+      recipe.unwanted_faults.empty())
+    return;
+  for (const char* const part : {"file_errors", "step_faults", "needed_machine"}) {
+    if (std::ranges::count(recipe.parts.odds, part, &Odds::part) == 0)
+      recipe.parts.odds.push_back({part, 0});
+  }
+}
+
 // A lease rests on running clocks, and a planner or a part such as many_groups chooses the number
 // of groups itself.
 Result<void> fit_parts_to_settings(StormRecipe& recipe) {
@@ -298,6 +311,7 @@ Result<StormRecipe> StormRecipe::from(const ClusterOptions& options, bool may_ge
   StormRecipe recipe{options, {.draws_others = options.draws_parts}};
   TRY(recipe.options.settings, checked_settings(options.settings));
   TRY(add_names(recipe));
+  leave_out_further_faults(recipe);
   TRY(fit_parts_to_settings(recipe));
   TRY(check_drift(recipe.options));
   if (!options.script.empty()) TRY(add_script(recipe, may_get_clients));
