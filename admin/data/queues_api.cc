@@ -128,6 +128,16 @@ api::HttpResponse QueuesApi::handle(const api::HttpRequest& request, const Calle
       NamedPath::of(rest, {"attributes", "messages", "redrive", "receipts", "receipts/"}));
   if (queues_ == nullptr) return api::json_error(404, "not_found", "this node has no queues");
   TRY(expect_allowed(request, caller));
+  // One request may take several actions, so they share a store.
+  const sqs::RequestContext own(*queues_);
+  api::HttpResponse response = QueuesApi(store_, &own.get()).route(request, path, deadline);
+  if (response.status < 400 || is_of_unknown_outcome(response)) return response;
+  if (!own.get().store.may_have_written()) return response;
+  return explain_sqs(sqs::Refusal::of({api::StoreFailure::Kind::unknown, {}}));
+}
+
+api::HttpResponse QueuesApi::route(const api::HttpRequest& request, const NamedPath& path,
+                                   Deadline deadline) {
   if (path.name.empty()) return queues(request, deadline);
   if (path.part.empty()) return queue(request, path.name, deadline);
   if (path.part == "attributes") return set_attributes(request, path.name, deadline);

@@ -37,6 +37,8 @@
 
 namespace keelson::admin {
 
+struct NamedPath;
+
 class QueuesApi {
  public:
   // The references outlive this object. `queues` is what the SQS listener works with; null: there
@@ -50,6 +52,8 @@ class QueuesApi {
  private:
   using Action = api::sqs::Answer (*)(const api::sqs::Context& context, const api::sqs::Call& call);
 
+  api::HttpResponse route(const api::HttpRequest& request, const NamedPath& path,
+                          Deadline deadline);
   api::HttpResponse queues(const api::HttpRequest& request, Deadline deadline);
   api::HttpResponse create(const api::HttpRequest& request, Deadline deadline);
   api::HttpResponse queue(const api::HttpRequest& request, const std::string& name,

@@ -38,6 +38,11 @@ StoreFailure failure_of(StoreCall call, const Error& error) {
   return {kind_of(call, error.code), error.message, error.code == ErrorCode::conflict};
 }
 
+bool has_changed_nothing(const Result<kv::BatchOutcome>& outcome) {
+  if (outcome) return !outcome->applied;
+  return kind_of(StoreCall::write, outcome.error().code) != Kind::unknown;
+}
+
 std::string StoreFailure::message() const {
   switch (kind) {
     case Kind::nothing_done:

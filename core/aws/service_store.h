@@ -5,6 +5,8 @@
 //              changed nothing only if the store says so; otherwise its outcome is unknown. Clients
 //              may send a request again after "nothing was done"; after "unknown" they have to be
 //              prepared for the first one to take effect. failure_of() has the table.
+//              Each request has a store of its own, which knows whether the request has written.
+//              From then on, every refusal of the request says "unknown": see checked().
 //   deadlines  A call ends by its caller's deadline. Nothing here makes it longer or shorter.
 //   retries    The store itself tries again until the deadline (core/coordinator). An adapter
 //              repeats only what it has to decide anew, because a condition did not hold. Every
@@ -13,6 +15,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,6 +51,9 @@ enum class StoreCall { read, write };
 
 StoreFailure failure_of(StoreCall call, const Error& error);
 
+// True if the batch was not applied, and never will be.
+bool has_changed_nothing(const Result<kv::BatchOutcome>& outcome);
+
 // A map that forgets everything when it has grown to its limit.
 template <typename Key, typename Value>
 class BoundedMap {
@@ -77,7 +83,12 @@ class BoundedMap {
   std::map<Key, Value, std::less<>> values_;
 };
 
-// `Refusal` is the service's error, and Refusal::of(StoreFailure) makes one.
+// Selects the constructor that makes the store of one request from the store of the node. The two
+// share their caches, and the node's store outlives the other.
+struct ForOneRequest {};
+
+// `Refusal` is the service's error. Refusal::of(StoreFailure) makes one, and says_unknown() is true
+// if it warns its client that the request may have acted.
 template <typename Refusal>
 class ServiceStore {
  public:
@@ -87,6 +98,21 @@ class ServiceStore {
 
   // The references outlive this object.
   ServiceStore(kv::Store& store, RandomSource& random) : store_(store), random_(random) {}
+  ServiceStore(ServiceStore& shared, ForOneRequest)
+      : store_(shared.store_), random_(shared.random_), shared_(&shared) {}
+
+  // True unless each execute() of this request has surely changed nothing.
+  bool may_have_written() const { return open_writes_ > 0; }
+  // Returns what the request's client may be told. A client takes any other refusal than "unknown"
+  // to mean that nothing was done. Adapters pass each answer through here.
+  template <typename T>
+  Outcome<T> checked(Outcome<T> answer) const {
+    if (answer || !may_have_written() || answer.error().says_unknown()) return answer;
+    return Refusal::of({StoreFailure::Kind::unknown, answer.error().message});
+  }
+  // Returns the node's store. A request writes its bookkeeping there, which no client sees, and can
+  // still be refused afterwards.
+  ServiceStore& shared() { return shared_ == nullptr ? *this : *shared_; }
 
   // As those of kv::Store.
   Outcome<Values> get(std::vector<Bytes> keys, Deadline deadline) {
@@ -111,7 +137,10 @@ class ServiceStore {
   }
   // A batch without a token is given one.
   Outcome<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) {
-    return execute_as(StoreCall::write, std::move(batch), deadline);
+    ++open_writes_;  // Before the call, because its fiber may be killed while it waits.
+    Result<kv::BatchOutcome> outcome = execute_with_token(batch, deadline);
+    if (has_changed_nothing(outcome)) --open_writes_;
+    return explained(StoreCall::write, std::move(outcome));
   }
   // Applies at most one batch of the call, whichever attempt and node it comes from. If the id
   // turns out to be another call's, it is cleared, and the batch is refused by its first condition.
@@ -141,7 +170,7 @@ class ServiceStore {
   // For rows that no client sees before another write refers to them: to clients, a failure has
   // changed as little as that of a read.
   Outcome<kv::BatchOutcome> execute_unseen(kv::Batch batch, Deadline deadline) {
-    return execute_as(StoreCall::read, std::move(batch), deadline);
+    return explained(StoreCall::read, execute_with_token(batch, deadline));
   }
 
   Bytes new_identifier() { return random_.identifier(); }
@@ -151,9 +180,9 @@ class ServiceStore {
   RandomSource& random() const { return random_; }
 
  private:
-  Outcome<kv::BatchOutcome> execute_as(StoreCall call, kv::Batch batch, Deadline deadline) {
+  Result<kv::BatchOutcome> execute_with_token(kv::Batch& batch, Deadline deadline) {
     if (batch.token.empty()) batch.token = kv::own_token(new_identifier());
-    return explained(call, store_.execute(std::move(batch), deadline));
+    return store_.execute(std::move(batch), deadline);
   }
   template <typename T>
   static Outcome<T> explained(StoreCall call, Result<T> result) {
@@ -163,6 +192,8 @@ class ServiceStore {
 
   kv::Store& store_;
   RandomSource& random_;
+  ServiceStore* const shared_ = nullptr;  // It is null in the node's store.
+  std::size_t open_writes_ = 0;           // These batches were applied, or may be.
 };
 
 // A store that knows records by their names: tables or queues. `Record` has decode(value, version).
@@ -196,12 +227,24 @@ class RecordStore : public ServiceStore<Refusal> {
   // `key_of` gives the key of the record with this name, `missing` the refusal when there is none.
   RecordStore(kv::Store& store, RandomSource& random, Bytes (*key_of)(std::string_view name),
               Refusal (*missing)(std::string_view name))
-      : ServiceStore<Refusal>(store, random), key_of_(key_of), missing_(missing) {}
+      : ServiceStore<Refusal>(store, random),
+        key_of_(key_of),
+        missing_(missing),
+        own_known_(std::make_unique<Known>()),
+        known_(*own_known_) {}
+  RecordStore(RecordStore& shared, ForOneRequest tag)
+      : ServiceStore<Refusal>(shared, tag),
+        key_of_(shared.key_of_),
+        missing_(shared.missing_),
+        known_(shared.known_) {}
 
  private:
+  using Known = BoundedMap<std::string, Record>;
+
   Bytes (*const key_of_)(std::string_view name);
   Refusal (*const missing_)(std::string_view name);
-  BoundedMap<std::string, Record> known_;
+  const std::unique_ptr<Known> own_known_;  // Only the node's store has it.
+  Known& known_;
 };
 
 // --- conditions of batches ---

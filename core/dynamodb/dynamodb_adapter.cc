@@ -196,7 +196,8 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
   TRY(dynamodb::check_limits(name, members));
   TRY(dynamodb::refuse_features(name, members));
   const dynamodb::Options options = in_region_of(request, options_);
-  const dynamodb::Context context{context_.clock, context_.scheduler, store_, options, cluster_};
+  dynamodb::TableStore store(store_, ForOneRequest());
+  const dynamodb::Context context{context_.clock, context_.scheduler, store, options, cluster_};
   const auto& requester = std::get<access::Requester>(caller);
   if (!requester.access_key.empty()) TRY(dynamodb::refuse_other_accounts(members));
   TRY(dynamodb::authorize(requester, name, members, options.region));
@@ -206,7 +207,7 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
                             .token = token_of_invocation(request),
                             .sending = attempt_of(request)};
   if (operation.carry_out == nullptr) return dynamodb::answer_without_feature(context, call, name);
-  return operation.carry_out(context, call);
+  return store.checked(operation.carry_out(context, call));
 }
 
 HttpResponse DynamoDbAdapter::refusal(const HttpRequest&, int status,

@@ -186,6 +186,15 @@ S3Adapter::Operations::Operations(const Context& context, Cors& cors)
       multipart_(context),
       copies_(context) {}
 
+template <typename Work>
+Answer S3Adapter::Operations::as_one_request(const Work& work) {
+  BucketStore store(context_.store, ForOneRequest());
+  const Context context{context_.clock, context_.scheduler, store, context_.options};
+  Operations own(context, cors_);
+  own.destinations_ = destinations_;
+  return store.checked(work(own));
+}
+
 bool S3Adapter::streams_body(const HttpRequest& head) const {
   return head.is("PUT") || head.is("POST");
 }
@@ -290,8 +299,7 @@ Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
   }
   if (request.operation == Operation::post_object) {
     TRY(check_supported(http, request));
-    return post_object(context_, Call{http, request, id, clock_, deadline},
-                       callers_ ? &*callers_ : nullptr);
+    return post_form(Call{http, request, id, clock_, deadline});
   }
   access::SignedRequest signer;
   TRY(authenticate(sent, request, deadline, signer));
@@ -319,6 +327,12 @@ Answer S3Adapter::route(const HttpRequest& sent, const HttpRequest& http,
   return judge_and_perform(call, authentication, body);
 }
 
+[[gnu::noinline]] Answer S3Adapter::post_form(const Call& call) {
+  return operations_.as_one_request([&](Operations& own) {
+    return post_object(own.context_, call, callers_ ? &*callers_ : nullptr);
+  });
+}
+
 [[gnu::noinline]] Answer S3Adapter::judge_and_perform(const Call& call,
                                                       const Authentication& authentication,
                                                       BodySource& source) {
@@ -342,7 +356,7 @@ Answer S3Adapter::perform(Call call, const Authentication& authentication, BodyS
   if (rules != nullptr) TRY(rules->check_body(*call.who, call));
   call.rules = rules;
   auto answer = is_upload ? operations.upload(call, authentication, source, body_rules(operation))
-                          : operations.carry_out(call);
+                          : operations.start(call);
   if (answer) confirm_encryption(options_, operation, answer->headers);
   return answer;
 }
@@ -377,8 +391,20 @@ BodyRules S3Adapter::body_rules(Operation operation) const {
   }
   Body body(headers, source, authentication, rules);
   TRY(body.check_head());
-  return call.request.operation == Operation::put_object ? objects_.put(call, body)
-                                                         : multipart_.upload_part(call, body);
+  return as_one_request([&](Operations& own) {
+    return call.request.operation == Operation::put_object ? own.objects_.put(call, body)
+                                                           : own.multipart_.upload_part(call, body);
+  });
+}
+
+// The body of a read and the work of a long copy outlast this call, so neither may refer to a store
+// on its stack.
+Answer S3Adapter::Operations::start(const Call& call) {
+  if (!is_write(call.request.operation)) return carry_out(call);
+  const auto write = [this](const Call& its_call) {
+    return as_one_request([&](Operations& own) { return own.carry_out(its_call); });
+  };
+  return is_copy(call.request.operation) ? answer_early(context_, call, write) : write(call);
 }
 
 bool S3Adapter::may_be_undenied(const Request& request) const {
@@ -448,8 +474,10 @@ Answer S3Adapter::Operations::carry_out(const Call& call) {
     case Operation::get_object_legal_hold: return get_object_legal_hold(context_, call);
     case Operation::put_object_legal_hold: return put_object_legal_hold(context_, call);
     case Operation::get_bucket_cors: return cors_.get(call);
-    case Operation::put_bucket_cors: return cors_.put(call);
-    case Operation::delete_bucket_cors: return cors_.remove(call);
+    case Operation::put_bucket_cors:
+      return Cors::put(context_, call);
+    case Operation::delete_bucket_cors:
+      return Cors::remove(context_, call);
     case Operation::preflight: return cors_.preflight(call);
     case Operation::get_object_tagging: return tags_.get_of_object(call);
     case Operation::put_object_tagging: return tags_.put_of_object(call);
@@ -462,11 +490,9 @@ Answer S3Adapter::Operations::carry_out(const Call& call) {
     case Operation::head_object: return objects_.get(call);
     case Operation::delete_object: return objects_.remove(call);
     case Operation::copy_object:
-      return answer_early(context_, call,
-                          [this](const Call& its_call) { return copies_.copy_object(its_call); });
+      return copies_.copy_object(call);
     case Operation::upload_part_copy:
-      return answer_early(context_, call,
-                          [this](const Call& its_call) { return copies_.copy_part(its_call); });
+      return copies_.copy_part(call);
     case Operation::create_multipart_upload: return multipart_.create(call);
     case Operation::complete_multipart_upload: return multipart_.complete(call);
     case Operation::abort_multipart_upload: return multipart_.abort(call);

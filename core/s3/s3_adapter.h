@@ -74,6 +74,7 @@ class S3Adapter : public HttpHandler {
   // `http` is `sent` with the headers that a presigned URL has in its query.
   Answer route(const HttpRequest& sent, const HttpRequest& http,
                std::vector<QueryParameter> parameters, const std::string& id, Deadline deadline);
+  Answer post_form(const Call& call);
   // Who asks. Without credentials that is root.
   // Fills in `signer`, which is costly to move. REQUIRES: it is new.
   Outcome<void> authenticate(const HttpRequest& http, const Request& request, Deadline deadline,
@@ -107,10 +108,16 @@ class S3Adapter : public HttpHandler {
   // All operations, over one store.
   struct Operations {
     Operations(const Context& context, Cors& cors);
-    // REQUIRES: has_object_body() is false for the first, and true for the second.
-    Answer carry_out(const Call& call);
+    // Calls work(operations) with operations that have a store of their own, and returns the
+    // checked() answer. Every write goes through here.
+    template <typename Work>
+    Answer as_one_request(const Work& work);
+    // The first does all but uploads, and the second only those: see has_object_body().
+    Answer start(const Call& call);
     Answer upload(const Call& call, const Authentication& authentication, BodySource& source,
                   const BodyRules& rules);
+    // Does the work of start() on the caller's fiber, with this object's store.
+    Answer carry_out(const Call& call);
 
     const Context& context_;
     Buckets buckets_;

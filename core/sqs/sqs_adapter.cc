@@ -197,9 +197,12 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
   if (options_.refuses_other_accounts) TRY(sqs::refuse_other_accounts(members, request.raw_path));
   // Receives wait for messages besides.
   if (action->carry_out == sqs::receive_message) call.deadline = deadline;
-  if (!options_.follows_client_region) return action->carry_out(context_, call);
-  const sqs::RegionalContext regional(context_, signed_region(request));
-  return action->carry_out(regional.get(), call);
+  const auto carry_out = [&](const sqs::Context& context) {
+    const sqs::RequestContext own(context);
+    return own.get().store.checked(action->carry_out(own.get(), call));
+  };
+  if (!options_.follows_client_region) return carry_out(context_);
+  return carry_out(sqs::RegionalContext(context_, signed_region(request)).get());
 }
 
 sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& request,

@@ -221,6 +221,21 @@ TEST_F(QueuesApiTest, DeadLettersGoBack) {
   EXPECT_EQ(describe("dead").at("redrive").at("status"), "cancelling");
 }
 
+TEST_F(QueuesApiTest, ARedriveThatHasBegunIsNotReportedAsUndone) {
+  const std::string policy = R"({"RedrivePolicy":"{\"maxReceiveCount\":1,\"deadLetterTargetArn\":)"
+                             R"(\"arn:aws:sqs:us-east-1:000000000000:jobs\"}"})";
+  ASSERT_EQ(create("origin", policy), "201 ");
+  const std::uint64_t before = timed.version;
+  timed.before_call = [&] {
+    if (timed.version != before) timed.failure = Error{ErrorCode::unavailable, "stopped"};
+  };
+  const api::HttpResponse answer = ask("POST", "sqs/queues/jobs/redrive", "{}");
+  EXPECT_TRUE(is_of_unknown_outcome(answer)) << answer.body;
+  timed.before_call = nullptr;
+  timed.failure.reset();
+  EXPECT_EQ(describe("jobs").at("redrive").at("status"), "running");
+}
+
 TEST_F(QueuesApiTest, WhoMayOnlyReadLooksAndChangesNothing) {
   keys.operators["bob"] = {"bob's secret", AdminRole::read_only};
   EXPECT_EQ(send("jobs", "a"), "401 unauthenticated");

@@ -397,7 +397,6 @@ Answer update_table(const Context& context, const Call& call) {
     TRY(change_settings(call.request, table));
     TRY(change_indexes(call.request, table, more));
     TRY(apply_stream_specification(context, call, table, more));
-    // Before the table changes: a read that failed afterwards would say that nothing was done.
     TRY(const TableSize size, read_size(context, table, call.deadline));
     TRY(const bool is_done, replace_table(context, table, std::move(more), call.deadline));
     if (is_done) return describe(context, table, size, "UPDATING", "TableDescription");

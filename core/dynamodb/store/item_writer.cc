@@ -295,7 +295,7 @@ class ItemWriter {
     batch.conditions.push_back(is_unchanged(receipt_key_, receipt_));
     batch.mutations.push_back({receipt_key_, std::move(row)});
     kv::allow_on_full_disk(batch);
-    return context_.store.execute(std::move(batch), deadline_);
+    return context_.store.shared().execute(std::move(batch), deadline_);
   }
 
   bool is_known() const { return receipt_ && !is_over(context_, *receipt_); }

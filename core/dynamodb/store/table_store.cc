@@ -14,7 +14,9 @@ Refusal missing_table(std::string_view name) {
 }  // namespace
 
 TableStore::TableStore(Scheduler& scheduler, kv::Store& store, RandomSource& random)
-    : RecordStore(store, random, table_record_key, missing_table), turns_(scheduler) {}
+    : RecordStore(store, random, table_record_key, missing_table),
+      own_memory_(std::make_unique<Memory>(scheduler)),
+      memory_(*own_memory_) {}
 
 Outcome<Table> TableStore::find(const std::string& name, Deadline deadline) {
   auto table = RecordStore::find(name, deadline);

@@ -1,6 +1,7 @@
 // The store as the operations of DynamoDB see it: its errors are DynamoDB's, and it knows tables.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -20,6 +21,8 @@ class TableStore : public RecordStore<Table, Refusal> {
  public:
   // The references outlive this object.
   TableStore(Scheduler& scheduler, kv::Store& store, RandomSource& random);
+  TableStore(TableStore& shared, ForOneRequest tag)
+      : RecordStore(shared, tag), memory_(shared.memory_) {}
 
   // Operations on tables read(), and refuse a missing one by its name. Operations on items find(),
   // and refuse without the name.
@@ -31,12 +34,19 @@ class TableStore : public RecordStore<Table, Refusal> {
   // Returns the time of the log: see kv::Store::now().
   kv::Timestamp now() { return kv_store().now(); }
 
-  ItemTurns& turns() { return turns_; }
-  KeptAnswers& answers() { return answers_; }
+  ItemTurns& turns() { return memory_.turns; }
+  KeptAnswers& answers() { return memory_.answers; }
 
  private:
-  ItemTurns turns_;
-  KeptAnswers answers_;
+  struct Memory {
+    explicit Memory(Scheduler& scheduler) : turns(scheduler) {}
+
+    ItemTurns turns;
+    KeptAnswers answers;
+  };
+
+  const std::unique_ptr<Memory> own_memory_;  // Only the node's store has it.
+  Memory& memory_;
 };
 
 }  // namespace keelson::api::dynamodb

@@ -47,6 +47,7 @@ enum class ErrorType {
 
 struct Refusal {
   static Refusal of(const StoreFailure& failure);
+  bool says_unknown() const { return type == ErrorType::internal_server_error; }
 
   ErrorType type;
   std::string message;

@@ -141,7 +141,7 @@ Answer Cors::get(const Call& call) {
   return xml_answer(xml);
 }
 
-Answer Cors::put(const Call& call) {
+Answer Cors::put(const Context& context, const Call& call) {
   if (call.body.size() > kCorsBytesMax) return invalid("A CORS configuration has at most 64 KiB.");
   TRY(const XmlElement configuration, parse_body(call, "CORSConfiguration"));
   std::vector<CorsRule> rules;
@@ -152,15 +152,15 @@ Answer Cors::put(const Call& call) {
     rules.push_back(std::move(rule));
   }
   if (rules.empty() || rules.size() > kRulesMax) return Refusal{error::malformed_xml};
-  TRY(change_bucket(context_, call, [&](BucketRecord& record) -> Outcome<void> {
+  TRY(change_bucket(context, call, [&](BucketRecord& record) -> Outcome<void> {
     record.cors = rules;
     return {};
   }));
   return HttpResponse{};
 }
 
-Answer Cors::remove(const Call& call) {
-  TRY(change_bucket(context_, call, [](BucketRecord& record) -> Outcome<void> {
+Answer Cors::remove(const Context& context, const Call& call) {
+  TRY(change_bucket(context, call, [](BucketRecord& record) -> Outcome<void> {
     record.cors.clear();
     return {};
   }));

@@ -19,8 +19,8 @@ class Cors {
   // get, NoSuchCORSConfiguration; of put, MalformedXML, InvalidRequest; of changes,
   // OperationAborted.
   Answer get(const Call& call);
-  Answer put(const Call& call);
-  Answer remove(const Call& call);
+  static Answer put(const Context& context, const Call& call);
+  static Answer remove(const Context& context, const Call& call);
 
   // OPTIONS, by anybody. Errors: AccessForbidden, if no rule allows what is asked for; BadRequest.
   Answer preflight(const Call& call);

@@ -303,7 +303,7 @@ Outcome<void> add_expiration_of_write(const Context& context, const Call& call,
   if (!context.store.known_settings(call.request.bucket).record.has_rules) return {};
   const auto added = look_up_expiration(context, call, etag, object, headers);
   if (added || is_gone_or_damaged(added.error())) return {};
-  return Refusal::of({StoreFailure::Kind::unknown, added.error().message});
+  return added.error();
 }
 
 Outcome<void> add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,

@@ -70,8 +70,8 @@ Outcome<void> add_expiration(const Context& context, Deadline deadline, const st
 Outcome<void> add_abort_date(const Context& context, Deadline deadline, const std::string& bucket,
                              const std::string& key, std::int64_t created_ms, HttpHeaders& headers);
 // The same for the object that the call has written. Without `object`, the current one is read, and
-// counts if it has this ETag. Errors: only that the write's outcome is unknown, because it is too
-// late to say that nothing was done. REQUIRES: the store knows the bucket's settings.
+// counts if it has this ETag. Errors: those of the store. REQUIRES: the store knows the bucket's
+// settings.
 Outcome<void> add_expiration_of_write(const Context& context, const Call& call,
                                       std::string_view etag, const ObjectRecord* object,
                                       HttpHeaders& headers);

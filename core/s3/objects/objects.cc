@@ -281,9 +281,8 @@ struct NewVersion {
 // while the write waited for the log.
 [[gnu::noinline]] Outcome<void> recall_rules(const Context& context, const Call& call) {
   if (context.store.known_settings(call.request.bucket).record.has_rules) return {};
-  const auto settings = context.store.read_settings(call.request.bucket, call.deadline());
-  if (settings) return {};
-  return Refusal::of({StoreFailure::Kind::unknown, settings.error().message});
+  TRY(context.store.read_settings(call.request.bucket, call.deadline()));
+  return {};
 }
 
 // Adds the object and its events to a batch for any bucket. `rereads` distrusts cached settings.

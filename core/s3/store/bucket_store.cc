@@ -32,6 +32,10 @@ Refusal Refusal::of(const StoreFailure& failure) {
   return refusal;
 }
 
+bool Refusal::says_unknown() const {
+  return headers.get(kOutcome) == "unknown";
+}
+
 Outcome<FoundBucket> BucketStore::find_bucket(std::string_view bucket, Deadline deadline) {
   if (!is_valid_bucket_name(bucket)) return Refusal{error::invalid_bucket_name};
   TRY(const auto found, get({bucket_record_key(bucket)}, deadline));
@@ -51,9 +55,8 @@ Outcome<FoundObject> BucketStore::find_object(std::string_view bucket, std::stri
 }
 
 const WriteSettings& BucketStore::known_settings(std::string_view bucket) const {
-  if (parent_ != nullptr) return parent_->known_settings(bucket);
-  const WriteSettings* const known = settings_.find(bucket);
-  return known == nullptr ? no_settings_ : *known;
+  const WriteSettings* const known = memory_.settings.find(bucket);
+  return known == nullptr ? memory_.no_settings : *known;
 }
 
 Outcome<WriteSettings> BucketStore::read_settings(const std::string& bucket, Deadline deadline) {
@@ -64,22 +67,22 @@ Outcome<WriteSettings> BucketStore::read_settings(const std::string& bucket, Dea
 Outcome<WriteSettings> BucketStore::remember_settings(
     const std::string& bucket, const std::optional<kv::VersionedValue>& row) {
   if (!row) {
-    memory().settings_.erase(bucket);
+    memory_.settings.erase(bucket);
   } else if (row->version != known_settings(bucket).version) {
     TRY(VersioningRecord record, decode_record<VersioningRecord>(row->value));
-    memory().settings_.set(bucket, {std::move(record), row->version});
+    memory_.settings.set(bucket, {std::move(record), row->version});
   }
   return known_settings(bucket);
 }
 
 Outcome<std::uint64_t> BucketStore::plain_version(const std::string& bucket, Deadline deadline) {
   if (known_settings(bucket).version != 0) return std::uint64_t{0};
-  if (const std::uint64_t* const known = memory().plain_versions_.find(bucket)) return *known;
+  if (const std::uint64_t* const known = memory_.plain_versions.find(bucket)) return *known;
   TRY(const auto found, get({bucket_record_key(bucket), versioning_record_key(bucket)}, deadline));
   if (!found[0]) return Refusal{error::no_such_bucket};
   TRY(remember_settings(bucket, found[1]));
   if (found[1]) return std::uint64_t{0};
-  memory().plain_versions_.set(bucket, found[0]->version);
+  memory_.plain_versions.set(bucket, found[0]->version);
   return found[0]->version;
 }
 

@@ -1,6 +1,7 @@
 // The store as the operations of S3 see it: its errors are S3's, and it knows buckets and objects.
 #pragma once
 
+#include <memory>
 #include <string_view>
 
 #include "core/aws/service_store.h"
@@ -30,10 +31,16 @@ struct WriteSettings {
 
 class BucketStore : public ServiceStore<Refusal> {
  public:
-  using ServiceStore::ServiceStore;
+  // The references outlive this object.
+  BucketStore(kv::Store& store, RandomSource& random)
+      : ServiceStore(store, random),
+        own_memory_(std::make_unique<Memory>()),
+        memory_(*own_memory_) {}
+  BucketStore(BucketStore& shared, ForOneRequest tag)
+      : ServiceStore(shared, tag), memory_(shared.memory_) {}
   // Reaches the same buckets through another store, and shares what `parent` remembers of them.
   BucketStore(kv::Store& store, BucketStore& parent)
-      : ServiceStore(store, parent.random()), parent_(&parent) {}
+      : ServiceStore(store, parent.random()), memory_(parent.memory_) {}
 
   // Errors: NoSuchBucket, InvalidBucketName.
   Outcome<FoundBucket> find_bucket(std::string_view bucket, Deadline deadline);
@@ -57,15 +64,17 @@ class BucketStore : public ServiceStore<Refusal> {
   // condition on this version. Reads once; call forget_plain_version() if the condition fails.
   // Errors: NoSuchBucket.
   Outcome<std::uint64_t> plain_version(const std::string& bucket, Deadline deadline);
-  void forget_plain_version(const std::string& bucket) { memory().plain_versions_.erase(bucket); }
+  void forget_plain_version(const std::string& bucket) { memory_.plain_versions.erase(bucket); }
 
  private:
-  BucketStore& memory() { return parent_ != nullptr ? *parent_ : *this; }
+  struct Memory {
+    BoundedMap<std::string, std::uint64_t> plain_versions;
+    BoundedMap<std::string, WriteSettings> settings;
+    WriteSettings no_settings;
+  };
 
-  BucketStore* parent_ = nullptr;
-  BoundedMap<std::string, std::uint64_t> plain_versions_;
-  BoundedMap<std::string, WriteSettings> settings_;
-  WriteSettings no_settings_;
+  const std::unique_ptr<Memory> own_memory_;  // It is null if another store has the memory.
+  Memory& memory_;
 };
 
 // That the bucket is there. The first condition of whatever is written into it.

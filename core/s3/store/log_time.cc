@@ -49,7 +49,7 @@ Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
     if (!found[0]) {
       kv::Batch batch{.conditions = {is_absent(MajorityTime::key())},
                       .mutations = {MajorityTime::request()}};
-      TRY(context.store.execute(std::move(batch), deadline));
+      TRY(context.store.shared().execute(std::move(batch), deadline));
     }
     if (context.clock.now() + kBetweenLooks >= std::min(give_up, deadline.at)) {
       return Refusal{error::service_unavailable,

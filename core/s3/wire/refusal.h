@@ -145,6 +145,7 @@ inline constexpr ErrorType slow_down{"SlowDown", 503, "Please reduce your reques
 // What is wrong with a request.
 struct Refusal {
   static Refusal of(const StoreFailure& failure);
+  bool says_unknown() const;
 
   ErrorType error;
   std::string message = {};  // Says more than the error's own, unless empty.

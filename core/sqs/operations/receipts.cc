@@ -54,20 +54,6 @@ class Receipting {
       if (!asked && asked.error().type == ErrorType::malformed_request) return asked.error();
     }
     done_.assign(asked_.size(), false);
-    auto all = run_rounds(name);
-    // A 503 promises that nothing was done.
-    if (all || !has_acted_ || all.error().type != ErrorType::service_unavailable) return all;
-    return Refusal::of(StoreFailure{StoreFailure::Kind::unknown, {}});
-  }
-
- private:
-  struct Asked {
-    std::string handle;
-    Receipt receipt;
-    std::int64_t visibility_ms = 0;
-  };
-
-  Outcome<std::vector<EntryAnswer>> run_rounds(const std::string& name) {
     bool may_guess = deed_ == Deed::remove;
     bool is_confirmed = false;  // The queue may come from a cache, and a round checks it.
     while (context_.clock.now() < call_.deadline.at) {
@@ -92,6 +78,13 @@ class Receipting {
     }
     return Refusal{ErrorType::service_unavailable, "The messages are too busy; try again."};
   }
+
+ private:
+  struct Asked {
+    std::string handle;
+    Receipt receipt;
+    std::int64_t visibility_ms = 0;
+  };
 
   Outcome<Asked> parse(const Members& entry) const {
     TRY(const std::string handle, entry.required_text("ReceiptHandle"));
@@ -295,7 +288,6 @@ class Receipting {
     }
     TRY(auto outcome, context_.store.execute(std::move(batch), call_.deadline));
     for (const std::size_t i : carried_out) done_[i] = outcome.applied;
-    has_acted_ = has_acted_ || outcome.applied;
     if (outcome.applied && deed_ == Deed::remove) {
       context_.metrics.note_deleted(queue.name, carried_out.size());
     }
@@ -351,7 +343,6 @@ class Receipting {
   const bool is_batch_;
   std::vector<Outcome<Asked>> asked_;  // By entry.
   std::vector<bool> done_;
-  bool has_acted_ = false;
 };
 
 }  // namespace

@@ -74,6 +74,21 @@ class RegionalContext {
   const Context context_;
 };
 
+// The context of one request, whose store knows whether the request has written.
+class RequestContext {
+ public:
+  explicit RequestContext(const Context& node)
+      : store_(node.store, ForOneRequest()), context_{node.clock,     node.scheduler, store_,
+                                                      node.receivers, node.catalogue, node.metrics,
+                                                      node.options} {}
+
+  const Context& get() const { return context_; }
+
+ private:
+  QueueStore store_;
+  const Context context_;
+};
+
 struct Call {
   const Members& request;
   Deadline deadline;

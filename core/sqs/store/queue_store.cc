@@ -10,7 +10,9 @@ namespace keelson::api::sqs {
 
 QueueStore::QueueStore(kv::Store& store, RandomSource& random)
     : RecordStore(store, random, queue_record_key,
-                  [](std::string_view) { return queue_does_not_exist(); }) {}
+                  [](std::string_view) { return queue_does_not_exist(); }),
+      own_memory_(std::make_unique<Memory>()),
+      memory_(*own_memory_) {}
 
 bool QueueStore::hears_of(const Queue& queue) const {
   return kv_store().hears_of(mark_key(queue));
@@ -32,11 +34,11 @@ Outcome<kv::ScanReply> QueueStore::scan_some(kv::ScanRequest request, Deadline d
 }
 
 Outcome<const access::Policy*> QueueStore::parsed_policy(std::string_view document) {
-  const access::Policy* const known = policies_.find(document);
+  const access::Policy* const known = memory_.policies.find(document);
   if (known != nullptr || document.empty()) return known;
   TRY(access::Policy policy, parse_policy(document));
-  policies_.set(std::string(document), std::move(policy));
-  return policies_.find(document);
+  memory_.policies.set(std::string(document), std::move(policy));
+  return memory_.policies.find(document);
 }
 
 kv::Condition is_current(const Queue& queue, SourceLine site) {
@@ -56,31 +58,32 @@ void QueueStore::note_lost(const Bytes& key) {
   constexpr Knob<std::size_t> kLossesKnown{"sqs.queue_store.losses_known", 10'000, 2};
   constexpr std::int64_t kKeptForMs = 1000;
   const std::int64_t until_ms = now_ms() + kLostForMs;
-  if (lost_until_ms_.size() >= kLossesKnown() && now_ms() >= forgets_losses_at_ms_) {
-    std::erase_if(lost_until_ms_,
+  if (memory_.lost_until_ms.size() >= kLossesKnown() && now_ms() >= memory_.forgets_losses_at_ms) {
+    std::erase_if(memory_.lost_until_ms,
                   [&](const auto& loss) { return loss.second + kKeptForMs < until_ms; });
-    forgets_losses_at_ms_ = now_ms() + kKeptForMs;
+    memory_.forgets_losses_at_ms = now_ms() + kKeptForMs;
   }
-  lost_until_ms_[key] = until_ms;
+  memory_.lost_until_ms[key] = until_ms;
 }
 
 bool QueueStore::is_lost(const Queue& queue, BytesView place) {
-  const auto loss = lost_until_ms_.find(message_key(queue, place));
-  return loss != lost_until_ms_.end() && now_ms() < loss->second;
+  const auto loss = memory_.lost_until_ms.find(message_key(queue, place));
+  return loss != memory_.lost_until_ms.end() && now_ms() < loss->second;
 }
 
 void QueueStore::note_passed(const Queue& queue, BytesView place) {
   std::set<Bytes> places = take_passed(queue, place);
   places.emplace(place);
-  passed_losses_.set(queue.content + Bytes(place.substr(0, kGroupOctets)), std::move(places));
+  memory_.passed_losses.set(queue.content + Bytes(place.substr(0, kGroupOctets)),
+                            std::move(places));
 }
 
 std::set<Bytes> QueueStore::take_passed(const Queue& queue, BytesView place) {
   const Bytes group = queue.content + Bytes(place.substr(0, kGroupOctets));
-  const std::set<Bytes>* const known = passed_losses_.find(group);
+  const std::set<Bytes>* const known = memory_.passed_losses.find(group);
   if (known == nullptr || place < *known->begin()) return {};
   std::set<Bytes> places = *known;
-  passed_losses_.erase(group);
+  memory_.passed_losses.erase(group);
   return places;
 }
 

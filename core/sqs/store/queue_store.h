@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <vector>
 
@@ -19,6 +20,8 @@ class QueueStore : public RecordStore<Queue, Refusal> {
  public:
   // The references outlive this object.
   QueueStore(kv::Store& store, RandomSource& random);
+  QueueStore(QueueStore& shared, ForOneRequest tag)
+      : RecordStore(shared, tag), memory_(shared.memory_) {}
 
   kv::Timestamp now() { return kv_store().now(); }
   bool hears_of(const Queue& queue) const;
@@ -27,7 +30,9 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   bool hears_of_catalogue() const;
   std::int64_t now_ms() { return kv::ms_of(now()); }
   // After now(), and after the last one: for what two senders of this node put in an order.
-  kv::Timestamp next_number() { return last_number_ = std::max(now(), last_number_).next(); }
+  kv::Timestamp next_number() {
+    return memory_.last_number = std::max(now(), memory_.last_number).next();
+  }
 
   // Like scan(), but returns no rows only if the whole range is empty.
   Outcome<kv::ScanReply> scan_some(kv::ScanRequest request, Deadline deadline);
@@ -41,7 +46,7 @@ class QueueStore : public RecordStore<Queue, Refusal> {
     access::Identity who;
     Instant until;
   };
-  BoundedMap<std::string, FeedOwner>& feed_owners() { return feed_owners_; }
+  BoundedMap<std::string, FeedOwner>& feed_owners() { return memory_.feed_owners; }
 
   // Receivers and moves take no message whose row this node has lately found lost. They try it
   // again afterwards, because a copy may turn up.
@@ -49,23 +54,28 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   void note_lost(const Bytes& key);
   bool is_lost(const Queue& queue, BytesView place);
   // Has the place of a lost message that holds up its group, by the content of its FIFO queue.
-  BoundedMap<Bytes, Bytes>& blocking_losses() { return blocking_losses_; }
+  BoundedMap<Bytes, Bytes>& blocking_losses() { return memory_.blocking_losses; }
   // An accepted loss is named in the answer that has the next message of its FIFO group.
   void note_passed(const Queue& queue, BytesView place);
   // Returns the places that were passed on the way to this one, and forgets them.
   std::set<Bytes> take_passed(const Queue& queue, BytesView place);
 
-  CountedPages& counted_pages() { return counted_pages_; }
+  CountedPages& counted_pages() { return memory_.counted_pages; }
 
  private:
-  CountedPages counted_pages_;
-  std::map<Bytes, std::int64_t> lost_until_ms_;
-  std::int64_t forgets_losses_at_ms_ = 0;
-  BoundedMap<Bytes, Bytes> blocking_losses_;
-  BoundedMap<Bytes, std::set<Bytes>> passed_losses_;  // By content and group.
-  BoundedMap<std::string, FeedOwner> feed_owners_{1000};
-  BoundedMap<std::string, access::Policy> policies_{1000};  // By document.
-  kv::Timestamp last_number_;
+  struct Memory {
+    CountedPages counted_pages;
+    std::map<Bytes, std::int64_t> lost_until_ms;
+    std::int64_t forgets_losses_at_ms = 0;
+    BoundedMap<Bytes, Bytes> blocking_losses;
+    BoundedMap<Bytes, std::set<Bytes>> passed_losses;  // By content and group.
+    BoundedMap<std::string, FeedOwner> feed_owners{1000};
+    BoundedMap<std::string, access::Policy> policies{1000};  // By document.
+    kv::Timestamp last_number;
+  };
+
+  const std::unique_ptr<Memory> own_memory_;  // Only the node's store has it.
+  Memory& memory_;
 };
 
 // Turns the error of a queue that does not exist into an empty result.

@@ -60,6 +60,7 @@ enum class ErrorType {
 struct Refusal {
   static Refusal of(const StoreFailure& failure);
   static Refusal of(const AuthFailure& failure);
+  bool says_unknown() const { return type == ErrorType::internal_failure; }
 
   ErrorType type;
   std::string message;

@@ -29,7 +29,7 @@ std::map<Bytes, Bytes> what_clients_see(World& world) {
 }
 
 template <typename World>
-void expect_kept_promises(const std::vector<Request<World>>& requests) {
+void expect_kept_promises(const std::vector<Request<World>>& requests, ErrorCode failure) {
   constexpr int kCallsMax = 50;
   for (const Request<World>& request : requests) {
     int served = 0;
@@ -39,7 +39,7 @@ void expect_kept_promises(const std::vector<Request<World>>& requests) {
       const auto before = what_clients_see(world);
       int calls = 0;
       store.before_call = [&] {
-        if (calls++ == served) store.failure = Error{ErrorCode::unavailable, "stopped"};
+        if (calls++ == served) store.failure = Error{failure, "stopped"};
       };
       const HttpResponse response = request.send(world);
       if (!store.failure) {
@@ -47,7 +47,7 @@ void expect_kept_promises(const std::vector<Request<World>>& requests) {
         EXPECT_TRUE(what_clients_see(world) != before) << request.name << " changes nothing";
         break;
       }
-      if (!World::promises_that_nothing_was_done(response)) continue;
+      if (response.status / 100 == 2 || World::says_unknown(response)) continue;
       EXPECT_TRUE(what_clients_see(world) == before)
           << request.name << " after " << served << " calls: " << response.body;
     }
@@ -56,20 +56,35 @@ void expect_kept_promises(const std::vector<Request<World>>& requests) {
   }
 }
 
+// By itself, the first failure gives "try again", and the second an error of the client.
+template <typename World>
+void expect_kept_promises(const std::vector<Request<World>>& requests) {
+  expect_kept_promises(requests, ErrorCode::unavailable);
+  expect_kept_promises(requests, ErrorCode::invalid_argument);
+}
+
 class S3World : public s3::S3Fixture {
  public:
   S3World() : S3Fixture({.chunk_bytes = 8, .inline_bytes_max = 4, .part_bytes_min = 1}) {
     ask("PUT", "/bucket/old", {}, "of several chunks");
     ask("PUT", "/bucket/old?tagging", {}, kTags);
     ask("PUT", "/other");
+    // The answer to a write reads these rules afterwards.
+    ask("PUT", "/ruled");
+    EXPECT_EQ(ask("PUT", "/ruled?lifecycle", {},
+                  "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/"
+                  "><Expiration><Days>1</Days>"
+                  "</Expiration></Rule></LifecycleConfiguration>")
+                  .status,
+              200);
     const HttpResponse begun = ask("POST", "/bucket/key?uploads");
     upload_ = "uploadId=" + std::string(parse_xml(begun.body)->get("UploadId"));
     etag_ = ask("PUT", "/bucket/key?partNumber=1&" + upload_, {}, "a part").headers.get("ETag");
   }
   void TestBody() override {}
 
-  static bool promises_that_nothing_was_done(const HttpResponse& response) {
-    return response.headers.get("x-keelson-outcome") == "not_applied";
+  static bool says_unknown(const HttpResponse& response) {
+    return response.headers.get("x-keelson-outcome") == "unknown";
   }
   // No client sees chunks that no object refers to.
   static bool is_unseen(BytesView key) {
@@ -108,6 +123,8 @@ TEST(NothingDoneTest, S3KeepsItsPromises) {
       S3World::request("PUT", "/bucket/new", "of several chunks"),
       S3World::request("PUT", "/bucket/old", "of other chunks", {{"If-Match", "*"}}),
       S3World::request("PUT", "/bucket/new", "", copied),
+      S3World::request("PUT", "/ruled/new", "tiny"),
+      S3World::request("PUT", "/ruled/new", "", copied),
       S3World::request("DELETE", "/bucket/old"),
       S3World::request("POST", "/bucket?delete", deletes,
                        {{"Content-MD5", base64_encode(md5(deletes))}}),
@@ -140,9 +157,7 @@ class DynamoDbWorld : public dynamodb::DynamoDbFixture {
   }
   void TestBody() override {}
 
-  static bool promises_that_nothing_was_done(const HttpResponse& response) {
-    return response.body.find("ThrottlingException") != std::string::npos;
-  }
+  static bool says_unknown(const HttpResponse& response) { return response.status == 500; }
   static bool is_unseen(BytesView) { return false; }
   FakeStore& store() { return store_; }
 
@@ -200,17 +215,15 @@ class SqsWorld : public sqs::SqsFixture {
   }
   void TestBody() override {}
 
-  static bool promises_that_nothing_was_done(const HttpResponse& response) {
-    return response.body.find("#ServiceUnavailable") != std::string::npos;
-  }
+  static bool says_unknown(const HttpResponse& response) { return response.status == 500; }
   static bool is_unseen(BytesView) { return false; }
   FakeStore& store() { return store_; }
 
   static Request<SqsWorld> request(const std::string& action, const std::string& members) {
     return {action + " " + members, [=](SqsWorld& world) {
               std::string whole = "{" + members + "}";
-              if (const auto at = whole.find("HANDLE"); at != std::string::npos) {
-                whole.replace(at, 6, world.handle_);
+              while (whole.find("HANDLE") != std::string::npos) {
+                whole.replace(whole.find("HANDLE"), 6, world.handle_);
               }
               return world.send(json_request(action, whole));
             }};
@@ -238,6 +251,10 @@ TEST(NothingDoneTest, SqsKeepsItsPromises) {
       SqsWorld::request("ReceiveMessage", jobs),
       SqsWorld::request("ReceiveMessage", "'QueueUrl':'jobs.fifo'"),
       SqsWorld::request("DeleteMessage", receipt),
+      // The second entry needs a round of its own.
+      SqsWorld::request("DeleteMessageBatch", jobs +
+                                                  ",'Entries':[{'Id':'1','ReceiptHandle':'HANDLE'},"
+                                                  "{'Id':'2','ReceiptHandle':'HANDLE'}]"),
       SqsWorld::request("ChangeMessageVisibility", receipt + ",'VisibilityTimeout':60"),
       SqsWorld::request("StartMessageMoveTask",
                         "'SourceArn':'arn:aws:sqs:us-east-1:000000000000:dead'"),

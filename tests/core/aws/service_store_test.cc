@@ -94,6 +94,47 @@ TEST_F(ServiceStoreTest, AFailureMeansTheSameToAllClients) {
   }
 }
 
+TEST_F(ServiceStoreTest, ARequestThatMayHaveWrittenIsNeverRefused) {
+  using Store = dynamodb::TableStore;
+  const Deadline never = Deadline::never();
+  struct Row {
+    const char* name;
+    std::optional<ErrorCode> failure;
+    std::function<void(Store&)> act;
+    bool may_have_written;
+  };
+  const auto write = [&](Store& store) { (void)store.execute({}, never); };
+  const auto miss = [&](Store& store) {
+    (void)store.execute({.conditions = {exists("a")}}, never);
+  };
+  const Row rows[] = {
+      {"applied", {}, write, true},
+      {"timed out", ErrorCode::timed_out, write, true},
+      {"applied, and then not",
+       {},
+       [&](Store& store) {
+         write(store);
+         miss(store);
+       },
+       true},
+      {"not applied", {}, miss, false},
+      {"unavailable", ErrorCode::unavailable, write, false},
+      {"too large", ErrorCode::invalid_argument, write, false},
+      {"unseen", {}, [&](Store& store) { (void)store.execute_unseen({}, never); }, false},
+      {"bookkeeping", {}, [&](Store& store) { (void)store.shared().execute({}, never); }, false},
+  };
+  for (const Row& row : rows) {
+    SCOPED_TRACE(row.name);
+    store_.failure.reset();
+    if (row.failure) store_.failure = Error{*row.failure, "why"};
+    Store own(dynamodb_, ForOneRequest());
+    row.act(own);
+    EXPECT_EQ(words_of(own.checked<int>(dynamodb::resource_not_found()).error()),
+              row.may_have_written ? "InternalServerError" : "ResourceNotFoundException");
+    EXPECT_TRUE(own.checked<int>(1));
+  }
+}
+
 TEST_F(ServiceStoreTest, EveryBatchHasATokenAndKeepsItsOwn) {
   const Deadline deadline = Deadline::never();
   EXPECT_TRUE(s3_.execute({}, deadline));

@@ -25,6 +25,22 @@ TEST_F(BatchesTest, ItemsAreWrittenAndRead) {
             "{'Responses':{'abc':[{'p':{'S':'b'}},{'p':{'S':'c'}}]},'UnprocessedKeys':{}}");
 }
 
+TEST_F(BatchesTest, ABatchThatLosesATableAfterItsFirstWriteIsNotRefused) {
+  create_simple("gone");
+  bool is_deleted = false;
+  store_.before_execute = [&] {
+    if (std::exchange(is_deleted, true)) return;
+    const HttpHeaders headers{{"X-Amz-Target", "DynamoDB_20120810.DeleteTable"}};
+    adapter_.handle(make_request("POST", "/", headers, R"({"TableName":"gone"})"),
+                    Deadline::never());
+  };
+  const std::string answer = ask(
+      "BatchWriteItem", "{'RequestItems':{'abc':[" + put("a") + "],'gone':[" + put("a") + "]}}");
+  EXPECT_TRUE(answer.starts_with("InternalServerError")) << answer;
+  EXPECT_EQ(ask("GetItem", "{'TableName':'abc','Key':" + key("a") + "}"),
+            "{'Item':" + key("a") + "}");
+}
+
 TEST_F(BatchesTest, ABatchIsLookedAtBeforeItsFirstWrite) {
   EXPECT_EQ(write(put("a") + "," + put("a")),
             "ValidationException: Provided list of item keys contains duplicates");
