@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/aws/job_batch.h"
 #include "core/aws/service_store.h"
 #include "core/kv/key_range.h"
 #include "core/runtime/knob.h"
@@ -71,14 +72,14 @@ auto for_each_at_once(Scheduler& scheduler, std::size_t count, std::size_t at_on
 class IndependentChanges {
  public:
   // `removed_bytes` is the size of the values that the change removes or replaces.
-  void add(kv::Batch change, std::size_t removed_bytes) {
+  void add(JobBatch change, std::size_t removed_bytes) {
     static constexpr Knob<std::size_t> kChangesMax{"aws.bulk_removal.changes_max", 32, 2};
     if (sets_.empty() || sets_.back().size() == kChangesMax() ||
         bytes_ + removed_bytes > kRemovedBytesMax) {
       sets_.emplace_back();
       bytes_ = 0;
     }
-    sets_.back().push_back(std::move(change));
+    sets_.back().push_back(change.take());
     bytes_ += removed_bytes;
   }
 
@@ -136,7 +137,9 @@ Result<bool, Refusal> execute_all(Scheduler& scheduler, ServiceStore<Refusal>& s
   return have_held;
 }
 
-// Removes all rows of a range. Suspends. REQUIRES: nobody writes there any more.
+// Removes all rows of a range. Suspends. REQUIRES: nobody ever writes there again, because its keys
+// have an id that is never reused. That is why these batches need no condition. One on the record
+// of the deletion would make each a transaction between two groups, and all would share its lock.
 template <typename Refusal>
 Result<void, Refusal> remove_range(Scheduler& scheduler, ServiceStore<Refusal>& store,
                                    kv::KeyRange range, const NextDeadline& deadline) {

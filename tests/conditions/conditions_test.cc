@@ -105,7 +105,7 @@ void examine(const Family& family, Findings& findings) {
 
 TEST(ConditionsTest, RacesAreSerializableAndEachConditionIsMissedOrExplained) {
   Findings findings;
-  for (const char* const file : {"s3", "dynamodb", "queues", "accounts", "repair"}) {
+  for (const char* const file : {"s3", "dynamodb", "queues", "accounts", "jobs", "repair"}) {
     for (const Family& family :
          parse_families(lines_of(fmt::format("tests/conditions/{}.races", file)))) {
       examine(family, findings);

@@ -210,6 +210,10 @@ std::string run_step(std::string text, RaceNode& node) {
   if (kind == "sns") return ask_sns(text, node);
   if (kind == "do") return call(text, node);
   if (run_recovery_step(kind, text, node)) return "";
+  if (kind == "ignore") {
+    run_step(text, node);
+    return "";
+  }
   if (kind == "abandoned") {
     abandon(parse_step(text), node);
     return "";

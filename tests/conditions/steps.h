@@ -12,6 +12,7 @@ namespace keelson::races {
 //   dynamodb ACTION JSON [| NAME: VALUE]...        JSON has ' for ", and lacks its outer braces
 //   sqs ACTION JSON
 //   abandoned sqs ACTION JSON                      the client goes away when the node first writes
+//   ignore STEP                                    its answer is no part of the outcome
 //   sns FORM
 //   sleep SECONDS
 //   pass SECONDS                                   also tells S3 that the nodes agree on the time

@@ -319,6 +319,16 @@ def banned_name(tree):
                 yield path, line, f"{' '.join(match.group(0).split())} ({banned.name}): use {banned.instead}"
 
 
+def job_batch(tree):
+    """A repair is not such a job: it also acts on rows that are absent, through a RepairPass."""
+    for path, _ in tree.cpp(["core"]):
+        if "/jobs/" not in path or re.search(r"_repair\.(cc|h)$", path):
+            continue
+        for match in re.finditer(r"\bkv::Batch\b|\bexecute\w*\(\s*\{", tree.code(path)):
+            line = tree.code(path).count("\n", 0, match.start()) + 1
+            yield path, line, "use a JobBatch, which carries the version of the record by which the job decided"
+
+
 def mutable_static(tree):
     """Variables that outlive a run: statics in functions and classes, variables of namespaces."""
     not_a_variable = re.compile(
@@ -527,6 +537,7 @@ RULES = [
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
     sizes, function_size, check_density, top_level, folder_size, readme, machine_path, wording,
     dropped_failure, engine_layers, read_sentence, scenario_name, stored_mark, stream_name, uncalled_function,
+    job_batch,
 ]
 
 

@@ -17,6 +17,8 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 # (rule, path, text, line): the text put at that path breaks that rule in that line.
 OFFENDERS = [
     ("uncalled_function", "core/raft/a.h", HEADER + "int used();\ninline int unused() { return used(); }\n", 4),
+    ("job_batch", "core/sqs/jobs/a.cc", "void f() { kv::Batch batch; }\n", 1),
+    ("job_batch", "core/sqs/jobs/a.cc", "void f() { store.execute({.mutations = all}, deadline); }\n", 1),
     ("include_direction", "core/raft/a.cc", '#include "core/kv/store.h"\n', 1),
     ("include_direction", "core/raft/a.cc", '#include "core/storage/wal.h"\n', 1),
     ("include_direction", "core/storage/a.cc", '#include "core/raft/raft.h"\n', 1),

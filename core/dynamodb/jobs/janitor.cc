@@ -159,7 +159,8 @@ Outcome<void> Janitor::remove_left_behind() {
     const auto ranges = ranges_left_behind(row.key, row.value.value);
     if (!ranges) return internal_error(ranges.error().message);
     for (const kv::KeyRange& range : *ranges) TRY(remove_rows(range));
-    TRY(context_.store.execute({.mutations = {{row.key, std::nullopt}}}, deadline()));
+    JobBatch batch(version_is(row.key, row.value.version), {{row.key, std::nullopt}});
+    TRY(context_.store.execute(batch.take(), deadline()));
     return {};
   };
   const auto visit = [&](const std::vector<kv::ScannedRow>& rows) -> Outcome<void> {
@@ -221,18 +222,20 @@ Outcome<void> Janitor::fill_from(const Table& table, const Index& index, std::ui
 // False if one of the items is not as it was read: its entry would be of the past.
 Outcome<bool> Janitor::enter(const Table& table, const Index& index, std::uint32_t partition,
                              const std::vector<FullRow>& rows) {
-  kv::Batch batch{.conditions = {version_is(mark_key(table, partition), table.version)}};
+  JobBatch batch;
+  batch.require(version_is(mark_key(table, partition), table.version));
   for (const FullRow& row : rows) {
     const auto item = decode_item(row.value.value);
     if (!item) return internal_error(item.error().message);
     const EntryChange change{index, std::nullopt, entry_of(table, index, *item)};
     if (!change.after) continue;
-    batch.conditions.push_back(version_is(row.key, row.value.version));
-    change.append_to(table, batch.mutations);
+    std::vector<kv::Mutation> entry;
+    change.append_to(table, entry);
+    batch.add(version_is(row.key, row.value.version), std::move(entry));
   }
-  const std::size_t count = batch.mutations.size();
+  const std::size_t count = batch.change_count();
   if (count == 0) return true;
-  TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline()));
+  TRY(const kv::BatchOutcome outcome, context_.store.execute(batch.take(), deadline()));
   if (outcome.applied) counts_.entered += count;
   return outcome.applied;
 }
@@ -269,7 +272,7 @@ Outcome<void> Janitor::sweep() {
   return swept;
 }
 
-Outcome<void> Janitor::sweep_table(const Table& table) {
+Outcome<void> Janitor::sweep_table(Table table) {
   TableSize size;
   const bool expires = !table.ttl_attribute.empty();
   const auto visit = [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
@@ -282,17 +285,32 @@ Outcome<void> Janitor::sweep_table(const Table& table) {
     }
     if (!expires) return {};
     TRY(const std::vector<FullRow> full, read_full_rows(std::move(rows)));
-    return for_each_at_once(context_.scheduler, full.size(), kBatchesAtOnce,
-                            [&](std::size_t i) { return remove_if_expired(table, full[i]); });
+    return remove_expired(table, full);
   };
   for (std::uint32_t partition = 0; partition < table.partitions; ++partition) {
     TRY(for_each_page(RowSpace{table}.rows(partition), expires ? kScannedOctets : kSizeOctets,
                       visit));
     TRY(remove_old_receipts(receipts(table, partition)));
   }
-  kv::Batch batch{.conditions = {version_is(table_record_key(table.name), table.version)},
-                  .mutations = {write_size(table, size)}};
-  TRY(context_.store.execute(std::move(batch), deadline()));
+  JobBatch batch(version_is(table_record_key(table.name), table.version),
+                 {write_size(table, size)});
+  TRY(context_.store.execute(batch.take(), deadline()));
+  return {};
+}
+
+// Replaces `table` if its settings have changed, and judges the rows again. Starting over instead
+// would never reach the end of a large table that changes often.
+Outcome<void> Janitor::remove_expired(Table& table, const std::vector<FullRow>& rows) {
+  while (!table.ttl_attribute.empty()) {
+    Outcome<void> removed =
+        for_each_at_once(context_.scheduler, rows.size(), kBatchesAtOnce,
+                         [&](std::size_t i) { return remove_if_expired(table, rows[i]); });
+    if (removed || removed.error().type != ErrorType::resource_not_found) return removed;
+    TRY(Table current, context_.store.read(table.name, deadline()));
+    // After a recovery, a mark may disagree with its record until the repair has run.
+    if (current.id != table.id || current.version == table.version) return removed;
+    table = std::move(current);
+  }
   return {};
 }
 
@@ -314,7 +332,7 @@ Outcome<void> Janitor::remove_if_expired(const Table& table, const FullRow& row)
                                     .item = std::move(key),
                                     .condition = Condition::of(std::move(is_still_so))}}};
   request.answer = [](const std::vector<WrittenItem>&) { return std::string(); };
-  request.actions[0].is_expiry = true;
+  request.actions[0].expired_in = &table;
   TRY(const WriteOutcome outcome, write_items(context_, request, deadline()));
   if (outcome.reasons.empty()) ++counts_.expired;
   return {};
@@ -322,14 +340,13 @@ Outcome<void> Janitor::remove_if_expired(const Table& table, const FullRow& row)
 
 Outcome<void> Janitor::remove_old_receipts(kv::KeyRange range) {
   const auto visit = [&](std::vector<kv::ScannedRow> rows) -> Outcome<void> {
-    kv::Batch batch;
+    JobBatch batch;
     for (kv::ScannedRow& row : rows) {
       if (!is_over(context_, row.value)) continue;
-      batch.conditions.push_back(version_is(row.key, row.value.version));
-      batch.mutations.push_back({std::move(row.key), std::nullopt});
+      batch.add(version_is(row.key, row.value.version), {{row.key, std::nullopt}});
     }
-    if (batch.mutations.empty()) return {};
-    TRY(context_.store.execute(std::move(batch), deadline()));
+    if (batch.change_count() == 0) return {};
+    TRY(context_.store.execute(batch.take(), deadline()));
     return {};
   };
   return for_each_page(std::move(range), kSizeOctets, visit);

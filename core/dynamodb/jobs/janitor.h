@@ -67,7 +67,8 @@ class Janitor {
   Outcome<bool> enter(const Table& table, const Index& index, std::uint32_t partition,
                       const std::vector<FullRow>& rows);
   Outcome<std::vector<FullRow>> read_full_rows(std::vector<kv::ScannedRow> rows);
-  Outcome<void> sweep_table(const Table& table);
+  Outcome<void> sweep_table(Table table);
+  Outcome<void> remove_expired(Table& table, const std::vector<FullRow>& rows);
   Outcome<void> remove_if_expired(const Table& table, const FullRow& row);
   Outcome<void> remove_old_receipts(kv::KeyRange range);
 

@@ -127,7 +127,8 @@ class ItemWriter {
     places_.clear();
     receipt_.reset();
     for (const ItemAction& action : request_.actions) {
-      TRY(Table table, context_.store.find(action.table, deadline_));
+      TRY(Table table, action.expired_in != nullptr ? Outcome<Table>(*action.expired_in)
+                                                    : context_.store.find(action.table, deadline_));
       if (action.kind == ItemAction::Kind::put && size_of(action.item) > kItemBytesMax) {
         return validation("Item size has exceeded the maximum allowed size");
       }
@@ -245,6 +246,7 @@ class ItemWriter {
   // Nothing if something changed between reading and writing.
   Outcome<std::optional<WriteOutcome>> write_what_was_read() {
     TRY(const bool is_current, read());
+    if (!is_current && request_.actions[0].expired_in != nullptr) return resource_not_found();
     if (!is_current) return std::optional<WriteOutcome>();
     if (auto receipt = receipt_of_call()) return repeat(*std::move(receipt));
     if (is_stopped()) {
@@ -388,8 +390,8 @@ class ItemWriter {
       const auto& [table, key, before, after] = items_[i];
       if (!table.has_stream() || before == after) continue;
       if (id.empty()) id = new_change_id(context_.store);
-      EncodedChange change =
-          encode_change(table.stream->view, key, before, after, request_.actions[i].is_expiry);
+      EncodedChange change = encode_change(table.stream->view, key, before, after,
+                                           request_.actions[i].expired_in != nullptr);
       StreamShard(context_.store, table, places_[i].partition)
           .append_change(id, i, std::move(change), mutations);
     }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/aws/bulk_removal.h"
-#include "core/kv/full_disk.h"
 #include "core/runtime/knob.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/store/log_time.h"
@@ -108,11 +107,10 @@ Outcome<void> Expirer::expire_bucket(const std::string& name) {
 
 // Fails if the rules are others by now: they are judged anew the next time.
 Outcome<void> Expirer::save(Bucket& bucket) {
-  kv::Batch batch;
-  batch.conditions.push_back(version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
-  batch.mutations.push_back({expiry_record_key(bucket.name), bucket.progress.encode()});
-  kv::allow_on_full_disk(batch);
-  TRY(const kv::BatchOutcome outcome, context_.store.execute(std::move(batch), deadline()));
+  JobBatch batch(version_is(lifecycle_record_key(bucket.name), bucket.rules_version),
+                 {{expiry_record_key(bucket.name), bucket.progress.encode()}});
+  batch.allow_on_full_disk();
+  TRY(const kv::BatchOutcome outcome, context_.store.execute(batch.take(), deadline()));
   return outcome.applied ? Outcome<void>() : Refusal{error::operation_aborted};
 }
 
@@ -278,12 +276,10 @@ Outcome<void> Expirer::expire_uploads(Bucket& bucket) {
                           midnight_after(upload.created_ms, rule.upload_days) <= bucket.now_ms;
                  };
                  if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
-                 kv::Batch batch;
-                 batch.conditions.push_back(
-                     version_is(lifecycle_record_key(bucket.name), bucket.rules_version));
-                 batch.conditions.push_back(version_is(row.key, row.value.version));
-                 batch.mutations.push_back({row.key, std::nullopt});
-                 TRY(context_.store.execute(std::move(batch), deadline()));
+                 JobBatch batch(version_is(lifecycle_record_key(bucket.name), bucket.rules_version),
+                                {{row.key, std::nullopt}});
+                 batch.require(version_is(row.key, row.value.version));
+                 TRY(context_.store.execute(batch.take(), deadline()));
                  return {};
                });
 }

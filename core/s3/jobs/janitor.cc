@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "core/aws/bulk_removal.h"
-#include "core/kv/full_disk.h"
 #include "core/runtime/knob.h"
 #include "core/s3/store/bucket_store.h"
 #include "core/s3/store/outbox.h"
@@ -23,11 +22,8 @@ constexpr Knob<std::size_t> kCollectedRowsAtOnce{"s3.janitor.collected_rows_at_o
 constexpr Knob<std::size_t> kOwnersAtOnce{"s3.janitor.owners_at_once", 100, 2};
 constexpr const char* kCollectorJob = "The collector of deleted objects";
 
-kv::Batch removal_of(const Bytes& key, std::uint64_t version) {
-  kv::Batch batch;
-  batch.conditions.push_back(version_is(key, version));
-  batch.mutations.push_back({key, std::nullopt});
-  return batch;
+JobBatch removal_of(const Bytes& key, std::uint64_t version) {
+  return JobBatch(version_is(key, version), {{key, std::nullopt}});
 }
 
 // Finds out which owners of blobs still refer to them, with two reads for many owners.
@@ -314,10 +310,8 @@ Outcome<std::size_t> Janitor::replace_records(const std::string& bucket,
     const Bytes key = blob_record_key(bucket, blob.id);
     Bytes record = blob.record.encode();
     const std::size_t bytes = record.size();
-    kv::Batch batch;
-    batch.conditions.push_back(version_is(key, blob.version));
-    batch.mutations.push_back({key, std::move(record)});
-    kv::allow_on_full_disk(batch);
+    JobBatch batch(version_is(key, blob.version), {{key, std::move(record)}});
+    batch.allow_on_full_disk();
     changes.add(std::move(batch), bytes);
   }
   return execute(changes);
@@ -332,18 +326,17 @@ Outcome<void> Janitor::remove(const std::string& bucket, const std::vector<Blob>
   for (const Blob& blob : blobs) {
     const Bytes key = blob_record_key(bucket, blob.id);
     const auto without_chunk = [&](std::uint32_t number) {
-      return kv::Batch{.conditions = {version_is(key, blob.version)},
-                       .mutations = {{chunk_key(bucket, blob.id, number), std::nullopt}}};
+      std::vector<kv::Mutation> removals{{chunk_key(bucket, blob.id, number), std::nullopt}};
+      if (number + 1 >= blob.record.chunks) removals.push_back({key, std::nullopt});
+      return JobBatch(version_is(key, blob.version), std::move(removals));
     };
     std::uint32_t number = 0;
     for (; number + 1 < blob.record.chunks; ++number) {
       chunks.add(without_chunk(number), full);
       if (++gathered % kCollectedRowsAtOnce() == 0) TRY(execute(chunks));
     }
-    kv::Batch last = without_chunk(number);
-    last.mutations.push_back({key, std::nullopt});
     const std::size_t last_bytes = blob.record.last_chunk_bytes;
-    records.add(std::move(last), last_bytes != 0 ? last_bytes : full);
+    records.add(without_chunk(number), last_bytes != 0 ? last_bytes : full);
   }
   TRY(execute(chunks));
   TRY(const std::size_t collected, execute(records));
@@ -396,14 +389,13 @@ Outcome<void> Janitor::collect_completed(const std::string& bucket) {
 // Once nothing is left of what was in a deleted bucket. If there is something, this comes to
 // nothing.
 Outcome<void> Janitor::forget_bucket(const std::string& bucket, std::uint64_t version) {
-  kv::Batch batch;
-  batch.conditions.push_back(version_is(bucket_entry_key(bucket), version));
+  const Bytes entry = bucket_entry_key(bucket);
+  JobBatch batch(version_is(entry, version), {{entry, std::nullopt}});
   for (kv::KeyRange range : {blob_records(bucket), upload_records(bucket), all_part_records(bucket),
                              completed_records(bucket), event_rows(bucket)}) {
-    batch.conditions.push_back(kv::nothing_between(std::move(range.from), std::move(range.to)));
+    batch.require(kv::nothing_between(std::move(range.from), std::move(range.to)));
   }
-  batch.mutations.push_back({bucket_entry_key(bucket), std::nullopt});
-  TRY(context_.store.execute(std::move(batch), deadline()));
+  TRY(context_.store.execute(batch.take(), deadline()));
   return {};
 }
 

@@ -135,14 +135,15 @@ Outcome<void> Janitor::work_off() {
 
 Outcome<void> Janitor::remove_left_behind() {
   JobPass<Refusal> pass(leadership_, health_, kRemovalJob);
-  const auto remove_content = [&](const Bytes& key) -> Outcome<void> {
-    TRY(remove_rows(content_left_behind(key)));
-    TRY(context_.store.execute({.mutations = {{key, std::nullopt}}}, deadline()));
+  const auto remove_content = [&](const kv::ScannedRow& row) -> Outcome<void> {
+    TRY(remove_rows(content_left_behind(row.key)));
+    JobBatch batch(version_is(row.key, row.value.version), {{row.key, std::nullopt}});
+    TRY(context_.store.execute(batch.take(), deadline()));
     return {};
   };
   const auto remove_contents = [&](const std::vector<kv::ScannedRow>& queues) -> Outcome<void> {
     for (const kv::ScannedRow& queue : queues) {
-      TRY(pass.add("queue " + name_left_behind(queue.key), remove_content(queue.key)));
+      TRY(pass.add("queue " + name_left_behind(queue.key), remove_content(queue)));
     }
     return {};
   };
@@ -258,12 +259,11 @@ Outcome<void> Janitor::sweep_older(kv::KeyRange range, std::int64_t age_ms) {
           if (kv::ms_of(kv::Timestamp(row.value.version)) <= written_until_ms) old.push_back(&row);
         }
         while (!old.empty()) {
-          kv::Batch batch;
+          JobBatch batch;
           for (const kv::ScannedRow* const row : old) {
-            batch.conditions.push_back(version_is(row->key, row->value.version));
-            batch.mutations.push_back({row->key, std::nullopt});
+            batch.add(version_is(row->key, row->value.version), {{row->key, std::nullopt}});
           }
-          TRY(const auto outcome, context_.store.execute(std::move(batch), deadline()));
+          TRY(const auto outcome, context_.store.execute(batch.take(), deadline()));
           if (outcome.applied) return {};
           old.erase(old.begin() + static_cast<std::ptrdiff_t>(outcome.failed_condition));
         }

@@ -166,6 +166,7 @@ Outcome<void> move_some(const Context& context, MoveTask& task, Deadline deadlin
   }
   TRY(const auto destinations,
       by_destination(context, *queue, task, std::move(messages), deadline));
+  const kv::Condition still_runs = version_is(move_task_key(task.id), task.version);
   for (const auto& [name, its_messages] : destinations) {
     const auto target =
         name.empty() ? Outcome<Queue>(queue_does_not_exist()) : context.store.read(name, deadline);
@@ -174,8 +175,8 @@ Outcome<void> move_some(const Context& context, MoveTask& task, Deadline deadlin
       fail(task, target || name.empty() ? "CouldNotDetermineMessageSource" : kMissingQueue);
       return {};
     }
-    TRY(const auto moved, move_messages(context, *queue, *target, its_messages,
-                                        /*begins_anew=*/true, deadline));
+    TRY(const auto moved,
+        move_messages(context, *queue, *target, its_messages, still_runs, deadline));
     task.moved += moved.value_or(0);
   }
   return {};

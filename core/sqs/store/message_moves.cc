@@ -92,7 +92,8 @@ OverRules::OverRules(const Queue& queue, std::int64_t now_ms, bool keeps_dead_le
 Outcome<std::optional<std::size_t>> move_messages(const Context& context, const Queue& from,
                                                   const Queue& to,
                                                   const std::vector<MovedMessage>& messages,
-                                                  bool begins_anew, Deadline deadline) {
+                                                  const std::optional<kv::Condition>& redrive,
+                                                  Deadline deadline) {
   CHECK(from.is_fifo() == to.is_fifo() && messages.size() <= kMovedAtOnceMax);
   const std::vector<MovedMessage> moved = first_that_fit(messages);
   std::vector<Bytes> keys;
@@ -103,6 +104,7 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
   if (std::ranges::any_of(rows, is_lost)) return std::optional<std::size_t>(0);
   for (int attempt = 0; attempt < kMoveAttempts(); ++attempt) {
     kv::Batch batch{.conditions = {is_current(from), is_current(to)}};
+    if (redrive) batch.conditions.push_back(*redrive);
     for (const MovedMessage& one : moved) remove_from(from, one, batch);
     const std::size_t conditions_of_messages = batch.conditions.size();
     Arrival arrival(context, to, batch);
@@ -110,9 +112,9 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
       if (!rows[i]) continue;  // Somebody was faster, as the conditions will say.
       auto message = Message::decode(rows[i]->value);
       if (!message) return internal_failure(message.error().message);
-      message->source = begins_anew ? "" : from.name;
+      message->source = redrive ? "" : from.name;
       MessageState state = moved[i].state;
-      if (begins_anew) state = {.sent_ms = 0, .octets = state.octets};
+      if (redrive) state = {.sent_ms = 0, .octets = state.octets};
       arrival.add(*std::move(message), state);
     }
     TRY(const auto outcome, context.store.execute(std::move(batch), deadline));
@@ -145,7 +147,7 @@ Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
     return SettingAside::there_is_nowhere_to_go;
   }
   TRY(const auto moved, move_messages(context, queue, *target, dead_letters,
-                                      /*begins_anew=*/false, deadline));
+                                      /*redrive=*/std::nullopt, deadline));
   if (moved) return SettingAside::done;
   // Which of the two has changed is seen by the next look.
   return SettingAside::queue_has_changed;

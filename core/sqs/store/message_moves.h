@@ -46,12 +46,14 @@ enum class SettingAside { done, queue_has_changed, there_is_nowhere_to_go };
 Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
                                 std::vector<MovedMessage> messages, Deadline deadline);
 
-// Moves them in one batch: they are in one of the queues at any time. `begins_anew`: as if they had
-// just been sent, not as dead letters. How many were moved; nothing if one of the queues has
-// changed. REQUIRES: both are of the same type; at most kMovedAtOnceMax.
+// Moves them in one batch: they are in one of the queues at any time. A redrive passes the version
+// of its task's record, and its messages arrive as if they had just been sent. Others arrive as
+// dead letters. Returns how many were moved, or nothing if one of the queues has changed. REQUIRES:
+// both are of the same type; at most kMovedAtOnceMax.
 Outcome<std::optional<std::size_t>> move_messages(const Context& context, const Queue& from,
                                                   const Queue& to,
                                                   const std::vector<MovedMessage>& messages,
-                                                  bool begins_anew, Deadline deadline);
+                                                  const std::optional<kv::Condition>& redrive,
+                                                  Deadline deadline);
 
 }  // namespace keelson::api::sqs

@@ -41,6 +41,23 @@ TEST_F(JanitorTest, ExpiredItemsGoAndTheTableIsMeasured) {
   EXPECT_NE(described.find("'ItemCount':3"), std::string::npos) << described;
 }
 
+TEST_F(JanitorTest, ASweepGoesOnAfterAChangeOfItsTable) {
+  create_simple("abc");
+  ask("UpdateTimeToLive",
+      "{'TableName':'abc','TimeToLiveSpecification':{'AttributeName':'t','Enabled':true}}");
+  put("past", ",'t':{'N':'" + std::to_string(kNowMs / 1000 - 1) + "'}");
+  bool is_changed = false;
+  store_.before_execute = [&] {
+    if (std::exchange(is_changed, true)) return;
+    const HttpHeaders headers{{"X-Amz-Target", "DynamoDB_20120810.UpdateTable"}};
+    const std::string body = R"({"TableName":"abc","DeletionProtectionEnabled":true})";
+    EXPECT_EQ(adapter_.handle(make_request("POST", "/", headers, body), Deadline::never()).status,
+              200);
+  };
+  sweep();
+  EXPECT_EQ(janitor_.counts().expired, 1u);
+}
+
 TEST_F(JanitorTest, ReceiptsAreKeptForTenMinutes) {
   create_simple("abc");
   const std::size_t before = store_.values.size();
