@@ -118,6 +118,7 @@ Result<void> StateStore::Parts::load_group(GroupId id, const GroupRow& row) {
                  .term = row.label.term,
                  .configuration = std::move(configuration)};
   group.digest = row.digest;
+  group.before_entry.reset();
   group.tokens = std::move(tokens);
   StoreRows rows(reader, group.store);
   TRY(group.memory, GroupMemory::load(rows));

@@ -26,7 +26,7 @@ class StateStore::Application {
     CHECK(entry.index == group.label.index.next() ||
           (raft::begins_epoch(entry) && entry.index > group.label.index));
     CHECK(entry.term >= group.label.term);
-    const std::pair before(group.label.index, group.digest);
+    const auto before = group.before_entry.value_or(std::pair(group.label.index, group.digest));
     group.label.index = entry.index;
     group.label.term = entry.term;
     group.is_saved = false;
@@ -46,7 +46,7 @@ class StateStore::Application {
     }
     group.before_entry = before;
     Result<Bytes> result = apply_command(id, group, entry.data);
-    group.before_entry.reset();
+    if (result) group.before_entry.reset();
     return result;
   }
 
