@@ -220,6 +220,11 @@ std::string find_false_overview(const JsonText& overview, const OverviewFacts& f
   const bool is_well = overview.text("/well") == "true";
   if (is_well != reasons.empty()) return "its verdict does not fit its reasons";
   if (is_well && !facts.troubles.empty()) return "all is well, but " + *facts.troubles.begin();
+  const auto is_of_redundancy = [&](const std::string& reason) {
+    return overview.text(reason + "/code") == "redundancy";
+  };
+  if (facts.weak_group && std::ranges::none_of(reasons, is_of_redundancy))
+    return "it does not say that " + to_string(*facts.weak_group) + " has too few voters";
   for (const std::string& reason : reasons) {
     if (facts.possible_codes.contains(overview.text(reason + "/code"))) continue;
     return fmt::format("nothing explains its reason '{}': {}", overview.text(reason + "/code"),

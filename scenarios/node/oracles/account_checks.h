@@ -62,6 +62,8 @@ struct OverviewFacts {
   std::set<std::string> troubles = {};
   // No other code of a reason can be true.
   std::set<std::string> possible_codes = {};
+  // The asked node has led this group all the time, and the group had fewer than three voters.
+  std::optional<GroupId> weak_group = {};
 };
 
 std::string find_false_overview(const JsonText& overview, const OverviewFacts& facts);

@@ -36,6 +36,7 @@ struct Moment {
   std::map<std::pair<NodeId, GroupId>, RaftChecks::Replica> replicas = {};
   std::map<GroupId, raft::LogIndex> committed = {};
   std::uint64_t shard_maps = 0;
+  std::map<GroupId, std::pair<NodeId, raft::Term>> leaders = {};
 };
 
 class Monitor : public DrawnEpisode {
@@ -95,6 +96,8 @@ class Monitor : public DrawnEpisode {
     }
     for (const GroupId group : groups()) {
       seen.members[group] = oracles_.members_of(group);
+      if (const std::optional<NodeId> leader = leader_of(group))
+        seen.leaders[group] = {*leader, serving_node(*leader)->raft().core(group).current_term()};
       seen.committed[group] = oracles_.raft().highest_applied(group);
     }
     seen.shard_maps = oracles_.shard_maps().size();
@@ -115,8 +118,12 @@ class Monitor : public DrawnEpisode {
     chance_.begin_item();
     const auto subject = static_cast<Subject>(chance_.choose_weighted({4, 1, 1, 2, 2}));
     const NodeId drawn = draw_node(chance_);
-    const NodeId node = subject == metrics ? machine_of(drawn) : drawn;
     const GroupId group(chance_.choose(storm_.group_count()));
+    // A leader's overview can be held against the most facts.
+    const NodeId node = subject == metrics ? machine_of(drawn)
+                        : subject == overview && chance_.chance(500'000)
+                            ? leader_of(group).value_or(drawn)
+                            : drawn;
     const std::string api = "/admin/api/v1/";
     const std::string targets[] = {api + "cluster", api + "cluster/groups/" + to_string(group),
                                    api + "cluster/shards", "/metrics", api + "overview"};
@@ -217,6 +224,7 @@ class Monitor : public DrawnEpisode {
       if (before.is_stopping) facts.stopping.insert(node);
       if (serving_node(node) != nullptr && !after.is_stopping) facts.serving.insert(node);
     }
+    facts.weak_group = weak_group_led_by(asked_node, asked, answered);
     // The asked node may not have heard of a recent change of members.
     const raft::Configuration& all = asked.members.at(GroupId(0));
     if (asked.at < members_changed_ + seconds(1) || asked.members != answered.members ||
@@ -236,6 +244,20 @@ class Monitor : public DrawnEpisode {
     // Only in the simulator does a sibling have another clock than its machine.
     if (core_of(asked_node) == 0) add_wrong_clocks(all, asked, answered, facts);
     return facts;
+  }
+
+  // The overview goes by the members that a group's leader reports.
+  std::optional<GroupId> weak_group_led_by(NodeId node, const Moment& asked,
+                                           const Moment& answered) const {
+    for (const auto& [group, leader] : asked.leaders) {
+      const raft::Configuration& members = asked.members.at(group);
+      if (leader.first == node && answered.leaders.contains(group) &&
+          answered.leaders.at(group) == leader && answered.members.at(group) == members &&
+          has_settled_members(node, group, asked) && members.members.size() > 1 &&
+          members.voters_count() < 3)
+        return group;
+    }
+    return std::nullopt;
   }
 
   bool has_settled_members(NodeId node, GroupId group, const Moment& asked) const {

@@ -113,6 +113,7 @@ TEST(OverviewChecksTest, EachStatementNeedsItsFact) {
               {unwell + serving, {.troubles = {"skew"}, .possible_codes = {"clock"}}, true},
               {unwell + serving, {.possible_codes = {"damage"}}, false},
               {R"({"well":false, "reasons":[], "nodes":[]})", {}, false},
+              {unwell + serving, {.possible_codes = {"clock"}, .weak_group = GroupId(0)}, false},
               {well + silent, {.down = first}, true},
               {well + seen, {.down = first}, false},
               {well + serving, {.down = first}, false},
