@@ -21,7 +21,7 @@ struct SearchResult {
   // True if the runs would have shown the failure at its stored rate, in 99 of 100 searches.
   // They may have had faults like the stored ones, at other sites.
   bool is_conclusive = false;
-  bool has_struck = false;  // True if some run has met all the stored faults.
+  bool has_struck = false;          // True if some run has met all the stored faults.
   std::uint64_t runs_at_marks = 0;  // These have reached all marks that the file names.
 };
 

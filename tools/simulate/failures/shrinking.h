@@ -16,7 +16,7 @@ struct ShrinkSettings {
   // These may be empty. The first is told how the run fails, before the shrinking begins.
   std::function<void(const Outcome&)> on_failing = {};
   OnFewerFaults on_fewer_faults = {};
-  bool measures_rates = true;  // Only a gate that stores the file needs them.
+  bool measures_rates = true;    // Only a gate that stores the file needs them.
   sim::GuardedMarks marks = {};  // The new file names them.
 };
 
