@@ -226,13 +226,13 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
   return true;
 }
 
-void ClusterShape::start(const raft::RaftNode& raft, kv::StateStore& state) {
+void ClusterShape::start(const raft::RaftNode& raft, kv::StateStore* state) {
   versions_ = std::make_unique<PeerVersions>(raft, transport_, config_.node_id);
   versions_->recall(shape_.lowest_version);
   compare_with_log(raft.core(GroupId(0)).configuration());
   if (shape_.ignores_log)
     fibers_.spawn("new members", [this, &raft] { note_addresses_of_new_members(raft); });
-  fibers_.spawn("cluster shape", [this, &raft, &state] {
+  fibers_.spawn("cluster shape", [this, &raft, state] {
     while (true) {
       env_.scheduler.sleep_for(5 * config_.heartbeat_interval);
       ask_for_missing_addresses(raft.core(GroupId(0)));
@@ -326,11 +326,12 @@ void ClusterShape::forget_former_members(const raft::RaftNode& raft) {
 
 // Only the default group has the addresses of siblings, and an operator can give another group to a
 // node that is not in that one. The address of the sibling's machine is enough to reach it.
-void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateStore& state) {
+void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateStore* state) {
   std::set<NodeId> members;
   // Every sibling dials the first nodes. But two that have set their states aside know of each
   // other only from those, and a recovery needs them connected.
-  if (core_of(config_.node_id) > 0) members = members_in_set_aside_state(state);
+  if (state != nullptr && core_of(config_.node_id) > 0)
+    members = members_in_set_aside_state(*state);
   for (const GroupId group : raft.groups()) {
     if (raft.core(group).is_removed()) continue;
     for (const NodeId id : raft.core(group).configuration().nodes()) members.insert(id);

@@ -67,8 +67,9 @@ class ClusterShape {
   // cannot tell it, so --groups counts if only they answer. Errors: as above.
   Result<bool> learn(ClusterIdentity cluster, const std::vector<NodeId>& members,
                      Deadline deadline);
-  // Keeps the addresses up to date. The references must live until stop().
-  void start(const raft::RaftNode& raft, kv::StateStore& state);
+  // Keeps the addresses up to date. Both arguments must live until stop(). With `state`, the node
+  // also dials the siblings that only its set-aside state names.
+  void start(const raft::RaftNode& raft, kv::StateStore* state = nullptr);
   void stop() { fibers_.stop(); }
 
   void on_connected(NodeId peer);
@@ -93,7 +94,7 @@ class ClusterShape {
   void take_addresses(NodeId from, const Shape& theirs);
   void compare_with_new_peers();
   void forget_former_members(const raft::RaftNode& raft);
-  void dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateStore& state);
+  void dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateStore* state);
   void warn_of_bootstrap(const raft::Configuration& members);
   Result<void> store(Deadline deadline);
 

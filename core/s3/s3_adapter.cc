@@ -475,9 +475,9 @@ Answer S3Adapter::Operations::carry_out(const Call& call) {
     case Operation::put_object_legal_hold: return put_object_legal_hold(context_, call);
     case Operation::get_bucket_cors: return cors_.get(call);
     case Operation::put_bucket_cors:
-      return Cors::put(context_, call);
+      return Cors::put_through(context_, call);
     case Operation::delete_bucket_cors:
-      return Cors::remove(context_, call);
+      return Cors::remove_through(context_, call);
     case Operation::preflight: return cors_.preflight(call);
     case Operation::get_object_tagging: return tags_.get_of_object(call);
     case Operation::put_object_tagging: return tags_.put_of_object(call);

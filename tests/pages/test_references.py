@@ -123,8 +123,9 @@ def test_subcommands(programs, program, page):
 
 def test_parts_of_the_storm():
     described = re.findall(r"(?m)^\| `.*", read("docs/reference/storm-parts.md"))
-    parts = re.findall(r'(?m)^    \{"(\w+)", ', read("scenarios/node/storms/parts/part_table.cc"))
-    assert set(re.findall(r"`(\w+)`", "".join(described))) == set(parts)
+    table = read("scenarios/node/storms/parts/part_table.cc")
+    parts = re.findall(r'(?m)^    (?:workload\(|upheaval\(\d+, )?\{"(\w+)",\s', table)
+    assert set(re.findall(r"`(\w+)`", "".join(described))) == {*parts, "upheavals", "one_workload"}
 
 
 def test_only_the_reference_promises_new_headers():

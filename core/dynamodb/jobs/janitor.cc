@@ -333,6 +333,7 @@ Outcome<void> Janitor::remove_if_expired(const Table& table, const FullRow& row)
                                     .condition = Condition::of(std::move(is_still_so))}}};
   request.answer = [](const std::vector<WrittenItem>&) { return std::string(); };
   request.actions[0].expired_in = &table;
+  request.actions[0].is_expiry = true;
   TRY(const WriteOutcome outcome, write_items(context_, request, deadline()));
   if (outcome.reasons.empty()) ++counts_.expired;
   return {};

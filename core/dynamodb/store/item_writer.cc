@@ -390,8 +390,8 @@ class ItemWriter {
       const auto& [table, key, before, after] = items_[i];
       if (!table.has_stream() || before == after) continue;
       if (id.empty()) id = new_change_id(context_.store);
-      EncodedChange change = encode_change(table.stream->view, key, before, after,
-                                           request_.actions[i].expired_in != nullptr);
+      EncodedChange change =
+          encode_change(table.stream->view, key, before, after, request_.actions[i].is_expiry);
       StreamShard(context_.store, table, places_[i].partition)
           .append_change(id, i, std::move(change), mutations);
     }

@@ -38,7 +38,8 @@ struct ItemAction {
   std::optional<Item> expected = {};
   Update update = {};
   bool returns_item_on_failure = false;  // When the condition does not hold.
-  // The janitor removes the item because it has expired by this version of the table. If the table
+  bool is_expiry = false;                // The janitor removes the item; its record says so.
+  // The item has expired by this version of the table. If the table
   // has another one by now, the write fails with ResourceNotFoundException.
   const Table* expired_in = nullptr;
 };

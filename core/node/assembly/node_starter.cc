@@ -235,7 +235,7 @@ void Node::start_groups() {
                                            *coordinator_, *calls_);
   repairs_->start(config_, *transport_);
   coordinator_->start();
-  shape_->start(*raft_, state());
+  shape_->start(*raft_, &state());
   if (shape_->versions().lowest() == 0 &&
       have_all_told_marks(raft_->core(GroupId(0)).configuration(), marks())) {
     shape_->versions().recall(raft::kVersionOfMarks);

@@ -141,7 +141,7 @@ Answer Cors::get(const Call& call) {
   return xml_answer(xml);
 }
 
-Answer Cors::put(const Context& context, const Call& call) {
+Answer Cors::put_through(const Context& context, const Call& call) {
   if (call.body.size() > kCorsBytesMax) return invalid("A CORS configuration has at most 64 KiB.");
   TRY(const XmlElement configuration, parse_body(call, "CORSConfiguration"));
   std::vector<CorsRule> rules;
@@ -159,7 +159,7 @@ Answer Cors::put(const Context& context, const Call& call) {
   return HttpResponse{};
 }
 
-Answer Cors::remove(const Context& context, const Call& call) {
+Answer Cors::remove_through(const Context& context, const Call& call) {
   TRY(change_bucket(context, call, [](BucketRecord& record) -> Outcome<void> {
     record.cors.clear();
     return {};

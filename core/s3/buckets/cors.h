@@ -19,8 +19,11 @@ class Cors {
   // get, NoSuchCORSConfiguration; of put, MalformedXML, InvalidRequest; of changes,
   // OperationAborted.
   Answer get(const Call& call);
-  static Answer put(const Context& context, const Call& call);
-  static Answer remove(const Context& context, const Call& call);
+  Answer put(const Call& call) { return put_through(context_, call); }
+  Answer remove(const Call& call) { return remove_through(context_, call); }
+  // A request writes through its own store, which then knows that it has written.
+  static Answer put_through(const Context& context, const Call& call);
+  static Answer remove_through(const Context& context, const Call& call);
 
   // OPTIONS, by anybody. Errors: AccessForbidden, if no rule allows what is asked for; BadRequest.
   Answer preflight(const Call& call);

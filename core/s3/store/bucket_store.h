@@ -31,16 +31,12 @@ struct WriteSettings {
 
 class BucketStore : public ServiceStore<Refusal> {
  public:
-  // The references outlive this object.
-  BucketStore(kv::Store& store, RandomSource& random)
-      : ServiceStore(store, random),
-        own_memory_(std::make_unique<Memory>()),
-        memory_(*own_memory_) {}
+  using ServiceStore::ServiceStore;
   BucketStore(BucketStore& shared, ForOneRequest tag)
-      : ServiceStore(shared, tag), memory_(shared.memory_) {}
+      : ServiceStore(shared, tag), own_memory_(nullptr), memory_(shared.memory_) {}
   // Reaches the same buckets through another store, and shares what `parent` remembers of them.
   BucketStore(kv::Store& store, BucketStore& parent)
-      : ServiceStore(store, parent.random()), memory_(parent.memory_) {}
+      : ServiceStore(store, parent.random()), own_memory_(nullptr), memory_(parent.memory_) {}
 
   // Errors: NoSuchBucket, InvalidBucketName.
   Outcome<FoundBucket> find_bucket(std::string_view bucket, Deadline deadline);
@@ -73,8 +69,9 @@ class BucketStore : public ServiceStore<Refusal> {
     WriteSettings no_settings;
   };
 
-  const std::unique_ptr<Memory> own_memory_;  // It is null if another store has the memory.
-  Memory& memory_;
+  // It is null if another store has the memory.
+  const std::unique_ptr<Memory> own_memory_ = std::make_unique<Memory>();
+  Memory& memory_ = *own_memory_;
 };
 
 // That the bucket is there. The first condition of whatever is written into it.
