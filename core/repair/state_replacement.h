@@ -22,6 +22,7 @@
 #include "core/coordinator/group_client.h"
 #include "core/repair/repair_options.h"
 #include "core/runtime/task_group.h"
+#include "core/state/state_store.h"
 
 namespace keelson {
 

@@ -243,7 +243,7 @@ std::string say_known(const GateReport& report, const Summary& all) {
 
 // What is wrong comes first, and then the warnings.
 std::string say_each_stored_failure(std::vector<Regression> all, bool is_verbose) {
-  std::ranges::stable_partition(all, &Regression::has_warning);
+  std::stable_partition(all.begin(), all.end(), std::mem_fn(&Regression::has_warning));
   const std::size_t wrong = std::stable_partition(all.begin(), all.end(), std::not_fn(is_well)) -
                             all.begin() + std::ranges::count_if(all, &Regression::has_warning);
   std::vector<std::string> texts;
