@@ -6,6 +6,7 @@
 
 #include "admin/cluster/cluster_json.h"
 #include "admin/operations/event_stream.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 
 namespace keelson::admin {
@@ -171,8 +172,8 @@ api::HttpResponse AdminApi::read(const Caller& caller, const api::HttpRequest& r
   if (!is_known) return api::json_error(404, "unknown_endpoint");
   TRY(expect_method(request, {"GET", "HEAD"}, "only GET or HEAD supported"));
   if (endpoint == "cluster") {
-    return json_answer(200,
-                       cluster_json(ground_.view.status(), api::iso_date(ground_.clock.wall_ms())));
+    return json_answer(
+        200, cluster_json(ground_.view.status(), api::iso_date(date::to_show(ground_.clock))));
   }
   if (endpoint == "overview") return json_answer(200, overview_.describe(caller, deadline));
   if (endpoint == "events") {

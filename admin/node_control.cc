@@ -8,6 +8,7 @@
 #include "admin/backup/backup_source.h"
 #include "admin/backup/partial_backup.h"
 #include "core/base/version.h"
+#include "core/date/dates.h"
 #include "core/node/key_requirement.h"
 #include "core/node/secret_watch.h"
 #include "core/placement/placement.h"
@@ -281,7 +282,7 @@ std::unique_ptr<api::BodySource> NodeControl::backup_of(std::unique_ptr<kv::Stat
   env_.log.event("admin", "a backup is being taken");
   return std::make_unique<BackupSource>(
       node_.raft(), std::move(moment), at, groups,
-      backup::Header{.wall_ms = env_.clock.wall_ms(),
+      backup::Header{.wall_ms = date::to_show(env_.clock),
                      .groups = static_cast<std::uint32_t>(groups.size()),
                      .cluster_id = node_.config().cluster_id,
                      .cluster = node_.cluster(),

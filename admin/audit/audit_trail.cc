@@ -10,6 +10,7 @@
 #include "admin/requests/base64url.h"
 #include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
+#include "core/date/dates.h"
 #include "core/http/json.h"
 
 namespace keelson::admin {
@@ -36,7 +37,7 @@ std::string ascii_path(std::string_view path) {
 }  // namespace
 
 void AuditTrail::add(AuditRecord record) {
-  record.at_ms = clock_.wall_ms();
+  record.at_ms = date::to_show(clock_);
   record.path = ascii_path(record.path);
   for (std::string* const text : {&record.who, &record.method, &record.path, &record.from}) {
     make_one_line(*text);

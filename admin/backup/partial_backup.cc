@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "admin/backup/backup_source.h"
+#include "core/date/dates.h"
 
 namespace keelson::admin {
 
@@ -66,7 +67,7 @@ Result<Source> try_to_open(const BackupGround& ground, const recovery::Survey& s
   if (after != map) return Error{ErrorCode::conflict, "a shard has moved"};
   ground.env.log.event("admin", "a backup is being taken without " + backup::names_of(gaps.absent));
   const kv::Timestamp at = gaps.at;
-  const backup::Header header{.wall_ms = ground.env.clock.wall_ms(),
+  const backup::Header header{.wall_ms = date::to_show(ground.env.clock),
                               .groups = static_cast<std::uint32_t>(survey.groups().size()),
                               .cluster_id = ground.cluster_id,
                               .gaps = std::move(gaps),

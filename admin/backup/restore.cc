@@ -9,6 +9,7 @@
 
 #include "core/access/users.h"
 #include "core/base/check.h"
+#include "core/date/dates.h"
 #include "core/node/key_requirement.h"
 #include "core/placement/directory.h"
 #include "core/placement/messages.h"
@@ -59,7 +60,7 @@ Result<void> Restore::on_group(const backup::Group& group) {
 }
 
 Result<void> Restore::on_data(BytesView bytes) {
-  TRY(access_.add(bytes, env_.clock.wall_ms()));
+  TRY(access_.add(bytes, date::of_machine(env_.clock)));
   if (group_.index.value == 0 || !holds(group_.group)) return {};
   if (piece_) TRY(stage(false));
   piece_ = Bytes(bytes);

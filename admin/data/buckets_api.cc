@@ -9,6 +9,7 @@
 #include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
 #include "core/aws/sigv4.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
 #include "core/runtime/knob.h"
@@ -553,7 +554,7 @@ api::HttpResponse make_link(const BucketCall& call, const std::string& key, acce
       return api::json_error(409, "conflict", "enable the user console-links to make links");
     }
     const api::s3::Context& context = call.s3.context();
-    const std::int64_t now_ms = context.clock.wall_ms();
+    const std::int64_t now_ms = date::to_show(context.clock);
     const access::AccessKey& signer = user->keys.back();
     api::presign_request(link, {signer.id, signer.secret, context.options.region}, now_ms, seconds);
     answer["expires_at"] = api::iso_date((now_ms / 1000 + seconds) * 1000);

@@ -5,6 +5,7 @@
 
 #include "admin/requests/answers.h"
 #include "core/aws/service_store.h"
+#include "core/date/dates.h"
 #include "core/digest/digest.h"
 #include "core/kv/key_range.h"
 #include "core/kv/spread.h"
@@ -41,7 +42,7 @@ api::HttpResponse WriteTokens::once(const Write& write,
   CHECK(!write.token.empty());
   const Bytes key = first_write() + sha256(write.who + '\n' + write.token);
   Bytes value;
-  append_u64(value, static_cast<std::uint64_t>(clock_.wall_ms() / 1000));
+  append_u64(value, static_cast<std::uint64_t>(date::to_show(clock_) / 1000));
   value += sha256(write.asked);
   while (true) {
     const auto is_ours = begin(key, value, deadline);
@@ -81,7 +82,7 @@ Result<bool> WriteTokens::begin(const Bytes& key, const Bytes& value, Deadline d
                                                    .rows_limit = kNeighbours,
                                                    .value_octets = kTimeBytes},
                                                   deadline));
-  const std::int64_t now = clock_.wall_ms() / 1000;
+  const std::int64_t now = date::to_show(clock_) / 1000;
   for (const kv::ScannedRow& row : neighbours.rows) {
     if (row.key == key || row.value.value.size() < kTimeBytes) continue;
     const auto begun = static_cast<std::int64_t>(read_u64(row.value.value));

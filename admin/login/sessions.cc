@@ -8,6 +8,7 @@
 
 #include "admin/requests/base64url.h"
 #include "admin/requests/json_body.h"
+#include "core/date/dates.h"
 #include "core/digest/digest.h"
 #include "core/http/date.h"
 #include "core/kv/key_range.h"
@@ -95,7 +96,7 @@ api::HttpResponse Sessions::log_in(const api::HttpRequest& request, std::string&
     return refuse_login("no such access key, or another secret");
   }
 
-  const std::int64_t now = clock_.wall_ms() / 1000;
+  const std::int64_t now = date::to_show(clock_) / 1000;
   const std::string id = to_hex(random_.identifier());
   const SessionClaims claims{.access_key = access_key,
                              .role = found->second.role,
@@ -130,7 +131,7 @@ bool Sessions::has_cookie(const api::HttpRequest& request) {
 }
 
 std::optional<SessionClaims> Sessions::claims_of(std::string_view token) const {
-  return verify_session(token, keys_, clock_.wall_ms() / 1000);
+  return verify_session(token, keys_, date::to_show(clock_) / 1000);
 }
 
 Result<Caller, api::HttpResponse> Sessions::admit(const api::HttpRequest& request,
@@ -210,8 +211,7 @@ Result<void> RevokedSessions::revoke(const std::string& id, std::int64_t expires
   const auto rows =
       store_.scan({.from = first, .to = kv::end_of(first), .rows_limit = kExpiredAtOnce}, deadline);
   // One fast clock must not bring an ended session back.
-  const auto now =
-      static_cast<std::uint64_t>(std::min(clock_.wall_ms(), kv::ms_of(store_.now())) / 1000);
+  const auto now = static_cast<std::uint64_t>(date::to_delete_by(clock_, store_.now()) / 1000);
   for (const kv::ScannedRow& row : rows ? rows->rows : std::vector<kv::ScannedRow>()) {
     const bool is_ours = row.key != row_key(id) && row.value.value.size() == sizeof(std::uint64_t);
     // A day more, in case a clock goes wrong.

@@ -7,6 +7,7 @@
 #include "admin/requests/answers.h"
 #include "admin/requests/json_body.h"
 #include "admin/requests/key_text.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 
 namespace keelson::admin {
@@ -166,7 +167,7 @@ HeatApi::HeatApi(const Clock& clock, const KeyHeat* heat, const ClusterView& vie
 
 HeatSum HeatApi::own_owners() const {
   HeatSum own;
-  if (heat_ != nullptr) own.add_owners(*heat_, clock_.wall_ms() / kMinuteMs);
+  if (heat_ != nullptr) own.add_owners(*heat_, date::to_show(clock_) / kMinuteMs);
   return own;
 }
 
@@ -194,7 +195,7 @@ api::HttpResponse HeatApi::matrix(const Caller& caller, Deadline deadline) {
   for (const auto& [owner, counted] : sum.owners) owners.insert(owner);
   names_.look_up(owners, Deadline::in(clock_, kHeatTime));
 
-  const std::int64_t first = clock_.wall_ms() / kMinuteMs - KeyHeat::kMinutes + 1;
+  const std::int64_t first = date::to_show(clock_) / kMinuteMs - KeyHeat::kMinutes + 1;
   std::map<std::pair<Kind, std::string>, HeatRow> rows;
   for (const auto& [owner, counted] : sum.owners) {
     HeatRow& row = rows[{owner.first, names_.name_of(owner)}];

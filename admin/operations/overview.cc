@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/date/dates.h"
 #include "core/http/date.h"
 
 namespace keelson::admin {
@@ -83,7 +84,7 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                     .is_disk_low = node.is_disk_low,
                     .is_disk_full = node.is_disk_full,
                     .is_draining = node.is_draining,
-                    .wall_ms = clock_.wall_ms(),
+                    .wall_ms = date::of_machine(clock_),
                     .disk_size = node.disk_size,
                     .certificate_ends = node.certificate_ends,
                     .listeners = node.listeners,
@@ -148,7 +149,7 @@ NodeReport Overview::report_after(const GroupIndexes& indexes, const Caller& cal
 
 void Overview::ask(const std::vector<NodeId>& nodes, const std::string& about, const Caller& caller,
                    Deadline deadline, NodeReports& reports) {
-  const std::int64_t asked_ms = clock_.wall_ms();
+  const std::int64_t asked_ms = date::of_machine(clock_);
   for (const auto& [node, reply] : peers_.ask(nodes, kReport, about, caller, deadline)) {
     auto& known = reports[node];
     if (!reply.is_there) continue;
@@ -218,7 +219,7 @@ void Overview::remember(const std::vector<Reason>& reasons) {
   for (const Reason& reason : reasons) {
     const std::string key = key_of(reason);
     const auto known = since_.find(key);
-    since[key] = known == since_.end() ? clock_.wall_ms() : known->second;
+    since[key] = known == since_.end() ? date::of_machine(clock_) : known->second;
   }
   since_ = std::move(since);
 }

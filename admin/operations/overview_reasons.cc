@@ -8,6 +8,7 @@
 #include <tuple>
 
 #include "admin/operations/overview.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/raft/lag.h"
 
@@ -502,7 +503,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_jobs(*report, reasons);
     if (report) judge_damage(*report, reasons);
     if (report) judge_rollback(*report, reasons);
-    if (report) judge_certificates(*report, clock_.wall_ms(), reasons);
+    if (report) judge_certificates(*report, date::of_machine(clock_), reasons);
   }
   static constexpr std::string_view kWorstFirst[] = {
       "superseded", "address", "no_leader", "no_writes", "damage",      "rollback",   "diverged",

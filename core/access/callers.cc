@@ -5,8 +5,9 @@
 #include <functional>
 #include <utility>
 
-#include "core/access/majority_time.h"
 #include "core/access/sts.h"
+#include "core/date/dates.h"
+#include "core/date/majority_time.h"
 #include "core/digest/checksums.h"
 #include "core/digest/digest.h"
 
@@ -120,7 +121,7 @@ std::variant<Immutable<Callers::Known>, AuthFailure> Callers::find(const std::st
   auto recalled = recall(id, deadline);
   if (!recalled) return AuthFailure{AuthError::store_failed, recalled.error().message};
   const Immutable<Known>& known = *recalled;
-  const std::int64_t now_ms = clock_.wall_ms();
+  const std::int64_t now_ms = date::to_show(clock_);
   if (!known) {
     const auto end = end_of_session_key(id);
     if (end && *end <= now_ms) return ended_session();

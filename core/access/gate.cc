@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/access/condition_keys.h"
+#include "core/date/dates.h"
 
 namespace keelson::access {
 
@@ -27,12 +28,12 @@ Gate::Gate(const api::Credentials* credentials, const Clock& clock, kv::Store& s
 
 std::variant<Requester, api::AuthFailure> Gate::identify(const api::HttpRequest& request,
                                                          Deadline deadline) {
-  if (!callers_) return Requester{.request = &request, .now_ms = clock_.wall_ms()};
+  if (!callers_) return Requester{.request = &request, .now_ms = date::to_show(clock_)};
   auto identified = callers_->identify(request, deadline);
   if (auto* const failure = std::get_if<api::AuthFailure>(&identified)) return std::move(*failure);
   auto& [authentication, who] = std::get<SignedRequest>(identified);
   return Requester{&request, std::move(who), std::move(authentication.access_key),
-                   clock_.wall_ms()};
+                   date::to_show(clock_)};
 }
 
 }  // namespace keelson::access

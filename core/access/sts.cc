@@ -5,11 +5,12 @@
 #include <utility>
 
 #include "core/access/condition_keys.h"
-#include "core/access/majority_time.h"
 #include "core/access/policy_check.h"
 #include "core/access/users.h"
 #include "core/aws/service_store.h"
 #include "core/base/number.h"
+#include "core/date/dates.h"
+#include "core/date/majority_time.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
@@ -186,7 +187,7 @@ SessionService::Outcome<std::string> SessionService::answer(const api::HttpReque
   const std::string_view action = value_of(*form, "Action");
   if (action == "GetCallerIdentity") return describe_caller(caller.who.caller, id);
   if (action == "AssumeRole") {
-    if (auto reason = deny_of_role(caller.who, facts_of(request, clock_.wall_ms()), *form)) {
+    if (auto reason = deny_of_role(caller.who, facts_of(request, date::to_show(clock_)), *form)) {
       return Problem{403, "AccessDenied", *std::move(reason)};
     }
     TRY(const Session session, begin(caller, *form, kSecondsOfRole, deadline));
@@ -283,7 +284,7 @@ SessionService::Outcome<std::int64_t> SessionService::read_time(Deadline deadlin
     batch.mutations.push_back(MajorityTime::request());
     (void)store_.execute(std::move(batch), deadline);  // If it fails, the next session asks again.
   }
-  const std::int64_t own_ms = clock_.wall_ms();
+  const std::int64_t own_ms = date::to_show(clock_);
   const std::int64_t now_ms = MajorityTime::of((*found)[0]).correct(own_ms);
   // The row has the time of a slow clock while a member's report is missing. If the log is on this
   // node's side, a session by that time may be over before it begins.

@@ -10,6 +10,7 @@
 #include "core/aws/service_store.h"
 #include "core/base/check.h"
 #include "core/base/protobuf_record.h"
+#include "core/date/dates.h"
 #include "core/digest/checksums.h"
 #include "core/kv/spread.h"
 #include "core/runtime/knob.h"
@@ -62,7 +63,7 @@ void write_user(const UserRecord* before, const UserRecord* after, kv::Batch& ba
 AccessKey make_access_key(std::string_view prefix, const Clock& clock, RandomSource& random) {
   constexpr std::size_t kIdSize = 20;
   constexpr std::string_view kBase32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-  AccessKey key{.id = std::string(prefix), .secret = {}, .created_ms = clock.wall_ms()};
+  AccessKey key{.id = std::string(prefix), .secret = {}, .created_ms = date::to_show(clock)};
   // An id has room for only a part of an identifier, and two may share their first bytes.
   const Bytes chance = sha256(random.identifier());
   for (std::size_t i = 0; key.id.size() < kIdSize; ++i) {
@@ -84,7 +85,7 @@ Result<bool> Users::create(const std::string& name, Deadline deadline) {
   if (!is_valid_user_name(name)) {
     return invalid("a user's name has up to 64 letters, digits and +=,.@_-");
   }
-  const UserRecord user{.name = name, .created_ms = clock_.wall_ms()};
+  const UserRecord user{.name = name, .created_ms = date::to_show(clock_)};
   kv::Batch batch{.token = kv::own_token(random_.identifier())};
   batch.conditions.push_back(api::is_absent(user_row(name)));
   write_user(nullptr, &user, batch);

@@ -6,6 +6,7 @@
 #include "core/aws/sigv4_canonical.h"
 #include "core/base/check.h"
 #include "core/base/number.h"
+#include "core/date/dates.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/runtime/knob.h"
@@ -265,7 +266,7 @@ std::optional<AuthFailure> SigV4Verifier::check_time(const Claim& claim) const {
   if (!claim.amz_date.starts_with(claim.date)) {
     return AuthFailure{AuthError::wrong_scope, "the credential's date is not that of the request"};
   }
-  const std::int64_t age_ms = clock_.wall_ms() - claim.signed_at_ms;
+  const std::int64_t age_ms = date::to_show(clock_) - claim.signed_at_ms;
   const std::int64_t skew_ms = rules_.clock_skew_seconds * std::int64_t{1000};
   if (age_ms < -skew_ms || (!claim.presigned && age_ms > skew_ms)) {
     return AuthFailure{

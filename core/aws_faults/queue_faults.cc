@@ -11,6 +11,7 @@
 #include "core/aws_faults/resource_lists.h"
 #include "core/aws_faults/upstream.h"
 #include "core/base/check.h"
+#include "core/date/dates.h"
 #include "core/http/xml.h"
 
 namespace keelson::aws_faults {
@@ -433,7 +434,7 @@ LaggingCounts::Counts LaggingCounts::draw_sample(Exchange& exchange, const Count
 LaggingCounts::Counts LaggingCounts::recent_counts_like(const Call& call, Counts wanted) {
   const std::int64_t created_ms = 1000 * attribute_of_queue(node_, call, "CreatedTimestamp");
   // Every count that was ever reported of a new queue is recent, and so is 0.
-  if (clock_.wall_ms() - created_ms < kCountsSettleWithin.count()) return wanted;
+  if (date::to_show(clock_) - created_ms < kCountsSettleWithin.count()) return wanted;
   const std::deque<Sample>& samples = recent_history(call.resource).samples;
   for (auto& [name, count] : wanted) {
     std::vector<std::string> recent;

@@ -1,2 +1,2 @@
-keelson_library(keelson_coordinator keelson_state keelson_kv keelson_raft LEVEL hot)
+keelson_library(keelson_coordinator keelson_state keelson_date keelson_kv keelson_raft LEVEL hot)
 keelson_alone(shard_mover.cc)

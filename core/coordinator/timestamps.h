@@ -32,7 +32,7 @@
 #include <set>
 
 #include "core/coordinator/forward.h"
-#include "core/coordinator/log_pace.h"
+#include "core/date/log_pace.h"
 #include "core/kv/hlc.h"
 #include "core/kv/rows.h"
 #include "core/raft/raft_node.h"
@@ -106,7 +106,7 @@ class Timestamps {
   const TimestampsOptions options_;
   const raft::RaftNode& raft_;
   CeilingSource& source_;
-  LogPace pace_;
+  date::LogPace pace_;
   Hlc clock_;
   Timestamp agreed_;      // The highest ceiling that the default group has given.
   Instant raised_at_;     // The last time that the clock's ceiling rose.

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/date/dates.h"
 #include "core/http/client_buffer.h"
 #include "core/http/date.h"
 #include "core/http/request_reader.h"
@@ -531,7 +532,7 @@ bool HttpServer::refuse_for_memory(Session& session) {
 }
 
 std::string_view HttpServer::date() {
-  const std::int64_t second = clock_.wall_ms() / 1000;
+  const std::int64_t second = date::to_show(clock_) / 1000;
   if (second != date_second_) {
     date_ = http_date(second * 1000);
     date_second_ = second;

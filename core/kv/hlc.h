@@ -15,7 +15,7 @@
 // timestamps are ahead of the wall clock they go on at half the rate of the monotonic clock, so
 // that spans measured in them end, and the wall clock catches up. A wall clock that is fast is
 // followed to a quarter of `ahead` below the ceiling, and so drags nobody along. In a node, the
-// wall clock here is core/coordinator/log_pace.h, which goes by a majority of the machines.
+// wall clock here is core/date/log_pace.h, which goes by a majority of the machines.
 #pragma once
 
 #include <cstdint>

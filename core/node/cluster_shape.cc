@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/protobuf_record.h"
+#include "core/date/dates.h"
 #include "core/node/small_files.h"
 #include "core/placement/checked_file.h"
 #include "core/placement/regroup.h"
@@ -193,7 +194,7 @@ Result<void> ClusterShape::create(ClusterIdentity cluster, Deadline deadline) {
             .join = config_.join,
             .lowest_version = config_.protocol_version_max};
   shape_.bootstrapped_ms =
-      static_cast<std::uint64_t>(std::max<std::int64_t>(1, env_.clock.wall_ms()));
+      static_cast<std::uint64_t>(std::max<std::int64_t>(1, date::to_show(env_.clock)));
   for (const auto& [id, address] : configured_) {
     if (id == config_.node_id) continue;
     note_address(id, address);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/date/dates.h"
 #include "core/kv/store.h"
 #include "core/node/key_owner.h"
 
@@ -96,7 +97,7 @@ class KeyHeat : public kv::Store {
   std::map<Bytes, std::uint64_t> hot_keys() const;
 
  private:
-  std::int64_t minute() const { return clock_.wall_ms() / 60'000; }
+  std::int64_t minute() const { return date::to_show(clock_) / 60'000; }
   // What identifies the owner of the key.
   std::uint64_t count(BytesView key, const Heat& heat);
   void add(OwnerHeat& owner, const Heat& heat);

@@ -211,11 +211,11 @@ class Node : private raft::TransportHandler {
   void on_timeline_news(BytesView news) override;
   void on_connected(NodeId peer) override;
   void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
-  raft::MajorityClock::Cluster cluster_for_clock() const;
+  date::MajorityClock::Cluster cluster_for_clock() const;
   void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
 
-  raft::MajorityClock clock_;
+  date::MajorityClock clock_;
   Env env_;            // It has that clock in the place of the machine's.
   NodeConfig config_;  // start() corrects its groups and peers; it does not change afterwards.
   const std::unique_ptr<NodeSecrets> secrets_;

@@ -39,7 +39,7 @@ void Node::adopt_shape() {
                                      config_.group_count, config_.peers.size()));
 }
 
-raft::MajorityClock::Cluster Node::cluster_for_clock() const {
+date::MajorityClock::Cluster Node::cluster_for_clock() const {
   const GroupId first(0);
   if (raft_ == nullptr || !raft_->has_group(first)) return {};
   const raft::Configuration& members = raft_->core(first).configuration();

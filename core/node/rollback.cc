@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/number.h"
+#include "core/date/dates.h"
 #include "core/node/small_files.h"
 #include "core/placement/checked_file.h"
 
@@ -30,7 +31,7 @@ void Rollback::renew(NodeId witness, storage::Identity identity,
   env_.log.event(
       "node", "its disk was rolled back: " + to_string(witness) +
                   " has seen a longer log here. This node has no vote until it is admitted again");
-  const std::int64_t now_ms = env_.clock.wall_ms();
+  const std::int64_t now_ms = date::to_show(env_.clock);
   noticed_ms_ = now_ms;
   identity.incarnation = storage::draw_incarnation(env_);
   const auto attempt = [this, now_ms, identity, first = std::move(prepare)]() -> Result<void> {
@@ -50,7 +51,7 @@ Result<void> Rollback::renew_at_start(const Error& loss, storage::Identity ident
   env_.log.event("node", "its log is damaged: " + loss.message +
                              ". This node has no vote until it is admitted again");
   identity.incarnation = storage::draw_incarnation(env_);
-  return store(identity, env_.clock.wall_ms());
+  return store(identity, date::to_show(env_.clock));
 }
 
 Result<void> Rollback::store(const storage::Identity& identity, std::int64_t now_ms) {

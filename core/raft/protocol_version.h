@@ -15,7 +15,7 @@
 //   9   a shard that moves may have rows whose values are lost (core/kv/lost_value.h).
 //   10  each change of a bucket's policy rewrites its record (core/s3/cached_rules.cc).
 //   11  nodes tell each other how far their logs have come (core/transport/peer_marks.h), and
-//       what their clocks say (core/transport/majority_clock.h).
+//       what their clocks say (core/date/majority_clock.h).
 //   12  a forwarded batch says when it was first sent (core/coordinator/batch_sendings.h), and
 //       leaders know tagged tokens (core/kv/tokens.h).
 //

@@ -25,6 +25,17 @@ constexpr Instant operator+(Instant start, Duration span) { return {start.ns + s
 constexpr Instant operator-(Instant end, Duration span) { return {end.ns - span.count()}; }
 constexpr Duration operator-(Instant end, Instant start) { return Duration(end.ns - start.ns); }
 
+// What a clock knows of the true date, in milliseconds since 1970. core/date/dates.h reads it.
+struct WallBounds {
+  static constexpr std::int64_t kUnbounded = INT64_MAX / 2;
+
+  std::int64_t machine_ms = 0;  // The machine's own clock says this.
+  std::int64_t reached_ms = 0;  // The true date is not earlier.
+  std::int64_t latest_ms = 0;   // It is not later, by the clocks that were heard.
+  std::int64_t leapt_ms = 0;    // It is this, if all clocks have made the machine's recent step.
+  bool is_agreed = true;        // A majority has agreed on Clock::wall_ms().
+};
+
 class Clock {
  public:
   virtual ~Clock() = default;
@@ -35,6 +46,12 @@ class Clock {
   // Milliseconds since 1970-01-01 UTC. May step forward or backward at any time: for dates that
   // people and signatures carry, never for measuring a span.
   virtual std::int64_t wall_ms() const = 0;
+
+  // A clock that hears no others takes itself to be right.
+  virtual WallBounds wall_bounds() const {
+    const std::int64_t ms = wall_ms();
+    return {ms, ms, ms, ms};
+  }
 };
 
 // Says until when a call may suspend. Some calls suspend without one: see the rules in

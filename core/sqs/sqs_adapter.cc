@@ -9,6 +9,7 @@
 #include "core/aws/content_encoding.h"
 #include "core/aws/page_access.h"
 #include "core/aws/service_of_request.h"
+#include "core/date/dates.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
 #include "core/sqs/operations/actions.h"
@@ -211,7 +212,7 @@ sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& requ
   const auto* const failure = std::get_if<AuthFailure>(&identified);
   if (failure == nullptr) return std::get<access::Requester>(std::move(identified));
   if (failure->error == AuthError::missing && !asked.is_for_topics) {
-    return access::Requester::anonymous(request, context_.clock.wall_ms());
+    return access::Requester::anonymous(request, date::to_show(context_.clock));
   }
   return Refusal::of(*failure);
 }

@@ -11,6 +11,7 @@
 #include <climits>
 
 #include "core/base/check.h"
+#include "core/date/dates.h"
 #include "core/transport/certificate_end.h"
 #include "core/transport/tls_stream.h"
 
@@ -191,11 +192,11 @@ Result<std::unique_ptr<TlsConnection>> TlsContext::begin(std::unique_ptr<Connect
   } else {
     SSL_set_accept_state(secured->ssl());
   }
-  X509_VERIFY_PARAM_set_time(SSL_get0_param(secured->ssl()), clock_.wall_ms() / 1000);
+  X509_VERIFY_PARAM_set_time(SSL_get0_param(secured->ssl()), date::of_machine(clock_) / 1000);
   const auto shaken = secured->shake_hands(deadline);
   if (shaken) return std::unique_ptr<TlsConnection>(std::move(secured));
   // OpenSSL's reason reads as if the other side were at fault.
-  const std::string problem = own_problem(handle_->certificates, clock_.wall_ms());
+  const std::string problem = own_problem(handle_->certificates, date::of_machine(clock_));
   if (problem.empty()) return shaken.error();
   return Error{shaken.error().code, fmt::format("{} ({})", problem, shaken.error().message)};
 }

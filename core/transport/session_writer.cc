@@ -1,6 +1,7 @@
 // The writer of a session, and the pings in which it tells the peer of this node's state.
 // Tested by tests/core/transport/transport_test.cc and tests/core/node/rollback_test.cc.
 #include "core/base/packed.h"
+#include "core/date/dates.h"
 #include "core/transport/transport_peer.h"
 
 namespace keelson::raft {
@@ -22,7 +23,7 @@ void Transport::write_loop(Peer& peer, Session& session) {
     sending.clear();
     const std::uint64_t synced = tells ? options_.marks->own().synced : 0;
     if (is_due || (synced != told && peer.outgoing.has_control())) {
-      const std::int64_t wall_ms = tells ? options_.clock->machine().wall_ms() : 0;
+      const std::int64_t wall_ms = tells ? date::of_machine(options_.clock->machine()) : 0;
       const FixedInts body(synced, static_cast<std::uint64_t>(wall_ms));
       const bool has_news = tells && handler_.timeline_news() != news_told;
       if (has_news) news_told = handler_.timeline_news();

@@ -17,13 +17,13 @@
 #include <map>
 #include <memory>
 
+#include "core/date/majority_clock.h"
 #include "core/raft/message_sender.h"
 #include "core/raft/types.h"
 #include "core/runtime/env.h"
 #include "core/runtime/task_group.h"
 #include "core/transport/handshake.h"
 #include "core/transport/heartbeats.h"
-#include "core/transport/majority_clock.h"
 #include "core/transport/outbox.h"
 #include "core/transport/peer_tls.h"
 #include "core/transport/refusal_log.h"
@@ -58,7 +58,7 @@ struct TransportOptions {
   bool may_use_leases = true;                 // Peers are told (core/raft/early_election.cc).
   // Pings have a body only with these two, which outlive the transport. Both or none are null.
   PeerMarks* marks = nullptr;
-  MajorityClock* clock = nullptr;
+  date::MajorityClock* clock = nullptr;
 };
 
 // Handlers for messages that arrive. All are called on the transport's fibers.

@@ -5,10 +5,10 @@
 #include <stdexcept>
 
 #include "admin/data/write_tokens.h"
-#include "core/access/majority_time.h"
 #include "core/access/sts.h"
 #include "core/access/users.h"
 #include "core/base/number.h"
+#include "core/date/majority_time.h"
 #include "core/events/mover.h"
 #include "core/s3/store/log_time.h"
 #include "tests/conditions/race_node.h"

@@ -8,6 +8,10 @@ ALLOWED = [
     Allowed("include_form", "tests/package/example/released_system.cc", "", "the paths of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
     Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
+    *[Allowed("banned_name", f"core/date/{name}", ".wall_", "this folder answers the others")
+      for name in ("dates.h", "log_pace.h", "majority_clock.cc")],
+    *[Allowed("banned_name", path, ".wall_ms", "that clock is the pace of the log, and not the date")
+      for path in ("core/coordinator/timestamps.cc", "core/kv/hlc.cc")],
     Allowed("banned_name", "sim/interruption.h", "atomic", "what a signal's handler can reach"),
     Allowed("mutable_static", "scenarios/base/line_coverage.h", "present", "runs add to it, and do not depend on it"),
     *[Allowed("banned_name", path, text, "it is only searched, and never walked")

@@ -34,9 +34,9 @@ PRODUCT = ["core", "admin", "sim", "net", "scenarios"]
 BASE = ["core/base"]
 RUNTIME = BASE + ["core/runtime"]
 # What an adapter sees of the store.
-STORE = ["core/kv/store.h", "core/kv/full_disk.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spread.h"]
+STORE = ["core/date", "core/kv/store.h", "core/kv/full_disk.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spread.h"]
 ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
-CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator",
+CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator", "core/date",
                   "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
                   "core/sns", "core/events", "core/placement", "core/recovery", "core/repair", "core/node"]
 STAGE = CORE + ["admin", "admin/backup", "sim"]
@@ -59,15 +59,16 @@ MAY_INCLUDE = {
     "core/runtime": BASE,
     "core/storage": RUNTIME + ["core/raft/types.h"],
     "core/raft": RUNTIME,
-    "core/transport": RUNTIME + ["core/digest", "core/raft"],
+    "core/transport": RUNTIME + ["core/digest", "core/raft", "core/date"],
     "core/kv": RUNTIME + ["core/raft/types.h"],
+    "core/date": RUNTIME + ["core/kv", "core/raft/types.h", "core/raft/quorum.h"],
     "core/state": RUNTIME + ["core/storage", "core/raft", "core/kv"],
-    "core/coordinator": RUNTIME + ["core/raft", "core/kv", "core/state"],
+    "core/coordinator": RUNTIME + ["core/raft", "core/kv", "core/date", "core/state"],
     "core/repair": ADAPTER + ["core/storage", "core/raft", "core/kv", "core/state", "core/coordinator", "core/placement",
                               "core/recovery", "core/s3", "core/dynamodb", "core/sqs", "core/sns"],
     "core/recovery": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
     "core/placement": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
-    "core/http": RUNTIME,
+    "core/http": RUNTIME + ["core/date/dates.h"],
     "core/access": RUNTIME + ["core/digest", "core/http", "core/aws"] + STORE,
     "core/aws": RUNTIME + ["core/digest", "core/http", "core/kv/accepted_loss.h", "core/kv/lost_value.h"] + STORE,
     "core/probe": RUNTIME + ["core/http", "core/kv/store.h"],
@@ -180,6 +181,7 @@ BANNED = [
            DETERMINISTIC, "Random or a ChoiceStream"),
     Banned("clock", r"\b\w+_clock::now\b|(?<![\w.>])(clock_gettime|gettimeofday|clock_nanosleep|nanosleep|usleep)\s*\("
            r"|(?<![\w.>])(std::)?time\s*\(\s*(nullptr|NULL|0|&\w+)\s*\)", DETERMINISTIC, "Clock"),
+    Banned("wall-clock", r"(\.|->)wall_(ms|bounds)\s*\(", HERMETIC, "a purpose of core/date/dates.h"),
     Banned("getenv", r"\b(secure_)?getenv\s*\(", DETERMINISTIC, "a field of NodeConfig"),
     Banned("thread", r"\bstd::(jthread|thread|async|mutex|shared_mutex|recursive_mutex|condition_variable\w*|"
            r"future|promise|this_thread|call_once|atomic\w*)\b|\bpthread_\w+", DETERMINISTIC,

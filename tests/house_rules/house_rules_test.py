@@ -121,6 +121,7 @@ BANNED_CODE = {
     "std-random": "int f(std::uniform_int_distribution<int> d);",
     "c-random": "int f() { return rand(); }",
     "clock": "auto f() { return std::chrono::steady_clock::now(); }",
+    "wall-clock": "auto f(const Clock& clock) { return clock.wall_ms(); }",
     "getenv": 'auto f() { return std::getenv("A"); }',
     "thread": "void f(std::thread t);",
     "directory-order": "void f(std::filesystem::directory_iterator i);",

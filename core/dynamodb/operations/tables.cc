@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/aws/characters.h"
+#include "core/date/dates.h"
 #include "core/dynamodb/store/left_behind.h"
 #include "core/dynamodb/store/stream_catalogue.h"
 #include "core/dynamodb/store/table_definition.h"
@@ -344,7 +345,7 @@ Answer create_table(const Context& context, const Call& call) {
   // Its first 8 octets alone tell the table's keys from those of others.
   table.id = context.store.new_identifier();
   table.id.replace(0, 8, digest_of_name(table.id));
-  table.created_ms = context.clock.wall_ms();
+  table.created_ms = date::to_show(context.clock);
   table.partitions = fits_one_partition(table) ? 1 : kPartitions;
   const Bytes key = table_record_key(table.name);
   kv::Batch batch{.conditions = {is_absent(key)}};

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/date/dates.h"
 #include "core/dynamodb/store/call.h"
 #include "core/kv/full_disk.h"
 
@@ -43,7 +44,7 @@ bool is_over(BytesView receipt, std::int64_t now_ms) {
 }
 
 std::int64_t receipt_time_ms(const Context& context) {
-  return std::max(context.clock.wall_ms(), kv::ms_of(context.store.now()));
+  return date::of_receipt(context.clock, context.store.now());
 }
 
 bool is_over(const Context& context, const kv::VersionedValue& row) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/aws/characters.h"
+#include "core/date/dates.h"
 #include "core/dynamodb/store/stream_shard.h"
 #include "core/dynamodb/store/table_definition.h"
 #include "core/dynamodb/store/table_keys.h"
@@ -29,7 +30,8 @@ Outcome<void> open_stream(const Context& context, Stream::View view, Table& tabl
                    "or has not been reached. Nothing was changed."};
   }
   const std::int64_t previous_ms = table.stream ? table.stream->created_ms : 0;
-  table.stream = {.view = view, .created_ms = std::max(context.clock.wall_ms(), previous_ms + 1)};
+  table.stream = {.view = view,
+                  .created_ms = std::max(date::to_show(context.clock), previous_ms + 1)};
   // A deleted table of the same name may have left a stream with this label.
   for (;; ++table.stream->created_ms) {
     TRY(const auto found, context.store.get({catalogue_key(table)}, deadline));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/access/condition_keys.h"
+#include "core/date/dates.h"
 #include "core/s3/access/acls.h"
 #include "core/s3/access/bucket_policy.h"
 #include "core/s3/access/request_facts.h"
@@ -60,7 +61,7 @@ Outcome<access::Facts> read_facts_of_upload(const Context& context, const Call& 
   }
   TRY(const UploadRecord upload, decode_record<UploadRecord>(found[0]->value));
   if (upload.bucket_created_ms != in.created_ms) return access::Facts();
-  return facts_of_upload(upload, call.clock.wall_ms());
+  return facts_of_upload(upload, date::to_show(call.clock));
 }
 
 std::string version_text(const ObjectName& name) {

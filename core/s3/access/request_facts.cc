@@ -2,6 +2,7 @@
 #include "core/s3/access/request_facts.h"
 
 #include "core/access/condition_keys.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/s3/buckets/encryption.h"
 #include "core/s3/buckets/lifecycle.h"
@@ -43,7 +44,7 @@ void add_signature_facts(const char* type, std::optional<std::int64_t> signed_ms
 
 void add_facts_of_signer(const Call& call, access::Facts& facts) {
   const HttpHeaders& headers = call.http.headers;
-  const std::int64_t now_ms = call.clock.wall_ms();
+  const std::int64_t now_ms = date::to_show(call.clock);
   if (call.request.parameter("X-Amz-Signature") != nullptr) {
     add_signature_facts("REST-QUERY-STRING", parse_amz_date(call.request.get("X-Amz-Date")), now_ms,
                         facts);
@@ -66,7 +67,7 @@ void add_facts_of_new_object(const Call& call, access::Facts& facts) {
       operation == Operation::copy_object ? tags_of_copy(headers, {}) : tags_of_header(headers);
   if (tags) add_tag_facts(*tags, facts);
   if (const auto lock = asked_lock(headers); lock && *lock) {
-    add_lock_facts(**lock, call.clock.wall_ms(), facts);
+    add_lock_facts(**lock, date::to_show(call.clock), facts);
   }
 }
 
@@ -74,7 +75,7 @@ void add_facts_of_body(const Call& call, access::Facts& facts) {
   if (call.request.operation == Operation::put_object_tagging) {
     if (const auto tags = tags_of_document(call.body)) add_tag_facts(*tags, facts);
   } else if (const auto lock = lock_of_body(call)) {
-    add_lock_facts(*lock, call.clock.wall_ms(), facts);
+    add_lock_facts(*lock, date::to_show(call.clock), facts);
   }
 }
 
@@ -119,7 +120,7 @@ bool has_facts_in_body(Operation operation) {
 }
 
 access::Facts facts_of_request(const Call& call) {
-  access::Facts facts = access::facts_of(call.http, call.clock.wall_ms());
+  access::Facts facts = access::facts_of(call.http, date::to_show(call.clock));
   add_facts_of_signer(call, facts);
   if (is_write(call.request.operation)) add_facts_of_write(call, facts);
   if (const auto version = asked_version(call.request); version && *version) {

@@ -7,6 +7,7 @@
 #include "core/aws/region.h"
 #include "core/aws/service_of_request.h"
 #include "core/aws/setting_rule.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"
@@ -182,7 +183,7 @@ Answer Buckets::create(const Call& call) {
     // A bucket that is created again may have a public access block.
     return check_public_acl(record, /*is_new=*/true);
   };
-  BucketRecord record{.created_ms = context_.clock.wall_ms()};
+  BucketRecord record{.created_ms = date::to_show(context_.clock)};
   TRY(describe(record));
   store_region(context_.options, region, record);
   if (asked.has_locks) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/aws/bulk_removal.h"
+#include "core/date/dates.h"
 #include "core/runtime/knob.h"
 #include "core/s3/store/bucket_store.h"
 #include "core/s3/store/outbox.h"
@@ -212,7 +213,7 @@ Outcome<std::size_t> Janitor::execute(IndependentChanges& changes) {
 
 bool Janitor::is_over(std::int64_t since_ms, Duration span) const {
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
-  return context_.clock.wall_ms() - since_ms >= ms;
+  return date::to_show(context_.clock) - since_ms >= ms;
 }
 
 // --- blobs ---
@@ -292,7 +293,7 @@ Outcome<void> Janitor::judge_owners(const std::string& bucket, std::vector<Blob>
 Outcome<void> Janitor::condemn(const std::string& bucket, std::vector<Blob> blobs) {
   for (Blob& blob : blobs) {
     blob.record.state = BlobRecord::State::condemned;
-    blob.record.touched_ms = context_.clock.wall_ms();
+    blob.record.touched_ms = date::to_show(context_.clock);
     if (blob.record.owners.size() > 1) blob.record.owners.resize(1);  // Nobody asks for them again.
     garbage_seen_ += blob.record.chunks;
   }

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/date/dates.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/runtime/knob.h"
@@ -224,7 +225,7 @@ Outcome<void> Copies::put_copy(const Call& call, const WriteCondition& condition
                                ObjectRecord& record) {
   const BlobOwner owner{.bucket = call.request.bucket, .key = call.request.key};
   const auto describe = [&](SaidOfOctets said) {
-    record.head = {.modified_ms = context_.clock.wall_ms(),
+    record.head = {.modified_ms = date::to_show(context_.clock),
                    .size = source.range.count,
                    .etag = std::move(said.etag)};
     set_checksums(record, std::move(said.checksums));
@@ -313,7 +314,7 @@ Outcome<PartRecord> Copies::put_copied_part(const Call& call, const FoundUpload&
     if (const auto checksum = checksum_of(upload.record)) octets.expect(checksum->kind);
     PartSource read(octets, upload.record);
     TRY(read_for_digests(read, call));
-    PartRecord part = read.take_record(context_.clock.wall_ms(), source.range.count);
+    PartRecord part = read.take_record(date::to_show(context_.clock), source.range.count);
     TRY(const std::uint32_t number, part_number_of(call.request));
     const BlobOwner owner{.bucket = call.request.bucket,
                           .key = call.request.key,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/access/condition_keys.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/http/json.h"
 #include "core/s3/access/judge.h"
@@ -281,7 +282,7 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
   std::uint64_t bytes_min = 0;
   std::uint64_t bytes_max = context.options.object_bytes_max;
   if (const std::string* const text = form.find("policy")) {
-    TRY(const Policy policy, Policy::parse(*text, context.clock.wall_ms()));
+    TRY(const Policy policy, Policy::parse(*text, date::to_show(context.clock)));
     Fields fields = form.fields();
     // The policy must allow the bucket that is written, whatever a field of that name says.
     std::erase_if(fields, [](const auto& each) { return each.name == "bucket"; });
@@ -303,7 +304,7 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
   // The PUT has the form's fields as its headers, so it knows neither the browser nor the
   // signature.
   access::Facts known = access::facts_of(call.http);
-  known.merge(facts_of_signed_form(field(form, "x-amz-date"), call.clock.wall_ms()));
+  known.merge(facts_of_signed_form(field(form, "x-amz-date"), date::to_show(call.clock)));
   TRY(judge(context, who, Call{put, request, call.id, call.clock, call.first_deadline},
             std::move(known)));
   Body body(put.headers, form, unauthenticated(put), {.bytes_max = bytes_max});

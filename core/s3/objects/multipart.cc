@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/date/dates.h"
 #include "core/digest/checksums.h"
 #include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"
@@ -82,7 +83,7 @@ Outcome<std::uint32_t> part_number_of(const Request& request) {
 Answer Multipart::create(const Call& call) {
   const auto& [bucket, key, operation, parameters] = call.request;
   TRY(const FoundBucket in, context_.store.find_bucket(bucket, call.deadline()));
-  UploadRecord record{.created_ms = context_.clock.wall_ms(),
+  UploadRecord record{.created_ms = date::to_show(context_.clock),
                       .bucket_created_ms = in.record.created_ms,
                       .headers = {}};
   HttpHeaders abort_headers;  // They are read first, so that a failure leaves no upload behind.
@@ -125,7 +126,7 @@ Outcome<PartRecord> store_part(const Context& context, const Call& call, const F
   TRY(StoredBody body,
       store_body(context, call, {.bucket = bucket, .key = key, .upload = upload.id, .part = number},
                  part));
-  PartRecord record = part.take_record(context.clock.wall_ms(), body.size);
+  PartRecord record = part.take_record(date::to_show(context.clock), body.size);
   TRY(const bool is_lost, commit_part(context, call, upload, record, std::move(body)));
   if (is_lost) return was_collected();
   return record;
@@ -266,12 +267,13 @@ Outcome<std::vector<PartRecord>> Multipart::find_parts(const Call& call, BytesVi
 // Errors: InvalidRequest, InvalidPart, BadDigest.
 Outcome<ObjectRecord> Multipart::make_object(const Call& call, FoundUpload upload,
                                              const std::vector<PartRecord>& parts) const {
-  ObjectRecord record{.head = {.modified_ms = context_.clock.wall_ms(), .etag = etag_of(parts)},
-                      .headers = std::move(upload.record.headers),
-                      .tags = std::move(upload.record.tags),
-                      .upload = std::move(upload.id),
-                      .lock = std::move(upload.record.lock),
-                      .acl = std::move(upload.record.acl)};
+  ObjectRecord record{
+      .head = {.modified_ms = date::to_show(context_.clock), .etag = etag_of(parts)},
+      .headers = std::move(upload.record.headers),
+      .tags = std::move(upload.record.tags),
+      .upload = std::move(upload.id),
+      .lock = std::move(upload.record.lock),
+      .acl = std::move(upload.record.acl)};
   for (const PartRecord& part : parts) {
     record.head.size += part.size;
     record.pieces.push_back(part.piece);

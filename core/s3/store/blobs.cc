@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/date/dates.h"
 #include "core/runtime/knob.h"
 #include "core/runtime/task_group.h"
 #include "core/s3/store/arriving_body.h"
@@ -89,7 +90,7 @@ class BlobWriter {
   void add_chunk(Bytes chunk, BlobRecord::State state, std::vector<kv::Mutation>& mutations) {
     const auto bytes = static_cast<std::uint32_t>(chunk.size());
     mutations.push_back({chunk_key(owner_.bucket, id_, chunks_++), std::move(chunk)});
-    const BlobRecord record{.touched_ms = context_.clock.wall_ms(),
+    const BlobRecord record{.touched_ms = date::to_show(context_.clock),
                             .chunks = chunks_,
                             .state = state,
                             .owners = {{{}, owner_.key, owner_.upload, owner_.part}},
@@ -320,7 +321,7 @@ void BlobSource::keep_what_is_left(Deadline deadline) {
     if (!(*found)[i]) continue;
     auto record = BlobRecord::decode((*found)[i]->value);
     if (!record || record->state != BlobRecord::State::condemned) continue;
-    record->touched_ms = context_.clock.wall_ms();
+    record->touched_ms = date::to_show(context_.clock);
     batch.conditions.push_back(version_is(asked[i], (*found)[i]->version));
     batch.mutations.push_back({asked[i], record->encode()});
   }
@@ -360,7 +361,7 @@ Outcome<std::optional<StoredBody>> share_octets(const Context& context, const Ca
     BlobOwner as_seen = owner;
     if (buckets[keys[i]] == owner.bucket) as_seen.bucket.clear();
     if (!add_blob_owner(record, std::move(as_seen))) return std::optional<StoredBody>();
-    record.touched_ms = context.clock.wall_ms();
+    record.touched_ms = date::to_show(context.clock);
     body.conditions.push_back(version_is(keys[i], found[i]->version));
     body.mutations.push_back({keys[i], record.encode()});
   }

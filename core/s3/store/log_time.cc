@@ -5,7 +5,8 @@
 #include <cstdlib>
 #include <functional>
 
-#include "core/access/majority_time.h"
+#include "core/date/dates.h"
+#include "core/date/majority_time.h"
 #include "core/kv/spread.h"
 
 namespace keelson::api::s3 {
@@ -25,24 +26,13 @@ Bytes clock_key(std::uint64_t node) {
   return kv::spread("s3") + Bytes("s3/clock-") + std::to_string(node);
 }
 
-// If all clocks leap, as after a suspension, this machine's knows that before the majority's does.
-// Its lead is limited, because nothing can shorten a lock that a wrong clock has dated.
-std::int64_t later_clock_ms(const Context& context) {
-  constexpr std::int64_t kLeadMsMax = std::int64_t{30} * 86'400'000;
-  const Clock* const machine = context.options.machine_clock;
-  const std::int64_t date_ms = context.clock.wall_ms();
-  if (machine == nullptr) return date_ms;
-  return std::clamp(machine->wall_ms(), date_ms, date_ms + kLeadMsMax);
-}
-
 }  // namespace
 
 Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
   const Instant give_up = context.clock.now() + kPatience;
   while (true) {
     // Before the row: what is read later may only hold longer.
-    const std::int64_t now_ms =
-        std::min(kv::ms_of(context.store.log_now()), context.clock.wall_ms());
+    const std::int64_t now_ms = date::to_delete_by(context.clock, context.store.log_now());
     TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
     const MajorityTime majority = MajorityTime::of(found[0]);
     if (majority.ms > 0) return majority.correct(now_ms);
@@ -61,13 +51,13 @@ Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
 
 Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline) {
   TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
-  return std::max(later_clock_ms(context), MajorityTime::of(found[0]).ms);
+  return std::max(date::to_stamp(context.clock, {}), MajorityTime::of(found[0]).ms);
 }
 
 Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
                                      std::string_view bucket) {
   const WriteSettings& settings = context.store.known_settings(bucket);
-  const std::int64_t own_ms = later_clock_ms(context);
+  const std::int64_t own_ms = date::to_stamp(context.clock, {});
   // A node that has just started may not know the log's time, but a row's version is such a time.
   const kv::Timestamp log = std::max(context.store.log_now(), kv::Timestamp(settings.version));
   const bool seems_slow = own_ms + MajorityTime::kAheadMsMax < kv::ms_of(log);
@@ -97,7 +87,7 @@ void ClockWatch::start() {
     while (true) {
       const std::uint64_t epoch = epoch_of_ ? epoch_of_(MajorityTime::key()) : 0;
       if (std::exchange(reported_in, epoch) != epoch) reported_ms = 0;
-      const std::int64_t now_ms = context_.clock.wall_ms();
+      const std::int64_t now_ms = date::to_show(context_.clock);
       if (std::abs(now_ms - reported_ms) >= kBetweenReportsMs && may_have_(MajorityTime::key())) {
         const auto is_known = write();
         health_.note(kClockJob, is_known);
@@ -117,7 +107,7 @@ Outcome<bool> ClockWatch::write() {
   TRY(const auto asked, context_.store.get({MajorityTime::key()}, deadline));
   if (!asked[0]) return false;  // Nobody has asked for the time.
   // The report has no condition, so nodes that report at the same moment are all heard.
-  kv::Batch report{.mutations = {{clock_key(self), std::to_string(context_.clock.wall_ms())}}};
+  kv::Batch report{.mutations = {{clock_key(self), std::to_string(date::to_show(context_.clock))}}};
   TRY(context_.store.execute(std::move(report), deadline));
   std::vector<Bytes> keys = {MajorityTime::key()};
   for (const std::uint64_t node : cluster == nullptr ? std::vector{self} : cluster->members()) {

@@ -1,12 +1,12 @@
 // The time that locks and rules go by: that of the log (core/kv/hlc.h), checked against a majority
 // of the clocks.
 //
-// A node's clock is that of a majority already (core/transport/majority_clock.h), but not if it has
+// A node's clock is that of a majority already (core/date/majority_clock.h), but not if it has
 // just started, or has peers of release 0.8.0 or earlier. A lock must hold even then. So every node
 // also writes down its clock, and the time that a majority has reached:
 //
 //   "s3/clock-" node     a clock, in milliseconds since 1970
-//   "s3/time"            the majority's time (core/access/majority_time.h)
+//   "s3/time"            the majority's time (core/date/majority_time.h)
 //
 // The time here is never before the latter, and at most five minutes beyond it. While the rows are
 // not written, locks only hold longer. A node that is down counts with its last report. No node

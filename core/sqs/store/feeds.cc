@@ -5,6 +5,7 @@
 
 #include "core/access/callers.h"
 #include "core/access/condition_keys.h"
+#include "core/date/dates.h"
 
 namespace keelson::api::sqs {
 
@@ -18,7 +19,7 @@ access::Identity service_of_feed(const Feed& feed) {
 Outcome<access::Decision> decide_feed(const Context& context, const access::Identity& who,
                                       const Feed& feed) {
   TRY(const access::Policy* const policy, context.store.parsed_policy(feed.target_policy));
-  access::Facts facts = access::facts_of_time(context.clock.wall_ms());
+  access::Facts facts = access::facts_of_time(date::to_show(context.clock));
   // The messages never leave the cluster, so a policy that demands TLS is satisfied.
   facts.emplace("aws:securetransport", "true");
   facts.emplace("aws:sourceaccount", kAccount);

@@ -1,8 +1,8 @@
 #include "core/access/callers.h"
 
 #include "core/access/gate.h"
-#include "core/access/majority_time.h"
 #include "core/access/users.h"
+#include "core/date/majority_time.h"
 #include "tests/core/aws/adapter_fixture.h"
 
 namespace keelson::access {

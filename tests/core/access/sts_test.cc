@@ -1,7 +1,7 @@
 #include "core/access/sts.h"
 
-#include "core/access/majority_time.h"
 #include "core/access/users.h"
+#include "core/date/majority_time.h"
 #include "core/http/xml.h"
 #include "tests/core/aws/adapter_fixture.h"
 

@@ -1,6 +1,6 @@
 #include <fmt/format.h>
 
-#include "core/access/majority_time.h"
+#include "core/date/majority_time.h"
 #include "core/digest/checksums.h"
 #include "core/s3/jobs/expirer.h"
 #include "tests/core/events/events_fixture.h"

@@ -125,8 +125,8 @@ TEST(WrongClockTest, AStepOfAllClocksIsFollowedAfterThePeersWereRolledBack) {
 TEST(WrongClockTest, TheReadingOfADeadNodeCountsOnlyWhileAVoterThatShouldTellIsMissing) {
   for (const std::size_t voters_that_tell : {1, 3}) {
     ManualClock machine;
-    raft::MajorityClock clock(machine, NodeId(1), 4s, [&] {
-      return raft::MajorityClock::Cluster{voters_that_tell, -kWrongByMs};
+    date::MajorityClock clock(machine, NodeId(1), 4s, [&] {
+      return date::MajorityClock::Cluster{voters_that_tell, -kWrongByMs};
     });
     clock.note_reading(NodeId(3), -kWrongByMs);
     machine.advance_to(machine.now() + 10s);
@@ -137,8 +137,8 @@ TEST(WrongClockTest, TheReadingOfADeadNodeCountsOnlyWhileAVoterThatShouldTellIsM
 TEST(WrongClockTest, AStartBetweenAFastAndASlowClockGoesByTheLog) {
   const ManualClock fast{};
   const std::int64_t right = -kWrongByMs;
-  raft::MajorityClock clock(fast, NodeId(1), 4s, [&] {
-    return raft::MajorityClock::Cluster{5, right};
+  date::MajorityClock clock(fast, NodeId(1), 4s, [&] {
+    return date::MajorityClock::Cluster{5, right};
   });
   clock.note_reading(NodeId(2), right);
   clock.note_reading(NodeId(3), right - 2 * kWrongByMs);
@@ -158,8 +158,8 @@ TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
               {5, {n2, n3, n4}, true}};
   for (const auto& row : rows) {
     const ManualClock machine{};
-    raft::MajorityClock clock(machine, NodeId(1), 4s,
-                              [&] { return raft::MajorityClock::Cluster{row.voters}; });
+    date::MajorityClock clock(machine, NodeId(1), 4s,
+                              [&] { return date::MajorityClock::Cluster{row.voters}; });
     for (const NodeId peer : row.ahead) clock.note_reading(peer, kWrongByMs);
     EXPECT_EQ(clock.wall_ms(), row.is_moved ? kWrongByMs : 0) << &row - rows;
   }

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/access/majority_time.h"
+#include "core/date/majority_time.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/repairs.h"
 #include "scenarios/node/cluster/drawn_knobs.h"

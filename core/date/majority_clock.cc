@@ -1,5 +1,5 @@
 // Tested by tests/core/node/wrong_clock_test.cc and the storm's part wrong_clocks.
-#include "core/transport/majority_clock.h"
+#include "core/date/majority_clock.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -8,7 +8,7 @@
 
 #include "core/raft/quorum.h"
 
-namespace keelson::raft {
+namespace keelson::date {
 
 namespace {
 
@@ -35,6 +35,11 @@ std::int64_t MajorityClock::wall_ms() const {
     settle();
   }
   return std::abs(offset_ - own) <= kToleranceMs ? own_ms : own_ms + (offset_ - own);
+}
+
+WallBounds MajorityClock::wall_bounds() const {
+  const std::int64_t date_ms = wall_ms();
+  return {machine_.wall_ms(), date_ms, date_ms, date_ms};
 }
 
 void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
@@ -65,7 +70,7 @@ void MajorityClock::settle() const {
   const bool lacks_voter = cluster.voters == 0 || offsets.size() < cluster.voters;
   if (!has_majority_agreed_ && lacks_voter) offsets.insert(offsets.end(), old.begin(), old.end());
   std::sort(offsets.begin(), offsets.end());
-  const std::size_t majority = majority_of(std::max(cluster.voters, offsets.size()));
+  const std::size_t majority = raft::majority_of(std::max(cluster.voters, offsets.size()));
   const bool hears_majority = cluster.voters > 0 && offsets.size() >= majority;
   const std::size_t counted = std::min(majority, offsets.size());
   const std::int64_t earliest = offsets[offsets.size() - counted];
@@ -88,4 +93,4 @@ void MajorityClock::settle() const {
   has_majority_agreed_ = hears_majority && latest - earliest <= kToleranceMs;
 }
 
-}  // namespace keelson::raft
+}  // namespace keelson::date

@@ -18,7 +18,7 @@
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
 
-namespace keelson::raft {
+namespace keelson::date {
 
 class MajorityClock final : public Clock {
  public:
@@ -37,6 +37,7 @@ class MajorityClock final : public Clock {
 
   Instant now() const override { return machine_.now(); }
   std::int64_t wall_ms() const override;
+  WallBounds wall_bounds() const override;
 
   const Clock& machine() const { return machine_; }
   void note_reading(NodeId peer, std::int64_t its_wall_ms);
@@ -61,4 +62,4 @@ class MajorityClock final : public Clock {
   mutable bool has_majority_agreed_ = false;
 };
 
-}  // namespace keelson::raft
+}  // namespace keelson::date

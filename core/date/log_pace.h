@@ -10,7 +10,7 @@
 
 #include "core/kv/hlc.h"
 
-namespace keelson::kv {
+namespace keelson::date {
 
 class LogPace final : public Clock {
  public:
@@ -20,11 +20,11 @@ class LogPace final : public Clock {
   Instant now() const override { return date_.now(); }
   std::int64_t wall_ms() const override {
     const std::int64_t date_ms = date_.wall_ms();
-    const Timestamp log = continued();
+    const kv::Timestamp log = continued();
     return ms_of(log - 2 * ahead_) > date_ms ? ms_of(log) : date_ms;
   }
 
-  void note_ceiling(Timestamp ceiling) {
+  void note_ceiling(kv::Timestamp ceiling) {
     if (ceiling - ahead_ <= continued()) return;
     reached_ = ceiling - ahead_;
     since_ = now();
@@ -32,12 +32,12 @@ class LogPace final : public Clock {
 
  private:
   // It is a little slow, so that the date catches up in the end, however the clocks drift.
-  Timestamp continued() const { return reached_ + (now() - since_) / 128 * 127; }
+  kv::Timestamp continued() const { return reached_ + (now() - since_) / 128 * 127; }
 
   const Clock& date_;
   const Duration ahead_;
-  Timestamp reached_;
+  kv::Timestamp reached_;
   Instant since_;
 };
 
-}  // namespace keelson::kv
+}  // namespace keelson::date

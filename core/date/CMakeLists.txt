@@ -1,0 +1,1 @@
+keelson_library(keelson_date keelson_kv keelson_raft LEVEL hot)

@@ -1,0 +1,48 @@
+// The only way to ask for the date. Callers ask by purpose, and each purpose may err in another
+// direction. A house rule bans Clock::wall_ms() elsewhere in `core` and `admin`.
+//
+// All dates are milliseconds since 1970. `log` is the time of the log, from Store::now().
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "core/kv/hlc.h"
+#include "core/runtime/clock.h"
+
+namespace keelson::date {
+
+// Returns the best guess, which may be early or late. It is for what people read, for signatures,
+// and for whatever else costs no acknowledged data if it is wrong.
+inline std::int64_t to_show(const Clock& clock) {
+  return clock.wall_ms();
+}
+
+// Returns what this machine's own clock says, whatever its peers say.
+inline std::int64_t of_machine(const Clock& clock) {
+  return clock.wall_bounds().machine_ms;
+}
+
+// Returns the date from which new data counts its age. It may be late. Where it may also be early,
+// the write is recorded (doubts.h).
+inline std::int64_t to_stamp(const Clock& clock, kv::Timestamp) {
+  // If all clocks leap, as after a suspension, this machine's knows that before the majority's
+  // does. Its lead is limited, because nothing can shorten a lock that a wrong clock has dated.
+  constexpr std::int64_t kLeadMsMax = std::int64_t{30} * 86'400'000;
+  const std::int64_t date_ms = clock.wall_ms();
+  return std::clamp(of_machine(clock), date_ms, date_ms + kLeadMsMax);
+}
+
+// Returns the date by which data is deleted and locks end. It may be early, and is never late.
+// Whatever counts an age also needs Ages (ages.h).
+inline std::int64_t to_delete_by(const Clock& clock, kv::Timestamp log) {
+  return std::min(clock.wall_bounds().reached_ms, kv::ms_of(log));
+}
+
+// Returns the date of a record that only recognizes a repeated request. It may be late, so that a
+// node with a slow clock writes no record that seems expired to its peers.
+inline std::int64_t of_receipt(const Clock& clock, kv::Timestamp log) {
+  return std::max(clock.wall_ms(), kv::ms_of(log));
+}
+
+}  // namespace keelson::date
