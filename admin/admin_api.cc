@@ -160,6 +160,9 @@ api::HttpResponse AdminApi::answer(const api::HttpRequest& request, const Caller
   if (endpoint == "recovery" && ground_.recovery != nullptr) {
     return serve_recovery(*ground_.recovery, request, caller, deadline);
   }
+  if (endpoint == "date" && ground_.majority_clock != nullptr) {
+    return serve_date(*ground_.majority_clock, request, caller);
+  }
   return read(caller, request, endpoint, deadline);
 }
 

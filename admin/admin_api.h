@@ -33,6 +33,7 @@
 #include "admin/data/queues_api.h"
 #include "admin/data/tables_api.h"
 #include "admin/login/users_api.h"
+#include "admin/operations/date_api.h"
 #include "admin/operations/growth_api.h"
 #include "admin/operations/heat_api.h"
 #include "admin/operations/operator_api.h"
@@ -60,6 +61,7 @@ struct AdminGround {
   placement::Placement* placement = nullptr;  // Without it there is no endpoint "growth".
   recovery::Recovery* recovery = nullptr;     // Without it there is no endpoint "recovery".
   const Clock* machine_clock = nullptr;       // Is set if `clock` is that of a majority.
+  date::MajorityClock* majority_clock = nullptr;  // Without it there is no endpoint "date".
 };
 
 struct AdminSettings {

@@ -67,6 +67,7 @@ NodeStatus NodeControl::node_status() const {
   status.key_problem = node_.key_requirement().problem();
   status.secret_problems = node_.secret_watch().problems();
   status.planner_stalls = node_.placement().stalls();
+  if (node_.coordinator().is_leader()) status.date_problem = date::describe_hold(node_.clock());
   status.job_stalls = node_.job_stalls();
   status.damaged_values = node_.value_repair().unrepaired();
   status.state_damage = node_.state_replacement().problem();

@@ -91,7 +91,8 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
                          .heat = &node.heat(),
                          .placement = &node.placement(),
                          .recovery = &node.recovery(),
-                         .machine_clock = &env.clock},
+                         .machine_clock = &env.clock,
+                         .majority_clock = &node.majority_clock()},
       admin_settings(node));
   node.serve_admin_calls([&listener, &control](NodeId from, Bytes request) {
     if (auto reply = control->serve_backup_part(request)) return *std::move(reply);

@@ -25,6 +25,7 @@ target_compile_definitions(raft_test PRIVATE GOLDEN_FOLDER="${CMAKE_CURRENT_SOUR
 keelson_tests(transport_test core/transport keelson_scenarios keelson_net test_directory)
 target_sources(transport_test PRIVATE core/transport/certificates.cc)
 keelson_tests(kv_test core/kv keelson_kv keelson_kv_proto rapidcheck test_map_store)
+keelson_tests(date_test core/date keelson_date)
 keelson_tests(state_test core/state keelson_state keelson_sim rapidcheck test_map_store)
 keelson_tests(http_test core/http keelson_http keelson_sim)
 keelson_tests(access_test core/access keelson_access)

@@ -213,6 +213,8 @@ Result<std::vector<Remains>> go_on_alone(Env& env, const std::string& new_cluste
   // The new cluster must serve even if the old one was superseded (core/node/timeline.h).
   if (env.disk.remove("TIMELINE", Deadline::never()))
     TRY(env.disk.sync_directory("", Deadline::never()));
+  // Its clock has lost its witnesses (core/date/majority_clock.h). The next write syncs the name.
+  TRY(env.disk.open(storage::kSurvivorFile, OpenMode::create, Deadline::never()));
   survivor.identity.cluster_id = new_cluster_id;
   survivor.identity.founders = {{survivor.identity.node_id, survivor.identity.incarnation}};
   TRY(storage::write_identity(env.disk, survivor.identity, Deadline::never()));

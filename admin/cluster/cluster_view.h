@@ -98,6 +98,8 @@ struct NodeStatus {
   std::vector<NodeId> parted_peers = {};
   std::set<NodeId> successors = {};
   std::map<NodeId, std::string> withheld_addresses = {};
+  std::string date_problem =
+      {};  // See core/date/doubts.h. Only the default group's leader has one.
 };
 
 class ClusterView {

@@ -32,6 +32,7 @@ bool is_for_leader(const api::HttpRequest& request, std::string_view endpoint) {
   const std::vector<std::string> path = segments_of(endpoint);  // "s3", "buckets", "b", "objects"
   const bool is_data =
       path[0] == "dynamo" || path[0] == "s3" || path[0] == "sqs" || path[0] == "users";
+  if (endpoint == "date") return !is_read(request);  // The log follows the date of that leader.
   if (!is_data) return false;
   if (!is_read(request)) return true;
   return path.size() > 3 && (path[3] == "items" || path[3] == "objects" || path[3] == "versions" ||

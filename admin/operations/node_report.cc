@@ -104,6 +104,7 @@ std::string NodeReport::encode() const {
       {"certificate_ends", json::value_from(certificate_ends)},
       {"foreign_peers", std::move(foreign)},
       {"key_problem", key_problem},
+      {"date_problem", date_problem},
       {"listeners", json::value_from(listeners)},
       {"planner_stalls", json::array(planner_stalls.begin(), planner_stalls.end())},
       {"job_stalls", json::array(job_stalls.begin(), job_stalls.end())},
@@ -151,6 +152,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   report.disk_problems = texts_of(said.if_contains("disk_problems"));
   report.is_disk_low = flag_in(said, "is_disk_low");
   report.key_problem = text_in(said, "key_problem");
+  report.date_problem = text_in(said, "date_problem");
   report.is_disk_full = flag_in(said, "is_disk_full");
   report.is_draining = flag_in(said, "is_draining");
   report.wall_ms = static_cast<std::int64_t>(number_in(said, "wall_ms"));

@@ -97,6 +97,7 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
     report.foreign_peers[peer] = to_string(cluster);
   }
   report.key_problem = node.key_problem;
+  report.date_problem = node.date_problem;
   for (const auto& [peer, reply] : reached) {
     auto& ms = report.sees[peer];
     if (reply.is_there) ms = in_ms(reply.took);

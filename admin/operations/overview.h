@@ -34,6 +34,7 @@
 //                 what was committed a moment ago
 //   placement     the planner is stalled (core/placement/planner.h)
 //   job           a background job has failed for a minute (core/aws/job_health.h)
+//   date          expiry is held back, because no two clocks confirm the date (core/date/doubts.h)
 //   disk_low      the disk will be full soon
 //   clock         the node's clock is more than half a second off the median of all clocks
 //   certificate   a TLS certificate that the node shows ends within 14 days, or has ended
@@ -85,6 +86,7 @@ struct NodeReport {
   std::string obstacle_to_resuming = {};  // These three are as in NodeStatus.
   std::optional<std::int64_t> resumed_from_ms = {};
   std::vector<NodeId> parted_peers = {};
+  std::string date_problem = {};
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);

@@ -499,6 +499,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report && !report->key_problem.empty()) {
       reasons.push_back({.code = "keys", .text = report->key_problem, .node = node});
     }
+    if (report && !report->date_problem.empty()) {
+      reasons.push_back({.code = "date", .text = report->date_problem, .node = node});
+    }
     if (report) judge_planner(*report, reasons);
     if (report) judge_jobs(*report, reasons);
     if (report) judge_damage(*report, reasons);
@@ -508,7 +511,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   static constexpr std::string_view kWorstFirst[] = {
       "superseded", "address", "no_leader", "no_writes", "damage",      "rollback",   "diverged",
       "foreign",    "keys",    "secrets",   "disk_full", "unreachable", "redundancy", "lagging",
-      "placement",  "job",     "disk_low",  "clock",     "certificate"};
+      "placement",  "job",     "date",      "disk_low",  "clock",       "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -7,7 +7,6 @@
 
 #include "core/access/sts.h"
 #include "core/date/dates.h"
-#include "core/date/majority_time.h"
 #include "core/digest/checksums.h"
 #include "core/digest/digest.h"
 
@@ -18,7 +17,6 @@ namespace {
 using api::AuthError;
 using api::AuthFailure;
 
-constexpr std::int64_t kLongAgoMs = 1;
 constexpr Duration kRenewAfter = kUserIsTrusted * 3 / 5;
 
 // The session's token, in the header or the query.
@@ -121,7 +119,7 @@ std::variant<Immutable<Callers::Known>, AuthFailure> Callers::find(const std::st
   auto recalled = recall(id, deadline);
   if (!recalled) return AuthFailure{AuthError::store_failed, recalled.error().message};
   const Immutable<Known>& known = *recalled;
-  const std::int64_t now_ms = date::to_show(clock_);
+  const std::int64_t now_ms = date::of_rights(clock_, store_.now());
   if (!known) {
     const auto end = end_of_session_key(id);
     if (end && *end <= now_ms) return ended_session();
@@ -176,9 +174,6 @@ Result<std::optional<Callers::Known>> Callers::read_session(const SessionRecord&
               .who = Identity::root(),
               .token = session.token,
               .ends_ms = session.ends_ms};
-  // A node whose clock is slow must not keep a session alive.
-  TRY(const auto time, store_.get({MajorityTime::key()}, deadline));
-  if (MajorityTime::of(time[0]).ms >= session.ends_ms) known.ends_ms = kLongAgoMs;
   if (session.user.empty()) {
     // A session from before the node had a credentials file has no parent key, and so ends here.
     const Bytes mark = mark_of_root_key(session.parent_key);

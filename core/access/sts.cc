@@ -10,7 +10,6 @@
 #include "core/aws/service_store.h"
 #include "core/base/number.h"
 #include "core/date/dates.h"
-#include "core/date/majority_time.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
@@ -238,7 +237,7 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   SessionRecord& record = session.record;
   // This comes before any suspension, during which a reload could replace the secret that signed.
   if (callers_) record.parent_mark = callers_->mark_of_root_key(caller.authentication.access_key);
-  TRY(const std::int64_t now_ms, read_time(deadline));
+  const std::int64_t now_ms = date::of_rights(clock_, store_.now());
   record.ends_ms = now_ms + seconds * 1000;
   record.parent_key = caller.authentication.access_key;
   record.user = caller.who.caller.name;
@@ -271,37 +270,17 @@ SessionService::Outcome<SessionService::Session> SessionService::begin(const Sig
   record.secret = session.key.secret;
   const Bytes second_half = random_.identifier();
   record.token = api::base64_encode(random_.identifier()) + api::base64_encode(second_half);
-  TRY(store_session(session, now_ms, deadline));
+  TRY(store_session(session, deadline));
   return session;
 }
 
-SessionService::Outcome<std::int64_t> SessionService::read_time(Deadline deadline) {
-  const auto found = store_.get({MajorityTime::key()}, deadline);
-  if (!found) return Problem{503, "ServiceUnavailable", found.error().message};
-  if (!(*found)[0]) {
-    kv::Batch batch{.token = kv::own_token(random_.identifier())};
-    batch.conditions.push_back(api::is_absent(MajorityTime::key()));
-    batch.mutations.push_back(MajorityTime::request());
-    (void)store_.execute(std::move(batch), deadline);  // If it fails, the next session asks again.
-  }
-  const std::int64_t own_ms = date::to_show(clock_);
-  const std::int64_t now_ms = MajorityTime::of((*found)[0]).correct(own_ms);
-  // The row has the time of a slow clock while a member's report is missing. If the log is on this
-  // node's side, a session by that time may be over before it begins.
-  const bool is_confirmed = std::abs(own_ms - kv::ms_of(store_.now())) < MajorityTime::kAheadMsMax;
-  if (is_confirmed && now_ms + MajorityTime::kAheadMsMax < own_ms) {
-    return Problem{503, "ServiceUnavailable", "The nodes have not agreed on the time yet."};
-  }
-  return now_ms;
-}
-
 SessionService::Outcome<void> SessionService::store_session(const Session& session,
-                                                            std::int64_t now_ms,
                                                             Deadline deadline) {
   kv::Batch batch{.token = kv::own_token(random_.identifier())};
   batch.mutations.push_back({session_row(session.key.id), session.record.encode()});
+  const std::int64_t over_ms = date::to_delete_by(clock_, store_.now());
   const auto ended = store_.scan({.from = session_row(kSessionKey),
-                                  .to = session_row(session_key_prefix(now_ms)),
+                                  .to = session_row(session_key_prefix(over_ms)),
                                   .rows_limit = kRemovedAtOnce,
                                   .value_octets = 0},
                                  deadline);

@@ -50,8 +50,7 @@ class SessionService {
   Outcome<Session> begin(const SignedRequest& caller, const Form& form, std::int64_t seconds,
                          Deadline deadline);
   // Returns this node's time, corrected by the majority of the clocks.
-  Outcome<std::int64_t> read_time(Deadline deadline);
-  Outcome<void> store_session(const Session& session, std::int64_t now_ms, Deadline deadline);
+  Outcome<void> store_session(const Session& session, Deadline deadline);
 
   const Clock& clock_;
   RandomSource& random_;

@@ -24,6 +24,7 @@
 
 #include "core/aws/lost_rows.h"
 #include "core/aws/sdk_call.h"
+#include "core/date/ages.h"
 #include "core/kv/accepted_loss.h"
 #include "core/kv/store.h"
 #include "core/runtime/knob.h"
@@ -134,6 +135,11 @@ class ServiceStore {
                 get_around_lost({kv::accepted_versions_key(), kv::acceptance_key(key)}, deadline));
     return (found[0] && kv::LostVersions::of(found[0]->value).contains(version)) ||
            (found[1] && found[1]->version >= version);
+  }
+  // Whatever deletes data for its age asks this, after it has read that data.
+  Outcome<date::Ages> ages(std::int64_t now_ms, Deadline deadline) {
+    KEELSON_TRY(const Values found, get({date::doubts_key()}, deadline));
+    return date::Ages(now_ms, date::doubts_in(found[0]));
   }
   // A batch without a token is given one.
   Outcome<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) {

@@ -42,7 +42,10 @@ auto metered(const ReadMeter& meter, Deadline deadline, const Read& read) {
 
 Coordinator::Coordinator(Env& env, CoordinatorOptions options, raft::RaftNode& raft,
                          PeerCaller& peers, StateStore& state)
-    : env_(env), options_(std::move(options)), raft_(raft), state_(state),
+    : env_(env),
+      options_(std::move(options)),
+      raft_(raft),
+      state_(state),
       client_(env, options_, raft, peers, leader_, timestamps_),
       timestamps_(env, options_.timestamps, raft, client_),
       resolver_(env, options_, client_, timestamps_, raft, state),
@@ -50,6 +53,8 @@ Coordinator::Coordinator(Env& env, CoordinatorOptions options, raft::RaftNode& r
       shards_(options_, client_, state),
       shard_mover_(env, options_, client_, shards_, resolver_, raft, state),
       mirrors_(env, options_, raft, *this),
+      doubts_(env, *this),
+      row_of_doubts_(state, {date::doubts_key(), date::doubts_key() + '\0'}),
       fibers_(env.scheduler) {
   CHECK(!options_.groups.empty());
   CHECK(std::is_sorted(options_.groups.begin(), options_.groups.end()));
@@ -76,8 +81,17 @@ void Coordinator::renew_loop() {
     leader_.give_groups_ceilings(Deadline::in(env_.clock, interval));
     leader_.forget_closed_proposals();
     ask_other_groups(Deadline::in(env_.clock, interval));
+    if (is_leader())
+      doubts_.tend([this] { return own_row_of_doubts(); }, Deadline::in(env_.clock, interval));
     env_.scheduler.sleep_for(interval);
   }
+}
+
+Result<date::Doubts::Row> Coordinator::own_row_of_doubts() {
+  const GroupId group = group_of(row_of_doubts_.range().from);
+  if (client_.is_outside(group)) return Error{ErrorCode::unavailable, "another node has the row"};
+  TRY(const std::vector<Row> rows, row_of_doubts_.scan(group, 1));
+  return rows.empty() ? date::Doubts::Row() : rows.front().value;
 }
 
 // This node asks for what the members of a group find in their state: who leads, and of the default
@@ -128,6 +142,7 @@ void Coordinator::add_peer(NodeId peer) {
 
 Result<BatchOutcome> Coordinator::execute(Batch batch, Deadline deadline) {
   TRY(client_.check_size(batch));
+  TRY(doubts_.before_write(batch, deadline));
   const auto run = [this, deadline](Batch&& whole) {
     if (!mirrors_.is_mirrored_row_changed(whole)) {
       return execute_as_it_is(std::move(whole), deadline);

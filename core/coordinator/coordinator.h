@@ -18,10 +18,12 @@
 #include "core/coordinator/group_commit.h"
 #include "core/coordinator/group_leader.h"
 #include "core/coordinator/mirrors.h"
+#include "core/coordinator/rare_rows.h"
 #include "core/coordinator/resolver.h"
 #include "core/coordinator/shard_directory.h"
 #include "core/coordinator/shard_mover.h"
 #include "core/coordinator/timestamps.h"
+#include "core/date/doubts.h"
 #include "core/kv/store.h"
 #include "core/raft/raft_node.h"
 #include "core/runtime/env.h"
@@ -95,6 +97,7 @@ class Coordinator : public Store, public Leadership {
   bool is_leader_of(GroupId group) const;
   Result<void> verify_leader_of(GroupId group, Deadline deadline);
   void renew_loop();
+  Result<date::Doubts::Row> own_row_of_doubts();
   void ask_other_groups(Deadline deadline);
 
   // retried_calls.cc
@@ -126,6 +129,8 @@ class Coordinator : public Store, public Leadership {
   ShardDirectory shards_;
   ShardMover shard_mover_;
   Mirrors mirrors_;
+  date::Doubts doubts_;
+  RareRows row_of_doubts_;
   bool draining_ = false;
   TaskGroup fibers_;
 };

@@ -12,6 +12,9 @@
 
 namespace keelson::date {
 
+// An error of a clock up to this size is ignored. The log's time varies by some seconds anyway.
+inline constexpr std::int64_t kLeapMs = 10'000;
+
 // Returns the best guess, which may be early or late. It is for what people read, for signatures,
 // and for whatever else costs no acknowledged data if it is wrong.
 inline std::int64_t to_show(const Clock& clock) {
@@ -23,20 +26,35 @@ inline std::int64_t of_machine(const Clock& clock) {
   return clock.wall_bounds().machine_ms;
 }
 
+// Returns the date by which a right begins and ends, such as a session. A slow clock must not keep
+// that alive, so the log's time counts, unless the clocks show that it is ahead.
+inline std::int64_t of_rights(const Clock& clock, kv::Timestamp log) {
+  const WallBounds bounds = clock.wall_bounds();
+  const std::int64_t date_ms = clock.wall_ms();
+  const std::int64_t late_ms =
+      bounds.is_agreed ? std::min(kv::ms_of(log), bounds.latest_ms) : kv::ms_of(log);
+  return late_ms > date_ms + kLeapMs ? late_ms : date_ms;
+}
+
 // Returns the date from which new data counts its age. It may be late. Where it may also be early,
-// the write is recorded (doubts.h).
-inline std::int64_t to_stamp(const Clock& clock, kv::Timestamp) {
+// the store records a doubt (doubts.h).
+inline std::int64_t to_stamp(const Clock& clock, kv::Timestamp log) {
   // If all clocks leap, as after a suspension, this machine's knows that before the majority's
   // does. Its lead is limited, because nothing can shorten a lock that a wrong clock has dated.
   constexpr std::int64_t kLeadMsMax = std::int64_t{30} * 86'400'000;
-  const std::int64_t date_ms = clock.wall_ms();
+  const std::int64_t date_ms = of_rights(clock, log);
   return std::clamp(of_machine(clock), date_ms, date_ms + kLeadMsMax);
+}
+
+// Returns the date that the log's time follows. It may be early, because the log never goes back.
+inline std::int64_t for_log(const Clock& clock) {
+  return clock.wall_bounds().reached_ms;
 }
 
 // Returns the date by which data is deleted and locks end. It may be early, and is never late.
 // Whatever counts an age also needs Ages (ages.h).
 inline std::int64_t to_delete_by(const Clock& clock, kv::Timestamp log) {
-  return std::min(clock.wall_bounds().reached_ms, kv::ms_of(log));
+  return std::min(for_log(clock), kv::ms_of(log));
 }
 
 // Returns the date of a record that only recognizes a repeated request. It may be late, so that a

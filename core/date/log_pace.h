@@ -8,6 +8,7 @@
 
 #include <cstdint>
 
+#include "core/date/dates.h"
 #include "core/kv/hlc.h"
 
 namespace keelson::date {
@@ -19,7 +20,7 @@ class LogPace final : public Clock {
 
   Instant now() const override { return date_.now(); }
   std::int64_t wall_ms() const override {
-    const std::int64_t date_ms = date_.wall_ms();
+    const std::int64_t date_ms = for_log(date_);
     const kv::Timestamp log = continued();
     return ms_of(log - 2 * ahead_) > date_ms ? ms_of(log) : date_ms;
   }

@@ -1,4 +1,5 @@
-// Tested by tests/core/node/wrong_clock_test.cc and the storm's part wrong_clocks.
+// Tested by tests/core/date/three_clocks_test.cc, tests/core/node/wrong_clock_test.cc and the
+// storm's part wrong_clocks.
 #include "core/date/majority_clock.h"
 
 #include <algorithm>
@@ -6,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/date/dates.h"
 #include "core/raft/quorum.h"
 
 namespace keelson::date {
@@ -38,8 +40,37 @@ std::int64_t MajorityClock::wall_ms() const {
 }
 
 WallBounds MajorityClock::wall_bounds() const {
+  (void)wall_ms();
+  // A leap is held back no longer than it must be, so this looks at the members again.
+  if (*reached_ != offset_) settle();
   const std::int64_t date_ms = wall_ms();
-  return {machine_.wall_ms(), date_ms, date_ms, date_ms};
+  const std::int64_t origin_ms = -offset_at(now(), 0);
+  const auto not_before_date = [&](std::int64_t offset) {
+    return std::max(date_ms, origin_ms + offset);
+  };
+  const bool has_just_stepped = leapt_ && now() < leapt_->at + lifetime_;
+  return {.machine_ms = machine_.wall_ms(),
+          .reached_ms = *reached_ == offset_ ? date_ms : origin_ms + *reached_,
+          .latest_ms = latest_ ? not_before_date(*latest_) : WallBounds::kUnbounded,
+          .leapt_ms = has_just_stepped ? not_before_date(leapt_->offset) : date_ms,
+          .is_agreed = has_majority_agreed_};
+}
+
+bool MajorityClock::confirm(std::int64_t date_ms) {
+  constexpr std::int64_t kAgreesWithinMs = 60'000;
+  settle();
+  const std::int64_t told = offset_at(now(), date_ms);
+  const Heard clocks = heard(cluster_());
+  std::vector<std::int64_t> offsets = clocks.offsets;
+  offsets.push_back(offset_);
+  const auto distance = [told](std::int64_t offset) { return std::abs(offset - told); };
+  const std::int64_t nearest = std::ranges::min(offsets, {}, distance);
+  if (distance(nearest) > kAgreesWithinMs) return false;
+  reached_ = offset_ = nearest;
+  has_majority_agreed_ = true;
+  refuted_ = clocks.latest;
+  settle();
+  return std::abs(offset_ - nearest) <= kToleranceMs;  // A majority may outvote the operator.
 }
 
 void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
@@ -55,42 +86,75 @@ void MajorityClock::note_reading(NodeId peer, std::int64_t its_wall_ms) {
 }
 
 void MajorityClock::settle() const {
-  const Instant at = now();
-  const std::int64_t own = offset_at(at, machine_.wall_ms());
-  const bool is_still_outvoted = own_when_settled_ && std::abs(offset_ - own) > kToleranceMs &&
-                                 !has_stepped(own_when_settled_->offset, own);
-  own_when_settled_ = Reading{own, at};
-  std::vector<std::int64_t> offsets{own};
+  const bool was_outvoted =
+      own_when_settled_ && std::abs(offset_ - own_when_settled_->offset) > kToleranceMs;
+  const bool is_still_outvoted = !look_at_machine() && was_outvoted;
+  const Cluster cluster = cluster_();
+  const Heard clocks = heard(cluster);
+  const std::int64_t stored = offset_at(now(), cluster.stored_ms);
+  const bool is_alone = clocks.offsets.size() == 1;
+  const bool is_lone_survivor = is_alone && cluster.is_survivor;
+  if (!has_majority_agreed_) {
+    choose_first_date(clocks, stored);
+    has_majority_agreed_ =
+        clocks.is_majority && !is_lone_survivor && clocks.latest - clocks.earliest <= kToleranceMs;
+  } else if (is_lone_survivor) {
+    // A clock does not become right because its peers are lost. Its next step counts again.
+    has_majority_agreed_ = is_still_outvoted;
+    if (!is_still_outvoted) offset_ = clocks.earliest;
+  } else if (clocks.is_majority) {
+    offset_ = std::clamp(offset_, clocks.earliest, clocks.latest);
+  }
+
+  // A new cluster has no earlier time to go on from.
+  const bool is_unheard = is_alone && cluster.has_silent_peers && cluster.stored_ms > 0;
+  const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard;
+  const std::int64_t known = std::max(reached_.value_or(stored), stored);
+  reached_ = has_witness || offset_ <= known + kLeapMs ? offset_ : known;
+  latest_ = clocks.is_majority || !has_majority_agreed_ ? clocks.latest : offset_;
+  if (refuted_ && std::abs(*latest_ - *refuted_) > kLeapMs) refuted_.reset();
+  if (refuted_) latest_ = offset_;
+  if (is_lone_survivor) latest_.reset();
+}
+
+bool MajorityClock::look_at_machine() const {
+  const Reading own{offset_at(now(), machine_.wall_ms()), now()};
+  const std::optional<Reading> before = std::exchange(own_when_settled_, own);
+  if (!before || !has_stepped(before->offset, own.offset)) return false;
+  // The peers' readings are from before this step, if they have made it too.
+  const bool is_second_step = leapt_ && own.at < leapt_->at + lifetime_;
+  const std::int64_t from = is_second_step ? leapt_->offset : offset_;
+  leapt_ = Reading{from + own.offset - before->offset, own.at};
+  return true;
+}
+
+MajorityClock::Heard MajorityClock::heard(const Cluster& cluster) const {
+  std::vector<std::int64_t> offsets{own_when_settled_->offset};
   std::vector<std::int64_t> old;
   for (const auto& [peer, reading] : readings_) {
-    (at < reading.at + lifetime_ ? offsets : old).push_back(reading.offset);
+    (now() < reading.at + lifetime_ ? offsets : old).push_back(reading.offset);
   }
-  const Cluster cluster = cluster_();
   // Until a majority has agreed, an old reading is better than none of a voter that should tell.
   const bool lacks_voter = cluster.voters == 0 || offsets.size() < cluster.voters;
   if (!has_majority_agreed_ && lacks_voter) offsets.insert(offsets.end(), old.begin(), old.end());
   std::sort(offsets.begin(), offsets.end());
   const std::size_t majority = raft::majority_of(std::max(cluster.voters, offsets.size()));
-  const bool hears_majority = cluster.voters > 0 && offsets.size() >= majority;
   const std::size_t counted = std::min(majority, offsets.size());
-  const std::int64_t earliest = offsets[offsets.size() - counted];
-  const std::int64_t latest = offsets[counted - 1];
-  if (has_majority_agreed_) {
-    // A clock does not become right because its peers are lost. Its next step counts again.
-    if (cluster.is_survivor && offsets.size() == 1 && is_still_outvoted) return;
-    if (hears_majority) offset_ = std::clamp(offset_, earliest, latest);
-    return;
+  return {.offsets = offsets,
+          .is_majority = cluster.voters > 0 && offsets.size() >= majority,
+          .earliest = offsets[offsets.size() - counted],
+          .latest = offsets[counted - 1]};
+}
+
+// There is no date to go on from. The earliest deletes nothing too soon, but a peer's slow clock
+// must not overrule one that the log confirms. That may be a third machine's, if this one is fast.
+void MajorityClock::choose_first_date(const Heard& heard, std::int64_t stored) const {
+  offset_ = heard.earliest;
+  for (const std::int64_t offset : heard.offsets) {
+    const bool is_nearer = std::abs(offset - stored) < std::abs(offset_ - stored);
+    if (offset <= own_when_settled_->offset && is_nearer) offset_ = offset;
   }
-  // There is no date to go on from. The earliest deletes nothing too soon, but a peer's slow clock
-  // must not overrule one that the log confirms. That may be a third machine's, if this one is
-  // fast.
-  const std::int64_t stored = offset_at(at, cluster.stored_ms);
-  offset_ = earliest;
-  for (const std::int64_t offset : offsets) {
-    if (offset <= own && std::abs(offset - stored) < std::abs(offset_ - stored)) offset_ = offset;
-  }
-  offset_ = std::clamp(offset_, earliest, latest);
-  has_majority_agreed_ = hears_majority && latest - earliest <= kToleranceMs;
+  offset_ = std::clamp(offset_, heard.earliest, heard.latest);
 }
 
 }  // namespace keelson::date

@@ -7,6 +7,10 @@
 // rate of the monotonic clock, and moves only as far as it must to stay between these bounds. So
 // the step of one clock changes nothing, even while another machine is down.
 //
+// The only survivor of a recovery has no second clock, and cannot tell a leap of the date from an
+// error. It shows its own date, but the date that has surely been *reached* makes no leap until a
+// peer or an operator confirms it.
+//
 // A reading is late by the time of its way, which can only delay an expiry.
 #pragma once
 
@@ -14,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "core/raft/types.h"
 #include "core/runtime/clock.h"
@@ -28,7 +33,8 @@ class MajorityClock final : public Clock {
   struct Cluster {
     std::size_t voters = 0;      // Is 0 while the node does not know them.
     std::int64_t stored_ms = 0;  // The time of the log, for when the first readings disagree.
-    bool is_survivor = false;    // This node is the only voter until the others have caught up.
+    bool is_survivor = false;    // A recovery has left this node as the only voter.
+    bool has_silent_peers = false;  // Most voters are of releases that do not tell their clocks.
   };
 
   // `machine` outlives this object. A reading counts for `lifetime`.
@@ -41,6 +47,8 @@ class MajorityClock final : public Clock {
 
   const Clock& machine() const { return machine_; }
   void note_reading(NodeId peer, std::int64_t its_wall_ms);
+  // An operator says that this is the true date. Returns false if no clock that is heard agrees.
+  bool confirm(std::int64_t date_ms);
 
  private:
   // All dates are kept as offsets from the monotonic clock, in milliseconds.
@@ -49,7 +57,19 @@ class MajorityClock final : public Clock {
     Instant at;
   };
 
+  // The offsets of the clocks that count now are sorted.
+  struct Heard {
+    std::vector<std::int64_t> offsets;
+    bool is_majority = false;
+    std::int64_t earliest = 0;
+    std::int64_t latest = 0;
+  };
+
   void settle() const;
+  // Returns true if the machine's clock has stepped since the last look.
+  bool look_at_machine() const;
+  Heard heard(const Cluster& cluster) const;
+  void choose_first_date(const Heard& heard, std::int64_t stored) const;
 
   const Clock& machine_;
   const NodeId self_;
@@ -60,6 +80,10 @@ class MajorityClock final : public Clock {
   mutable std::optional<Reading> own_when_settled_;
   mutable std::int64_t offset_ = 0;
   mutable bool has_majority_agreed_ = false;
+  mutable std::optional<std::int64_t> reached_;
+  mutable std::optional<std::int64_t> latest_;  // It is empty if nothing bounds the date.
+  mutable std::optional<std::int64_t> refuted_;  // An operator has denied this latest date.
+  mutable std::optional<Reading> leapt_;        // The date, had it made the machine's last step.
 };
 
 }  // namespace keelson::date

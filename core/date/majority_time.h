@@ -1,5 +1,5 @@
-// The time that a majority of the nodes' clocks has reached. One wrong clock cannot move it, so
-// sessions, object locks and lifecycle rules go by it. core/s3/store/log_time.h writes its row.
+// The time that a majority of the nodes' clocks has reached, as a row. In releases up to 0.11.0,
+// sessions, object locks and lifecycle rules go by it. core/s3/store/log_time.h writes it for them.
 #pragma once
 
 #include <algorithm>

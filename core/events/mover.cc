@@ -302,9 +302,12 @@ sqs::Outcome<Mover::Progress> Mover::move_oldest(const s3::Outbox& outbox, Pass&
 }
 
 sqs::Outcome<Mover::Progress> Mover::drop_expired(const s3::Outbox& outbox) {
-  const kv::Timestamp horizon = queues_.store.now() - kRetention;
+  const kv::Timestamp now = queues_.store.now();
   TRY(const kv::ScanReply reply,
-      queues_.store.scan_some(first_rows(outbox.rows_before(horizon)), deadline()));
+      queues_.store.scan_some(first_rows(outbox.rows_before(now - kRetention)), deadline()));
+  if (reply.rows.empty()) return Progress::no_destination;
+  TRY(const date::Ages ages, queues_.store.ages(kv::ms_of(now), deadline()));
+  const kv::Timestamp horizon = ages.horizon(kRetention);
   kv::Batch batch;
   for (const kv::ScannedRow& row : reply.rows) {
     if (row.value.version < horizon.value) remove_once(row, batch);

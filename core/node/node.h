@@ -129,6 +129,7 @@ class Node : private raft::TransportHandler {
 
   const NodeConfig& config() const { return config_; }
   const Clock& clock() const { return clock_; }
+  date::MajorityClock& majority_clock() { return clock_; }
   kv::Coordinator& coordinator() { return *coordinator_; }
   const Readiness& readiness() const { return *readiness_; }
   const KeyRequirement& key_requirement() const { return *key_requirement_; }

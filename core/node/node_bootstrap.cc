@@ -9,6 +9,7 @@
 #include "core/node/cluster_shape.h"
 #include "core/node/node.h"
 #include "core/node/small_files.h"
+#include "core/raft/epoch.h"
 
 namespace keelson {
 
@@ -51,15 +52,15 @@ date::MajorityClock::Cluster Node::cluster_for_clock() const {
   // Earlier releases do not tell their clocks. After a rollback of most nodes, the others would
   // wait for a majority for ever.
   const bool may_hear_majority = 2 * telling > members.voters_count();
-  const auto will_tell = [this](const auto& member) {
-    const auto version = transport_->version_of(member.first).value_or(raft::kVersionOfMarks);
-    return member.second.regains_vote && version >= raft::kVersionOfMarks;
-  };
+  // It stays a survivor when the lost members are removed, since its clock is no better for that.
+  const bool had_peers = members.members.size() > 1 || directory_->identity().founders.size() > 1;
+  const bool has_recovered = raft::epoch_of(raft_->core(first).current_term()) != raft::Epoch();
   return {.voters = may_hear_majority ? members.voters_count() : std::max<std::size_t>(telling, 1),
           .stored_ms =
               kv::ms_of(directory_->state().memory(first).clock.ceiling - config_.timestamps_ahead),
-          .is_survivor =
-              members.voters_count() == 1 && std::ranges::any_of(members.members, will_tell)};
+          .is_survivor = members.voters_count() == 1 &&
+                         ((has_recovered && had_peers) || directory_->has_gone_on_alone()),
+          .has_silent_peers = !may_hear_majority};
 }
 
 // False when the node was asked to stop while it waited.

@@ -229,7 +229,7 @@ auto CollectorStore::unless_repair_is_due(Deadline deadline, const Call& call) -
 Result<kv::BatchOutcome> CollectorStore::execute(kv::Batch batch, Deadline deadline) {
   // The log's time follows a step of the date a moment later. Until then, the event or the stream
   // record of an expiry would get the old date, and might expire at once.
-  if (kv::ms_of(store_.now() + std::chrono::minutes(1)) < date::to_show(clock_)) {
+  if (kv::ms_of(store_.now() + std::chrono::minutes(1)) < date::for_log(clock_)) {
     return Error{ErrorCode::unavailable, "the log's time has not yet followed the date"};
   }
   return unless_repair_is_due(deadline, [&] { return store_.execute(std::move(batch), deadline); });

@@ -27,6 +27,9 @@ namespace keelson::storage {
 // Of data directories, since the state refers to what the log has (core/state/state_bodies.h).
 constexpr std::uint64_t kDirectoryFormat = 3;
 
+// This empty file says that `keelsonctl recover --cluster-id` has made the directory a cluster.
+inline constexpr const char* kSurvivorFile = "SURVIVOR";
+
 struct Identity {
   std::string cluster_id;  // Printable, without white space, at most 128 octets.
   NodeId node_id;

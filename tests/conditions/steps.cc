@@ -174,7 +174,11 @@ bool run_job(const std::string& name, RaceNode& node) {
       {"sweep_queues", [&] { (void)node.sqs_janitor.sweep(); }},
       {"admin_write", [&] { write_as_admin(node); }},
       {"begin_session", [&] { begin_session(node); }},
-      {"ask_time", [&] { (void)api::s3::log_time(s3, Deadline::in(s3.clock, Duration::zero())); }},
+      // A node of release 0.11.0 asks, and this one tells.
+      {"ask_time",
+       [&] {
+         node.world.store.values[access::MajorityTime::key()] = {"0", 1};
+       }},
       {"tell_time",
        [&] { (void)api::s3::ClockWatch(s3, std::chrono::seconds(1), always).write(); }},
   };
@@ -184,11 +188,6 @@ bool run_job(const std::string& name, RaceNode& node) {
 
 std::string call(const std::string& name, RaceNode& node) {
   if (run_job(name, node)) return "";
-  if (name == "age_of_time") {
-    const auto found = node.store.get({access::MajorityTime::key()}, node.deadline());
-    const std::int64_t agreed_ms = access::MajorityTime::of(found->front()).ms;
-    return "200 minutes: " + std::to_string((node.world.clock.wall_ms() - agreed_ms) / 60'000);
-  }
   access::Users users(node.world.clock, node.world.chance, node.store);
   const auto status = [](bool is_done) { return is_done ? "200" : "400"; };
   if (name == "create_user") {
@@ -218,12 +217,8 @@ std::string run_step(std::string text, RaceNode& node) {
     abandon(parse_step(text), node);
     return "";
   }
-  if (kind != "sleep" && kind != "pass") throw std::runtime_error("unknown step: " + kind);
+  if (kind != "sleep") throw std::runtime_error("unknown step: " + kind);
   node.world.scheduler.sleep_for(std::chrono::seconds(std::stol(text)));
-  if (kind == "pass") {
-    const std::string now = std::to_string(node.world.clock.wall_ms());
-    node.world.store.values[access::MajorityTime::key()] = {now, 1};
-  }
   return "";
 }
 

@@ -15,7 +15,6 @@ namespace keelson::races {
 //   ignore STEP                                    its answer is no part of the outcome
 //   sns FORM
 //   sleep SECONDS
-//   pass SECONDS                                   also tells S3 that the nodes agree on the time
 //   remember                                       notes all rows
 //   roll_back GLOB                                 these keys go back to that moment, or vanish
 //   repair SERVICE                                 users, tables, queues or buckets

@@ -9,7 +9,7 @@ ALLOWED = [
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
     Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
     *[Allowed("banned_name", f"core/date/{name}", ".wall_", "this folder answers the others")
-      for name in ("dates.h", "log_pace.h", "majority_clock.cc")],
+      for name in ("dates.h", "doubts.cc", "majority_clock.cc")],
     *[Allowed("banned_name", path, ".wall_ms", "that clock is the pace of the log, and not the date")
       for path in ("core/coordinator/timestamps.cc", "core/kv/hlc.cc")],
     Allowed("banned_name", "sim/interruption.h", "atomic", "what a signal's handler can reach"),

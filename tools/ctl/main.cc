@@ -399,6 +399,9 @@ void add_node_commands(Commands& commands, Options& options) {
       .environment("KEELSON_DATA_DIR");
   add_group(commands.add_remote("snapshot", "Compact this node's logs now", &Operator::snapshot),
             options);
+  commands.add_remote("confirm-date",
+                      "Confirm the cluster's date by this computer's clock, so that expiry goes on",
+                      &Operator::confirm_date);
   cli::Command drain = commands.add_remote(
       "drain", "Stop this node gracefully, and wait until it has stopped",
       [&options](Operator& op) { return op.drain(!options.no_wait, options.forced); });

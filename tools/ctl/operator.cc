@@ -1,5 +1,6 @@
 // Tested by tests/real/operations/operator_test.py.
 #include "tools/ctl/operator.h"
+#include "core/http/date.h"
 #include "core/raft/lag.h"
 
 #include <fmt/format.h>
@@ -317,6 +318,13 @@ int Operator::transfer_group(const std::string& group, const std::string& target
   if (!answer || answer->status != 200) return explain(group + " transfer", answer);
   return report(answer->body,
                 fmt::format("{}: {} leads", group, text_field(answer->body, "leader_id")));
+}
+
+int Operator::confirm_date() {
+  const std::string now = api::iso_date(scheduler_.clock().wall_ms());
+  const auto answer = client_.post("date", json::serialize(json::object{{"date", now}}));
+  if (!answer || answer->status != 200) return explain("confirm-date", answer);
+  return report(answer->body, fmt::format("The cluster now takes its date to be right: {}", now));
 }
 
 int Operator::snapshot() {

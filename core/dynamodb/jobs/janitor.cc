@@ -317,7 +317,7 @@ Outcome<void> Janitor::remove_expired(Table& table, const std::vector<FullRow>& 
 
 // The condition of the removal is that it has still expired: it may have been given more time.
 Outcome<void> Janitor::remove_if_expired(const Table& table, const FullRow& row) {
-  const std::int64_t now_s = date::to_show(context_.clock) / 1000;
+  const std::int64_t now_s = date::to_delete_by(context_.clock, context_.store.now()) / 1000;
   const auto item = decode_item(row.value.value);
   if (!item) return internal_error(item.error().message);
   if (!is_expired(*item, table.ttl_attribute, now_s)) return {};

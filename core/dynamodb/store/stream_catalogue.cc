@@ -119,8 +119,20 @@ Outcome<Table> decode_stream(const kv::VersionedValue& row) {
   return *std::move(table);
 }
 
+namespace {
+
+// Returns the time before which records have expired. Without the ages, none has.
+kv::Timestamp horizon_of(const Context& context, const Table& stream, Deadline deadline) {
+  const kv::Timestamp now = context.store.now();
+  if ((now - kStreamRetention).value <= stream.stream->begin) return now - kStreamRetention;
+  const auto ages = context.store.ages(kv::ms_of(now), deadline);
+  return ages ? ages->horizon(kStreamRetention) : kv::Timestamp();
+}
+
+}  // namespace
+
 Outcome<void> tend_stream(const Context& context, const Table& stream, Duration step_time) {
-  const kv::Timestamp horizon = context.store.now() - kStreamRetention;
+  const kv::Timestamp horizon = horizon_of(context, stream, Deadline::in(context.clock, step_time));
   kv::Batch removal{.conditions = {version_is(catalogue_key(stream), stream.version)},
                     .mutations = {{catalogue_key(stream), std::nullopt}}};
   Outcome<void> result;

@@ -30,6 +30,10 @@ Result<void> NodeDirectory::open_log(Deadline deadline) {
   TRY(const auto identity, storage::read_identity(env_.disk, deadline));
   CHECK(identity.has_value());
   identity_ = *identity;
+  if (identity_.founders.size() == 1) {
+    TRY(const auto names, env_.disk.list("", deadline));
+    has_gone_on_alone_ = std::ranges::count(names, storage::kSurvivorFile) > 0;
+  }
   group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
   TRY(group_file_->open(deadline));
   rollback_.open(deadline);

@@ -23,6 +23,7 @@ class NodeDirectory {
   void close(Deadline deadline);
 
   storage::Identity& identity() { return identity_; }
+  bool has_gone_on_alone() const { return has_gone_on_alone_; }
   Rollback& rollback() { return rollback_; }
   Timeline& timeline() { return timeline_; }
   placement::GroupFile& group_file() { return *group_file_; }
@@ -35,6 +36,7 @@ class NodeDirectory {
   Env& env_;
   const NodeConfig& config_;
   storage::Identity identity_;
+  bool has_gone_on_alone_ = false;
   Timeline timeline_{env_};
   Rollback rollback_{env_};
   std::unique_ptr<placement::GroupFile> group_file_;

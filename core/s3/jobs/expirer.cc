@@ -19,14 +19,23 @@ constexpr Knob<std::size_t> kExpiryRowsAtOnce{"s3.expirer.expiry_rows_at_once", 
 constexpr Knob<std::size_t> kRemovalsAtOnce{"s3.expirer.removals_at_once", 8, 1};
 constexpr const char* kLifecycleJob = "The expiry by lifecycle rules";
 
+// True if what has this date has lived through that many whole days. 0 days are no rule.
+bool is_older(const date::Ages& ages, std::int64_t date_ms, std::uint32_t days) {
+  return days > 0 && midnight_after(ages.since_date(date_ms), days) <= ages.now_ms();
+}
+
+bool is_expired(const date::Ages& ages, const LifecycleRule& rule, std::int64_t date_ms) {
+  return (rule.date_ms && *rule.date_ms <= ages.now_ms()) || is_older(ages, date_ms, rule.days);
+}
+
 }  // namespace
 
 struct Expirer::Bucket {
   std::string name;
   LifecycleRules rules;
   std::uint64_t rules_version = 0;
-  std::int64_t now_ms = 0;  // By the time of the log.
   ExpiryRecord progress;
+  date::Ages ages;
 };
 
 Expirer::Expirer(const Context& context, const kv::Leadership& leadership, JanitorOptions options)
@@ -73,9 +82,9 @@ Outcome<void> Expirer::expire_bucket(const std::string& name) {
   Bucket bucket{.name = name,
                 .rules = {},
                 .rules_version = found[0]->version,
-                .now_ms = now_ms,
                 .progress = {.rules_version = found[0]->version,
-                             .day = static_cast<std::uint64_t>(now_ms / kDayMs)}};
+                             .day = static_cast<std::uint64_t>(now_ms / kDayMs)},
+                .ages = date::Ages(now_ms)};
   if (found[1]) {
     TRY(ExpiryRecord before, decode_record<ExpiryRecord>(found[1]->value));
     // A pass goes on over midnight, or a long one would never reach the last keys.
@@ -124,6 +133,9 @@ Outcome<void> Expirer::go_on(Bucket& bucket, const kv::KeyRange& range, std::siz
                                                               .rows_limit = kExpiryRowsAtOnce(),
                                                               .value_octets = value_octets},
                                                              deadline()));
+    if (!reply.rows.empty()) {
+      TRY(bucket.ages, context_.store.ages(bucket.ages.now_ms(), deadline()));
+    }
     bucket.progress.from = reply.covered_to;
     if (value_octets > 0)
       std::erase_if(reply.rows, [](const auto& row) { return is_lost_row(row.value); });
@@ -161,23 +173,28 @@ Outcome<void> Expirer::expire_objects(Bucket& bucket) {
         // What the head tells is enough for most: tags are in the rest of the record.
         TRY(const ObjectHead head, decode_record<ObjectHead>(row.value.value));
         const auto may_be_due = [&](const LifecycleRule& rule) {
-          const bool is_over =
-              (rule.date_ms && *rule.date_ms <= bucket.now_ms) ||
-              (rule.days > 0 && midnight_after(head.modified_ms, rule.days) <= bucket.now_ms);
-          return is_over && rule.may_match(key, head.size);
+          return is_expired(bucket.ages, rule, head.modified_ms) && rule.may_match(key, head.size);
         };
         if (std::none_of(bucket.rules.begin(), bucket.rules.end(), may_be_due)) return {};
-        return expire_object(bucket, key);
+        return expire_object(bucket, key, row.value.version);
       });
 }
 
-Outcome<void> Expirer::expire_object(Bucket& bucket, const std::string& key) {
+Outcome<void> Expirer::expire_object(Bucket& bucket, const std::string& key,
+                                     std::uint64_t scanned) {
   const Bytes row = object_record_key(bucket.name, key);
   TRY(const auto found, context_.store.get({row}, deadline()));
   if (!found[0]) return {};
   TRY(const ObjectRecord object, decode_record<ObjectRecord>(found[0]->value));
-  const auto expiry = expiry_of(bucket.rules, key, object);
-  if (!expiry || expiry->at_ms > bucket.now_ms) return {};
+  // A write since the scan may be in a doubt that is newer than those that were read with it.
+  date::Ages ages = bucket.ages;
+  if (found[0]->version != scanned) {
+    TRY(ages, context_.store.ages(bucket.ages.now_ms(), deadline()));
+  }
+  const auto is_due = [&](const LifecycleRule& rule) {
+    return is_expired(ages, rule, object.head.modified_ms) && rule.matches(key, object);
+  };
+  if (std::ranges::none_of(bucket.rules, is_due)) return {};
   TRY(remove(bucket, key, {}, {version_is(row, found[0]->version)}));
   return {};
 }
@@ -223,8 +240,8 @@ Outcome<bool> Expirer::expire_version(Bucket& bucket, const KeyInProgress& now,
                                       const ObjectHead& head) {
   const std::size_t newer = now.staying.size() - 1;  // Old ones that are newer than this.
   const auto is_over = [&](const LifecycleRule& rule) {
-    return rule.noncurrent_days > 0 && newer >= rule.newer_versions_kept &&
-           midnight_after(now.newer->modified_ms, rule.noncurrent_days) <= bucket.now_ms &&
+    return newer >= rule.newer_versions_kept &&
+           is_older(bucket.ages, now.newer->modified_ms, rule.noncurrent_days) &&
            rule.may_match(now.key, head.size);
   };
   if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_over)) return false;
@@ -247,9 +264,7 @@ Outcome<bool> Expirer::expire_version(Bucket& bucket, const KeyInProgress& now,
 Outcome<void> Expirer::expire_marker(Bucket& bucket, const KeyInProgress& now) {
   if (!now.marker || now.staying.size() > 1) return {};
   const auto is_due = [&](const LifecycleRule& rule) {
-    const bool is_old =
-        (rule.date_ms && *rule.date_ms <= bucket.now_ms) ||
-        (rule.days > 0 && midnight_after(now.marker->modified_ms, rule.days) <= bucket.now_ms);
+    const bool is_old = is_expired(bucket.ages, rule, now.marker->modified_ms);
     return (rule.removes_lone_markers || is_old) && rule.tags.empty() && rule.may_match(now.key, 0);
   };
   if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
@@ -271,9 +286,8 @@ Outcome<void> Expirer::expire_uploads(Bucket& bucket) {
                  if (!name) return Refusal{error::internal_error, name.error().message};
                  TRY(const UploadRecord upload, decode_record<UploadRecord>(row.value.value));
                  const auto is_due = [&](const LifecycleRule& rule) {
-                   return rule.is_enabled && rule.upload_days > 0 &&
-                          name->object.starts_with(rule.prefix) &&
-                          midnight_after(upload.created_ms, rule.upload_days) <= bucket.now_ms;
+                   return rule.is_enabled && name->object.starts_with(rule.prefix) &&
+                          is_older(bucket.ages, upload.created_ms, rule.upload_days);
                  };
                  if (std::none_of(bucket.rules.begin(), bucket.rules.end(), is_due)) return {};
                  JobBatch batch(version_is(lifecycle_record_key(bucket.name), bucket.rules_version),

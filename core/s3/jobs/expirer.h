@@ -39,7 +39,7 @@ class Expirer {
 
   Outcome<void> expire_bucket(const std::string& name);
   Outcome<void> expire_objects(Bucket& bucket);
-  Outcome<void> expire_object(Bucket& bucket, const std::string& key);
+  Outcome<void> expire_object(Bucket& bucket, const std::string& key, std::uint64_t scanned);
   Outcome<void> expire_versions(Bucket& bucket);
   Outcome<bool> expire_version(Bucket& bucket, const KeyInProgress& now, const ObjectHead& head);
   Outcome<void> expire_marker(Bucket& bucket, const KeyInProgress& now);

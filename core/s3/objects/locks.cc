@@ -6,6 +6,7 @@
 
 #include "core/aws/sigv4.h"
 #include "core/http/date.h"
+#include "core/s3/buckets/lifecycle.h"
 #include "core/s3/buckets/versioning.h"
 #include "core/s3/store/log_time.h"
 #include "core/s3/store/versions.h"
@@ -151,13 +152,30 @@ bool bypasses_governance(const HttpHeaders& headers) {
   return equal_without_case(headers.get("x-amz-bypass-governance-retention"), "true");
 }
 
+namespace {
+
+// Returns the date by which the lock of a version that was written at that date ends.
+Outcome<std::int64_t> date_for_lock(const Context& context, Deadline deadline,
+                                    const ObjectLock& lock, std::int64_t written_ms) {
+  constexpr std::int64_t kWritingMsMax = 60'000;
+  TRY(const std::int64_t now_ms, log_time(context, deadline));
+  // A default retention is an age of whole days. A date that a client has named stands as it is.
+  const bool is_age = (lock.until_ms - written_ms + kWritingMsMax) % kDayMs <= 2 * kWritingMsMax;
+  if (lock.mode.empty() || lock.until_ms > now_ms || !is_age) return now_ms;
+  TRY(const date::Ages ages, context.store.ages(now_ms, deadline));
+  return now_ms - (ages.since_date(written_ms) - written_ms);
+}
+
+}  // namespace
+
 Outcome<void> check_removal(const Context& context, Deadline deadline,
-                            const std::optional<ObjectLock>& lock, bool bypasses) {
+                            const std::optional<ObjectLock>& lock, bool bypasses,
+                            std::int64_t written_ms) {
   if (!lock) return {};
   Refusal refusal{error::access_denied, "Access Denied because object protected by object lock."};
   if (lock->hold == "ON") return refusal;
   if (lock->mode.empty() || (lock->mode == kGovernance && bypasses)) return {};
-  TRY(const std::int64_t now_ms, log_time(context, deadline));
+  TRY(const std::int64_t now_ms, date_for_lock(context, deadline, *lock, written_ms));
   return lock->until_ms > now_ms ? refusal : Outcome<void>();
 }
 
@@ -295,7 +313,9 @@ Answer put_object_retention(const Context& context, const Call& call) {
   const bool bypasses = bypasses_governance(call.http.headers);
   TRY(change_version(context, call, [&](ObjectRecord& record) -> Outcome<void> {
     ObjectLock lock = record.lock.value_or(ObjectLock());
-    if (!may_replace(lock, asked, now_ms, bypasses)) {
+    TRY(const std::int64_t its_ms,
+        date_for_lock(context, call.deadline(), lock, record.head.modified_ms));
+    if (!may_replace(lock, asked, its_ms, bypasses)) {
       return Refusal{error::access_denied,
                      "Access Denied because object protected by object lock."};
     }

@@ -36,7 +36,8 @@ Outcome<void> check_lock_early(const Context& context, const Call& call,
 // spite of GOVERNANCE. Suspends if it needs the time. REQUIRES: it was read before, and is removed
 // on condition that it is unchanged. Errors: AccessDenied; those of the store.
 Outcome<void> check_removal(const Context& context, Deadline deadline,
-                            const std::optional<ObjectLock>& lock, bool bypasses);
+                            const std::optional<ObjectLock>& lock, bool bypasses,
+                            std::int64_t written_ms = 0);
 
 // Reads the body of a PutObjectRetention or PutObjectLegalHold. Errors: MalformedXML.
 Outcome<ObjectLock> lock_of_body(const Call& call);

@@ -83,12 +83,11 @@ Outcome<std::uint32_t> part_number_of(const Request& request) {
 Answer Multipart::create(const Call& call) {
   const auto& [bucket, key, operation, parameters] = call.request;
   TRY(const FoundBucket in, context_.store.find_bucket(bucket, call.deadline()));
-  UploadRecord record{.created_ms = date::to_show(context_.clock),
-                      .bucket_created_ms = in.record.created_ms,
-                      .headers = {}};
+  TRY(const std::int64_t created_ms, date_of_write(context_, call.deadline()));
+  UploadRecord record{
+      .created_ms = created_ms, .bucket_created_ms = in.record.created_ms, .headers = {}};
   HttpHeaders abort_headers;  // They are read first, so that a failure leaves no upload behind.
   if (in.record.has_rules) {
-    TRY(record.created_ms, date_of_write(context_, call.deadline()));
     TRY(add_abort_date(context_, call.deadline(), bucket, key, record.created_ms, abort_headers));
   }
   TRY(record.headers, kept_headers(call.http.headers));

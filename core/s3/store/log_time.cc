@@ -17,8 +17,6 @@ using access::MajorityTime;
 
 constexpr std::int64_t kBetweenReportsMs = 60'000;
 constexpr Duration kBetweenChecksMax = std::chrono::seconds(2);
-constexpr Duration kPatience = std::chrono::seconds(8);
-constexpr Duration kBetweenLooks = std::chrono::milliseconds(200);
 constexpr Duration kStepTime = std::chrono::seconds(10);
 constexpr const char* kClockJob = "The report of the clock for locks and lifecycle rules";
 
@@ -28,41 +26,19 @@ Bytes clock_key(std::uint64_t node) {
 
 }  // namespace
 
-Outcome<std::int64_t> log_time(const Context& context, Deadline deadline) {
-  const Instant give_up = context.clock.now() + kPatience;
-  while (true) {
-    // Before the row: what is read later may only hold longer.
-    const std::int64_t now_ms = date::to_delete_by(context.clock, context.store.log_now());
-    TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
-    const MajorityTime majority = MajorityTime::of(found[0]);
-    if (majority.ms > 0) return majority.correct(now_ms);
-    if (!found[0]) {
-      kv::Batch batch{.conditions = {is_absent(MajorityTime::key())},
-                      .mutations = {MajorityTime::request()}};
-      TRY(context.store.shared().execute(std::move(batch), deadline));
-    }
-    if (context.clock.now() + kBetweenLooks >= std::min(give_up, deadline.at)) {
-      return Refusal{error::service_unavailable,
-                     "The nodes have not agreed on the time yet. Nothing was changed."};
-    }
-    context.scheduler.sleep_for(kBetweenLooks);
-  }
+Outcome<std::int64_t> log_time(const Context& context, Deadline /*deadline*/) {
+  return date::to_delete_by(context.clock, context.store.log_now());
 }
 
-Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline) {
-  TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
-  return std::max(date::to_stamp(context.clock, {}), MajorityTime::of(found[0]).ms);
+Outcome<std::int64_t> date_of_write(const Context& context, Deadline /*deadline*/) {
+  return date::to_stamp(context.clock, context.store.log_now());
 }
 
-Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
+Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline /*deadline*/,
                                      std::string_view bucket) {
-  const WriteSettings& settings = context.store.known_settings(bucket);
-  const std::int64_t own_ms = date::to_stamp(context.clock, {});
   // A node that has just started may not know the log's time, but a row's version is such a time.
-  const kv::Timestamp log = std::max(context.store.log_now(), kv::Timestamp(settings.version));
-  const bool seems_slow = own_ms + MajorityTime::kAheadMsMax < kv::ms_of(log);
-  if (!settings.record.has_rules && !seems_slow) return own_ms;
-  return date_of_write(context, deadline);
+  const kv::Timestamp settings(context.store.known_settings(bucket).version);
+  return date::to_stamp(context.clock, std::max(context.store.log_now(), settings));
 }
 
 std::int64_t time_of_majority(std::vector<std::int64_t> clocks) {

@@ -1,16 +1,13 @@
-// The time that locks and rules go by: that of the log (core/kv/hlc.h), checked against a majority
-// of the clocks.
+// The dates of objects, locks and rules. core/date/dates.h says how each may err.
 //
-// A node's clock is that of a majority already (core/date/majority_clock.h), but not if it has
-// just started, or has peers of release 0.8.0 or earlier. A lock must hold even then. So every node
-// also writes down its clock, and the time that a majority has reached:
+// Nodes of releases up to 0.11.0 go by a majority of clocks that they find in rows. For their sake,
+// every node writes down its date, and the time that a majority has reached:
 //
 //   "s3/clock-" node     a clock, in milliseconds since 1970
 //   "s3/time"            the majority's time (core/date/majority_time.h)
 //
-// The time here is never before the latter, and at most five minutes beyond it. While the rows are
-// not written, locks only hold longer. A node that is down counts with its last report. No node
-// reports until somebody asks for the time: "s3/time" is then 0 for a few seconds.
+// A node that is down counts with its last report. No node reports until one of those releases has
+// asked for the time, by writing 0.
 #pragma once
 
 #include <chrono>
@@ -26,19 +23,15 @@
 
 namespace keelson::api::s3 {
 
-// In milliseconds since 1970. From the first call on, the clocks are watched; it waits for them.
-// Suspends. Errors: ServiceUnavailable, if a majority has not told its time by the deadline; those
-// of the store.
+// None of these three suspends or fails.
+
+// Returns the date by which locks end and lifecycle rules act.
 Outcome<std::int64_t> log_time(const Context& context, Deadline deadline);
 
-// Returns the date from which a default retention or a lifecycle rule counts its days. An early
-// date would lose data, and log_time() is early after an outage. So this is the later of this
-// node's clock and the majority's time. Suspends. Errors: those of the store.
+// Returns the date from which a default retention or a lifecycle rule counts its days.
 Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline);
 
-// Returns the date for a new object or delete marker. A rule may be set later, so a slow clock
-// matters in every bucket. Where there is no rule yet, this calls date_of_write() only if the log
-// is well ahead of this node's clock, and so usually does not suspend.
+// Returns the date for a new object or delete marker.
 Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
                                      std::string_view bucket);
 

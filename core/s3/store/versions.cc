@@ -368,7 +368,8 @@ Outcome<KeyChange> removal(const Context& context, Deadline deadline, const std:
     TRY(ObjectRecord record, decode_record<ObjectRecord>(found[0]->value));
     ObjectHead& head = record.head;
     if (head.write == id.write) {
-      TRY(check_removal(context, deadline, record.lock, bypasses_governance));
+      TRY(check_removal(context, deadline, record.lock, bypasses_governance,
+                        record.head.modified_ms));
       change.conditions.push_back(version_is(object, found[0]->version));
       change.mutations.push_back({place_key(bucket, key, head.place), std::nullopt});
       TRY(promote(context, deadline, bucket, key, head.place, change));
@@ -378,7 +379,7 @@ Outcome<KeyChange> removal(const Context& context, Deadline deadline, const std:
   }
   if (!found[1]) return change;
   TRY(ObjectRecord record, decode_record<ObjectRecord>(found[1]->value));
-  TRY(check_removal(context, deadline, record.lock, bypasses_governance));
+  TRY(check_removal(context, deadline, record.lock, bypasses_governance, record.head.modified_ms));
   ObjectHead& head = record.head;
   change.conditions.push_back(version_is(aside, found[1]->version));
   change.mutations.push_back({aside, std::nullopt});

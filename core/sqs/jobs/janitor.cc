@@ -220,7 +220,7 @@ Outcome<void> Janitor::sweep_messages(const Queue& queue) {
     TRY(const kv::ScanReply reply,
         context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage()},
                             deadline()));
-    const OverRules rules(queue, context_.store.now_ms());
+    TRY(const OverRules rules, OverRules::for_rows(context_.store, queue, reply.rows, deadline()));
     std::vector<MovedMessage> expired;
     bool is_done = reply.rows.empty();
     for (const kv::ScannedRow& row : reply.rows) {
@@ -241,7 +241,7 @@ Outcome<void> Janitor::sweep_messages(const Queue& queue) {
       const auto first = expired.begin() + static_cast<std::ptrdiff_t>(at);
       const auto last = expired.begin() +
                         static_cast<std::ptrdiff_t>(std::min(at + kMovedAtOnceMax, expired.size()));
-      TRY(set_aside(context_, queue, {first, last}, deadline()));
+      TRY(set_aside(context_, queue, rules, {first, last}, deadline()));
     }
     if (is_done) return {};
     range.from = reply.covered_to;

@@ -101,7 +101,7 @@ Outcome<std::vector<MovedMessage>> next_messages(const Context& context, const Q
     TRY(const kv::ScanReply reply,
         context.store.scan({.from = range.from, .to = range.to, .rows_limit = 100}, deadline));
     const std::int64_t now_ms = context.store.now_ms();
-    const OverRules rules(queue, now_ms);
+    TRY(const OverRules rules, OverRules::for_rows(context.store, queue, reply.rows, deadline));
     for (const kv::ScannedRow& row : reply.rows) {
       const auto state = MessageState::decode(row.value.value, row.value.version);
       if (!state) return internal_failure(state.error().message);

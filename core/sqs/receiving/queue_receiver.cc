@@ -329,11 +329,17 @@ void QueueReceiver::become_outdated() {
 }
 
 OverRules QueueReceiver::over_rules() const {
-  return OverRules(queue_, context_.store.now_ms(), keeps_dead_letters_);
+  return OverRules(queue_, ages_.guess_at(context_.store.now_ms()), keeps_dead_letters_);
 }
 
 Outcome<bool> QueueReceiver::set_aside_or_keep(std::vector<MovedMessage> over) {
-  TRY(const SettingAside done, set_aside(context_, queue_, std::move(over), step_deadline()));
+  OverRules rules(queue_, context_.store.now_ms());
+  if (std::ranges::any_of(over, [&](const auto& one) { return rules.has_expired(one.state); })) {
+    TRY(ages_, context_.store.ages(context_.store.now_ms(), step_deadline()));
+    rules = OverRules(queue_, ages_);
+  }
+  TRY(const SettingAside done,
+      set_aside(context_, queue_, rules, std::move(over), step_deadline()));
   if (done == SettingAside::queue_has_changed) become_outdated();
   keeps_dead_letters_ = keeps_dead_letters_ || done == SettingAside::there_is_nowhere_to_go;
   return true;

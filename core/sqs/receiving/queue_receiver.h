@@ -139,6 +139,7 @@ class QueueReceiver {
   WaitQueue heard_;
   bool keeps_dead_letters_ = false;           // As there is nowhere to move them to.
   std::vector<ReceivedMessage> left_behind_;  // By requests that have gone.
+  date::Ages ages_;  // They were read when a message last seemed to have expired.
   TaskGroup fibers_;
 };
 

@@ -84,9 +84,25 @@ std::vector<MovedMessage> first_that_fit(const std::vector<MovedMessage>& messag
 }  // namespace
 
 OverRules::OverRules(const Queue& queue, std::int64_t now_ms, bool keeps_dead_letters)
-    : sent_until_ms_(now_ms - 1000 * queue.number("MessageRetentionPeriod")) {
+    : OverRules(queue, date::Ages(now_ms), keeps_dead_letters) {}
+
+OverRules::OverRules(const Queue& queue, date::Ages ages, bool keeps_dead_letters)
+    : ages_(std::move(ages)), retention_ms_(1000 * queue.number("MessageRetentionPeriod")) {
   const auto policy = queue.redrive_policy();
   if (policy && !keeps_dead_letters) receives_max_ = policy->receive_count_max;
+}
+
+Outcome<OverRules> OverRules::for_rows(QueueStore& store, const Queue& queue,
+                                       const std::vector<kv::ScannedRow>& rows, Deadline deadline) {
+  const std::int64_t now_ms = store.now_ms();
+  OverRules guess(queue, now_ms);
+  const auto seems_expired = [&guess](const kv::ScannedRow& row) {
+    const auto state = MessageState::decode(row.value.value, row.value.version);
+    return state && guess.has_expired(*state);
+  };
+  if (std::ranges::none_of(rows, seems_expired)) return guess;
+  TRY(date::Ages ages, store.ages(now_ms, deadline));
+  return OverRules(queue, std::move(ages));
 }
 
 Outcome<std::optional<std::size_t>> move_messages(const Context& context, const Queue& from,
@@ -128,7 +144,14 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
 
 Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
                                 std::vector<MovedMessage> messages, Deadline deadline) {
-  const OverRules rules(queue, context.store.now_ms());
+  TRY(date::Ages ages, context.store.ages(context.store.now_ms(), deadline));
+  const OverRules rules(queue, std::move(ages));
+  return set_aside(context, queue, rules, std::move(messages), deadline);
+}
+
+Outcome<SettingAside> set_aside(const Context& context, const Queue& queue, const OverRules& rules,
+                                std::vector<MovedMessage> messages, Deadline deadline) {
+  std::erase_if(messages, [&](const MovedMessage& one) { return !rules.is_over(one.state); });
   const auto dead = std::stable_partition(
       messages.begin(), messages.end(),
       [&](const MovedMessage& one) { return !rules.is_dead_letter(one.state); });

@@ -24,9 +24,17 @@ inline constexpr std::size_t kMovedAtOnceMax = 10;
 // Which messages a receive must not hand out.
 class OverRules {
  public:
+  // These rules know no doubt (core/date/ages.h), so they can only guess that a message has
+  // expired.
   OverRules(const Queue& queue, std::int64_t now_ms, bool keeps_dead_letters = false);
+  OverRules(const Queue& queue, date::Ages ages, bool keeps_dead_letters = false);
+  // Returns the rules for these rows of states. It suspends only if one seems to have expired.
+  static Outcome<OverRules> for_rows(QueueStore& store, const Queue& queue,
+                                     const std::vector<kv::ScannedRow>& rows, Deadline deadline);
 
-  bool has_expired(const MessageState& state) const { return state.sent_ms <= sent_until_ms_; }
+  bool has_expired(const MessageState& state) const {
+    return ages_.since_stamp(state.sent_ms) + retention_ms_ <= ages_.now_ms();
+  }
   bool is_dead_letter(const MessageState& state) const {
     return state.receives >= receives_max_ && !has_expired(state);
   }
@@ -35,7 +43,8 @@ class OverRules {
   }
 
  private:
-  std::int64_t sent_until_ms_;
+  date::Ages ages_;
+  std::int64_t retention_ms_;
   std::int64_t receives_max_ = INT64_MAX;
 };
 
@@ -44,6 +53,9 @@ enum class SettingAside { done, queue_has_changed, there_is_nowhere_to_go };
 // Removes those that have expired, and moves dead letters to their queue. Whoever was faster with a
 // message has his way. REQUIRES: OverRules::is_over() of each; at most kMovedAtOnceMax.
 Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
+                                std::vector<MovedMessage> messages, Deadline deadline);
+// The same by rules that know the ages. A message that is not over by them stays.
+Outcome<SettingAside> set_aside(const Context& context, const Queue& queue, const OverRules& rules,
                                 std::vector<MovedMessage> messages, Deadline deadline);
 
 // Moves them in one batch: they are in one of the queues at any time. A redrive passes the version

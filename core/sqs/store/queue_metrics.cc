@@ -43,7 +43,7 @@ Outcome<CountedPage> count_page(QueueStore& store, const Queue& queue, const kv:
   if (!store.hears_of_row(page.from) || !store.hears_of_row(page.to)) {
     page.until_ms = now_ms + kUnheardPageLifeMs();
   }
-  const OverRules rules(queue, now_ms);
+  TRY(const OverRules rules, OverRules::for_rows(store, queue, reply.rows, deadline));
   const std::int64_t retention_ms = 1000 * queue.number("MessageRetentionPeriod");
   for (const kv::ScannedRow& row : reply.rows) {
     const auto state = MessageState::decode(row.value.value, row.value.version);

@@ -1,8 +1,11 @@
 #include "scenarios/node/oracles/message_ages.h"
 
 #include <algorithm>
+#include <iterator>
+#include <vector>
 
 #include "core/kv/command.h"
+#include "sim/machine.h"
 
 namespace keelson::scenarios {
 
@@ -12,23 +15,28 @@ constexpr std::int64_t kMsOfHour = 3'600'000;
 
 }  // namespace
 
-void MessageAges::on_applied(GroupId group, const raft::Entry& entry, sim::TrueTime now) {
-  if (entry.kind != raft::EntryKind::command) return;
-  const auto stamped = kv::decode_command(entry.data);
-  if (!stamped || std::holds_alternative<kv::RaiseCeiling>(stamped->command)) return;
-  const kv::Timestamp at = stamped->stamp.at;
-  if (at <= latest_stamps_[group]) return;  // Another replica was first.
-  latest_stamps_[group] = at;
-  hours_ended_[ms_of(at) / kMsOfHour] = now;
+std::int64_t true_date_ms(const sim::World& world) {
+  std::vector<std::int64_t> dates;
+  for (const auto& machine : world.machines()) dates.push_back(machine->clock().wall_ms());
+  std::ranges::sort(dates);
+  return dates[dates.size() / 2];
+}
+
+void MessageAges::on_applied(const raft::Entry& entry, const sim::World& world) {
+  const std::int64_t date_ms = true_date_ms(world);
+  if (dates_ms_.empty() || date_ms > dates_ms_.rbegin()->second + kMsOfHour)
+    dates_ms_[world.now()] = date_ms;
+  if (!may_log_run_ahead_ || entry.kind != raft::EntryKind::command) return;
+  if (const auto stamped = kv::decode_command(entry.data))
+    latest_stamp_ms_ = std::max(latest_stamp_ms_, ms_of(stamped->stamp.at));
 }
 
 bool MessageAges::may_have_expired(sim::TrueTime sent, std::int64_t today_ms) const {
-  if (may_log_run_ahead_ && !hours_ended_.empty())
-    today_ms = std::max(today_ms, hours_ended_.rbegin()->first * kMsOfHour);
-  // Random faults put the clock of a node ahead by minutes, which may be in the next hour.
-  const std::int64_t last_hour = (today_ms - kDefaultRetentionMs) / kMsOfHour + 1;
-  return std::any_of(hours_ended_.begin(), hours_ended_.upper_bound(last_hour),
-                     [sent](const auto& hour) { return hour.second >= sent; });
+  if (dates_ms_.empty()) return false;
+  const auto later = dates_ms_.upper_bound(sent);
+  const std::int64_t sent_ms = (later == dates_ms_.begin() ? later : std::prev(later))->second;
+  // Random faults move every clock by minutes.
+  return sent_ms + kDefaultRetentionMs <= std::max(today_ms, latest_stamp_ms_) + kMsOfHour;
 }
 
 }  // namespace keelson::scenarios

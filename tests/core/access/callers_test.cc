@@ -2,7 +2,6 @@
 
 #include "core/access/gate.h"
 #include "core/access/users.h"
-#include "core/date/majority_time.h"
 #include "tests/core/aws/adapter_fixture.h"
 
 namespace keelson::access {
@@ -110,14 +109,13 @@ TEST_F(CallersTest, HeedsTheTokenAndTheEndOfASession) {
   EXPECT_EQ(ask("ASIA", "its secret", "its token"), error(AuthError::ended_session));
 }
 
-TEST_F(CallersTest, ASessionEndsByTheMajorityOfTheClocks) {
+TEST_F(CallersTest, ASessionEndsByTheDateAndNotByALogThatIsAhead) {
   const std::int64_t end_ms = clock_.wall_ms() + 3'600'000;
   const SessionRecord session{.secret = "s", .token = "t", .ends_ms = end_ms, .parent_key = "root"};
   store_.values[session_row("ASIA")] = {session.encode(), 1};
   store_.version = kv::timestamp_of(2 * end_ms).value;  // A leader's clock once jumped ahead.
   EXPECT_EQ(ask("ASIA", "s", "t"), "root");
-  store_.values[MajorityTime::key()] = {std::to_string(end_ms), 1};
-  wait();
+  clock_.advance_to(clock_.now() + std::chrono::hours(1));
   EXPECT_EQ(ask("ASIA", "s", "t"), error(AuthError::ended_session));
 }
 

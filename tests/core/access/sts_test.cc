@@ -1,7 +1,6 @@
 #include "core/access/sts.h"
 
 #include "core/access/users.h"
-#include "core/date/majority_time.h"
 #include "core/http/xml.h"
 #include "tests/core/aws/adapter_fixture.h"
 
@@ -107,17 +106,11 @@ TEST_F(StsTest, EndsSessions) {
             "403 ExpiredToken");
   const std::size_t rows = store_.values.size();
   clock_.advance_to(clock_.now() + std::chrono::minutes(2));
+  store_.version = kv::timestamp_of(clock_.wall_ms()).value;
   begin("Action=AssumeRole");
   EXPECT_EQ(store_.values.size(), rows) << "the one that has ended went";
   EXPECT_EQ(error_of(ask("Action=GetCallerIdentity", session.key, session.token)),
             "403 ExpiredToken");
-}
-
-TEST_F(StsTest, BeginsNoSessionByASlowRowThatTheLogContradicts) {
-  store_.values[MajorityTime::key()] = {std::to_string(clock_.wall_ms() - 86'400'000), 1};
-  EXPECT_EQ(ask("Action=AssumeRole").status, 200) << "this node's clock may be the wrong one";
-  store_.version = kv::timestamp_of(clock_.wall_ms()).value;
-  EXPECT_EQ(error_of(ask("Action=AssumeRole")), "503 ServiceUnavailable");
 }
 
 TEST_F(StsTest, RefusesWhatItCannotDo) {

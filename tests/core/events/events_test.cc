@@ -1,6 +1,5 @@
 #include <fmt/format.h>
 
-#include "core/date/majority_time.h"
 #include "core/digest/checksums.h"
 #include "core/s3/jobs/expirer.h"
 #include "tests/core/events/events_fixture.h"
@@ -17,7 +16,6 @@ class EventsTest : public EventsFixture {
   }
   void expire_after_three_days() {
     clock_.advance_to(clock_.now() + std::chrono::hours(72));
-    store_.values[access::MajorityTime::key()] = {std::to_string(clock_.wall_ms()), 1};
     s3::Expirer expirer(s3_.context(), leadership_, {});
     EXPECT_TRUE(on_fiber([&] { return expirer.expire(); }));
   }

@@ -61,13 +61,20 @@ TEST(WrongClockTest, TheOnlySurvivorOfARecoveryKeepsTheDateOfTheMajority) {
   nodes.run_for(20s);
   EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(2).clock().wall_ms(), 2000);
 
-  // It follows later steps, such as the one after a pause of its machine.
+  // Its date follows later steps, such as the one after a pause of its machine. The log waits.
   constexpr std::int64_t kHourMs = 3'600'000;
   for (const std::int64_t step : {-kWrongByMs, kHourMs}) {
     cluster.machine(1).clock().step_wall(step);
     nodes.run_for(5s);
-    EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(1).clock().wall_ms(), 2000);
+    EXPECT_NEAR(cluster.node(1)->clock().wall_ms(), cluster.machine(1).clock().wall_ms(), 2000);
+    EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(2).clock().wall_ms(), 2000);
   }
+  EXPECT_NE(date::describe_hold(cluster.node(1)->clock()), "");
+  EXPECT_FALSE(cluster.node(1)->majority_clock().confirm(cluster.machine(2).clock().wall_ms()));
+  EXPECT_TRUE(cluster.node(1)->majority_clock().confirm(cluster.machine(1).clock().wall_ms()));
+  nodes.run_for(5s);
+  EXPECT_NEAR(log_ms_of(nodes, 1), cluster.machine(1).clock().wall_ms(), 2000);
+  EXPECT_EQ(date::describe_hold(cluster.node(1)->clock()), "");
 }
 
 TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {

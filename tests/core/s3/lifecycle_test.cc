@@ -39,8 +39,6 @@ class S3LifecycleTest : public S3Fixture {
     expire();
   }
   void expire() {
-    const Bytes time_row = kv::spread("s3") + Bytes("s3/time");
-    store_.values[time_row] = {std::to_string(clock_.wall_ms()), 1};
     const auto done = on_fiber([&] { return expirer_.expire(); });
     EXPECT_TRUE(done.has_value()) << (done ? "" : done.error().message);
   }
@@ -339,8 +337,8 @@ TEST_F(S3LifecycleTest, LeadersThatEachLastOnePageFinishAPass) {
       return std::exchange(has_saved, has_saved || saves);
     };
     // A midnight passes, too.
-    store_.values[kv::spread("s3") + Bytes("s3/time")].value =
-        std::to_string(clock_.wall_ms() + reign * kDayMs);
+    clock_.advance_to(clock_.now() + std::chrono::hours(24));
+    store_.version = kv::timestamp_of(clock_.wall_ms()).value;
     Expirer leader({clock_, scheduler_, s3_store_, options_}, leadership_, {});
     EXPECT_EQ(on_fiber([&] { return leader.expire(); }).has_value(), reign == 2);
   }

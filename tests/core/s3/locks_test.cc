@@ -16,7 +16,6 @@ class S3LocksTest : public S3Fixture {
  protected:
   S3LocksTest() {
     follow_clock();
-    store_.values[time_row_] = {std::to_string(wall_ms_), 1};
     EXPECT_EQ(ask("PUT", "/locked", {{"x-amz-bucket-object-lock-enabled", "true"}}).status, 200);
   }
 
@@ -27,7 +26,6 @@ class S3LocksTest : public S3Fixture {
     const std::int64_t ms = std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
     wall_ms_ += ms;
     store_.version = kv::timestamp_of(wall_ms_).value;
-    store_.values[time_row_].value = std::to_string(wall_ms_);
   }
   std::string in(Duration span) const {
     return iso_date(wall_ms_ + std::chrono::duration_cast<std::chrono::milliseconds>(span).count());
@@ -64,7 +62,6 @@ class S3LocksTest : public S3Fixture {
   }
 
   std::int64_t wall_ms_ = clock_.wall_ms();
-  const Bytes time_row_ = kv::spread("s3") + Bytes("s3/time");
 };
 
 TEST_F(S3LocksTest, NobodyRemovesALockedVersionBeforeItsDate) {
@@ -189,11 +186,26 @@ TEST_F(S3LocksTest, AnExpiredLockDoesNotFallBackToTheDefault) {
 
 TEST_F(S3LocksTest, TheDefaultIsNotCutShortAfterAnOutage) {
   set_default("/locked", retention("COMPLIANCE", "<Days>2</Days>"));
-  const auto before = store_.values[time_row_];
+  const std::uint64_t log_before = store_.version;
   pass(hours(100));
-  store_.values[time_row_] = before;
+  store_.version = log_before;
   ask("PUT", "/locked/key", {}, "x");
   EXPECT_EQ(xml_of(ask("GET", "/locked/key?retention")).get("RetainUntilDate"), in(hours(48)));
+}
+
+TEST_F(S3LocksTest, ALeapAfterADoubtEndsOnlyALockWithANamedDate) {
+  set_default("/locked", retention("COMPLIANCE", "<Days>2</Days>"));
+  const std::int64_t written_ms = wall_ms_;
+  const std::string usual(ask("PUT", "/locked/key", {}, "x").headers.get("x-amz-version-id"));
+  const std::string named(put_locked("COMPLIANCE", in(hours(50))).headers.get("x-amz-version-id"));
+  pass(hours(100));
+  store_.values[date::doubts_key()] = {
+      date::encode({{written_ms, written_ms, written_ms, wall_ms_}}), 1};
+  EXPECT_EQ(remove(named), "204 ");
+  pass(hours(47));
+  EXPECT_EQ(remove(usual), "403 AccessDenied");
+  pass(hours(2));
+  EXPECT_EQ(remove(usual), "204 ");
 }
 
 TEST(S3LogTimeTest, TheTimeOfAMajority) {

@@ -1,6 +1,5 @@
 // Requests that must be refused and leave the store as it was, and odd ones that must work.
 #include "core/kv/spread.h"
-#include "core/s3/store/log_time.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {
@@ -17,7 +16,6 @@ class S3RefusalsTest : public S3Fixture {
  protected:
   S3RefusalsTest() {
     store_.version = kv::timestamp_of(kNowMs).value;
-    store_.values[kv::spread("s3") + Bytes("s3/time")] = {std::to_string(kNowMs), 1};
     put("text");
     ask("PUT", "/locked", {{"x-amz-bucket-object-lock-enabled", "true"}});
     ask("PUT", "/locked/key", {}, "text");

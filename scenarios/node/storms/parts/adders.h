@@ -71,9 +71,13 @@ void add_damage(StormDraft& draft);
 void add_ruin(StormDraft& draft);
 void add_lost_logs(StormDraft& draft);
 
+// slow_start.cc
+void add_slow_start(StormDraft& draft);
+
 // wrong_clocks.cc
 void add_wrong_clocks(StormDraft& draft);
 void add_passing_days(StormDraft& draft);
+void add_date_confirmations(StormDraft& draft);
 // Returns how many workloads of the run wait for dates.
 std::size_t count_calendars(const StormDraft& draft);
 

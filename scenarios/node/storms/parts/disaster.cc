@@ -245,18 +245,7 @@ class Disaster : public DrawnEpisode {
     recover_from_survivors();
   }
 
-  // The runbook asks for this, because a survivor that has restarted has only its own clock.
-  void check_date_of_laggard() {
-    if (laggard_ == 0 || has_rules_of_0_10()) return;
-    holds_by(now() + seconds(3), [this] {
-      const milliseconds ahead(cluster_.machine(laggard_).clock().wall_ms() -
-                               client_.clock().wall_ms());
-      return ahead < std::chrono::days(100);
-    });
-  }
-
   void recover_from_survivors() {
-    check_date_of_laggard();
     recover_lost_groups();
     loss_.note_recovery(now());
     sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());

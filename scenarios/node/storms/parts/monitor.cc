@@ -320,6 +320,9 @@ class Monitor : public DrawnEpisode {
     allow(has("new_peer_secret") || has("admin"), {"secrets"});
     allow(storm_options().places_groups, {"placement"});
     allow(now() - sim::TrueTime() >= seconds(50), {"job"});
+    allow(widest_clocks_ms_ > 50'000 || has_had("clock.step") || has("passing_days") || had_loss ||
+              had_damage || has("mixed_versions"),
+          {"date"});
     allow(widest_clocks_ms_ > 400 || has_had("clock.step") || has_had("clock.freeze"), {"clock"});
     return codes;
   }

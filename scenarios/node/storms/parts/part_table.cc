@@ -51,6 +51,7 @@ void add_shared_port(StormDraft& draft) {
 
 void add_mixed_versions(StormDraft& draft) {
   draft.options.has_old_nodes = true;
+  if (!draft.needs(kToldMarks)) add_date_confirmations(draft);
   // A node that goes back could not apply the moves that are already in its log.
   draft.options.versions_change = !draft.has("shard_moves");
 }
@@ -219,8 +220,8 @@ std::shared_ptr<const MessageAges> follow_message_ages(StormDraft& draft) {
   if (!draft.has("passing_days")) return nullptr;
   const bool may_lack_clocks = draft.has("mixed_versions") && !draft.needs(kToldMarks);
   auto ages = std::make_shared<MessageAges>(may_lack_clocks && count_calendars(draft) > 0);
-  draft.follow_logs([&draft, ages](GroupId group, const raft::Entry& entry) {
-    ages->on_applied(group, entry, draft.context.world.now());
+  draft.follow_logs([&draft, ages](GroupId, const raft::Entry& entry) {
+    ages->on_applied(entry, draft.context.world);
   });
   return ages;
 }
@@ -513,9 +514,9 @@ std::vector<StormPart> episode_rows() {
     upheaval(1, {"copied_machine",
      "A copy of a machine starts beside the cluster, and is recovered",
      add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}}),
-    // The wrong clocks must stay a minority, also after a loss. Earlier releases hide theirs.
+    // Earlier releases hide their clocks.
     upheaval(6, {"wrong_clocks", "The clocks of a minority step by hours or years",
-     add_wrong_clocks, 120, kThreeVoters | kToldMarks | kKeptMajority, 0,
+     add_wrong_clocks, 120, kThreeVoters | kToldMarks, 0,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}}),
     // It unpins the groups, and the planner then undoes the changes of members.
     upheaval(1, {"growth_orders",
@@ -640,6 +641,9 @@ std::vector<StormPart> job_and_final_rows() {
     {"small_chunks", "Objects lie in chunks of 64 bytes", add_small_chunks, 50, 0, kLargeChunks},
     {"stored_rows", "At the end, the disks must show that every background job has finished",
      add_stored_rows, 200, kAllFeatures},
+    upheaval(3, {"slow_start",
+     "At the end, all machines are off for days, and one starts with a wrong clock",
+     add_slow_start, 30, kThreeVoters | kToldMarks | kJobs}),
     upheaval(6, {"full_damage",
      "At the end, every voter has a bad page, and little room for a recovery",
      add_full_damage, 40, kThreeVoters | kLostValues, kOneEpoch}),
