@@ -169,6 +169,24 @@ Result<bool> Losses::accept_values(const Survey& survey, Deadline deadline) {
   return true;
 }
 
+bool Losses::awaits_acceptance(Deadline deadline) {
+  for (const auto& [group, epoch] : std::map(repairs_.epochs())) {
+    if (state_.applied_index(group) == raft::LogIndex()) continue;
+    const auto gaps = state_.scan(group, kv::kGapsRow, kv::end_of(kv::kGapsRow), 1);
+    if (!gaps || !gaps->empty()) return true;
+  }
+  std::set<std::uint64_t> versions;
+  for (const auto& [group, value] : state_.damage().values()) {
+    if (value.body.checksum == kv::kChecksumOfUndecided && kv::is_user_key(value.key))
+      versions.insert(value.version);
+  }
+  if (versions.empty()) return false;
+  const auto row = coordinator_.get({kv::accepted_versions_key()}, deadline);
+  if (!row || !row->front()) return true;
+  const kv::LostVersions accepted = kv::LostVersions::of(row->front()->value);
+  return !std::ranges::all_of(versions, [&](std::uint64_t one) { return accepted.contains(one); });
+}
+
 void Losses::watch() {
   if (fiber_.size() > 0 || repairs_.epochs().empty()) return;
   fiber_.spawn("gaps", [this] {

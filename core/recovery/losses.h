@@ -45,6 +45,10 @@ class Losses {
   // them, or nothing if all were accepted before. Errors: conflict (a node is too old).
   Result<std::vector<std::string>> accept(const Survey& survey, Deadline deadline);
 
+  // False if this node's replicas are known to have no gap, and it has met no undecided value that
+  // is not accepted. Suspends.
+  bool awaits_acceptance(Deadline deadline);
+
   // Keeps problem() up to date, for as long as a replica of this node has gaps.
   void watch();
   void stop() { fiber_.stop(); }

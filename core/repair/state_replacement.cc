@@ -65,7 +65,8 @@ StateReplacement::StateReplacement(Env& env, const RepairOptions& options, raft:
       peers_(peers),
       fibers_(env.scheduler) {}
 
-void StateReplacement::start() {
+void StateReplacement::start(std::function<bool()> awaits_acceptance) {
+  awaits_acceptance_ = std::move(awaits_acceptance);
   fibers_.spawn("state replacement", [this] { run(); });
 }
 
@@ -81,9 +82,12 @@ void StateReplacement::run() {
   while (true) {
     if (state_.set_aside_state().is_kept()) release_old_state();
     if (!state_.damage().groups().empty()) replace_damaged_state();
+    end_hold_if_accepted();
     if (problem().empty()) {
       checked_.clear();
-      state_.damage().wait(Deadline::never());
+      state_.damage().wait(state_.set_aside_state().is_held()
+                               ? Deadline::in(env_.clock, 2 * options_.election_timeout)
+                               : Deadline::never());
     } else {
       env_.scheduler.sleep_for(2 * options_.heartbeat_interval);
     }
@@ -186,9 +190,25 @@ void StateReplacement::release_old_state() {
     if (!report || !report->leads || report->has_caller) missing.push_back(group);
   }
   if (!missing.empty() && !new_state_fits_only_alone(missing)) return;
+  // A group that lacks this node's snapshot may be unable to record an acceptance.
+  if (missing.empty() && awaits_acceptance_()) {
+    if (!state_.set_aside_state().release_and_hold()) return;
+    return env_.log.event("node",
+                          "keeps the state that was set aside, and frees no large value, until "
+                          "`keelsonctl recover --accept-lost-values` gives up what was lost");
+  }
   if (!state_.set_aside_state().release()) return;
   if (!missing.empty()) SOMETIMES(env_.marks, "node: the old state made room for the new one");
   env_.log.event("node", "the state that was set aside is no longer needed");
+  (void)state_.make_durable();  // This frees its large values.
+}
+
+// Only a complete state shows its losses.
+void StateReplacement::end_hold_if_accepted() {
+  kv::StateStore::SetAside& old = state_.set_aside_state();
+  if (!old.is_held() || !problem().empty() || awaits_acceptance_() || !old.end_hold()) return;
+  SOMETIMES(env_.marks, "node: an old state stayed until its loss was accepted");
+  env_.log.event("node", "has removed the state that was set aside: no loss awaits acceptance");
   (void)state_.make_durable();  // This frees its large values.
 }
 

@@ -9,10 +9,13 @@
 //      begins with this step.
 //   5. The old state is released (core/state/set_aside_state.h) when the new one is complete. If
 //      the disk cannot hold both, it is released once step 2 has shown that the new one fits.
+//   6. If a recovery has lost rows, the old state may have them. Its files then stay until an
+//      operator accepts the loss.
 //
 // If no replica is readable, all keep what they have, for a recovery (core/recovery/salvage.h).
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -32,7 +35,9 @@ class StateReplacement {
   StateReplacement(Env& env, const RepairOptions& options, raft::RaftNode& raft,
                    kv::StateStore& state, kv::GroupClient& client, kv::PeerCaller& peers);
 
-  void start();
+  // `awaits_acceptance` says whether a recovery may have lost rows here that no operator has given
+  // up. It may suspend.
+  void start(std::function<bool()> awaits_acceptance = [] { return false; });
   void stop() { fibers_.stop(); }
   // Answers a call of another node's StateReplacement. Never suspends.
   Bytes serve(NodeId from, BytesView request);
@@ -59,6 +64,7 @@ class StateReplacement {
   void run();
   void replace_damaged_state();
   void release_old_state();
+  void end_hold_if_accepted();
   bool can_start_again();
   bool new_state_fits_only_alone(const std::vector<GroupId>& missing);
   void hand_over(GroupId group);
@@ -74,6 +80,7 @@ class StateReplacement {
   kv::StateStore& state_;
   kv::GroupClient& client_;
   kv::PeerCaller& peers_;
+  std::function<bool()> awaits_acceptance_;
   std::map<GroupId, Check> checked_;  // Peers have done these for this node.
   // This node does these for peers. One without a value is under way.
   std::map<std::pair<NodeId, GroupId>, std::optional<Check>> checks_;

@@ -155,6 +155,7 @@ std::string ValueRepair::name_of(BytesView key) {
 void ValueRepair::run() {
   kv::StateStore::Damage& damage = state_.damage();
   recall_damage();
+  has_recalled_damage_ = true;
   Instant retry_at = env_.clock.now();
   while (true) {
     wait_for_recoveries();

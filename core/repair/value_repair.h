@@ -36,6 +36,8 @@ class ValueRepair : private kv::ValueSource {
   ValueRepair& operator=(const ValueRepair&) = delete;
 
   void start();
+  // False until the lost values that the node knew of before its start are found again.
+  bool has_recalled_damage() const { return has_recalled_damage_; }
   void stop() { fiber_.stop(); }
   // `name` returns what people call the row of a key. It may suspend.
   void name_keys_by(std::function<std::string(BytesView key)> name) { name_ = std::move(name); }
@@ -77,6 +79,7 @@ class ValueRepair : private kv::ValueSource {
   std::set<std::pair<GroupId, Bytes>> stored_;
   std::uint64_t bytes_fetched_ = 0;
   std::uint64_t steps_ = 0;
+  bool has_recalled_damage_ = false;
   TaskGroup fiber_;
 };
 

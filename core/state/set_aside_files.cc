@@ -15,6 +15,7 @@ namespace keelson::kv {
 namespace {
 
 constexpr const char* kUnreplaced = "UNREPLACED";
+constexpr const char* kHeldDatabase = "state.db.unaccepted";
 // The database goes first: without its -wal file it would be an older state than was promised.
 constexpr const char* kStateFiles[] = {"state.db",         "state.db-wal", "DURABLE",
                                        "PAGES.0",          "PAGES.1",      LastCheckpoint::kName,
@@ -94,19 +95,47 @@ Result<void> SetAsideFiles::add(Env& env, const std::string& folder, Deadline de
   return add_suffix(env, folder, names, suffix, deadline);
 }
 
-Result<bool> SetAsideFiles::finish_adding(Env& env, const std::string& folder, Deadline deadline) {
+Result<OldStates> SetAsideFiles::finish_adding(Env& env, const std::string& folder,
+                                               Deadline deadline) {
   TRY(const FileNames names, names_in(env.disk, folder, deadline));
   const std::size_t count = count_needed_states(names);
   if (count > 0 && !names.contains("state.db")) {
     TRY(add_suffix(env, folder, names, kSetAsideSuffixes[count - 1], deadline));
   }
-  return count > 0;
+  return OldStates{.is_kept = count > 0, .is_held = names.contains(kHeldDatabase)};
 }
 
 Result<void> SetAsideFiles::release(Disk& disk, const std::string& folder) {
   TRY(FileNames names, names_in(disk, folder, Deadline::never()));
   TRY(remove_states(disk, folder, names, ".damaged-", Deadline::never()));
   if (names.contains(kUnreplaced)) TRY(disk.remove(folder + "/" + kUnreplaced, Deadline::never()));
+  return disk.sync_directory(folder, Deadline::never());
+}
+
+// The first database goes first, because its name tells a start to keep the large values.
+Result<void> SetAsideFiles::hold(Disk& disk, const std::string& folder) {
+  TRY(const FileNames names, names_in(disk, folder, Deadline::never()));
+  if (names.contains(kHeldDatabase)) return {};
+  for (std::size_t nth = 0; nth < kSetAsideSuffixes.size(); ++nth) {
+    const std::string number = nth == 0 ? "" : fmt::format("-{}", nth + 1);
+    for (const std::string name : kStateFiles) {
+      if (!names.contains(name + kSetAsideSuffixes[nth])) continue;
+      const std::string path = fmt::format("{}/{}", folder, name);
+      TRY(disk.rename(path + kSetAsideSuffixes[nth], fmt::format("{}.unaccepted{}", path, number),
+                      Deadline::never()));
+      TRY(disk.sync_directory(folder, Deadline::never()));
+    }
+  }
+  return {};
+}
+
+// The first database goes last, so that a start finishes this.
+Result<void> SetAsideFiles::remove_held(Disk& disk, const std::string& folder) {
+  TRY(FileNames names, names_in(disk, folder, Deadline::never()));
+  if (names.erase(kHeldDatabase) == 0) return {};
+  TRY(remove_states(disk, folder, names, ".unaccepted", Deadline::never()));
+  TRY(disk.sync_directory(folder, Deadline::never()));
+  TRY(disk.remove(fmt::format("{}/{}", folder, kHeldDatabase), Deadline::never()));
   return disk.sync_directory(folder, Deadline::never());
 }
 

@@ -42,25 +42,46 @@ Result<void> StateStore::SetAside::rename_files(Env& env, const std::string& fol
   return SetAsideFiles::add(env, folder, deadline);
 }
 
-Result<bool> StateStore::SetAside::finish_renaming(Env& env, const std::string& folder,
-                                                   Deadline deadline) {
+Result<OldStates> StateStore::SetAside::finish_renaming(Env& env, const std::string& folder,
+                                                        Deadline deadline) {
   return SetAsideFiles::finish_adding(env, folder, deadline);
 }
 
-void StateStore::SetAside::keep() {
-  is_kept_ = true;
-  parts_.bodies.keep_all(true);
+void StateStore::SetAside::keep(OldStates found) {
+  is_kept_ = found.is_kept;
+  is_held_ = found.is_held;
+  if (is_kept_ || is_held_) parts_.bodies.keep_all(true);
 }
 
 Result<void> StateStore::SetAside::release() {
   CHECK(is_kept_);
   TRY(SetAsideFiles::release(parts_.env.disk, parts_.options.folder));
   is_kept_ = false;
-  parts_.bodies.keep_all(false);
-  parts_.applied.has_removed = true;
+  free_unneeded_values();
   const FiberLock::Hold hold(reading_);
   old_.reset();  // An open file keeps its space.
   return {};
+}
+
+Result<void> StateStore::SetAside::release_and_hold() {
+  CHECK(is_kept_);
+  TRY(SetAsideFiles::hold(parts_.env.disk, parts_.options.folder));
+  is_held_ = true;
+  return release();
+}
+
+Result<void> StateStore::SetAside::end_hold() {
+  CHECK(is_held_);
+  TRY(SetAsideFiles::remove_held(parts_.env.disk, parts_.options.folder));
+  is_held_ = false;
+  free_unneeded_values();
+  return {};
+}
+
+void StateStore::SetAside::free_unneeded_values() {
+  if (is_kept_ || is_held_) return;
+  parts_.bodies.keep_all(false);
+  parts_.applied.has_removed = true;
 }
 
 Result<SetAsideFiles*> StateStore::SetAside::read_old() {

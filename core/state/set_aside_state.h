@@ -31,7 +31,13 @@ struct UnsureRows {
 // A salvaged group has this row until its recovery ends.
 inline constexpr BytesView kMissingRangesRow{"\0s", 2};
 
-// All functions but is_kept() and keep() suspend. Errors: io_error, no_space, corrupt.
+// A start finds these.
+struct OldStates {
+  bool is_kept = false;  // A state is set aside, and not replaced yet.
+  bool is_held = false;  // A replaced one waits until an operator accepts a loss.
+};
+
+// All functions but is_kept(), is_held() and keep() suspend. Errors: io_error, no_space, corrupt.
 class StateStore::SetAside {
  public:
   explicit SetAside(Parts& parts);
@@ -40,13 +46,17 @@ class StateStore::SetAside {
   SetAside& operator=(const SetAside&) = delete;
 
   static Result<void> rename_files(Env& env, const std::string& folder, Deadline deadline);
-  // Ends a rename_files() that a crash has interrupted. Returns true if a state is to be kept.
-  static Result<bool> finish_renaming(Env& env, const std::string& folder, Deadline deadline);
+  // Ends a rename_files() that a crash has interrupted.
+  static Result<OldStates> finish_renaming(Env& env, const std::string& folder, Deadline deadline);
 
-  void keep();
+  void keep(OldStates found);
   bool is_kept() const { return is_kept_; }
   // Its large values are freed soon, and its database when a snapshot needs the space.
   Result<void> release();
+  // Does the same, but all its files and large values stay until end_hold().
+  Result<void> release_and_hold();
+  bool is_held() const { return is_held_; }
+  Result<void> end_hold();
   // Returns the space that its database and its readable rows' large values take.
   Result<std::uint64_t> disk_bytes();
 
@@ -103,6 +113,7 @@ class StateStore::SetAside {
   const std::optional<Error>& write_failure() const { return write_failure_; }
 
  private:
+  void free_unneeded_values();
   // REQUIRES: `reading_` is held while the result is used.
   Result<SetAsideFiles*> read_old();
   Result<std::string> suffix_of(GroupId group);
@@ -115,6 +126,7 @@ class StateStore::SetAside {
 
   Parts& parts_;
   bool is_kept_ = false;
+  bool is_held_ = false;
   std::optional<Error> write_failure_;
   FiberLock reading_;
   std::unique_ptr<SetAsideFiles> old_;

@@ -134,13 +134,13 @@ Result<std::unique_ptr<StateStore>> StateStore::open(Env& env, StateStoreOptions
                                                      Deadline deadline) {
   CHECK(options.tokens_remembered > 0);
   CHECK(options.chunk_bytes > 0);
-  TRY(const bool keeps_old_state, SetAside::finish_renaming(env, options.folder, deadline));
+  TRY(const OldStates old_states, SetAside::finish_renaming(env, options.folder, deadline));
   TRY(make_if_missing(env, options.folder, deadline));
   TRY(auto files, SqliteFiles::open(env.disk, options.folder + "/state.db",
                                     SqliteFiles::Purpose::use, env.random.identifier(), deadline));
   auto parts = std::make_unique<Parts>(env, std::move(options), std::move(files));
   TRY(parts->open(deadline));
-  if (keeps_old_state) parts->set_aside.keep();
+  parts->set_aside.keep(old_states);
   TRY(parts->set_aside.drop_salvaged());
   return std::unique_ptr<StateStore>(new StateStore(std::move(parts)));
 }

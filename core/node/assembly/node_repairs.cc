@@ -63,7 +63,10 @@ NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& dire
 
 void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transport) {
   values.start();
-  state.start();
+  state.start([this, patience = config.election_timeout] {
+    return !values.has_recalled_damage() ||
+           groups.losses().awaits_acceptance(Deadline::in(groups.clock(), patience));
+  });
   recovery::Epochs& epochs = groups.epochs();
   epochs.start(config.election_timeout);
   for (const NodeId id : epochs.peers()) {
