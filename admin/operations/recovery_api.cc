@@ -13,6 +13,7 @@
 #include "admin/requests/key_text.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/kv/spread.h"
+#include "core/recovery/consent.h"
 #include "core/recovery/doubts.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/records.h"
@@ -232,6 +233,8 @@ json::object lost_group_json(const recovery::GroupPlan& plan, const recovery::Su
     lost["replica"] = replica_json(*best, survey);
   }
   lost["loses"] = name_of_loss(plan.loss);
+  lost["is_being_measured"] = plan.is_being_measured;
+  lost["plan"] = to_string(recovery::consent_to(plan));
   lost["voters"] = std::move(voters);
   return lost;
 }
@@ -331,9 +334,21 @@ OrRefusal<std::set<Id>> ids_in(const JsonBody& body, std::string_view name,
   return ids;
 }
 
+OrRefusal<std::vector<recovery::Consent>> consents_in(const json::value& list) {
+  constexpr const char* kForm = "must list the `plan` of each group, as it was shown";
+  if (!list.is_array()) return bad_field("plan", kForm);
+  std::vector<recovery::Consent> consents;
+  for (const json::value& text : list.get_array()) {
+    const auto consent = recovery::parse_consent(text.is_string() ? text.get_string().c_str() : "");
+    if (!consent) return bad_field("plan", kForm);
+    consents.push_back(*consent);
+  }
+  return consents;
+}
+
 bool is_only_field(const JsonBody& body, std::string_view name) {
   return std::ranges::all_of(
-      std::array{"accept_data_loss", "accept_lost_values", "discard", "lost", "repair"},
+      std::array{"accept_data_loss", "accept_lost_values", "discard", "lost", "plan", "repair"},
       [&](const char* other) { return other == name || body.find(other) == nullptr; });
 }
 
@@ -385,7 +400,7 @@ api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRe
     return losses ? json_answer(200, *losses) : explain_error(losses.error());
   }
   TRY(const JsonBody body, JsonBody::of(request, {"accept_data_loss", "accept_lost_values",
-                                                  "discard", "lost", "repair"}));
+                                                  "discard", "lost", "plan", "repair"}));
   if (body.find("discard") != nullptr) return discard_stray(recovery, body, deadline);
   if (body.find("accept_lost_values") != nullptr)
     return accept_lost_values(recovery, body, deadline);
@@ -393,7 +408,11 @@ api::HttpResponse serve_recovery(recovery::Recovery& recovery, const api::HttpRe
   TRY(const std::set<GroupId> groups, ids_in(body, "accept_data_loss", parse_group_id));
   TRY(const std::set<NodeId> machines, ids_in(body, "lost", parse_node_id));
   if (groups.empty()) return bad_field("accept_data_loss", "must name the groups to recover");
-  const auto recovered = recovery.recover(groups, machines, deadline);
+  recovery::Order order{groups, machines};
+  if (const json::value* const plan = body.find("plan")) {
+    TRY(order.consents, consents_in(*plan));
+  }
+  const auto recovered = recovery.run(order, deadline);
   if (!recovered) return explain_error(recovered.error());
   json::array list;
   for (const recovery::Recovered& group : *recovered) list.push_back(recovered_json(group));

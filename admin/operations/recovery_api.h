@@ -4,7 +4,7 @@
 //          lost:[{id, has_keys, loses, voters:[node], replica: null | {node, term, index,
 //                 is_damaged, unreadable_entries, unreadable_state?: null | {rows, ranges}},
 //                 founder, new_voters:[node], need_snapshots:[node],
-//                 greatest_loss: null | {rows, ranges}}],
+//                 greatest_loss: null | {rows, ranges}, is_being_measured, plan}],
 //          rooms:[{node, needed_bytes, free_bytes, restarts}], obstacle: null | text,
 //          ways:[{action: "start_nodes" | "recover" | "restore", loses}], not ranked,
 //          affected: see below, or null if no group is lost,
@@ -13,14 +13,15 @@
 //   POST  {repair: true} asks for a repair pass, needs the role "full", and answers 204
 //   POST  {discard: id} does the same, and gives up a table or queue that has lost its record
 //   POST  {accept_lost_values: true} needs the role "full", and answers {accepted:[name]}
-//   POST  {accept_data_loss:[group], lost?:[machine]} needs the role "full", and answers
-//         {recovered:[{id, node, index}], transactions:[id]}. The index is 0 for an empty group.
+//   POST  {accept_data_loss:[group], lost?:[machine], plan?:[plan]} needs the role "full", and
+//         answers {recovered:[{id, node, index}], transactions:[id]}. The index is 0 for an empty
+//         group. With `plan`, it loses no more than those plans have shown.
 //
 // core/recovery/plan.h explains the fields and the values of `loses`; a restore loses
 // "since_backup". `greatest_loss` is null if damage may cost any row.
 // A damaged state has `unreadable_state`, which is null if no row is known to be readable.
 // `transactions` are the unfinished ones that involve a lost or recovered group. 409 means that
-// nothing has changed. After 503, send the request again.
+// nothing is lost, and that a repetition is of no use. After 503, send the request again.
 #pragma once
 
 #include <boost/json/fwd.hpp>

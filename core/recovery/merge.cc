@@ -183,9 +183,7 @@ Result<void> Merge::store_doubts(const std::vector<kv::KeyRange>& ranges) {
   return state_.set_aside_state().replace_rows(group_, at_.index, range_of_key(key), rows);
 }
 
-Result<void> Merge::finish(const std::vector<NodeId>& donors,
-                           const std::function<bool(BytesView key)>& holds_data,
-                           const RemainsOf& remains_of) {
+Result<void> Merge::apply_whole_log(const std::vector<NodeId>& donors) {
   TRY(advance(at_.index, donors));
   TRY(advance(core_.last_log_index(), donors));
   while (follows_log() && at_.index < core_.last_log_index()) {
@@ -202,6 +200,11 @@ Result<void> Merge::finish(const std::vector<NodeId>& donors,
     TRY(is_void ? apply(blank) : pass_over_damaged_entry());
     TRY(advance(core_.last_log_index(), donors));
   }
+  return {};
+}
+
+Result<void> Merge::finish(const std::function<bool(BytesView key)>& holds_data,
+                           const RemainsOf& remains_of) {
   const kv::VersionedValue undecided{
       packed(kv::LostValue{1, kv::kChecksumOfUndecided}),
       std::max<std::uint64_t>(1, state_.memory(group_).clock.last.value)};

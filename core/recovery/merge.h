@@ -59,10 +59,12 @@ class Merge {
   Result<void> take_logged_rows(const kv::UnsureRows& unsure = {});
   // Applies the log up to `last`, or up to an entry without a good copy. Then takes rows.
   Result<void> advance(raft::LogIndex last, const std::vector<NodeId>& donors);
-  // Applies all of the log. No row that is still in doubt keeps its bytes: it gets a lost value if
-  // `holds_data`, and otherwise only its remains. All doubts but the former become gaps (losses.h).
-  Result<void> finish(const std::vector<NodeId>& donors,
-                      const std::function<bool(BytesView key)>& holds_data,
+  // Also passes over the entries without a good copy. Afterwards lost() is final.
+  Result<void> apply_whole_log(const std::vector<NodeId>& donors);
+  // No row that is still in doubt keeps its bytes: it gets a lost value if `holds_data`, and
+  // otherwise only its remains. All doubts but the former become gaps (losses.h).
+  // REQUIRES: apply_whole_log() has succeeded.
+  Result<void> finish(const std::function<bool(BytesView key)>& holds_data,
                       const RemainsOf& remains_of);
 
  private:

@@ -39,6 +39,10 @@ struct RefoundRequest {
   // Releases up to 0.10.0 neither send nor heed these. The node then begins as the only voter.
   raft::Configuration members = {};
   std::uint64_t digest = 0;  // If it is set, others begin too, so the replica must have this one.
+  // Releases up to 0.11.0 neither send nor heed these. The end of a merge may put more rows in
+  // doubt. With a limit, the node refuses to give up any beyond `greatest_loss`.
+  bool has_limit = false;
+  std::vector<kv::KeyRange> greatest_loss = {};
 };
 
 // Asks for some entries that follow this one in the node's log. They come in Reply::chunk.

@@ -200,8 +200,11 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
     if (raft::epoch_of(own.term) > request.epoch) {
       return Error{ErrorCode::conflict, "a later recovery has sealed " + to_string(request.group)};
     }
-    const auto finish = [this, donors = request.donors](Merge& merge) {
-      return merge.finish(donors, options_.holds_data, options_.remains_of);
+    const auto finish = [this, request](Merge& merge) -> Result<void> {
+      TRY(merge.apply_whole_log(request.donors));
+      if (request.has_limit && has_rows_beyond(merge.lost(), request.greatest_loss))
+        return beyond_plan(request.group, "rows");
+      return merge.finish(options_.holds_data, options_.remains_of);
     };
     TRY(reply.missing, salvage_.run(request.group, finish, deadline));
     state_.set_aside_state().end_salvage(request.group);

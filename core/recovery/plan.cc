@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/kv/rows.h"
+#include "core/recovery/consent.h"
 #include "core/recovery/replica_state.h"
 #include "core/recovery/salvage.h"
 #include "core/recovery/unasked.h"
@@ -140,7 +141,20 @@ Result<void> find_obstacle(const Survey& survey, const Order& order, Plan& plann
         node, fmt::format("has no room to save its rows: it needs {} MiB of free disk space",
                           (room.needed_bytes >> 20) + 1));
   }
+  if (order.consents) TRY(check_consent(planned, *order.consents));
   return order.is_unasked ? plan_unasked(survey, planned) : Result<void>();
+}
+
+// A founder whose merge has saved nothing gives way to a replica that may have a shorter log.
+bool has_fewer_writes(const GroupPlan& planned, const Survey& sealed) {
+  const Replica* const best = sealed.best_replica(planned.group);
+  if (best == nullptr || sealed.has_whole_log(planned.group)) return false;
+  const auto is_as_far = [&](const Replica* one) {
+    return std::pair(one->last_term, one->last_index) >=
+               std::pair(planned.last_term, planned.last_index) &&
+           has_same_writes(*best, *one);
+  };
+  return std::ranges::none_of(sealed.replicas_of(planned.group), is_as_far);
 }
 
 }  // namespace
@@ -188,7 +202,11 @@ GroupPlan plan_group(const Survey& survey, GroupId group) {
   if (planned.loss == Loss::whole_group) planned.greatest_loss.emplace_back();
   if (!founder.has_data) return planned;
   planned.last_index = founder.last_index;
+  planned.last_term = founder.last_term;
   planned.greatest_loss = greatest_loss_of(survey, founder);
+  planned.is_being_measured = std::ranges::any_of(survey.replicas_of(group), [](const auto* one) {
+    return one->has_data && state_of(*one) != ReplicaState::whole && !one->is_forecast;
+  });
   const auto may_be_equal = [](const Replica& one) {
     return one.digest != 0 && may_take(one, Step::catch_up);
   };
@@ -233,17 +251,33 @@ Result<void> check_loss_is_planned(const Plan& planned, const Order& order, cons
   for (const GroupPlan& one : planned.groups) {
     if (one.last_index == raft::LogIndex()) continue;
     const Replica* const best = sealed.best_replica(one.group);
-    Doubts beyond(best != nullptr ? best->missing : std::vector<kv::KeyRange>(1));
-    for (const kv::KeyRange& range : one.greatest_loss) beyond.remove(range);
+    const std::vector<kv::KeyRange> all(1);
     if (order.is_unasked && !has_lost_nothing(planned, sealed, one.group))
       return Error{ErrorCode::corrupt,
                    "some data of " + to_string(one.group) + " has no good copy"};
     if (order.is_unasked) TRY(check_keeps_two_copies(sealed, plan_group(sealed, one.group)));
-    if (!beyond.intersects({kv::first_user_key({}), {}})) continue;
-    return Error{ErrorCode::unavailable,
-                 to_string(one.group) + " would lose more than planned: look at the plan again"};
+    if (has_rows_beyond(best != nullptr ? best->missing : all, one.greatest_loss)) {
+      Error stop = beyond_plan(one.group, "rows");
+      if (!order.consents) stop.code = ErrorCode::unavailable;  // Its repetition plans anew.
+      return stop;
+    }
+    if (order.consents && has_rows_beyond(all, one.greatest_loss) && has_fewer_writes(one, sealed))
+      return beyond_plan(one.group, "writes");
   }
   return {};
+}
+
+bool has_rows_beyond(const std::vector<kv::KeyRange>& lost,
+                     const std::vector<kv::KeyRange>& permitted) {
+  Doubts beyond(lost);
+  for (const kv::KeyRange& range : permitted) beyond.remove(range);
+  return beyond.intersects({kv::first_user_key({}), {}});
+}
+
+Error beyond_plan(GroupId group, const char* what) {
+  return {ErrorCode::conflict,
+          fmt::format("{} may lose {} that its plan did not name: look at the plan again",
+                      to_string(group), what)};
 }
 
 }  // namespace keelson::recovery

@@ -112,11 +112,12 @@ Result<std::vector<Recovered>> Recovery::run(const Order& order, Deadline deadli
   const raft::Epoch epoch = next_epoch(before, options_.self);
   TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
   TRY(check_loss_is_planned(planned, order, sealed));
-  return begin_epoch(planned, sealed, epoch, deadline);
+  return begin_epoch(planned, order, sealed, epoch, deadline);
 }
 
-Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const Survey& sealed,
-                                                     raft::Epoch epoch, Deadline deadline) {
+Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const Order& order,
+                                                     const Survey& sealed, raft::Epoch epoch,
+                                                     Deadline deadline) {
   const std::set<GroupId> lost = planned.ids();
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
   if (planned.is_of_images) TRY(check_shards_agree(sealed, map, asker(deadline)));
@@ -125,7 +126,7 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     TRY(Beginning beginning, catch_up(sealed, group, deadline));
     beginnings.push_back(std::move(beginning));
   }
-  TRY(check_founders(sealed, beginnings, deadline));
+  TRY(check_founders(sealed, order, beginnings, deadline));
   if (planned.is_of_images) TRY(store_point(sealed, lost, epoch, deadline));
   if (lost.contains(kGroupOfMap)) {
     // Nodes keep the map with the highest version, and one that returns may have seen later ones.
@@ -136,13 +137,20 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {
     const GroupPlan& one = beginning.plan;
-    const RefoundRequest request{epoch,
-                                 one.group,
-                                 map,
-                                 sealed.latest_time(),
-                                 donors_for(sealed, one.group, one.founder),
-                                 one.members,
-                                 beginning.digest};
+    RefoundRequest request{epoch,
+                           one.group,
+                           map,
+                           sealed.latest_time(),
+                           donors_for(sealed, one.group, one.founder),
+                           one.members,
+                           beginning.digest};
+    // Only a founder with a merge can lose further rows.
+    const Replica* const founder = sealed.best_replica(one.group);
+    if (order.consents && founder != nullptr && may_take(*founder, Step::merge)) {
+      request.has_limit = true;
+      request.greatest_loss =
+          std::ranges::find(planned.groups, one.group, &GroupPlan::group)->greatest_loss;
+    }
     TRY(Reply founded, refound(beginning, request, deadline));
     recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
   }
@@ -200,12 +208,16 @@ Result<Reply> Recovery::refound(const Beginning& beginning, const RefoundRequest
 }
 
 // Damage must be found first: the rows of a donor that is not equal are void in the new epoch, and
-// a damaged founder cannot give the voters their snapshots.
-Result<void> Recovery::check_founders(const Survey& sealed,
+// a damaged founder cannot give the voters their snapshots. An order with a plan must also not go
+// on from damage that no read has met yet.
+Result<void> Recovery::check_founders(const Survey& sealed, const Order& order,
                                       const std::vector<Beginning>& beginnings, Deadline deadline) {
   std::map<NodeId, ReportRequest> requests;
   for (const auto& [one, nodes, digest] : beginnings) {
-    if (donors_for(sealed, one.group, one.founder).size() >= nodes.size() ||
+    const Replica* const founder = sealed.best_replica(one.group);
+    const bool is_unread = founder != nullptr && !founder->is_set_aside;
+    if ((order.consents && is_unread) ||
+        donors_for(sealed, one.group, one.founder).size() >= nodes.size() ||
         one.members.voters_count() > nodes.size())
       requests[one.founder].check.push_back(one.group);
   }

@@ -2,7 +2,8 @@
 // Any node can run it. It needs no leader, only the nodes that answer.
 //
 //   1. Plan     Every node reports its replicas (survey.h), and plan.h decides from that alone.
-//               Nothing has changed if it finds an obstacle.
+//               Nothing has changed if it finds an obstacle, such as a loss beyond the plan that
+//               the operator has read (consent.h).
 //   2. Seal     Every node that answered enters a new epoch of the lost groups (core/raft/epoch.h),
 //               durably. From then on it never helps the old group. It applies its whole log, since
 //               the lost nodes may have committed any entry of it. A replica whose state was set
@@ -96,8 +97,8 @@ class Recovery {
                                    Deadline deadline);
 
   // Plans the order, and carries the plan out. Errors: the plan's obstacle (nothing has changed),
-  // corrupt (an unasked one would lose data, and the groups may stay sealed), unavailable or
-  // timed_out (run it again).
+  // corrupt (an unasked one would lose data) or conflict (the merge would lose more than the order
+  // permits), after which the groups may stay sealed, unavailable or timed_out (run it again).
   Result<std::vector<Recovered>> run(const Order& order, Deadline deadline);
   Result<std::vector<Recovered>> recover(const std::set<GroupId>& groups,
                                          const std::set<NodeId>& lost_machines, Deadline deadline) {
@@ -132,16 +133,17 @@ class Recovery {
   };
 
   // recovery.cc: the node that runs the recovery.
-  Result<std::vector<Recovered>> begin_epoch(const Plan& planned, const Survey& sealed,
-                                             raft::Epoch epoch, Deadline deadline);
+  Result<std::vector<Recovered>> begin_epoch(const Plan& planned, const Order& order,
+                                             const Survey& sealed, raft::Epoch epoch,
+                                             Deadline deadline);
   Result<Beginning> catch_up(const Survey& sealed, GroupId group, Deadline deadline);
   Result<Reply> refound(const Beginning& beginning, const RefoundRequest& request,
                         Deadline deadline);
   AskNode asker(Deadline deadline);
   Result<void> store_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
                            Deadline deadline);
-  Result<void> check_founders(const Survey& sealed, const std::vector<Beginning>& beginnings,
-                              Deadline deadline);
+  Result<void> check_founders(const Survey& sealed, const Order& order,
+                              const std::vector<Beginning>& beginnings, Deadline deadline);
   Result<Survey> seal_and_merge(const Survey& before, const ReportRequest& request,
                                 Deadline deadline);
   Result<void> restart_damaged(const Plan& planned, Deadline deadline);

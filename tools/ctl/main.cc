@@ -38,6 +38,7 @@ struct Options {
   std::vector<std::string> nodes;  // "n1=DIR".
   std::string survivor;            // "n1=DIR", for `recover`.
   std::string lost_groups;         // "g1,g4".
+  std::vector<std::string> plans;  // Each is a list that `recover` has printed.
   std::string machines;            // "n1,n2,n3".
   std::string discarded;           // An id that a repair has listed.
   std::optional<std::uint64_t> replicas;
@@ -168,12 +169,19 @@ Result<void> read_layout(Options& options) {
 int recover_groups(const Options& options) {
   if (!options.restore.cluster_id.empty()) return bad_usage("--cluster-id needs --node");
   if (options.lost_groups.empty()) return with_operator(options, &Operator::show_losses);
+  std::vector<std::string> plans;
+  for (const std::string& list : options.plans) {
+    if (list.empty()) return bad_usage("--plan is empty: give it what `recover` has printed");
+    std::ranges::move(items_of(list), std::back_inserter(plans));
+  }
   return with_operator(options, [&](Operator& op) {
-    return op.recover(items_of(options.lost_groups), items_of(options.machines));
+    return op.recover(items_of(options.lost_groups), items_of(options.machines), plans);
   });
 }
 
 int recover(Options& options) {
+  if (!options.plans.empty() && options.lost_groups.empty())
+    return bad_usage("--plan needs --accept-data-loss");
   const bool is_alone = options.survivor.empty() && options.lost_groups.empty() &&
                         options.machines.empty() && options.restore.cluster_id.empty();
   const bool repairs = options.repairs || !options.discarded.empty();
@@ -448,6 +456,9 @@ void add_recover_command(Commands& commands, Options& options) {
   command
       .add("--lost IDS", options.machines, "The lost machines, as in n4,n5; all others must answer")
       .by_default("none");
+  command
+      .add("--plan PLAN", options.plans, "Lose no more than this plan, which `recover` has printed")
+      .by_default("accept whatever the nodes plan now");
   command.add_switch("--accept-lost-values", options.accepts_lost_values,
                      "Instead, let readers pass the data that is known to be lost");
   command.add_switch("--repair", options.repairs,

@@ -95,7 +95,9 @@ class Operator {
 
   // recover.cc
   int show_losses();
-  int recover(const std::vector<std::string>& groups, const std::vector<std::string>& machines);
+  // Without `plans`, the order accepts whatever the nodes plan now.
+  int recover(const std::vector<std::string>& groups, const std::vector<std::string>& machines,
+              const std::vector<std::string>& plans);
   // `discarded` is the id of a table or queue that has lost its record, or is empty.
   int repair(const std::string& discarded);
   // Lets readers pass the data that is known to be lost.

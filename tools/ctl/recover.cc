@@ -19,6 +19,9 @@ constexpr const char* kWaitsForAcceptance =
     "a shard with gaps cannot finish its move, and may hold up its clients and the repair, until "
     "you run `keelsonctl recover --accept-lost-values`";
 
+constexpr const char* kTakesNoPlan =
+    "this node runs an earlier release, which cannot hold an order to its plan";
+
 std::vector<std::string> names_in(const json::object& object, std::string_view name) {
   const json::value* const list = object.if_contains(name);
   const auto names =
@@ -37,6 +40,12 @@ bool is_unmeasured(const json::object& group) {
          !(group.contains("greatest_loss") && group.at("greatest_loss").is_object());
 }
 
+// A node of 0.11.0 or earlier does not say whether it will know more.
+bool may_yet_be_measured(const json::object& group) {
+  return group.contains("is_being_measured") ? admin::flag_in(group, "is_being_measured")
+                                             : is_unmeasured(group);
+}
+
 void print_damage(const json::object& group, const json::object& replica) {
   const std::uint64_t entries = admin::number_in(replica, "unreadable_entries");
   if (entries > 0) fmt::print("  It cannot read {} entries of its log\n", entries);
@@ -46,7 +55,9 @@ void print_damage(const json::object& group, const json::object& replica) {
                admin::number_in(state->get_object(), "rows"),
                admin::number_in(state->get_object(), "ranges"));
   }
-  if (is_unmeasured(group)) {
+  if (is_unmeasured(group) && !may_yet_be_measured(group)) {
+    fmt::print("  It is damaged, and ALL ITS DATA MAY BE LOST. The nodes can vouch for no row\n");
+  } else if (is_unmeasured(group)) {
     fmt::print(
         "  It is damaged, and ALL ITS DATA MAY BE LOST. Repeat this command: the nodes may yet "
         "find out how much they can read\n");
@@ -97,7 +108,9 @@ void print_plan(const json::object& plan, const std::vector<std::string>& groups
 
 // The first question makes the nodes examine their damaged states.
 Result<AdminAnswer> fetch_plan(AdminClient& client, const std::function<void()>& pause) {
-  const auto must_wait = [](const json::value& group) { return is_unmeasured(group.as_object()); };
+  const auto must_wait = [](const json::value& group) {
+    return may_yet_be_measured(group.as_object());
+  };
   for (int round = 0;; ++round, pause()) {
     auto answer = client.get("recovery");
     const auto plan = answer ? admin::parse_object(answer->body) : std::nullopt;
@@ -115,6 +128,19 @@ std::string lost_flag(const std::vector<std::string>& silent) {
     if (std::ranges::count(names, node.substr(0, node.find('.'))) == 0) names.push_back(node);
   }
   return names.empty() ? "" : fmt::format("--lost {} ", fmt::join(names, ","));
+}
+
+// A node of 0.11.0 or earlier names no plan, and refuses an order that has one.
+bool takes_plans(const json::object& losses) {
+  const auto has_plan = [](const json::value& group) { return group.as_object().contains("plan"); };
+  return std::ranges::all_of(losses.at("lost").as_array(), has_plan);
+}
+
+std::string plan_flag(const json::object& losses) {
+  std::vector<std::string> plans;
+  for (const json::value& group : losses.at("lost").as_array())
+    plans.push_back(admin::text_in(group.as_object(), "plan"));
+  return takes_plans(losses) ? fmt::format(" --plan {}", fmt::join(plans, ",")) : "";
 }
 
 // A node of an earlier release reports no repair.
@@ -181,11 +207,12 @@ void print_losses(const json::object& losses) {
   print_ways(losses);
   if (const std::string obstacle = admin::text_in(losses, "obstacle"); !obstacle.empty())
     fmt::print("The recovery cannot begin yet: {}.\n", obstacle);
+  if (!takes_plans(losses)) fmt::print("The command may lose more than this: {}.\n", kTakesNoPlan);
   const std::string lost = lost_flag(names_in(losses, "silent"));
   fmt::print(
-      "Nothing was changed. To recover, {}run:\n    keelsonctl recover {}--accept-data-loss {}\n",
+      "Nothing was changed. To recover, {}run:\n    keelsonctl recover {}--accept-data-loss {}{}\n",
       lost.empty() ? "" : "make sure that the missing nodes are stopped, and ", lost,
-      fmt::join(groups, ","));
+      fmt::join(groups, ","), plan_flag(losses));
 }
 
 void print_lost_ranges(const json::array& ranges) {
@@ -233,12 +260,18 @@ int Operator::show_losses() {
 }
 
 int Operator::recover(const std::vector<std::string>& groups,
-                      const std::vector<std::string>& machines) {
+                      const std::vector<std::string>& machines,
+                      const std::vector<std::string>& plans) {
   const auto asked = fetch_plan(client_, [this] { pause(); });
   const auto plan = asked ? admin::parse_object(asked->body) : std::nullopt;
   if (plan && plan->contains("lost") && !options_.json) print_plan(*plan, groups);
-  const json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
-                             {"lost", json::array(machines.begin(), machines.end())}};
+  if (!plans.empty() && plan && plan->contains("lost") && !takes_plans(*plan)) {
+    fmt::print(stderr, "keelsonctl: recover: {}; upgrade it, or leave out --plan\n", kTakesNoPlan);
+    return kFailed;
+  }
+  json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
+                       {"lost", json::array(machines.begin(), machines.end())}};
+  if (!plans.empty()) request["plan"] = json::array(plans.begin(), plans.end());
   auto answer = client_.post("recovery", json::serialize(request));
   // The nodes go on reading large replicas after a request has used up its time.
   while (answer && is_unknown(*answer) && has_time()) {

@@ -2,6 +2,7 @@
 #include "admin/backup/go_on_alone.h"
 #include "core/kv/lost_value.h"
 #include "core/placement/placement.h"
+#include "core/recovery/consent.h"
 #include "core/recovery/gap_guard.h"
 #include "core/recovery/recovery.h"
 #include "core/s3/store/bucket_keys.h"
@@ -456,6 +457,77 @@ TEST(DamageMergeTest, ALostVersionCanBeReplaced) {
   EXPECT_THAT(lost, testing::IsSupersetOf({"small-20", "small-40"}));
   for (const std::string& name : lost) bench.cluster.put(name, 400);
   bench.cluster.read_all(bench.all_objects(), "");
+}
+
+// Returns the plan of g0, once the nodes have measured their damage.
+std::string read_measured_plan(DamageBench& bench) {
+  recovery::GroupPlan read;
+  for (int round = 0; round < 2; ++round, bench.world.run_for(200ms)) {
+    bench.cluster.on(1, [&](Env&, Node& node) {
+      const recovery::Survey survey = node.recovery().survey(Deadline::never(), /*examines=*/true);
+      read = recovery::plan_group(survey, GroupId(0));
+    });
+  }
+  EXPECT_FALSE(read.is_being_measured);
+  return to_string(recovery::consent_to(read));
+}
+
+// It repeats the order after 503.
+HttpResponse order_with_plan(DamageBench& bench, const std::string& plan) {
+  const Bytes body =
+      fmt::format(R"({{"accept_data_loss":["g0"],"lost":["n2","n3"],"plan":{}}})", plan);
+  return bench.cluster.ask(
+      {"POST", "/admin/api/v1/recovery", {{"Content-Type", "application/json"}}, body}, kAdminPort);
+}
+
+TEST(DamageMergeTest, AnOrderGivesUpNoRowThatWasDamagedAfterItsPlan) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.stop();
+  bench.cluster.nodes().machine(1).restart();
+  bench.world.run_for(1s);
+  const std::string first = read_measured_plan(bench);
+  bench.stop();
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
+  bench.cluster.nodes().machine(1).restart();
+  bench.world.run_for(2s);
+  for (const char* const bad : {"null", "[7]", R"(["g0"])", R"("g0:2:1:1:0")"})
+    EXPECT_EQ(order_with_plan(bench, bad).status, 400) << bad;
+  EXPECT_EQ(order_with_plan(bench, "[]").status, 409);
+  const HttpResponse refusal = order_with_plan(bench, "[\"" + first + "\"]");
+  EXPECT_EQ(refusal.status, 409);
+  EXPECT_THAT(refusal.body, HasSubstr("g0 may lose rows that its plan did not name"));
+  EXPECT_EQ(bench.content(1, "state/state.db.damaged"), "");
+  EXPECT_EQ(order_with_plan(bench, "[\"" + read_measured_plan(bench) + "\"]").status, 200);
+}
+
+// An erased page leaves a gap. An erased entry leaves only an undecided value.
+TEST(DamageMergeTest, AStateThatWasSetAsideStaysUntilItsLossIsAccepted) {
+  for (const bool leaves_gap : {true, false}) {
+    SCOPED_TRACE(leaves_gap);
+    DamageBench bench(1);
+    fill_state(bench);
+    bench.cluster.put("small-40", 400);
+    bench.stop();
+    if (leaves_gap) {
+      erase_page_with(bench, 1, bench.cluster.objects().at("small-20"));
+    } else {
+      erase_in_log(bench, 1, "small-40");
+      bench.erase(1, "state/state.db-wal", 0, 32);
+    }
+    bench.cluster.start();
+    (void)bench.heals(6);
+    for (int round = 0; round < 3; ++round, bench.world.run_for(1s)) bench.follow_advice();
+    ASSERT_FALSE(bench.listed.empty());
+    bench.stop();
+    bench.cluster.start();
+    bench.world.run_for(5s);
+    EXPECT_FALSE(bench.content(1, "state/state.db.unaccepted").empty());
+    bench.cluster.accept_losses();
+    bench.world.run_for(5s);
+    for (const auto& [path, bytes] : bench.cluster.disk(1).visible_content().files)
+      EXPECT_THAT(path, testing::Not(HasSubstr("unaccepted")));
+  }
 }
 
 TEST(DamageMergeTest, NoLeaderIsElectedWithoutADamagedEntry) {

@@ -6,6 +6,7 @@
 
 #include <array>
 
+#include "core/recovery/consent.h"
 #include "core/recovery/doubts.h"
 #include "core/recovery/replica_state.h"
 #include "tests/core/raft/test_node.h"
@@ -256,6 +257,21 @@ TEST(PlanTest, AMergeThatLosesMoreStopsTheRecoveryUntilThePlanSaysSo) {
   survey.add(merged);
   EXPECT_FALSE(check_loss_is_planned(first, {}, survey));
   EXPECT_TRUE(check_loss_is_planned(plan(survey), {}, survey));
+}
+
+TEST(PlanTest, AnOrderWithAPlanStopsIfItsFounderGivesWayToAShorterLog) {
+  Survey survey = Situation(3, {Machine{set_aside, {1, 1, 1}}, Machine{image, {1, 1}},
+                                Machine{silent, {1, 1, 1}}})
+                      .survey();
+  const Plan first = plan(survey);
+  ASSERT_EQ(first.groups.at(0).founder, NodeId(1));
+  const Order order{.consents = std::vector{consent_to(first.groups[0])}};
+  EXPECT_TRUE(check_loss_is_planned(first, order, survey));
+  NodeReport merged = survey.reports().at(NodeId(1));
+  merged.replicas[0].missing.assign(1, {});
+  survey.add(merged);
+  EXPECT_FALSE(check_loss_is_planned(first, order, survey));
+  EXPECT_TRUE(check_loss_is_planned(first, {}, survey));
 }
 
 TEST(PlanTest, AnInterruptedMergeOfAReplicaWithoutRowsAnnouncesNoLoss) {

@@ -138,7 +138,8 @@ class Runbooks(RealTest):
         told = self.follow([look])
         self.assertIn("would continue from n1", told)
         printed = told.splitlines()[-1].strip()
-        self.assertEqual(printed.split()[:-1], confirm[2].split()[:-1])  # Only the list of groups differs.
+        shown, written = (re.sub(r" g\d\S*", " ...", command.strip()) for command in (printed, confirm[2]))
+        self.assertEqual(shown, written)  # Only the groups and their plans differ.
         self.follow([("", confirm[1], printed)])
         self.expect_all_kept("n1")
         for name in ("n2", "n3"):

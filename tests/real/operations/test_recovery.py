@@ -64,7 +64,7 @@ def listed(node):
 def confirm(cluster):
     """Runs the command that `recover` prints."""
     printed = cluster.ctl("recover").stdout.splitlines()[-1].split()
-    assert printed[:2] == ["keelsonctl", "recover"]
+    assert printed[:2] == ["keelsonctl", "recover"] and printed[-2] == "--plan"
     return cluster.ctl(*printed[1:])
 
 
@@ -101,6 +101,9 @@ def test_two_of_five_are_lost_under_load_and_return(five):
         assert 0 < len(healthy) < len(BUCKETS)
         assert all(read(n1, f"/{bucket}/first") for bucket in healthy)
         assert "n5 does not answer" in five.ctl("recover", "--lost", "n4", "--accept-data-loss", "g2", expect=1).stderr
+        order = ("recover", "--lost", "n4,n5", "--accept-data-loss", "g2", "--plan")
+        assert "is not in the order's plan" in five.ctl(*order, lost["lost"][1]["plan"], expect=1).stderr
+        assert "--plan is empty" in five.ctl(*order, "", expect=2).stderr
         assert "g2 continues on n3" in confirm(five).stdout
     assert all(put(n1, f"/{bucket}/after") for bucket in BUCKETS)
     assert all(read(n3, path) for path in written)

@@ -1,4 +1,4 @@
-// Tested by the planted bug R43.
+// Tested by the planted bugs R43 and R44.
 #include "scenarios/node/storms/harm/announced_loss.h"
 
 #include <fmt/format.h>
@@ -6,42 +6,60 @@
 #include <algorithm>
 
 #include "core/kv/rows.h"
+#include "core/recovery/consent.h"
 #include "core/recovery/doubts.h"
 
 namespace keelson::scenarios {
+
+namespace {
+
+std::vector<recovery::Consent> consents_of(const recovery::Plan& plan) {
+  std::vector<recovery::Consent> consents(plan.groups.size());
+  std::ranges::transform(plan.groups, consents.begin(), recovery::consent_to);
+  return consents;
+}
+
+}  // namespace
 
 std::optional<recovery::Plan> AnnouncedLoss::read_plan(recovery::Recovery& recovery,
                                                        Deadline deadline) {
   recovery::Survey survey = recovery.survey(deadline);
   if (!recovery::plan(survey).groups.empty()) survey = recovery.survey(deadline, /*examines=*/true);
   recovery::Plan plan = recovery::plan(survey);
-  if (plan.groups.empty()) forget();
-  for (const GroupId group : plan.ids()) {
-    for (const recovery::Replica* const one : survey.replicas_of(group)) {
-      if (one->has_data && (one->is_damaged || one->lacks_entries) && !one->is_forecast)
-        return std::nullopt;
-    }
-  }
+  if (plan.groups.empty()) noted_.reset();
+  if (std::ranges::any_of(plan.groups, &recovery::GroupPlan::is_being_measured))
+    return std::nullopt;
   return plan;
+}
+
+void AnnouncedLoss::note(const recovery::Plan& plan) {
+  if (!noted_ || !std::ranges::includes(plan.ids(), noted_->ids())) noted_ = plan;
 }
 
 Result<std::vector<recovery::Recovered>> AnnouncedLoss::order(recovery::Recovery& recovery,
                                                               const recovery::Plan& plan,
                                                               const std::set<NodeId>& lost,
                                                               Deadline deadline) {
-  // Other groups, other machines or a newly found bad state make it another order.
-  const auto was_damaged = [this](const auto& room) { return first_->rooms.contains(room.first); };
-  if (!first_ || first_->ids() != plan.ids() || first_->silent != plan.silent ||
-      !std::ranges::all_of(plan.rooms, was_damaged)) {
-    first_ = plan;
-  }
-  const recovery::Plan announced = *first_;
-  auto outcome = recovery.recover(plan.ids(), lost, deadline);
-  if (outcome || outcome.error().message.find("look at the plan again") != std::string::npos)
-    forget();
-  if (!outcome) return outcome;
-  for (const recovery::Recovered& group : *outcome) check(announced, group);
-  return outcome;
+  note(plan);
+  const bool is_outdated = consents_of(*noted_) != consents_of(plan);
+  auto outcome = order_noted(recovery, lost, deadline);
+  if (outcome || outcome.error().code != ErrorCode::conflict || !is_outdated) return outcome;
+  context_.report.reached("recovery: the order of an outdated plan was refused");
+  noted_ = plan;
+  return order_noted(recovery, lost, deadline);
+}
+
+Result<std::vector<recovery::Recovered>> AnnouncedLoss::order_noted(recovery::Recovery& recovery,
+                                                                    const std::set<NodeId>& lost,
+                                                                    Deadline deadline) {
+  const recovery::Plan announced = *noted_;
+  TRY(auto recovered,
+      recovery.run(
+          {.groups = announced.ids(), .lost_machines = lost, .consents = consents_of(announced)},
+          deadline));
+  noted_.reset();
+  for (const recovery::Recovered& group : recovered) check(announced, group);
+  return recovered;
 }
 
 // Other oracles check that each row outside of the listed ranges is right.

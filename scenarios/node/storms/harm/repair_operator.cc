@@ -124,27 +124,43 @@ void RepairOperator::compact_all() {
 }
 
 // The node may end meanwhile. Then the operator tries again later.
-void RepairOperator::follow_advice() {
-  const bool compacts = chance_.chance(500'000);  // That frees the values to which no row refers.
-  const std::size_t number = 1 + chance_.choose(cluster_.size());
+void RepairOperator::work_at(std::size_t number, std::function<void(Env&, Node&)> work) {
   const auto is_done = std::make_shared<bool>(false);
-  cluster_.spawn_client(number, [this, compacts, is_done](Env& env, Node& node) {
-    if (compacts) (void)node.raft().compact_now();
-    recover_at(env, node, Deadline::in(env.clock, std::chrono::seconds(5)));
-    if (storm_.options().changes_members())
-      add_second_voters(node, Deadline::in(env.clock, std::chrono::seconds(1)));
+  cluster_.spawn_client(number, [work = std::move(work), is_done](Env& env, Node& node) {
+    work(env, node);
     *is_done = true;
   });
   (void)storm_.context().run_until([&] { return *is_done || cluster_.node(number) == nullptr; },
                                    storm_.context().world.now() + std::chrono::seconds(6));
 }
 
+bool RepairOperator::read_plan_for_later() {
+  work_at(1 + chance_.choose(cluster_.size()), [this](Env& env, Node& node) {
+    const auto plan = read_plan_at(env, node, Deadline::in(env.clock, std::chrono::seconds(5)));
+    if (plan && !plan->groups.empty()) announced_.note(*plan);
+  });
+  return announced_.has_noted();
+}
+
+void RepairOperator::follow_advice() {
+  const bool compacts = chance_.chance(500'000);  // That frees the values to which no row refers.
+  work_at(1 + chance_.choose(cluster_.size()), [this, compacts](Env& env, Node& node) {
+    if (compacts) (void)node.raft().compact_now();
+    recover_at(env, node, Deadline::in(env.clock, std::chrono::seconds(5)));
+    if (storm_.options().changes_members())
+      add_second_voters(node, Deadline::in(env.clock, std::chrono::seconds(1)));
+  });
+}
+
+std::optional<recovery::Plan> RepairOperator::read_plan_at(Env& env, Node& node,
+                                                           Deadline deadline) {
+  if (auto plan = announced_.read_plan(node.recovery(), deadline)) return plan;
+  env.scheduler.sleep_for(std::chrono::milliseconds(50));
+  return announced_.read_plan(node.recovery(), deadline);
+}
+
 void RepairOperator::recover_at(Env& env, Node& node, Deadline deadline) {
-  std::optional<recovery::Plan> plan = announced_.read_plan(node.recovery(), deadline);
-  if (!plan) {
-    env.scheduler.sleep_for(std::chrono::milliseconds(50));
-    plan = announced_.read_plan(node.recovery(), deadline);
-  }
+  const std::optional<recovery::Plan> plan = read_plan_at(env, node, deadline);
   // No machine is lost, so a silent one is about to start.
   if (!plan || plan->groups.empty() || !plan->silent.empty()) return;
   const auto recovered = announced_.order(node.recovery(), *plan, {}, deadline);

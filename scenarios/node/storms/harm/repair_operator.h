@@ -1,6 +1,7 @@
 // RepairOperator: follows the runbook for damaged data, and remembers what it was told is lost.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,8 +35,9 @@ class RepairOperator {
   void compact(std::size_t node);
   // Lets readers pass the losses that the nodes know of, and does not wait.
   void accept_losses();
-  // These two run the world. After the first, the rows are read from the database files.
+  // These three run the world. After the first, the rows are read from the database files.
   void compact_all();
+  bool read_plan_for_later();  // Returns false if there is none.
   void follow_advice();
 
   // True if a recovery has called some of these keys lost.
@@ -44,6 +46,8 @@ class RepairOperator {
   bool has_warned_of_old_values() const;
 
  private:
+  std::optional<recovery::Plan> read_plan_at(Env& env, Node& node, Deadline deadline);
+  void work_at(std::size_t number, std::function<void(Env&, Node&)> work);
   void recover_at(Env& env, Node& node, Deadline deadline);
 
   Storm& storm_;

@@ -54,6 +54,7 @@ class LostLogs : public FinalDamage {
     keep_rows_if(&Overwrite::write_second);
     sleep(milliseconds(300));
     lose_logs();
+    if (later_.chance(600'000)) outdate_plan();
     if (follow_runbook(/*rounds=*/8)) {
       check_rows();
       await_repair();
@@ -92,10 +93,36 @@ class LostLogs : public FinalDamage {
     for (const auto& start : starts) start();
   }
 
+  // The operator reads the plan, and the disks get worse before the order.
+  void outdate_plan() {
+    for (int round = 0; round < 6 && !has_lost_pages_; ++round) {
+      sleep(milliseconds(300));
+      has_lost_pages_ = operator_.read_plan_for_later();
+    }
+    for (int left = has_lost_pages_ ? 3 : 0; left > 0; --left) lose_pages_of_one_row();
+  }
+
+  void lose_pages_of_one_row() {
+    std::optional<Bytes> row;
+    for (std::size_t node = 0; node < cluster_.size(); ++node) {
+      sim::SimDisk& disk = cluster_.machine(node + 1).disk();
+      std::vector<Spot> pages = find_spots(disk, Structure::page, {});
+      std::erase_if(pages, [](const Spot& page) { return page.cost.rows.empty(); });
+      if (!row && !pages.empty()) row = *pages[later_.choose(pages.size())].cost.rows.rbegin();
+      for (const Spot& page : pages) {
+        if (row && page.cost.rows.contains(*row))
+          (void)Injury{page, sim::HarmKind::zeroed_sector}.inflict(disk);
+      }
+    }
+  }
+
   void await_repair() {
     for (int round = 0; round < 60; ++round) {
       operator_.accept_losses();
       sleep(milliseconds(300));
+      // The repair may be the first to meet a lost page.
+      if (has_lost_pages_ && find_trouble(cluster_, storm_.group_count()))
+        operator_.follow_advice();
       const JsonText state(ask_admin(1 + storm_.core().front(), {.target = kRecoveryRoute}).body);
       const std::string stage = state.text("/repair/state");
       if (stage == "done" || stage == "none") return;
@@ -116,7 +143,9 @@ class LostLogs : public FinalDamage {
     });
   }
 
+  sim::ChoiceStream& later_ = stream("storm/cleaner/later-damage");
   std::list<Overwrite> rows_;
+  bool has_lost_pages_ = false;
 };
 
 // All machines lose power in a checkpoint, and any of their bytes are

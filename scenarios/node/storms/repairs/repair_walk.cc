@@ -216,7 +216,6 @@ class RepairWalk {
     const bool spares_pages = draws_.chance(250'000);
     const bool damages_logs = spares_pages || draws_.chance(400'000);
     victims_ = {};
-    announced_.forget();
     std::set<std::size_t> torn;
     for (std::size_t node = 1; node <= size_; ++node) {
       if (damages_files_ && draws_.chance(500'000) && begin_checkpoint(context_, cluster_, node))
@@ -322,7 +321,6 @@ class RepairWalk {
     if (held_.size() == 1 && size_ > 2 && draws_.chance(400'000)) {
       checks_.holder(*held_.begin()).is_given_up = true;
       disk_of(*held_.begin()).wipe();
-      announced_.forget();
     }
     for (const std::size_t node : std::set(held_)) release(node);
   }
