@@ -2,6 +2,7 @@
 #include "core/repair/state_replacement.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/base/packed.h"
 #include "core/raft/protocol_version.h"
@@ -125,9 +126,18 @@ bool StateReplacement::can_start_again() {
 }
 
 void StateReplacement::hand_over(GroupId group) {
+  if (!client_.leads(group)) return;
   const raft::Configuration members = raft_.core(group).configuration();
+  // A peer that is damaged in another group hands this one back, so it is asked last from then on.
+  std::vector<NodeId> peers;
+  std::ranges::copy(members.nodes(), std::back_inserter(peers));
+  std::ranges::stable_partition(peers, [&](NodeId id) {
+    return raft_.would_keep_lead(group, id) || !raft_.is_fit_to_lead(group, id);
+  });
+  if (!std::ranges::is_sorted(peers))
+    SOMETIMES(env_.marks, "node: a peer that had handed a lead back was asked last");
   std::set<ErrorCode> refusals;
-  for (const NodeId peer : members.nodes()) {
+  for (const NodeId peer : peers) {
     if (!client_.leads(group)) return;
     if (!members.is_voter(peer) || !raft_.is_fit_to_lead(group, peer)) continue;
     const auto report = ask(peer, group, Wish::report);
