@@ -77,7 +77,7 @@ constexpr auto wire_form(Of<RefoundRequest>) {
                     encoded<kv::decode_shard_map>(3, &RefoundRequest::shards),
                     field(4, &RefoundRequest::at), field(5, &RefoundRequest::donors),
                     encoded<raft::decode_configuration>(6, &RefoundRequest::members),
-                    field(7, &RefoundRequest::digest));
+                    field(7, &RefoundRequest::digest), field(8, &RefoundRequest::sealed));
 }
 constexpr auto wire_form(Of<TailRequest>) {
   return std::tuple(field(1, &TailRequest::group),

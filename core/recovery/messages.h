@@ -1,6 +1,7 @@
 // The node that runs a recovery sends these requests, and gets these replies.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -39,6 +40,9 @@ struct RefoundRequest {
   // Releases up to 0.10.0 neither send nor heed these. The node then begins as the only voter.
   raft::Configuration members = {};
   std::uint64_t digest = 0;  // If it is set, others begin too, so the replica must have this one.
+  // Releases up to 0.11.0 neither send nor heed it. A founder without equals must still have the
+  // replica that it reported after the seal and the merge.
+  std::optional<Replica> sealed = {};
 };
 
 // Asks for some entries that follow this one in the node's log. They come in Reply::chunk.

@@ -30,6 +30,19 @@ std::vector<NodeId> snapshots_owed_by(const raft::Raft& core) {
   return members;
 }
 
+// Since its last report, the node may have restarted: without its disk, from an image, with a
+// shorter log, with its state set aside, or without the rows that its merge had taken.
+bool is_as_planned(const Replica& own, Incarnation incarnation, const RefoundRequest& request) {
+  const raft::Member* const member = request.members.find(own.node);
+  if (member != nullptr && member->is_voter && member->incarnation != incarnation) return false;
+  if (state_of(own) == ReplicaState::damaged) return false;
+  if (request.digest != 0) return own.digest == request.digest;
+  if (!request.sealed) return true;
+  const Replica& sealed = *request.sealed;
+  return state_of(own) == state_of(sealed) && own.last_term == sealed.last_term &&
+         own.last_index == sealed.last_index && own.applied >= sealed.applied;
+}
+
 }  // namespace
 
 Bytes Recovery::serve(BytesView request) {
@@ -191,7 +204,8 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   TRY(Replica own, report_on(request.group, {.epoch = request.epoch}, deadline));
   own.node = options_.self;
   ReplicaState state = state_of(own);
-  if (state == ReplicaState::damaged || (request.digest != 0 && own.digest != request.digest)) {
+  if (!is_as_planned(own, options_.incarnation, request)) {
+    SOMETIMES(env_.marks, "recovery: a replica had changed since its seal");
     return Error{ErrorCode::conflict, "its replica of " + to_string(own.group) + " has changed"};
   }
   Reply reply;

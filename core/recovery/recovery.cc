@@ -142,7 +142,8 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
                                  sealed.latest_time(),
                                  donors_for(sealed, one.group, one.founder),
                                  one.members,
-                                 beginning.digest};
+                                 beginning.digest,
+                                 sealed.reports().at(one.founder).replicas.at(one.group.value)};
     TRY(Reply founded, refound(beginning, request, deadline));
     recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
   }

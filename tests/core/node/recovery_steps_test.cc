@@ -145,6 +145,55 @@ TEST_P(RecoveryStepsTest, OnlyReplicasThatCannotBecomeEqualGetSnapshots) {
   EXPECT_EQ(snapshots, expected.at(GetParam()));
 }
 
+// n1 runs the recovery, and n3 has the newest image. n1 waits for the slow disk of n2 while n3 is
+// replaced, so none of its calls fails.
+TEST(RecoveryFounderTest, NoEpochBeginsFromAFounderThatWasWipedAfterItsSeal) {
+  Recovering bench(Accident::images_with_cut_logs);
+  Cluster& nodes = bench.cluster.nodes();
+  bench.cluster.disk(2).slow_down(400ms);
+  ASSERT_TRUE(bench.run_until([&] { return nodes.node(3)->raft().core(GroupId(0)).is_sealed(); }));
+  // The news of the epoch may reach n3 before n1 asks it, which is once n2 has answered.
+  ASSERT_TRUE(bench.run_until([&] { return nodes.node(2)->raft().core(GroupId(0)).is_sealed(); }));
+  bench.world.run_for(100ms);
+  nodes.machine(3).crash();
+  bench.cluster.disk(3).wipe();
+  nodes.start();
+  bench.world.run_for(3s);
+  bench.cluster.disk(2).slow_down(0ms);
+  for (int tries = 0; tries < 8 && !bench.run_until([&] { return bench.is_over(); }, 1s); ++tries)
+    bench.follow_advice();
+  ASSERT_TRUE(bench.is_over());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
+// A founder that restarts from a damaged page would merge, and give up rows that nobody has
+// planned.
+TEST(RecoveryFounderTest, AFounderRefusesToBeginFromAnotherReplicaThanTheSealedOne) {
+  for (const bool is_wiped : {true, false}) {
+    SCOPED_TRACE(is_wiped);
+    DamageBench bench(3);
+    bench.put_many("small", 36, 400);
+    bench.settle();
+    const auto ask_founder = [&](const recovery::Request& request) {
+      recovery::Reply reply;
+      bench.cluster.on(3, [&](Env&, Node& node) {
+        reply = *recovery::decode_reply(node.recovery().serve(encode(request)));
+      });
+      return reply;
+    };
+    const raft::Epoch epoch(1025);
+    const recovery::NodeReport sealed =
+        ask_founder({recovery::ReportRequest{{GroupId(0)}, epoch}}).report;
+    bench.world.run_for(300ms);
+    bench.cluster.nodes().machine(3).crash();
+    is_wiped ? bench.cluster.disk(3).wipe() : bench.erase(3, bench.kDatabase, 0, 4 * bench.kPage);
+    (void)bench.heals(4);
+    const recovery::RefoundRequest request{
+        .epoch = epoch, .shards = sealed.shards, .at = sealed.now, .sealed = sealed.replicas.at(0)};
+    EXPECT_THAT(ask_founder({request}).refusal, testing::HasSubstr("has changed"));
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Accidents, RecoveryStepsTest,
                          testing::Values(Accident::equal_images, Accident::images_with_cut_logs,
                                          Accident::equal_learner, Accident::bad_pages));
