@@ -42,8 +42,17 @@ class FullDisks : public ImageEpisode {
     // The second save begins the -wal file anew, which has a copy of each page.
     for (int round = 0; round < 2; ++round) {
       extend_logs();
-      for (const NodeId node : place_.voters) compact(node);
+      for (const NodeId node : place_.voters) compact_fully(node);
     }
+  }
+
+  // An open snapshot keeps its pages in the -wal file, which then neither begins anew nor shrinks.
+  void compact_fully(NodeId node) {
+    achieve(node, "a healthy node did not close its snapshots", [this](Node& its, Deadline) {
+      const auto has_snapshots = [&] { return its.state().sizes().open_snapshots > 0; };
+      if (has_snapshots()) reached("full disks: a snapshot was still open");
+      return !has_snapshots() && cluster().is_granted(its.raft().compact_now()) && !has_snapshots();
+    });
   }
 
   void extend_logs() {
