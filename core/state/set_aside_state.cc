@@ -388,8 +388,10 @@ Result<void> StateStore::SetAside::replace_rows(GroupId group, raft::LogIndex in
   for (const Row& row : rows) {
     CHECK(range.contains(row.key));
     own.put_row(row);
-    // The clock's row may have been among the missing ones.
+    // The clock's row may have been among the missing ones. It must be saved with this row, because
+    // a salvage trusts no state with a row that is newer than its clock.
     state.memory.clock.last = std::max(state.memory.clock.last, Timestamp(row.value.version));
+    state.is_saved = false;
     if (row.is_lost && !own.get(row.key) && own.damaged()) parts_.damage.note(*own.damaged());
   }
   if (is_user_key(range.from)) return {};

@@ -409,6 +409,27 @@ TEST(DamageMergeTest, ADonorWhoseSavedRowsAreDamagedAgainRestarts) {
   bench.cluster.read_all(bench.all_objects(), "");
 }
 
+// A replica that has passed over a damaged entry takes that entry's rows from a donor.
+TEST(DamageMergeTest, ARowFromADonorCostsNoOtherRowOfAStateThatIsSetAsideLater) {
+  DamageBench bench(1);
+  fill_state(bench);
+  bench.cluster.on(1, [](Env&, Node& node) {
+    const GroupId group(0);
+    kv::StateStore& state = node.state();
+    CHECK(state.make_durable());
+    const kv::Row taken{"taken", {"value", state.memory(group).clock.last.value + 1}};
+    CHECK(state.set_aside_state().replace_rows(group, state.applied_index(group),
+                                               recovery::range_of_key(taken.key), {taken}));
+    CHECK(state.make_durable());
+  });
+  bench.stop();
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-30"));
+  (void)bench.heals(6);
+  for (int round = 0; round < 3; ++round, bench.world.run_for(1s)) bench.follow_advice();
+  EXPECT_TRUE(bench.is_listed("small-30"));
+  EXPECT_FALSE(bench.is_listed("small-05"));
+}
+
 TEST(DamageMergeTest, TheLogIsACopyOfTheRowsThatItHasWritten) {
   DamageBench bench(1);
   fill_state(bench);
