@@ -23,7 +23,8 @@ TEST(DealerTest, EachPartRunsOnceBeforeAnyRunsMuchMoreOften) {
       for (const std::size_t part : storm_deck().parts_of_seed(dealer.seed_at(position)))
         ++turns[part];
     }
-    EXPECT_LE(std::ranges::max(turns), 8);  // Five kinds of damage all bring one part.
+    // Five kinds of damage all bring one part, and some parts are in half of all plain hands.
+    EXPECT_LE(std::ranges::max(turns), 10);
   }
 }
 

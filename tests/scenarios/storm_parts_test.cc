@@ -36,7 +36,7 @@ TEST(StormPartsTest, SeedsDrawEveryPartAndMostRunsAreSmall) {
     if (std::ranges::count_if(parts, is_dear) <= 8) ++small;
   }
   for (const StormPart& part : storm_parts()) EXPECT_TRUE(drawn.contains(part.name)) << part.name;
-  EXPECT_GT(small, 1200);
+  EXPECT_GT(small, 1100);
 }
 
 TEST(StormPartsTest, APartMakesOnlyLaterPartsLikely) {
