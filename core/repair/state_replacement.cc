@@ -135,7 +135,7 @@ void StateReplacement::hand_over(GroupId group) {
     return raft_.would_keep_lead(group, id) || !raft_.is_fit_to_lead(group, id);
   });
   if (!std::ranges::is_sorted(peers))
-    SOMETIMES(env_.marks, "node: a peer that had handed a lead back was asked last");
+    SOMETIMES(env_.marks, "node: a peer that had handed a group back was asked last");
   std::set<ErrorCode> refusals;
   for (const NodeId peer : peers) {
     if (!client_.leads(group)) return;
