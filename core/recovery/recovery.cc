@@ -143,10 +143,10 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
                            sealed.latest_time(),
                            donors_for(sealed, one.group, one.founder),
                            one.members,
-                           beginning.digest};
+                           beginning.digest,
+                           sealed.reports().at(one.founder).replicas.at(one.group.value)};
     // Only a founder with a merge can lose further rows.
-    const Replica* const founder = sealed.best_replica(one.group);
-    if (order.consents && founder != nullptr && may_take(*founder, Step::merge)) {
+    if (order.consents && may_take(*request.sealed, Step::merge)) {
       request.has_limit = true;
       request.greatest_loss =
           std::ranges::find(planned.groups, one.group, &GroupPlan::group)->greatest_loss;
