@@ -13,7 +13,7 @@ class CollectorContexts {
  public:
   // The references outlive this object, which outlives the contexts that it returns.
   CollectorContexts(Env& env, kv::Store& store, recovery::Repairs& repairs)
-      : store_(env.clock, store, repairs),
+      : store_(store, repairs),
         buckets_(store_, env.random),
         tables_(env.scheduler, store_, env.random),
         queues_(store_, env.random) {}

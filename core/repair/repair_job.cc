@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/access/user_repair.h"
-#include "core/date/dates.h"
 #include "core/dynamodb/jobs/table_repair.h"
 #include "core/runtime/knob.h"
 #include "core/s3/jobs/bucket_repair.h"
@@ -227,11 +226,6 @@ auto CollectorStore::unless_repair_is_due(Deadline deadline, const Call& call) -
 }
 
 Result<kv::BatchOutcome> CollectorStore::execute(kv::Batch batch, Deadline deadline) {
-  // The log's time follows a step of the date a moment later. Until then, the event or the stream
-  // record of an expiry would get the old date, and might expire at once.
-  if (kv::ms_of(store_.now() + std::chrono::minutes(1)) < date::for_log(clock_)) {
-    return Error{ErrorCode::unavailable, "the log's time has not yet followed the date"};
-  }
   return unless_repair_is_due(deadline, [&] { return store_.execute(std::move(batch), deadline); });
 }
 

@@ -66,8 +66,7 @@ class RepairJob {
 class CollectorStore : public kv::Store {
  public:
   // The references outlive this object.
-  CollectorStore(const Clock& clock, kv::Store& store, recovery::Repairs& repairs)
-      : clock_(clock), store_(store), repairs_(repairs) {}
+  CollectorStore(kv::Store& store, recovery::Repairs& repairs) : store_(store), repairs_(repairs) {}
 
   Result<kv::BatchOutcome> execute(kv::Batch batch, Deadline deadline) override;
   Result<std::vector<std::optional<kv::VersionedValue>>> get(std::vector<Bytes> keys,
@@ -83,7 +82,6 @@ class CollectorStore : public kv::Store {
   template <typename Call>
   auto unless_repair_is_due(Deadline deadline, const Call& call) -> decltype(call());
 
-  const Clock& clock_;
   kv::Store& store_;
   recovery::Repairs& repairs_;
 };
