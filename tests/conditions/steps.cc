@@ -174,11 +174,7 @@ bool run_job(const std::string& name, RaceNode& node) {
       {"sweep_queues", [&] { (void)node.sqs_janitor.sweep(); }},
       {"admin_write", [&] { write_as_admin(node); }},
       {"begin_session", [&] { begin_session(node); }},
-      // A node of release 0.11.0 asks, and this one tells.
-      {"ask_time",
-       [&] {
-         node.world.store.values[access::MajorityTime::key()] = {"0", 1};
-       }},
+      {"ask_time", [&] { (void)api::s3::ask_for_clock_reports(s3, node.deadline()); }},
       {"tell_time",
        [&] { (void)api::s3::ClockWatch(s3, std::chrono::seconds(1), always).write(); }},
   };
@@ -188,6 +184,11 @@ bool run_job(const std::string& name, RaceNode& node) {
 
 std::string call(const std::string& name, RaceNode& node) {
   if (run_job(name, node)) return "";
+  if (name == "age_of_time") {
+    const auto found = node.store.get({access::MajorityTime::key()}, node.deadline());
+    const std::int64_t agreed_ms = access::MajorityTime::of(found->front()).ms;
+    return "200 minutes: " + std::to_string((node.world.clock.wall_ms() - agreed_ms) / 60'000);
+  }
   access::Users users(node.world.clock, node.world.chance, node.store);
   const auto status = [](bool is_done) { return is_done ? "200" : "400"; };
   if (name == "create_user") {

@@ -75,6 +75,7 @@ Outcome<void> Expirer::expire() {
 
 // Each midnight, and whenever the rules have changed, everything is looked at once.
 Outcome<void> Expirer::expire_bucket(const std::string& name) {
+  (void)ask_for_clock_reports(context_, deadline());  // If it fails, the next pass asks again.
   TRY(const std::int64_t now_ms, log_time(context_, deadline()));
   TRY(const auto found,
       context_.store.get({lifecycle_record_key(name), expiry_record_key(name)}, deadline()));

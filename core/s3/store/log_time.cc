@@ -41,6 +41,15 @@ Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline /*deadline
   return date::to_stamp(context.clock, std::max(context.store.log_now(), settings));
 }
 
+Outcome<void> ask_for_clock_reports(const Context& context, Deadline deadline) {
+  TRY(const auto found, context.store.get({MajorityTime::key()}, deadline));
+  if (found[0]) return {};
+  kv::Batch batch{.conditions = {is_absent(MajorityTime::key())},
+                  .mutations = {MajorityTime::request()}};
+  TRY(context.store.execute(std::move(batch), deadline));
+  return {};
+}
+
 std::int64_t time_of_majority(std::vector<std::int64_t> clocks) {
   std::sort(clocks.begin(), clocks.end(), std::greater());
   return clocks.empty() ? 0 : clocks[clocks.size() / 2];

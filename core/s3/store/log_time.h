@@ -6,8 +6,8 @@
 //   "s3/clock-" node     a clock, in milliseconds since 1970
 //   "s3/time"            the majority's time (core/date/majority_time.h)
 //
-// A node that is down counts with its last report. No node reports until one of those releases has
-// asked for the time, by writing 0.
+// A node that is down counts with its last report. No node reports until somebody has asked
+// for the time, by writing 0.
 #pragma once
 
 #include <chrono>
@@ -34,6 +34,10 @@ Outcome<std::int64_t> date_of_write(const Context& context, Deadline deadline);
 // Returns the date for a new object or delete marker.
 Outcome<std::int64_t> date_in_bucket(const Context& context, Deadline deadline,
                                      std::string_view bucket);
+
+// Those releases date an object by the row, but do not ask for it then. So the leader asks once a
+// bucket has rules. Suspends. Errors: those of the store.
+Outcome<void> ask_for_clock_reports(const Context& context, Deadline deadline);
 
 // The time that more than half of the clocks have reached. Missing ones are 0.
 std::int64_t time_of_majority(std::vector<std::int64_t> clocks);

@@ -15,6 +15,7 @@ class JanitorTest : public DynamoDbFixture {
               "{}");
   }
   void sweep() {
+    store_.version = std::max(store_.version, kv::timestamp_of(clock_.wall_ms()).value);
     EXPECT_TRUE(on_fiber([&] { return janitor_.sweep(); }));
   }
 

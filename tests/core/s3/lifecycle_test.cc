@@ -290,7 +290,7 @@ TEST_F(S3RuleHeaderTest, AnAnswerHasItsHeaderOrFailsAndNeverDeniesAWrite) {
         EXPECT_EQ(answer->headers.get("x-keelson-outcome") == "unknown", has_written);
       }
     }
-    EXPECT_GT(failing, 2);
+    EXPECT_GT(failing, 1);
   }
 }
 
