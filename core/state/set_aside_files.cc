@@ -102,7 +102,13 @@ Result<OldStates> SetAsideFiles::finish_adding(Env& env, const std::string& fold
   if (count > 0 && !names.contains("state.db")) {
     TRY(add_suffix(env, folder, names, kSetAsideSuffixes[count - 1], deadline));
   }
-  return OldStates{.is_kept = count > 0, .is_held = names.contains(kHeldDatabase)};
+  const bool is_held = names.contains(kHeldDatabase);
+  // A crash has interrupted hold(). The next add() would remove the held database's -wal file.
+  if (is_held && count == 0 && names.contains(kUnreplaced)) {
+    TRY(hold(env.disk, folder));
+    TRY(release(env.disk, folder));
+  }
+  return OldStates{.is_kept = count > 0, .is_held = is_held};
 }
 
 Result<void> SetAsideFiles::release(Disk& disk, const std::string& folder) {
@@ -115,7 +121,7 @@ Result<void> SetAsideFiles::release(Disk& disk, const std::string& folder) {
 // The first database goes first, because its name tells a start to keep the large values.
 Result<void> SetAsideFiles::hold(Disk& disk, const std::string& folder) {
   TRY(const FileNames names, names_in(disk, folder, Deadline::never()));
-  if (names.contains(kHeldDatabase)) return {};
+  if (names.contains(kHeldDatabase) && count_needed_states(names) > 0) return {};
   for (std::size_t nth = 0; nth < kSetAsideSuffixes.size(); ++nth) {
     const std::string number = nth == 0 ? "" : fmt::format("-{}", nth + 1);
     for (const std::string name : kStateFiles) {

@@ -29,7 +29,7 @@ class SetAsideFiles {
 
   // Renames the files of the state that is in use.
   static Result<void> add(Env& env, const std::string& folder, Deadline deadline);
-  // Completes an add() that a crash has interrupted.
+  // Completes an add() or a hold() that a crash has interrupted.
   static Result<OldStates> finish_adding(Env& env, const std::string& folder, Deadline deadline);
   // Removes all but the first state, which stays until its space is needed.
   static Result<void> release(Disk& disk, const std::string& folder);

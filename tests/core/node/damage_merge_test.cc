@@ -551,6 +551,27 @@ TEST(DamageMergeTest, AStateThatWasSetAsideStaysUntilItsLossIsAccepted) {
   }
 }
 
+TEST(DamageMergeTest, AStartKeepsAllFilesOfAStateThatACrashHasLeftHalfHeld) {
+  DamageBench bench(1);
+  fill_state(bench);
+  bench.stop();
+  erase_page_with(bench, 1, bench.cluster.objects().at("small-20"));
+  (void)bench.heals(6);
+  for (int round = 0; round < 3; ++round, bench.world.run_for(1s)) bench.follow_advice();
+  const Bytes wal = bench.content(1, "state/state.db-wal.unaccepted");
+  ASSERT_FALSE(wal.empty());
+  bench.cluster.on(1, [](Env& env, Node&) {
+    const Deadline never = Deadline::never();
+    CHECK(env.disk.rename("state/state.db-wal.unaccepted", "state/state.db-wal.damaged", never));
+    CHECK(env.disk.open("state/UNREPLACED", OpenMode::create, never));
+    CHECK(env.disk.sync_directory("state", never));
+  });
+  bench.stop();
+  bench.cluster.start();
+  EXPECT_TRUE(bench.content(1, "state/state.db-wal.unaccepted") == wal);
+  EXPECT_FALSE(bench.cluster.disk(1).read_visible("state/UNREPLACED"));
+}
+
 TEST(DamageMergeTest, NoLeaderIsElectedWithoutADamagedEntry) {
   DamageBench bench(3);
   bench.cluster.put("cat", 400);
