@@ -205,6 +205,7 @@ Result<void> Merge::apply_whole_log(const std::vector<NodeId>& donors) {
 
 Result<void> Merge::finish(const std::function<bool(BytesView key)>& holds_data,
                            const RemainsOf& remains_of) {
+  CHECK(!follows_log() || at_.index >= core_.last_log_index());
   const kv::VersionedValue undecided{
       packed(kv::LostValue{1, kv::kChecksumOfUndecided}),
       std::max<std::uint64_t>(1, state_.memory(group_).clock.last.value)};
@@ -278,6 +279,7 @@ Result<void> Merge::apply(const raft::Entry& entry) {
   if (!is_current() || core_.leader()) {
     return Error{ErrorCode::conflict, "another recovery has replaced " + to_string(group_)};
   }
+  CHECK(entry.index == at_.index.next());
   TRY(const std::vector<Bytes> results,
       state_.set_aside_state().note_write(state_.apply({{group_, entry}})));
   at_ = {entry.index, entry.term};
@@ -325,6 +327,7 @@ Result<void> Merge::remove_rivals_of(const kv::Row& row) {
 }
 
 Result<void> Merge::take_logged_rows(const kv::UnsureRows& unsure) {
+  CHECK(!lacks_entry_ && !is_finished_);
   std::set<Bytes> wanted = doubts_.keys();
   for (const auto& [key, version] : unsure.versions) wanted.insert(key);
   if (wanted.empty() || !follows_log()) return {};

@@ -1,5 +1,6 @@
 // Every node helps the one that runs a recovery like this. Tested by the scenario lost_majority.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/recovery/recovery.h"
@@ -60,10 +61,16 @@ Result<Reply> Recovery::carry_out(const Ping&, Deadline) {
 
 Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadline) {
   if (!request.seal.empty()) options_.note_seal(request.epoch);
-  for (const GroupId group : request.seal) epochs_.enter(group, request.epoch);
+  std::map<GroupId, Look> before;
+  for (const GroupId group : request.seal) {
+    if (raft_.has_group(group)) before.emplace(group, look_before_step(group));
+    epochs_.enter(group, request.epoch);
+  }
   for (const GroupId group : request.seal) {
     if (!raft_.has_group(group)) continue;
     TRY(raft_.seal(group, deadline));
+    CHECK(!before.contains(group) ||
+          follows_tables(before.at(group), Step::seal, request.epoch, look_after_step(group)));
     // The new epoch begins only when every survivor has answered this.
     CHECK(raft::epoch_of(raft_.core(group).current_term()) >= request.epoch);
   }
@@ -166,6 +173,23 @@ Replica Recovery::describe(GroupId group) const {
           .last_unreadable = damaged.empty() ? raft::LogIndex() : *damaged.rbegin()};
 }
 
+Look Recovery::look_before_step(GroupId group) const {
+  return {describe(group), raft_.core(group).leader().has_value()};
+}
+
+// It goes by what the state really has, because the core knows nothing of a merge. A state that is
+// not on the log's path cannot take its entries, and the merge has listed those rows as lost.
+Look Recovery::look_after_step(GroupId group) const {
+  Look look = look_before_step(group);
+  Replica& own = look.replica;
+  const raft::Raft& core = raft_.core(group);
+  const bool follows_log = own.applied >= own.log_start.index &&
+                           core.log().contains(own.applied, state_.label(group).term);
+  own.has_data = own.applied > raft::LogIndex();
+  own.lacks_entries = core.is_replaced() && follows_log && own.applied < own.last_index;
+  return look;
+}
+
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
   const GroupId group = request.group;
   const auto scan = [&](const kv::KeyRange& range, std::size_t limit) {
@@ -203,37 +227,55 @@ Result<Reply> Recovery::carry_out(const RefoundRequest& request, Deadline deadli
   if (raft_.core(request.group).is_replaced()) TRY(raft_.seal(request.group, deadline));
   TRY(Replica own, report_on(request.group, {.epoch = request.epoch}, deadline));
   own.node = options_.self;
-  ReplicaState state = state_of(own);
   if (!is_as_planned(own, options_.incarnation, request)) {
     SOMETIMES(env_.marks, "recovery: a replica had changed since its seal");
     return Error{ErrorCode::conflict, "its replica of " + to_string(own.group) + " has changed"};
   }
+  Look before{own, raft_.core(request.group).leader().has_value()};
   Reply reply;
   if (may_take(own, Step::merge)) {
-    CHECK(request.digest == 0);
-    if (raft::epoch_of(own.term) > request.epoch) {
-      return Error{ErrorCode::conflict, "a later recovery has sealed " + to_string(request.group)};
-    }
-    const auto finish = [this, request](Merge& merge) -> Result<void> {
-      TRY(merge.apply_whole_log(request.donors));
-      if (request.has_limit && has_rows_beyond(merge.lost(), request.greatest_loss))
-        return beyond_plan(request.group, "rows");
-      return merge.finish(options_.holds_data, options_.remains_of);
-    };
-    TRY(reply.missing, salvage_.run(request.group, finish, deadline));
-    state_.set_aside_state().end_salvage(request.group);
-    state = take(state, Step::merge);
+    TRY(reply.missing, finish_merge(before, request, deadline));
+    before = look_after_step(request.group);
   }
-  CHECK(take(state, Step::begin) == ReplicaState::whole);
   const kv::Command reset = kv::ResetGroup{request.group, encode(request.shards), request.at};
   raft::Configuration first = request.members;
   if (first.members.empty()) first = first_members(own, {{own.node, options_.incarnation}});
   TRY(raft_.refound(request.group, request.epoch, first.members, {kv::encode_command(reset)},
                     deadline));
   CHECK(raft::epoch_of(raft_.core(request.group).last_log_term()) >= request.epoch);
+  // A start would drop a state that still counts as salvaged.
+  const bool is_salvaged = state_.set_aside_state().missing(request.group).has_value();
+  Look after = look_after_step(request.group);
+  after.replica.is_set_aside = is_salvaged;
+  CHECK(follows_tables(before, Step::begin, request.epoch, after));
   if (request.digest != 0) SOMETIMES(env_.marks, "recovery: equal replicas began an epoch");
   losses_.watch();
   return reply;
+}
+
+// Returns the ranges that are lost.
+Result<std::vector<kv::KeyRange>> Recovery::finish_merge(const Look& before,
+                                                         const RefoundRequest& request,
+                                                         Deadline deadline) {
+  CHECK(request.digest == 0);
+  if (raft::epoch_of(before.replica.term) > request.epoch) {
+    return Error{ErrorCode::conflict, "a later recovery has sealed " + to_string(request.group)};
+  }
+  const auto finish = [this, before, request](Merge& merge) -> Result<void> {
+    TRY(merge.apply_whole_log(request.donors));
+    if (request.has_limit && has_rows_beyond(merge.lost(), request.greatest_loss))
+      return beyond_plan(request.group, "rows");
+    TRY(merge.finish(options_.holds_data, options_.remains_of));
+    // No other recovery can merge between the step and this look.
+    const auto doubts = state_.scan(request.group, kDoubtsRow, kv::end_of(kDoubtsRow), 1);
+    Look after = look_after_step(request.group);
+    if (doubts && !doubts->empty()) after.replica.lacks_entries = true;
+    CHECK(!merge.is_current() || follows_tables(before, Step::merge, request.epoch, after));
+    return {};
+  };
+  TRY(auto lost, salvage_.run(request.group, finish, deadline));
+  state_.set_aside_state().end_salvage(request.group);
+  return lost;
 }
 
 Result<Reply> Recovery::carry_out(const TailRequest& request, Deadline) {
@@ -255,8 +297,11 @@ Result<Reply> Recovery::carry_out(const TailRequest& request, Deadline) {
 // A replica that cannot catch up is no error: its digest differs, and it will get a snapshot.
 Result<Reply> Recovery::carry_out(const CatchUpRequest& request, Deadline deadline) {
   if (!raft_.has_group(request.group)) return Reply();
+  const Look before = look_before_step(request.group);
+  const raft::Epoch epoch = raft::epoch_of(before.replica.term);
   while (true) {
     TRY(raft_.seal(request.group, deadline));
+    CHECK(follows_tables(before, Step::catch_up, epoch, look_after_step(request.group)));
     TRY(const Replica own, report_on(request.group, {}, deadline));
     const TailRequest next{own.group, {own.last_index, own.last_term}};
     TRY(const Reply reply, call(request.source, {next}, deadline));

@@ -59,6 +59,7 @@ std::vector<kv::KeyRange> greatest_loss_of(const Survey& survey, const Replica& 
 // An empty group begins on a voter that holds few groups.
 const Replica& founder_of(const Survey& survey, GroupId group) {
   if (const Replica* const best = survey.best_replica(group)) return *best;
+  CHECK(!survey.replicas_of(group).empty());
   return *std::ranges::min(survey.replicas_of(group), {}, [&survey](const Replica* one) {
     const auto& held = survey.reports().at(one->node).replicas;
     return std::pair(!one->configuration.is_voter(one->node),

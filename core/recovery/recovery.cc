@@ -118,6 +118,7 @@ Result<std::vector<Recovered>> Recovery::run(const Order& order, Deadline deadli
 Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const Order& order,
                                                      const Survey& sealed, raft::Epoch epoch,
                                                      Deadline deadline) {
+  CHECK(is_recovering_ && !planned.obstacle);
   const std::set<GroupId> lost = planned.ids();
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
   if (planned.is_of_images) TRY(check_shards_agree(sealed, map, asker(deadline)));
@@ -187,6 +188,7 @@ Result<Reply> Recovery::refound(const Beginning& beginning, const RefoundRequest
                                 Deadline deadline) {
   // Only equal replicas begin the same epoch.
   CHECK(beginning.nodes.size() == 1 || request.digest != 0);
+  CHECK(beginning.nodes.front() == beginning.plan.founder && request.sealed);
   Result<Reply> founded = Reply();
   std::vector<NodeId> voters;
   std::vector<NodeId> learners;

@@ -38,6 +38,8 @@
 
 namespace keelson::recovery {
 
+struct Look;
+
 struct Options {
   NodeId self;
   Incarnation incarnation;
@@ -170,6 +172,10 @@ class Recovery {
   Result<Replica> report_on(GroupId group, const ReportRequest& request, Deadline deadline);
   void add_room(NodeReport& report, const ReportRequest& request);
   Replica describe(GroupId group) const;
+  Result<std::vector<kv::KeyRange>> finish_merge(const Look& before, const RefoundRequest& request,
+                                                 Deadline deadline);
+  Look look_before_step(GroupId group) const;
+  Look look_after_step(GroupId group) const;
 
   Env& env_;
   Options options_;

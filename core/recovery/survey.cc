@@ -232,6 +232,7 @@ std::set<NodeId> Survey::silent_for(const std::set<GroupId>& lost) const {
 }
 
 const kv::ShardMap& Survey::newest_map() const {
+  CHECK(!reports_.empty());
   const kv::ShardMap* newest = &reports_.begin()->second.shards;
   for (const auto& [node, report] : reports_) {
     if (report.shards.version() > newest->version()) newest = &report.shards;

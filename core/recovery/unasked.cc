@@ -45,6 +45,7 @@ Result<std::set<NodeId>> rolled_back_voters(const Survey& survey,
 }
 
 Result<void> plan_merge(const Survey& survey, Plan& planned) {
+  CHECK(!planned.rooms.empty());
   if (!planned.silent.empty()) return obstacle_at(*planned.silent.begin(), "does not answer");
   // The only node goes on serving what it can read: nothing may be there to start it again.
   if (survey.reports().size() == 1 && !planned.restarts.empty())

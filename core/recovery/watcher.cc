@@ -92,6 +92,7 @@ void Watcher::watch() {
 
 // Returns the pause before the same plan is tried again.
 Duration Watcher::attempt(const Plan& planned, Duration last_pause) {
+  CHECK(!planned.obstacle && planned.runner == self_);
   const auto done =
       recovery_.resume(planned.ids(), planned.silent, Deadline::in(env_.clock, kRecoveryTime));
   note_obstacle(done ? "" : done.error().message);

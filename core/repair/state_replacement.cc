@@ -223,6 +223,7 @@ void StateReplacement::end_hold_if_accepted() {
 }
 
 bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& missing) {
+  CHECK(!missing.empty() && state_.set_aside_state().is_kept());
   const auto free = env_.disk.free_bytes();
   if (!free) return false;
   // Snapshots that have arrived in part take some of the space that they need.
@@ -299,6 +300,7 @@ bool StateReplacement::give_turn(NodeId caller, GroupId group) {
 }
 
 void StateReplacement::check_for(NodeId caller, GroupId group) {
+  CHECK(checks_.contains({caller, group}));
   const Instant begun = env_.clock.now();
   const auto read_all = [&]() -> Result<std::uint64_t> {
     TRY(const auto snapshot, state_.open_snapshot(group));

@@ -203,6 +203,7 @@ FOLDER_FILES_MAX = 60
 FUNCTION_LINES_MAX = 80
 CHECKS_PER_1000_LINES = 20
 KERNEL_CHECKS_PER_1000_LINES = 12
+RECOVERY_CHECKS_PER_1000_LINES = 4
 # Methods that draw, and calls of functions that are handed a stream to draw from.
 DRAWS = re.compile(r"(?:\.|->)(?:below|choose|choose_weighted|chance|rarely|identifier)\s*\("
                    r"|\b(?:between|pick(?:<[\w:]+>)?|draw_\w+)\s*\((?=\w*(?:stream|chance|swarm))")
@@ -477,15 +478,20 @@ def function_size(tree):
 
 
 def check_density(tree):
-    """Most conditions in sim/kernel are about a program's input, and answer it with an errno, so its floor is lower."""
+    """Most conditions in sim/kernel are about a program's input, and answer it with an errno, so its floor is lower.
+
+    So is that of the recovery, which must answer damaged bytes and the replies of peers with errors.
+    """
     kernel = ["sim/kernel"]
-    for folders in [["core/raft", "core/transport"], ["core/kv", "core/state", "core/coordinator"], ["sim"], kernel]:
+    for folders, least in [(["core/raft", "core/transport"], CHECKS_PER_1000_LINES),
+                           (["core/kv", "core/state", "core/coordinator"], CHECKS_PER_1000_LINES),
+                           (["core/recovery", "core/repair"], RECOVERY_CHECKS_PER_1000_LINES),
+                           (["sim"], CHECKS_PER_1000_LINES), (kernel, KERNEL_CHECKS_PER_1000_LINES)]:
         lines = checks = 0
         for path, text in tree.cpp(folders, endings=(".cc",)):
             if is_in(path, kernel) == (folders == kernel):
                 lines += text.count("\n")
                 checks += len(re.findall(r"\b(?:KEELSON_CHECK|CHECK|misuse)\s*\(", tree.code(path)))
-        least = KERNEL_CHECKS_PER_1000_LINES if folders == kernel else CHECKS_PER_1000_LINES
         if lines >= 200 and checks * 1000 < lines * least:
             yield folders[0], 0, f"{checks} CHECKs in {lines} lines; at least {least} per 1000"
 

@@ -336,13 +336,37 @@ TEST(PlanTest, OnlyAnOperatorMayLeaveOneCopyAndNoneMayOverruleARunningSuccessor)
 }
 
 TEST(ReplicaStateTest, TheStepsOfARecoveryLetEveryStateBeginAnEpoch) {
-  for (const Transition& row : kTransitions) {
+  for (const auto& row : kTransitions) {
     ReplicaState state = row.from;
-    for (const Step step : {Step::restart, Step::merge, Step::catch_up}) {
-      if (find_transition(state, step) != nullptr) state = take(state, step);
-    }
-    EXPECT_NE(find_transition(state, Step::begin), nullptr);
+    for (const Step step : {Step::restart, Step::seal, Step::merge, Step::catch_up})
+      state = outcome_in(kTransitions, state, step).value_or(state);
+    EXPECT_TRUE(outcome_in(kTransitions, state, Step::begin));
   }
+}
+
+TEST(ReplicaStateTest, OnlyADisturbanceExcusesAnOutcomeThatTheTablesLack) {
+  const raft::Epoch epoch(1025);
+  Look serving;
+  serving.replica.has_data = true;
+  serving.replica.applied = raft::LogIndex(7);
+  Look sealed = serving;
+  sealed.replica.term = raft::first_term_of(epoch);
+  EXPECT_TRUE(follows_tables(serving, Step::seal, epoch, sealed));
+  EXPECT_FALSE(follows_tables(serving, Step::seal, epoch, serving));
+  EXPECT_FALSE(follows_tables(sealed, Step::begin, epoch, sealed));
+
+  Look behind = sealed;
+  behind.replica.lacks_entries = true;
+  EXPECT_FALSE(follows_tables(serving, Step::seal, epoch, behind));
+  EXPECT_FALSE(follows_tables(behind, Step::merge, epoch, behind));
+  Look voided = behind;
+  voided.has_leader = true;
+  Look damaged = behind;
+  damaged.replica.is_damaged = true;
+  Look overtaken = behind;
+  overtaken.replica.term = raft::first_term_of(raft::Epoch(2049));
+  for (const Look& after : {voided, damaged, overtaken})
+    EXPECT_TRUE(follows_tables(behind, Step::merge, epoch, after));
 }
 
 }  // namespace keelson::recovery::plan_test
