@@ -109,11 +109,7 @@ Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
   const auto has_age = [this](const kv::Mutation& each) { return each.value && each.key != key_; };
   const auto written = std::ranges::find_if(batch.mutations, has_age);
   if (written == batch.mutations.end()) return {};
-  // This node may only have heard nothing for a while. An answer of that group brings its time.
-  if (env_.clock.wall_bounds().latest_ms < WallBounds::kUnbounded) {
-    const Bytes& key = written->key;
-    (void)store_.scan({.from = key, .to = key + '\0', .value_octets = 0}, deadline);
-  }
+  learn_time(written->key, deadline);
   const auto present = present_doubt(env_.clock, store_.now());
   if (!present) return {};
   // The group of the row may be down, which must not stop the others for little. A lone survivor's
@@ -136,7 +132,9 @@ void Doubts::tend(const std::function<Result<Row>()>& own_row, Deadline deadline
   if (present_doubt(env_.clock, store_.now())) {
     // After an outage, the log follows the date in a moment. Only a write needs a record then.
     const bool will_last = env_.clock.wall_bounds().latest_ms > env_.clock.wall_ms() + kLeapMs;
-    if (will_last) (void)record(2 * kRenewalMs, deadline);
+    if (!will_last) return;
+    if (!recorded_) learn_time(key_, deadline);
+    (void)record(2 * kRenewalMs, deadline);
     return;
   }
   const Result<Row> row = own_row();
@@ -154,6 +152,13 @@ void Doubts::tend(const std::function<Result<Row>()>& own_row, Deadline deadline
 
 void Doubts::settle(std::vector<Doubt>& doubts) {
   if (!present_doubt(env_.clock, store_.now())) settle_doubts(doubts, latest_date(env_.clock));
+}
+
+// This node may have heard nothing for a while, or a new leader may have stamped nothing yet. An
+// entry that changes no row brings the time of the key's group, which is after all earlier writes.
+void Doubts::learn_time(const Bytes& key, Deadline deadline) {
+  (void)store_.execute({.token = kv::own_token(env_.random.identifier()), .conditions = {{key}}},
+                       deadline);
 }
 
 // True if there is no doubt, or its record will cover it for that long.

@@ -47,6 +47,7 @@ class Doubts {
   void tend(const std::function<Result<Row>()>& own_row, Deadline deadline);
 
  private:
+  void learn_time(const Bytes& key, Deadline deadline);
   bool is_covered(std::int64_t for_ms);
   Result<void> record(std::int64_t for_ms, Deadline deadline);
   Result<void> change(const std::function<void(std::vector<Doubt>&)>& edit, Deadline deadline);
