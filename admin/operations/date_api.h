@@ -3,7 +3,7 @@
 //   POST  {date: "2027-01-05T12:00:00Z"} needs the role "full", and answers {date}
 //
 // The operator confirms the true date, where the clocks alone cannot. 409 means that no clock is
-// within a minute of it, or that a majority contradicts it.
+// within ten minutes of it, or that a majority contradicts it.
 #pragma once
 
 #include "admin/requests/answers.h"

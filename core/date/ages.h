@@ -44,6 +44,11 @@ class Ages {
   // REQUIRES: the row was read after the data that is judged.
   Ages(std::int64_t now_ms, std::vector<Doubt> doubts);
 
+  // Stands in for a row that cannot be read. Nothing has an age by it.
+  static Ages unknown(std::int64_t now_ms) {
+    return Ages(now_ms, {{.dates_from_ms = 0, .end_ms = WallBounds::kUnbounded}});
+  }
+
   std::int64_t now_ms() const { return now_ms_; }
 
   // Each returns the time from which the age counts. `stamp_ms` is of the log, and `date_ms` is

@@ -57,6 +57,12 @@ inline std::int64_t to_delete_by(const Clock& clock, kv::Timestamp log) {
   return std::min(for_log(clock), kv::ms_of(log));
 }
 
+// Returns the date for a message, if the log's stamp would be too early for it. Otherwise it
+// returns 0. Such a message is safe even from earlier releases, which know no doubts.
+inline std::int64_t ahead_of_log(const Clock& clock, kv::Timestamp log) {
+  return clock.wall_ms() > kv::ms_of(log) + kLeapMs ? clock.wall_ms() : 0;
+}
+
 // Returns the date of a record that only recognizes a repeated request. It may be late, so that a
 // node with a slow clock writes no record that seems expired to its peers.
 inline std::int64_t of_receipt(const Clock& clock, kv::Timestamp log) {

@@ -97,7 +97,8 @@ std::string describe_hold(const Clock& clock) {
   return fmt::format(
       "Expiry and the end of locks are held back by up to {}, because {}. That ends when a "
       "majority of "
-      "the machines, and at least two, agree on the date, or with `keelsonctl confirm-date`.",
+      "the machines, and at least two, agree on the date, or when you give the true time to "
+      "`keelsonctl confirm-date`.",
       span_text(held_ms),
       has_witness ? "the clocks disagree" : "no second clock confirms a leap of the date");
 }
@@ -109,23 +110,22 @@ Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
   const auto has_age = [this](const kv::Mutation& each) { return each.value && each.key != key_; };
   const auto written = std::ranges::find_if(batch.mutations, has_age);
   if (written == batch.mutations.end()) return {};
-  learn_time(written->key, deadline);
-  const auto present = present_doubt(env_.clock, store_.now());
-  if (!present) return {};
-  // The group of the row may be down, which must not stop the others for little. A lone survivor's
-  // log makes no leap before a peer or an operator comes, and tend() tries again.
-  const bool may_go_on =
-      present->end_ms >= WallBounds::kUnbounded || present->end_ms - present->seen_ms < kSmallMs;
-  if (may_go_on) {
+  // The group of the row may be down, which must not stop the others while the date itself is
+  // known. A lone survivor's log makes no leap before a peer or an operator comes.
+  const std::int64_t latest_ms = latest_date(env_.clock);
+  if (latest_ms >= WallBounds::kUnbounded || latest_ms < to_show(env_.clock) + kSmallMs) {
     if (env_.clock.now() < next_attempt_.at) return {};
-    if (!record(kRenewalMs, Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 2)))
+    const Deadline soon = Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 4);
+    learn_time(written->key, soon);
+    if (!record(kRenewalMs, soon) && present_doubt(env_.clock, store_.now()))
       next_attempt_ = Deadline::in(env_.clock, std::chrono::milliseconds(kRenewalMs));
     return {};
   }
+  learn_time(written->key, deadline);
   const Result<void> recorded = record(kRenewalMs, deadline);
   if (recorded) return {};
   return Error{ErrorCode::unavailable,
-               "the date is in doubt, and that could not be recorded: " + recorded.error().message};
+               "the clocks disagree, and that could not be recorded: " + recorded.error().message};
 }
 
 void Doubts::tend(const std::function<Result<Row>()>& own_row, Deadline deadline) {

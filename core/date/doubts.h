@@ -39,7 +39,7 @@ class Doubts {
   Doubts(Env& env, kv::Store& store);
 
   // The store calls this before each batch. It suspends only in a doubt that is not recorded yet.
-  // Errors: unavailable, if the row cannot be written.
+  // Errors: unavailable, if the clocks disagree and the row cannot be written.
   Result<void> before_write(const kv::Batch& batch, Deadline deadline);
 
   // The leader calls this often. `own_row` reads this node's replica, and fails if it has none.

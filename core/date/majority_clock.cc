@@ -57,7 +57,7 @@ WallBounds MajorityClock::wall_bounds() const {
 }
 
 bool MajorityClock::confirm(std::int64_t date_ms) {
-  constexpr std::int64_t kAgreesWithinMs = 60'000;
+  constexpr std::int64_t kAgreesWithinMs = 10 * 60'000;  // The operator has typed it.
   settle();
   const std::int64_t told = offset_at(now(), date_ms);
   const Heard clocks = heard(cluster_());
@@ -114,7 +114,7 @@ void MajorityClock::settle() const {
   latest_ = clocks.is_majority || !has_majority_agreed_ ? clocks.latest : offset_;
   if (refuted_ && std::abs(*latest_ - *refuted_) > kLeapMs) refuted_.reset();
   if (refuted_) latest_ = offset_;
-  if (is_lone_survivor) latest_.reset();
+  if (is_lone_survivor && !refuted_) latest_.reset();
 }
 
 bool MajorityClock::look_at_machine() const {

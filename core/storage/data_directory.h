@@ -27,7 +27,7 @@ namespace keelson::storage {
 // Of data directories, since the state refers to what the log has (core/state/state_bodies.h).
 constexpr std::uint64_t kDirectoryFormat = 3;
 
-// This empty file says that `keelsonctl recover --cluster-id` has made the directory a cluster.
+// This empty file says that a cluster with one founder has lost machines in a recovery.
 inline constexpr const char* kSurvivorFile = "SURVIVOR";
 
 struct Identity {

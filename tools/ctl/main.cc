@@ -32,6 +32,7 @@ struct Options {
   UserOptions user;
   GrowthOptions growth;
   std::string target;
+  std::string time;
   std::string data_directory = "/var/lib/keelson";
   BackupOptions backup;
   RestoreOptions restore;
@@ -407,9 +408,12 @@ void add_node_commands(Commands& commands, Options& options) {
       .environment("KEELSON_DATA_DIR");
   add_group(commands.add_remote("snapshot", "Compact this node's logs now", &Operator::snapshot),
             options);
-  commands.add_remote("confirm-date",
-                      "Confirm the cluster's date by this computer's clock, so that expiry goes on",
-                      &Operator::confirm_date);
+  commands
+      .add_remote("confirm-date", "Confirm the cluster's date, so that expiry goes on",
+                  [&options](Operator& op) { return op.confirm_date(options.time); })
+      .add("time TIME", options.time,
+           "The true time, such as 2027-01-05T12:00:00Z. Take it from no machine of the cluster")
+      .required();
   cli::Command drain = commands.add_remote(
       "drain", "Stop this node gracefully, and wait until it has stopped",
       [&options](Operator& op) { return op.drain(!options.no_wait, options.forced); });

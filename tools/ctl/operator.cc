@@ -1,6 +1,5 @@
 // Tested by tests/real/operations/operator_test.py.
 #include "tools/ctl/operator.h"
-#include "core/http/date.h"
 #include "core/raft/lag.h"
 
 #include <fmt/format.h>
@@ -320,11 +319,10 @@ int Operator::transfer_group(const std::string& group, const std::string& target
                 fmt::format("{}: {} leads", group, text_field(answer->body, "leader_id")));
 }
 
-int Operator::confirm_date() {
-  const std::string now = api::iso_date(scheduler_.clock().wall_ms());
-  const auto answer = client_.post("date", json::serialize(json::object{{"date", now}}));
+int Operator::confirm_date(const std::string& time) {
+  const auto answer = client_.post("date", json::serialize(json::object{{"date", time}}));
   if (!answer || answer->status != 200) return explain("confirm-date", answer);
-  return report(answer->body, fmt::format("The cluster now takes its date to be right: {}", now));
+  return report(answer->body, "The date is confirmed, and expiry goes on.");
 }
 
 int Operator::snapshot() {

@@ -82,8 +82,8 @@ class Operator {
   // To the node, or to whose log is most caught up.
   int transfer(const std::string& target);
   int snapshot();
-  // Tells the cluster the date of this computer.
-  int confirm_date();
+  // `time` is typed, because this computer's clock may be the one that is in doubt.
+  int confirm_date(const std::string& time);
   // `forced`: even if a group has no majority without the node.
   int drain(bool waits, bool forced);
 

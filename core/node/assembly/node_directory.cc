@@ -76,6 +76,12 @@ Result<void> NodeDirectory::open_state(Deadline deadline) {
   return {};
 }
 
+void NodeDirectory::note_lost_peers() {
+  if (identity_.founders.size() > 1 || std::exchange(has_gone_on_alone_, true)) return;
+  if (env_.disk.open(storage::kSurvivorFile, OpenMode::create, Deadline::never()))
+    (void)env_.disk.sync_directory("", Deadline::never());
+}
+
 void NodeDirectory::close(Deadline deadline) {
   rollback_.stop();
   timeline_.stop();

@@ -23,7 +23,10 @@ class NodeDirectory {
   void close(Deadline deadline);
 
   storage::Identity& identity() { return identity_; }
+  // True if a recovery has taken this node's peers, and the list of founders cannot show that.
   bool has_gone_on_alone() const { return has_gone_on_alone_; }
+  // Suspends. If the file cannot be made, this is only known until the node ends.
+  void note_lost_peers();
   Rollback& rollback() { return rollback_; }
   Timeline& timeline() { return timeline_; }
   placement::GroupFile& group_file() { return *group_file_; }

@@ -33,6 +33,8 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
   options.store_point = std::bind_front(&Timeline::store_point, &timeline);
   options.note_seal = [&directory](raft::Epoch epoch) {
     directory.timeline().note_seal(epoch, directory.marks().own());
+    if (directory.state().label(GroupId(0)).configuration.members.size() > 1)
+      directory.note_lost_peers();
   };
   // A refused node dials, and is told again, at least once in two election timeouts.
   options.has_namesake =

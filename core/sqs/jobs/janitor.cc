@@ -220,7 +220,7 @@ Outcome<void> Janitor::sweep_messages(const Queue& queue) {
     TRY(const kv::ScanReply reply,
         context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage()},
                             deadline()));
-    TRY(const OverRules rules, OverRules::for_rows(context_.store, queue, reply.rows, deadline()));
+    TRY(const OverRules rules, OverRules::for_rows(context_, queue, reply.rows, deadline()));
     std::vector<MovedMessage> expired;
     bool is_done = reply.rows.empty();
     for (const kv::ScannedRow& row : reply.rows) {

@@ -8,6 +8,7 @@
 
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
+#include "core/sqs/store/delivery.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
@@ -101,7 +102,7 @@ Outcome<std::vector<MovedMessage>> next_messages(const Context& context, const Q
     TRY(const kv::ScanReply reply,
         context.store.scan({.from = range.from, .to = range.to, .rows_limit = 100}, deadline));
     const std::int64_t now_ms = context.store.now_ms();
-    TRY(const OverRules rules, OverRules::for_rows(context.store, queue, reply.rows, deadline));
+    TRY(const OverRules rules, OverRules::for_rows(context, queue, reply.rows, deadline));
     for (const kv::ScannedRow& row : reply.rows) {
       const auto state = MessageState::decode(row.value.value, row.value.version);
       if (!state) return internal_failure(state.error().message);
@@ -282,7 +283,7 @@ Answer start_message_move_task(const Context& context, const Call& call) {
   TRY(const QueueCounts counts, count_messages(context, source, call.deadline));
   task.to_move = counts.visible;
   // Only now is this node's time beyond that of every message which it has counted.
-  task.started_ms = context.store.now_ms();
+  task.started_ms = std::max(context.store.now_ms(), own_date_ms(context));
   append_number(task.id, static_cast<std::uint64_t>(task.started_ms));
   task.id += digest_of_name(context.store.new_identifier());
   // Two that begin at once: the condition is on the queue's record, which the first one rewrites.

@@ -60,7 +60,7 @@ Outcome<Peek> peek_messages(const Context& context, const Queue& queue, const Pe
     TRY(kv::ScanReply reply,
         context.store.scan({.from = range.from, .to = range.to, .rows_limit = wanted}, deadline));
     const std::int64_t now_ms = context.store.now_ms();
-    TRY(const OverRules rules, OverRules::for_rows(context.store, queue, reply.rows, deadline));
+    TRY(const OverRules rules, OverRules::for_rows(context, queue, reply.rows, deadline));
     for (const kv::ScannedRow& row : reply.rows) {
       const auto state = MessageState::decode(row.value.value, row.value.version);
       if (!state) return internal_failure(state.error().message);

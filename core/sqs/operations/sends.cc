@@ -200,7 +200,8 @@ class Sending {
     if (numbers.empty()) return true;
     kv::Batch batch{.conditions = {is_current(queue)}};
     for (const std::size_t i : numbers) {
-      add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch);
+      add_message(context_.store, queue, parsed_[i]->message, parsed_[i]->delay_ms, batch,
+                  own_date_ms(context_));
     }
     TRY(const bool is_sent, was_sent_whole(queue));
     if (!is_sent) {
@@ -266,7 +267,8 @@ class Sending {
       const Bytes group = digest_of_group(message.group);
       const Bytes place = numbered_place(group, number, i);
       Bytes record = message.encode();
-      const MessageState state{.hidden_ms = parsed_[i]->delay_ms,
+      const MessageState state{.sent_ms = own_date_ms(context_),
+                               .hidden_ms = parsed_[i]->delay_ms,
                                .octets = static_cast<std::uint32_t>(record.size())};
       batch.conditions.push_back(id.condition);
       batch.mutations.push_back({key, message.id + std::string(1, static_cast<char>(i))});

@@ -335,7 +335,7 @@ OverRules QueueReceiver::over_rules() const {
 Outcome<bool> QueueReceiver::set_aside_or_keep(std::vector<MovedMessage> over) {
   OverRules rules(queue_, context_.store.now_ms());
   if (std::ranges::any_of(over, [&](const auto& one) { return rules.has_expired(one.state); })) {
-    TRY(ages_, context_.store.ages(context_.store.now_ms(), step_deadline()));
+    TRY(ages_, context_.store.ages_of_messages(context_.clock, step_deadline()));
     rules = OverRules(queue_, ages_);
   }
   TRY(const SettingAside done,

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "core/date/dates.h"
 #include "core/sqs/operations/sends.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_metrics.h"
@@ -22,7 +23,8 @@ void Delivery::add(const Queue& queue, Message message) {
   if (queue.is_fifo()) {
     ordered_.emplace_back(queue, std::move(message));
   } else {
-    add_message(context_.store, queue, message, 1000 * queue.number("DelaySeconds"), batch_);
+    add_message(context_.store, queue, message, 1000 * queue.number("DelaySeconds"), batch_,
+                own_date_ms(context_));
   }
 }
 
@@ -44,8 +46,10 @@ Outcome<void> Delivery::add_ordered(Deadline deadline) {
     }
     batch_.conditions.push_back(is_unchanged(keys[i], found[i]));
     message.which_of_batch = positions[queue.name]++;
-    add_ordered_message(queue, message, {.hidden_ms = 1000 * queue.number("DelaySeconds")}, number,
-                        batch_);
+    add_ordered_message(
+        queue, message,
+        {.sent_ms = own_date_ms(context_), .hidden_ms = 1000 * queue.number("DelaySeconds")},
+        number, batch_);
   }
   return {};
 }
@@ -72,11 +76,16 @@ Outcome<bool> Delivery::commit_once(SdkCall& call, Deadline deadline) {
   return outcome.applied;
 }
 
+std::int64_t own_date_ms(const Context& context) {
+  return date::ahead_of_log(context.clock, context.store.now());
+}
+
 void add_message(QueueStore& store, const Queue& queue, const Message& message,
-                 std::int64_t delay_ms, kv::Batch& batch) {
+                 std::int64_t delay_ms, kv::Batch& batch, std::int64_t sent_ms) {
   CHECK(!queue.is_fifo());
   Bytes record = message.encode();
-  const MessageState state{.hidden_ms = delay_ms,
+  const MessageState state{.sent_ms = sent_ms,
+                           .hidden_ms = delay_ms,
                            .octets = static_cast<std::uint32_t>(record.size())};
   const kv::Timestamp due = store.now() + std::chrono::milliseconds(delay_ms);
   const Bytes place = timed_place(store.next_number(), message.id, message.group);

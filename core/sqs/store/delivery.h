@@ -41,10 +41,13 @@ class Delivery {
   std::size_t bytes_ = 0;
 };
 
+// Returns MessageState::sent_ms for a new message. It is 0, unless the log's time is far behind.
+std::int64_t own_date_ms(const Context& context);
+
 // Adds the rows of a new message of a standard queue. Messages are received in the order of the
 // calls. The batch must have the condition is_current(queue).
 void add_message(QueueStore& store, const Queue& queue, const Message& message,
-                 std::int64_t delay_ms, kv::Batch& batch);
+                 std::int64_t delay_ms, kv::Batch& batch, std::int64_t sent_ms = 0);
 
 // Adds the rows of a new message of a FIFO queue, on condition that its group has no later number.
 // The batch must have the condition is_current(queue).

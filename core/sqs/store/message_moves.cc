@@ -40,11 +40,13 @@ class Arrival {
         store_(context.store),
         batch_(batch),
         now_(context.store.now()),
+        own_date_ms_(own_date_ms(context)),
         number_(queue.is_fifo() ? context.store.next_number() : kv::Timestamp()) {}
 
   void add(Message message, MessageState state) {
     state.hidden_ms = 0;
     state.receipt = 0;
+    if (state.sent_ms == 0) state.sent_ms = own_date_ms_;
     if (!queue_.is_fifo()) {
       message.sent_ms = state.sent_ms;
       const Bytes place = timed_place(store_.next_number(), message.id, message.group);
@@ -54,7 +56,7 @@ class Arrival {
       batch_.mutations.push_back({due_key(queue_, now_, place), state.encode()});
       return;
     }
-    message.sent_ms = state.sent_ms = 0;  // It is as old as its move.
+    message.sent_ms = state.sent_ms = own_date_ms_;  // It is as old as its move.
     message.which_of_batch = static_cast<std::uint32_t>(count_++);
     message.deduplication_id = to_uuid(message.id);
     add_ordered_message(queue_, message, state, number_, batch_);
@@ -65,6 +67,7 @@ class Arrival {
   QueueStore& store_;
   kv::Batch& batch_;
   const kv::Timestamp now_;
+  const std::int64_t own_date_ms_;
   const kv::Timestamp number_;
   std::size_t count_ = 0;
 };
@@ -92,16 +95,15 @@ OverRules::OverRules(const Queue& queue, date::Ages ages, bool keeps_dead_letter
   if (policy && !keeps_dead_letters) receives_max_ = policy->receive_count_max;
 }
 
-Outcome<OverRules> OverRules::for_rows(QueueStore& store, const Queue& queue,
+Outcome<OverRules> OverRules::for_rows(const Context& context, const Queue& queue,
                                        const std::vector<kv::ScannedRow>& rows, Deadline deadline) {
-  const std::int64_t now_ms = store.now_ms();
-  OverRules guess(queue, now_ms);
+  OverRules guess(queue, context.store.now_ms());
   const auto seems_expired = [&guess](const kv::ScannedRow& row) {
     const auto state = MessageState::decode(row.value.value, row.value.version);
     return state && guess.has_expired(*state);
   };
   if (std::ranges::none_of(rows, seems_expired)) return guess;
-  TRY(date::Ages ages, store.ages(now_ms, deadline));
+  TRY(date::Ages ages, context.store.ages_of_messages(context.clock, deadline));
   return OverRules(queue, std::move(ages));
 }
 
@@ -144,7 +146,7 @@ Outcome<std::optional<std::size_t>> move_messages(const Context& context, const 
 
 Outcome<SettingAside> set_aside(const Context& context, const Queue& queue,
                                 std::vector<MovedMessage> messages, Deadline deadline) {
-  TRY(date::Ages ages, context.store.ages(context.store.now_ms(), deadline));
+  TRY(date::Ages ages, context.store.ages_of_messages(context.clock, deadline));
   const OverRules rules(queue, std::move(ages));
   return set_aside(context, queue, rules, std::move(messages), deadline);
 }

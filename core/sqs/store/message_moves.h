@@ -29,7 +29,7 @@ class OverRules {
   OverRules(const Queue& queue, std::int64_t now_ms, bool keeps_dead_letters = false);
   OverRules(const Queue& queue, date::Ages ages, bool keeps_dead_letters = false);
   // Returns the rules for these rows of states. It suspends only if one seems to have expired.
-  static Outcome<OverRules> for_rows(QueueStore& store, const Queue& queue,
+  static Outcome<OverRules> for_rows(const Context& context, const Queue& queue,
                                      const std::vector<kv::ScannedRow>& rows, Deadline deadline);
 
   bool has_expired(const MessageState& state) const {

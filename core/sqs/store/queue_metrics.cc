@@ -34,8 +34,9 @@ void add_counts(const QueueCounts& more, QueueCounts& sum) {
 }
 
 // Counts the first rows of the range.
-Outcome<CountedPage> count_page(QueueStore& store, const Queue& queue, const kv::KeyRange& range,
-                                Deadline deadline) {
+Outcome<CountedPage> count_page(const Context& context, const Queue& queue,
+                                const kv::KeyRange& range, Deadline deadline) {
+  QueueStore& store = context.store;
   TRY(const kv::ScanReply reply,
       store.scan({.from = range.from, .to = range.to, .rows_limit = kCountedAtOnce()}, deadline));
   CountedPage page{range.from, reply.covered_to, queue.version, reply.rows.size()};
@@ -43,7 +44,7 @@ Outcome<CountedPage> count_page(QueueStore& store, const Queue& queue, const kv:
   if (!store.hears_of_row(page.from) || !store.hears_of_row(page.to)) {
     page.until_ms = now_ms + kUnheardPageLifeMs();
   }
-  TRY(const OverRules rules, OverRules::for_rows(store, queue, reply.rows, deadline));
+  TRY(const OverRules rules, OverRules::for_rows(context, queue, reply.rows, deadline));
   const std::int64_t retention_ms = 1000 * queue.number("MessageRetentionPeriod");
   for (const kv::ScannedRow& row : reply.rows) {
     const auto state = MessageState::decode(row.value.value, row.value.version);
@@ -116,7 +117,7 @@ Outcome<QueueCounts> count_messages(const Context& context, const Queue& queue, 
     }
     CountedPages::Reading reading(pages, rest.from);
     TRY(const CountedPage page,
-        count_page(store, queue, {rest.from, end_of_reading(pages, rest)}, deadline));
+        count_page(context, queue, {rest.from, end_of_reading(pages, rest)}, deadline));
     if (page.from < page.to && page.to < rest.to) reading.keep(page);
     add_counts(page.counts, counts);
     rows_read += page.rows;

@@ -25,6 +25,17 @@ bool QueueStore::hears_of_catalogue() const {
       [this](const Bytes& key) { return kv_store().hears_of(key); });
 }
 
+Outcome<date::Ages> QueueStore::ages_of_messages(const Clock& clock, Deadline deadline) {
+  constexpr Duration kPatience = std::chrono::seconds(10);
+  std::optional<Instant>& since = memory_.lacks_ages_since;
+  const Instant begun = clock.now();
+  const bool is_down = since && begun - *since >= kPatience;
+  auto found = ages(now_ms(), is_down ? Deadline::in(clock, (deadline.at - begun) / 8) : deadline);
+  since = found ? std::nullopt : std::optional(since.value_or(begun));
+  if (found || !is_down) return found;
+  return date::Ages::unknown(now_ms());
+}
+
 Outcome<kv::ScanReply> QueueStore::scan_some(kv::ScanRequest request, Deadline deadline) {
   while (true) {
     TRY(kv::ScanReply reply, scan(request, deadline));

@@ -34,6 +34,10 @@ class QueueStore : public RecordStore<Queue, Refusal> {
     return memory_.last_number = std::max(now(), memory_.last_number).next();
   }
 
+  // Like ages(). If their row stays unreadable, nothing expires, so that a group which is down does
+  // not stop the queues of other groups.
+  Outcome<date::Ages> ages_of_messages(const Clock& clock, Deadline deadline);
+
   // Like scan(), but returns no rows only if the whole range is empty.
   Outcome<kv::ScanReply> scan_some(kv::ScanRequest request, Deadline deadline);
 
@@ -72,6 +76,7 @@ class QueueStore : public RecordStore<Queue, Refusal> {
     BoundedMap<std::string, FeedOwner> feed_owners{1000};
     BoundedMap<std::string, access::Policy> policies{1000};  // By document.
     kv::Timestamp last_number;
+    std::optional<Instant> lacks_ages_since;
   };
 
   const std::unique_ptr<Memory> own_memory_;  // Only the node's store has it.

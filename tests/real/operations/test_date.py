@@ -1,6 +1,7 @@
 """The only survivor of a recovery starts again after five days, or with a clock that is that fast."""
 
 import json
+import time
 
 import pytest
 
@@ -8,6 +9,10 @@ from tests.support.clients import boto
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.late_clock import late_clock
 from tests.support.processes import wait_until
+
+
+def true_time():
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 
 
 def bodies(sqs, url):
@@ -45,7 +50,7 @@ def test_a_survivor_holds_expiry_back_until_the_date_is_confirmed(recover, child
     url = sqs.create_queue(QueueName="orders")["QueueUrl"]
     sqs.send_message(QueueUrl=url, MessageBody="old")
     cluster.ctl("overview", "--wait")
-    refusal = cluster.ctl("confirm-date", expect=1)
+    refusal = cluster.ctl("confirm-date", true_time(), expect=1)
     assert "set the wrong clock right" in refusal.stderr
 
     cluster.kill(*nodes[1:])
@@ -58,7 +63,7 @@ def test_a_survivor_holds_expiry_back_until_the_date_is_confirmed(recover, child
     sqs.send_message(QueueUrl=url, MessageBody="fresh")
     wait_until("both messages are there", lambda: bodies(sqs, url) == {"old", "fresh"}, 30)
 
-    cluster.ctl("confirm-date")
+    cluster.ctl("confirm-date", true_time())
     wait_until("only the old message has expired", lambda: bodies(sqs, url) == {"fresh"}, 30)
     assert "date" not in reasons(survivor)
     cluster.kill(survivor)
