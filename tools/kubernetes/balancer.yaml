@@ -26,7 +26,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: haproxy
-          image: haproxy:2.8
+          image: haproxy:3.0
           command: [haproxy, -db, -f, /etc/haproxy/haproxy.cfg]
           env:
             - {name: KEELSON_LISTEN, value: "0.0.0.0:4566"}

@@ -1,11 +1,13 @@
 """Which requests the shipped balancer configurations send again, in front of stand-ins that record what they get."""
 
+import signal
 import threading
 
 import pytest
 
-from tests.real.balancers.stand_ins import PATIENCE_S, TIMEOUT_S, balancer
-from tests.support.http_client import request
+from tests.real.balancers.stand_ins import PATIENCE_S, TIMEOUT_S, KeepAliveHandler, balancer
+from tests.support.http_client import Connection, request
+from tests.support.processes import wait_until
 
 
 @pytest.fixture(params=["haproxy", "caddy"])
@@ -75,3 +77,30 @@ def test_a_read_waits_for_two_deadlines_at_most(balanced):
         node.status, node.on_request = 503, wait_for_the_deadline
     assert request(address, "GET", "/bucket/key", timeout=PATIENCE_S).status == 503
     assert max(deadlines_before_try) == 1
+
+
+def test_the_errors_of_a_balancer_have_no_body_that_a_client_could_fail_to_parse(balanced):
+    address, leader, _ = balanced
+    leader.on_request = lambda: False
+    answer = request(address, "POST", "/", b"{}", {"X-Amz-Target": "DynamoDB_20120810.PutItem"}, PATIENCE_S)
+    assert (answer.status, answer.body) == (502, b"")
+
+
+@pytest.mark.parametrize("balanced", ["haproxy"], indirect=True)
+@pytest.mark.parametrize("method", ["GET", "PUT"])
+def test_the_503_of_haproxy_has_no_body_either(balanced, method):
+    address, leader, follower = balanced
+    leader.close()
+    follower.close()
+    answer = request(address, method, "/bucket/key", timeout=PATIENCE_S)
+    assert (answer.status, answer.body) == (503, b"")
+
+
+def test_haproxy_serves_a_read_on_an_open_connection_while_it_stops():
+    with balancer("haproxy", handler=KeepAliveHandler, HAPROXY_READ_PASSES="2") as (addresses, _, _, process):
+        with Connection(addresses[0], PATIENCE_S) as kept:
+            kept.open()  # HAProxy closes a used connection at once, but waits for the first request of a new one.
+            assert request(addresses[0], "PUT", "/").status == 200
+            process.send_signal(signal.SIGUSR1)
+            wait_until("it no longer listens", lambda: request(addresses[0], "PUT", "/").status != 200, PATIENCE_S)
+            assert kept.request("GET", "/bucket/key").status == 200

@@ -37,8 +37,23 @@ def test_requests_under_way_end_when_their_node_freezes(program, writes, status)
         statuses, may_answer = send_and_hold(pool, addresses[0], leader, READS | writes)
         leader.is_awake.clear()
         follower.leads = True
-        assert statuses.result() == dict.fromkeys(READS, 200) | dict.fromkeys(writes, status)
+        got = statuses.result()
+        if program == "haproxy":  # 3.0 closes the connection instead.
+            got |= {name: status for name in writes if str(got[name]).startswith("RemoteDisconnected")}
+        assert got == dict.fromkeys(READS, 200) | dict.fromkeys(writes, status)
         assert [headers["X-Row"] for headers, _ in follower.requests] == list(READS)
+        may_answer.set()
+
+
+@pytest.mark.parametrize("variables", [{}, {"HAPROXY_READ_PASSES": "2"}], ids=["by default", "with two passes"])
+def test_haproxy_repeats_reads_at_a_freeze(variables):
+    rows = READS | {"an item": Row((5, 5), {"X-Amz-Target": "DynamoDB_20120810.GetItem"}, "POST /")}
+    variables = {**variables, "KEELSON_TIMEOUT": "100ms"}  # After 9 s, the follower would see the closed retries too.
+    with balancer("haproxy", **variables) as (addresses, leader, follower, _), ThreadPoolExecutor() as pool:
+        statuses, may_answer = send_and_hold(pool, addresses[0], leader, rows)
+        leader.is_awake.clear()
+        assert statuses.result() == dict.fromkeys(rows, 200)
+        assert sorted(size for _, size in follower.requests) == [0, 10]
         may_answer.set()
 
 

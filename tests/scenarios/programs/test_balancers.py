@@ -41,6 +41,13 @@ def test_each_event_costs_only_what_the_manual_says(sim, program):
     assert "Held: " in said and f"{len(EVENTS)} faults" in said
 
 
+def test_each_event_costs_no_more_if_reads_pass_through_haproxy_twice(sim):
+    path = copy_storm(sim, "haproxy", EVENTS)
+    table = "[machine.environment]\n"
+    path.write_text(path.read_text().replace(table, table + 'HAPROXY_READ_PASSES = "2"\n'))
+    assert "Held: " in sim("run", path, "--explain", "0").output
+
+
 @pytest.mark.parametrize("program", ["haproxy", "caddy"])
 def test_random_faults(sim, program):
     assert "Held: " in sim("run", copy_storm(sim, program), "--seeds", "2", "--explain", "0").output
