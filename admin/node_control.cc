@@ -186,7 +186,9 @@ Result<void> NodeControl::check_address_is_free(GroupId group,
   for (const MemberStatus& member : describe(group).members) {
     if (share_machine(member.id, learner.id) || member.address != learner.address) continue;
     return Error{ErrorCode::invalid_argument,
-                 fmt::format("address: {} is that of {}", learner.address, to_string(member.id))};
+                 fmt::format("address: {0} is that of {1}. If {1} is gone, start the new machine "
+                             "as {1} with an empty data directory, or remove {1} first",
+                             learner.address, to_string(member.id))};
   }
   return {};
 }

@@ -41,11 +41,15 @@ exec cat
 SYSTEMCTL = """#!/bin/sh
 pid=/run/keelson.pid
 case "$*" in *keelson) ;; *) echo "systemctl $*: not known here" >&2; exit 1 ;; esac
+case "$1" in
+  enable) touch /etc/keelson.enabled ;;
+  is-enabled) exec test -e /etc/keelson.enabled ;;
+esac
 case "$1" in stop|restart|disable)
   if [ -e $pid ]; then kill -TERM "$(cat $pid)"; fi
   while [ -e $pid ]; do sleep 0.05; done ;;
 esac
-case "$1" in start|restart|enable)
+case "$*" in start*|restart*|"enable --now"*)
   [ -e $pid ] && exit 0
   mkdir -p /var/lib/keelson && chown keelson: /var/lib/keelson && chmod 700 /var/lib/keelson
   touch $pid
@@ -191,6 +195,13 @@ class Machine:
             env={"PATH": "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin", "HOME": "/", "LANG": "C.UTF-8",
                  **sanitizers.OPTIONS}, check=False)
         return done.returncode, done.stdout
+
+    def lose_power(self):
+        """Only the node notices: the disk keeps what was not synced."""
+        self.type('kill -KILL "$(cat /run/keelson.pid)"; while [ -e /run/keelson.pid ]; do sleep 0.05; done')
+
+    def boot(self):
+        self.type("systemctl is-enabled keelson && systemctl start keelson")
 
     def s3(self, method, path, body=None, timeout=15.0):
         return request(f"{self.address}:9000", method, path, body, timeout=timeout)

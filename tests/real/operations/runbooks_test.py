@@ -4,7 +4,8 @@
     runbooks_test.py KEELSON [--released OLDER-KEELSON] [--placement] [unittest's arguments]
 
 Each command of a page runs on the machines that the sentence before it names, in their order, and must succeed. With an
-older program the upgrade begins there. With --placement there are five machines, not three.
+older program the upgrade begins there. With --placement there are five machines, not three. After each page, all
+machines lose their power, and must come back with all data.
 """
 
 import argparse
@@ -63,12 +64,16 @@ class Runbooks(RealTest):
         self.machines[name] = Machine(self.site, name, **how)
         self.machines[name].configure(self.NAMES, more)
 
+    def add_copy_of_n1(self, name):
+        self.add_machine(name)
+        self.machines[name].type(f"sed -i 's/\"{name}\"/\"n1\"/' /etc/keelson/keelson.toml")
+
     def begin(self, more="", **how):
         """Nodes that serve, and objects in them. `how`: what is special about a machine, or about all."""
         for name in self.NAMES:
             self.add_machine(name, more, **how.get(name, how.get("all", {})))
         for machine in self.machines.values():
-            machine.type("systemctl start keelson")
+            machine.type("systemctl enable --now keelson")
         if "bootstrap" not in more:
             self.follow([("", ["n1"], "keelsonctl bootstrap")])
         for machine in self.machines.values():  # A majority can make the bucket before the others listen.
@@ -84,8 +89,17 @@ class Runbooks(RealTest):
                 self.assertEqual((answer.status, answer.body), (200, b"%d" % number * 999), f"{number} at {name}")
             self.assertEqual(self.machines[name].s3("PUT", f"/kept/by-{name}", b"x").status, 200)
 
-    def steps_of(self, page):
-        return steps_of(page, self.HAS_PLACEMENT)
+    def expect_all_kept_over_a_reboot(self):
+        self.expect_all_kept(*self.machines)
+        for machine in self.machines.values():
+            machine.lose_power()
+        for machine in self.machines.values():
+            machine.boot()
+        self.follow([("", ["every"], "keelsonctl overview --wait")])
+        self.expect_all_kept(*self.machines)
+
+    def steps_of(self, page, heading=None):
+        return [step for step in steps_of(page, self.HAS_PLACEMENT) if heading in (None, step[0])]
 
     def follow(self, steps):
         """Types what the page says. What was said, as one text."""
@@ -111,27 +125,21 @@ class Runbooks(RealTest):
         before, told = self.follow(steps[:1]), self.follow(steps[1:])
         self.assertTrue(is_older or "all is well" in before, before)
         self.assertEqual(told.count("all is well"), len(self.NAMES), told)
-        self.expect_all_kept(*self.NAMES)
+        self.expect_all_kept_over_a_reboot()
 
     def test_2_replace_node(self):
         self.begin()
-        empty, other = (
-            [step for step in self.steps_of("replace-node") if step[0] == heading]
-            for heading in ("Replace a lost disk", "Replace a machine"))
-        self.follow(empty)
+        self.follow(self.steps_of("replace-node", "Replace a lost disk"))
         self.expect_all_kept("n3")
         self.machines.pop("n3").destroy()
-        self.add_machine("n6")
-        self.machines["n6"].type("sed -i 's/\"n6\"/\"n1\"/' /etc/keelson/keelson.toml")  # It is a copy of n1's.
-        told = self.follow(other)
+        self.add_copy_of_n1("n6")
+        told = self.follow(self.steps_of("replace-node", "Replace a machine"))
         self.assertIn("all is well", told)
         self.assertNotIn("n3", self.machines["n2"].type("keelsonctl members")[1])
-        # With what the page has written for their next start.
-        self.follow([("", ["n1", "n2"], "systemctl restart keelson\nkeelsonctl overview --wait")])
-        self.expect_all_kept(*self.machines)
+        self.expect_all_kept_over_a_reboot()  # With what the page has written for their next start.
 
-    def test_3_lost_majority(self):
-        self.begin()
+    def lose_majority_and_recover(self):
+        """Returns the rest of the page's steps."""
         for name in ("n2", "n3"):
             self.machines.pop(name).destroy()
         look, confirm, *replace = self.steps_of("lost-majority")
@@ -142,10 +150,15 @@ class Runbooks(RealTest):
         self.assertEqual(shown, written)  # Only the groups and their plans differ.
         self.follow([("", confirm[1], printed)])
         self.expect_all_kept("n1")
+        return replace
+
+    def test_3_lost_majority(self):
+        self.begin()
+        replace = self.lose_majority_and_recover()
         for name in ("n2", "n3"):
             self.add_machine(name)
         self.assertIn("all is well", self.follow(replace))
-        self.expect_all_kept(*self.NAMES)
+        self.expect_all_kept_over_a_reboot()
 
     def test_4_full_disk(self):
         self.begin(n2={"disk_mib": 400}, more="disk-reserve-bytes = 16777216\n")
@@ -157,7 +170,7 @@ class Runbooks(RealTest):
         told = self.follow(self.steps_of("full-disk"))
         self.assertIn("The disk of n2 is full", told)
         self.assertIn("all is well", told)
-        self.expect_all_kept(*self.NAMES)
+        self.expect_all_kept_over_a_reboot()
 
     def test_5_restore(self):
         self.begin()
@@ -166,10 +179,27 @@ class Runbooks(RealTest):
         for name in self.NAMES[1:]:
             shutil.copy(f"{self.machines['n1'].folder}/var/backups/keelson.backup",
                         f"{self.machines[name].folder}/var/backups")
+        reader = self.machines[self.NAMES[-1] if self.HAS_PLACEMENT else "n1"]
+        reader.type("cd /var/backups && cp keelson.backup whole && truncate --size -1 keelson.backup")
+        with self.assertRaisesRegex(AssertionError, "keelsonctl verify"):
+            self.follow(steps[2:])
+        self.expect_all_kept(*self.NAMES)  # The page has stopped before it deleted anything.
+        reader.type("cd /var/backups && mv whole keelson.backup")
         for number in range(OBJECTS):
             self.assertEqual(self.machines["n3"].s3("DELETE", f"/kept/{number}").status, 204)
         self.assertIn("all is well", self.follow(steps[2:]))
-        self.expect_all_kept(*self.NAMES)
+        self.expect_all_kept_over_a_reboot()
+
+    def test_6_a_new_name_after_a_recovery(self):
+        self.begin()
+        self.lose_majority_and_recover()
+        self.add_machine("n2")
+        self.machines["n2"].type("systemctl enable --now keelson")
+        self.add_copy_of_n1("n6")
+        start, add, update = self.steps_of("replace-node", "Replace a machine")
+        instead = self.steps_of("replace-node", "Replace a machine after a recovery") or [add]
+        self.follow([start, *instead, update, ("", ["n1"], "keelsonctl overview --wait")])
+        self.expect_all_kept_over_a_reboot()
 
 
 class RunbooksWithPlacement(Runbooks):
