@@ -1,4 +1,4 @@
-// Tested by tests/net/host_names_test.cc.
+// Tested by tests/net/host_names_test.cc and tests/real/server/silent_dns_test.py.
 #include "net/host_names.h"
 
 #include <netdb.h>
@@ -17,6 +17,13 @@
 
 namespace keelson {
 
+namespace {
+
+// How long a lookup may hold up the callers of a host that has addresses from an earlier one.
+constexpr Duration kPatienceWithKnownHost = std::chrono::milliseconds(250);
+
+}  // namespace
+
 HostNames::Found HostNames::ask_resolver(const std::string& host) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
@@ -25,6 +32,7 @@ HostNames::Found HostNames::ask_resolver(const std::string& host) {
   Found found;
   if (const int failed = getaddrinfo(host.c_str(), nullptr, &hints, &first); failed != 0) {
     found.failure = gai_strerror(failed);
+    found.is_answer = failed == EAI_NONAME || failed == EAI_NODATA;
     return found;
   }
   for (const addrinfo* each = first; each != nullptr; each = each->ai_next) {
@@ -38,8 +46,9 @@ HostNames::Found HostNames::ask_resolver(const std::string& host) {
 }
 
 struct HostNames::Lookup {
-  explicit Lookup(Scheduler& scheduler) : is_over(scheduler) {}
+  Lookup(Scheduler& scheduler, Deadline late) : is_late_at(late), is_over(scheduler) {}
 
+  const Deadline is_late_at;
   Found found;
   Event is_over;
 };
@@ -52,7 +61,7 @@ struct HostNames::WayBack {
 };
 
 HostNames::HostNames(Reactor& reactor, Scheduler& scheduler)
-    : scheduler_(scheduler), way_back_(std::make_shared<WayBack>()) {
+    : clock_(reactor.clock()), scheduler_(scheduler), way_back_(std::make_shared<WayBack>()) {
   way_back_->reactor = &reactor;
   way_back_->names = this;
 }
@@ -67,20 +76,24 @@ Result<std::vector<SocketAddress>> HostNames::find(const std::string& host, std:
                                                    Deadline deadline) {
   if (!under_way_.contains(host)) begin(host);
   const std::shared_ptr<Lookup> lookup = under_way_.at(host);
-  if (!lookup->is_over.wait(deadline)) {
-    return Error{ErrorCode::timed_out, "no name server has answered for \"" + host + "\""};
-  }
-  if (lookup->found.addresses.empty()) {
+  const bool is_over = lookup->is_over.wait(
+      last_answers_.contains(host) ? std::min(deadline, lookup->is_late_at) : deadline);
+  const auto last = last_answers_.find(host);
+  if (last == last_answers_.end()) {
+    if (!is_over) {
+      return Error{ErrorCode::timed_out, "no name server has answered for \"" + host + "\""};
+    }
     return Error{ErrorCode::invalid_argument,
                  "cannot find host \"" + host + "\": " + lookup->found.failure};
   }
-  std::vector<SocketAddress> addresses = lookup->found.addresses;
+  std::vector<SocketAddress> addresses = last->second.addresses;
   for (SocketAddress& address : addresses) address.set_port(port);
   return addresses;
 }
 
 void HostNames::begin(const std::string& host) {
-  under_way_.emplace(host, std::make_shared<Lookup>(scheduler_));
+  const Deadline late = Deadline::in(clock_, kPatienceWithKnownHost);
+  under_way_.emplace(host, std::make_shared<Lookup>(scheduler_, late));
   // The thread inherits the mask: signals are for the loop.
   sigset_t all, before;
   sigfillset(&all);
@@ -90,13 +103,22 @@ void HostNames::begin(const std::string& host) {
     const std::lock_guard lock(way_back->mutex);
     if (way_back->reactor == nullptr) return;
     way_back->reactor->post([way_back, host, found = std::move(found)] {
-      if (way_back->names == nullptr) return;
-      const auto lookup = way_back->names->under_way_.extract(host).mapped();
-      lookup->found = found;
-      lookup->is_over.set();
+      if (way_back->names != nullptr) way_back->names->finish(host, found);
     });
   }).detach();
   CHECK(pthread_sigmask(SIG_SETMASK, &before, nullptr) == 0);
+}
+
+// An answer counts even if it comes late, so a slow name server still tells of a host's move.
+void HostNames::finish(const std::string& host, const Found& found) {
+  if (!found.addresses.empty()) {
+    last_answers_[host] = found;
+  } else if (found.is_answer) {
+    last_answers_.erase(host);  // The name is gone, and another machine may get its address.
+  }
+  const auto lookup = under_way_.extract(host).mapped();
+  lookup->found = found;
+  lookup->is_over.set();
 }
 
 // What ends in a number is an address, or a mistake in one.

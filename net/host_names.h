@@ -1,7 +1,8 @@
 // HostNames: asks the machine's resolver (/etc/hosts, DNS) for the addresses of a host.
 //
 // getaddrinfo() may take as long as a name server likes, so a thread of its own waits for it, and
-// is left alone if nobody wants the answer any more.
+// is left alone if nobody wants the answer any more. While no name server answers, a host keeps
+// the addresses that it had last, so that an outage of DNS does not keep running nodes apart.
 #pragma once
 
 #include <map>
@@ -32,6 +33,7 @@ class HostNames {
   struct Found {
     std::vector<SocketAddress> addresses;  // Without a port.
     std::string failure;                   // Why there is none.
+    bool is_answer = true;                 // False if the resolver could not find out.
   };
   struct Lookup;
   struct WayBack;
@@ -39,10 +41,13 @@ class HostNames {
   // On a thread of its own.
   static Found ask_resolver(const std::string& host);
   void begin(const std::string& host);
+  void finish(const std::string& host, const Found& found);
 
+  const Clock& clock_;
   Scheduler& scheduler_;
   const std::shared_ptr<WayBack> way_back_;
   std::map<std::string, std::shared_ptr<Lookup>> under_way_;
+  std::map<std::string, Found> last_answers_;  // Only those with addresses.
 };
 
 // Whether the text can be the name of a host: "db-1.example.org", not "1.2.3".

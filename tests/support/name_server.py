@@ -9,10 +9,11 @@ NO_SUCH_NAME = 3
 
 
 class NameServer:
-    """`addresses` maps each name to its IPv4 addresses, and may be changed at any time."""
+    """`addresses` maps each name to its IPv4 addresses, and may be changed at any time. So may `is_silent`."""
 
     def __init__(self):
         self.addresses = {}
+        self.is_silent = False
         self._socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self._socket.bind(("127.0.0.1", 53))
         threading.Thread(target=self._serve, daemon=True).start()
@@ -20,7 +21,8 @@ class NameServer:
     def _serve(self):
         while True:
             query, client = self._socket.recvfrom(512)
-            self._socket.sendto(self._answer(query), client)
+            if not self.is_silent:
+                self._socket.sendto(self._answer(query), client)
 
     def _answer(self, query):
         labels, at = [], 12
@@ -34,7 +36,7 @@ class NameServer:
         return head + query[12:at + 5] + b"".join(records)
 
     @staticmethod
-    def prefix(children):
+    def prefix(children, options=""):
         """Returns the start of a command line whose program asks this server, and no other."""
-        configuration = children.write("resolv.conf", "nameserver 127.0.0.1\n")
+        configuration = children.write("resolv.conf", f"nameserver 127.0.0.1\noptions {options}\n")
         return ["unshare", "--mount", "sh", "-c", f'mount --bind {configuration} /etc/resolv.conf && exec "$@"', "sh"]
