@@ -9,6 +9,7 @@
 #include "core/base/version.h"
 #include "tools/common/command_line.h"
 #include "tools/common/huge_pages.h"
+#include "tools/server/crash_trace.h"
 #include "tools/server/dev.h"
 #include "tools/server/serve.h"
 #include "tools/server/serve_options.h"
@@ -94,6 +95,7 @@ int run(const std::vector<std::string>& arguments, const std::vector<std::string
 
 int main(int argc, char** argv) {
   keelson::server::hold_back_reloads();
+  keelson::server::trace_crashes();
   keelson::prefer_huge_pages();
   std::vector<std::string> environment;
   for (char** line = environ; *line != nullptr; ++line) environment.emplace_back(*line);

@@ -12,6 +12,7 @@
 #include "admin/static_bundle.h"
 #include "core/node/readiness.h"
 #include "net/tls/tls_chance.h"
+#include "tools/server/crash_trace.h"
 #include "tools/server/launch.h"
 #include "tools/server/start_failure.h"
 
@@ -130,6 +131,7 @@ Result<void> RealNodes::run(const std::function<void(const std::vector<Node*>&)>
                             const std::function<bool(const std::vector<Node*>&)>& on_hangup) {
   limit_clients();
   on_hangup_ = on_hangup;
+  const CrashStack crash_stack;
   if (core_ == 0) take_signals();
   for (const auto& running : nodes_) {
     running->real->scheduler().spawn("node", [this, &node = *running, &on_started] {
