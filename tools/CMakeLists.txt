@@ -72,8 +72,10 @@ add_executable(keelson-check check/main.cc)
 target_link_libraries(keelson-check PRIVATE keelson_checker keelson_command_line z)
 keelson_program(keelson-check)
 
+add_custom_target(keelson-package-files)  # What `tools/production --node` builds.
 foreach(program keelson keelsonctl keelson-check keelson-bench)
   keelson_install_program(${program} keelson)
+  add_dependencies(keelson-package-files ${program}-man)
 endforeach()
 keelson_install_program(keelson-sim keelson-sim)
 if(KEELSON_LINUX_PROGRAMS)

@@ -29,6 +29,16 @@ FILES = {
         add_executable(keelson main.cc)
         add_executable(keelson-training EXCLUDE_FROM_ALL main.cc)
         target_link_options(keelson-training PRIVATE -fprofile-arcs)
+        add_executable(keelson-sim main.cc)
+        add_custom_target(keelson-package-files DEPENDS keelson)
+        foreach(program keelson keelson-sim)
+          install(TARGETS ${program} COMPONENT ${program})
+        endforeach()
+        set(CPACK_GENERATOR DEB)
+        set(CPACK_PACKAGE_CONTACT nobody)
+        set(CPACK_DEB_COMPONENT_INSTALL ON)
+        set(CPACK_DEBIAN_DEBUGINFO_PACKAGE ON)
+        include(CPack)
     """,
     "sim/CMakeLists.txt": "add_library(small world.cc)\nkeelson_use_level(small hot)\n",
     "sim/world.cc": """
@@ -108,3 +118,12 @@ def test_a_bad_training_leaves_no_program_and_no_older_package(tmp_path, source,
 def test_a_misspelt_target_is_refused_before_the_first_pass(tmp_path):
     refusal = run(make_project(tmp_path) / "tools/production", "keelsno", expect=2)
     assert "unknown target 'keelsno'" in refusal.stderr and "counters" not in refusal.stdout
+
+
+def test_the_node_alone_gets_its_package_and_needs_no_tester(tmp_path):
+    built = run("env", "CXX=g++", make_project(tmp_path) / "tools/production", "--node")
+    folder = tmp_path / "build-production"
+    assert "counters" not in built.stdout and [each.name for each in (folder / "bin").iterdir()] == ["keelson"]
+    assert sorted(each.name.split("Linux-")[1] for each in folder.glob("*deb")) == [
+        "keelson-dbgsym.ddeb", "keelson.deb"]
+    assert "usage" in run(tmp_path / "tools/production", "--node", "keelson", expect=2).stderr
