@@ -76,6 +76,7 @@ NodeStatus NodeControl::node_status() const {
   status.resumed_from_ms = node_.resumed_from_ms();
   status.parted_peers = node_.parted_peers();
   status.successors = node_.successors();
+  status.kept_groups = node_.kept_groups();
   status.withheld_addresses = node_.withheld_addresses();
   const std::pair<const char*, const std::string&> kShown[] = {
       {"admin", node_.admin_keys().tls.certificate},

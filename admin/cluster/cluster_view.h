@@ -98,6 +98,7 @@ struct NodeStatus {
   std::vector<NodeId> parted_peers = {};
   std::set<NodeId> successors = {};
   std::map<NodeId, std::string> withheld_addresses = {};
+  std::set<GroupId> kept_groups = {};
 };
 
 class ClusterView {

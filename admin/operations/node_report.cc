@@ -34,6 +34,14 @@ std::vector<NodeId> nodes_of(const json::value* list) {
   return nodes;
 }
 
+std::set<GroupId> groups_of(const json::value* list) {
+  std::set<GroupId> groups;
+  for (const std::string& name : texts_of(list)) {
+    if (const auto group = parse_group_id(name)) groups.insert(*group);
+  }
+  return groups;
+}
+
 void decode_groups(const json::object& groups, NodeReport& report) {
   for (const auto& field : groups) {
     const auto group = parse_group_id(field.key());
@@ -88,6 +96,8 @@ std::string NodeReport::encode() const {
   for (const auto& [node, cluster] : foreign_peers) foreign[to_string(node)] = cluster;
   json::array parted;
   for (const NodeId node : parted_peers) parted.emplace_back(to_string(node));
+  json::array kept;
+  for (const GroupId group : kept_groups) kept.emplace_back(to_string(group));
   return json::serialize(json::object{
       {"id", to_string(id)},
       {"version", version},
@@ -100,6 +110,7 @@ std::string NodeReport::encode() const {
       {"resumed_from_ms", resumed_from_ms ? json::value(*resumed_from_ms) : json::value()},
       {"obstacle_to_resuming", obstacle_to_resuming},
       {"parted_peers", std::move(parted)},
+      {"kept_groups", std::move(kept)},
       {"disk_size", disk_size ? json::value(*disk_size) : json::value()},
       {"certificate_ends", json::value_from(certificate_ends)},
       {"foreign_peers", std::move(foreign)},
@@ -130,6 +141,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   if (is_told("resumed_from_ms")) report.resumed_from_ms = number_in(said, "resumed_from_ms");
   report.obstacle_to_resuming = text_in(said, "obstacle_to_resuming");
   report.parted_peers = nodes_of(said.if_contains("parted_peers"));
+  report.kept_groups = groups_of(said.if_contains("kept_groups"));
   if (is_told("disk_size")) report.disk_size = number_in(said, "disk_size");
   for (const auto& field : object_of(said, "certificate_ends")) {
     if (!field.value().is_int64()) continue;

@@ -112,6 +112,7 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
   report.obstacle_to_resuming = node.obstacle_to_resuming;
   report.resumed_from_ms = node.resumed_from_ms;
   report.parted_peers = node.parted_peers;
+  report.kept_groups = node.kept_groups;
   for (auto& [id, group] : report.groups) {
     group.awaits_admission = std::ranges::count(node.groups_before_rollback, id) > 0;
   }

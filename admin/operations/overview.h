@@ -21,13 +21,13 @@
 //   no_writes     the group cannot be written: only with full disks would there be a majority
 //   damage        the node has found no good copy of some values, or its state is damaged
 //   rollback      the node's disk was rolled back, and a group has not admitted it again yet
-//   diverged      the node was refused: the cluster has gone on from images that are older than it
-//   foreign       the node was refused: its data directory is of another cluster
-//   keys          the node has no access keys, although the cluster or another node requires them
-//   secrets       the node's last reload has failed, or it accepts other secrets than its peers
-//   disk_full     the node takes no writes
-//   unreachable   the node does not answer, or two nodes do not reach each other
-//   redundancy    the group would stop if one more node were lost: it has too few voters, a node is
+//   diverged      the node has writes that the cluster lacks since a recovery or a start from
+//   images foreign       the node was refused: its data directory is of another cluster keys the
+//   node has no access keys, although the cluster or another node requires them secrets       the
+//   node's last reload has failed, or it accepts other secrets than its peers disk_full     the
+//   node takes no writes unreachable   the node does not answer, or two nodes do not reach each
+//   other redundancy    the group would stop if one more node were lost: it has too few voters, a
+//   node is
 //                 still being given its data and has no vote, a voter is shutting down, or a change
 //                 of members is under way
 //   lagging       the node has not applied yet what was committed 5 s ago; if nobody looked then,
@@ -85,6 +85,7 @@ struct NodeReport {
   std::string obstacle_to_resuming = {};  // These three are as in NodeStatus.
   std::optional<std::int64_t> resumed_from_ms = {};
   std::vector<NodeId> parted_peers = {};
+  std::set<GroupId> kept_groups = {};  // As in NodeStatus.
 
   std::string encode() const;
   static std::optional<NodeReport> decode(std::string_view text);
@@ -103,7 +104,7 @@ using NodeReports = std::map<NodeId, std::optional<NodeReport>>;
 // The newest entry of each group that any node knows to be committed.
 GroupIndexes latest_commits(const NodeReports& reports);
 
-// Returns the nodes that any other refuses because they are of another timeline.
+// Returns the nodes that are of another timeline: another refuses them, or they keep groups.
 std::set<NodeId> diverged_nodes(const NodeReports& reports);
 
 // Returns every group that this node or a report names, with the voters that its leader or its most

@@ -1,6 +1,7 @@
 // The rules by which the overview calls something wrong, and the words for it. Tested by
 // tests/admin/overview_test.cc.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -230,19 +231,47 @@ std::string advice_without_majority(const std::vector<NodeId>& missing,
          "recover`.";
 }
 
+std::string advice_on_kept_groups(const NodeReport& report) {
+  std::vector<std::string> groups;
+  for (const GroupId group : report.kept_groups) groups.push_back(to_string(group));
+  return fmt::format(
+      "{0} has returned with clients' writes that a recovery has left out. It keeps {1} as before "
+      "that recovery, and fails its probes. To go on without those writes, stop {0}, empty its "
+      "data "
+      "directory and start it. To go back to them, and lose all that was written since, follow the "
+      "overview on {0}.",
+      to_string(machine_of(report.id)), fmt::join(groups, ", "));
+}
+
 // A node that is no member keeps no group from anything.
 void judge_diverged(const NodeReports& reports, std::vector<Reason>& reasons) {
   for (const NodeId node : diverged_nodes(reports)) {
     if (!reports.contains(node)) continue;
+    if (const auto& report = reports.at(node); report && !report->kept_groups.empty()) {
+      reasons.push_back({.code = "diverged", .text = advice_on_kept_groups(*report), .node = node});
+      continue;
+    }
     reasons.push_back(
         {.code = "diverged",
-         .text = fmt::format("{0} is refused: the cluster has gone on from images that are older "
-                             "than the disk of {0}. Stop {0} now, because it may still serve. Copy "
-                             "that disk if you want what only it has, and then empty its data "
-                             "directory.",
-                             to_string(node)),
+         .text = fmt::format(
+             "{0} is refused: the cluster has gone on from images, or a recovery, older "
+             "than the disk of {0}. Stop {0} now, because it may still serve. Copy "
+             "that disk if you want what only it has, and then empty its data "
+             "directory.",
+             to_string(node)),
          .node = node});
   }
+}
+
+// A node that keeps some groups still votes in the others, which must not lose their majorities.
+std::string advice_on_successor(NodeId self, NodeId successor, bool keeps_groups) {
+  const char* const emptying = keeps_groups ? "stop, empty and start the machines that say this, "
+                                              "each after the one before has its votes back"
+                                            : "stop and empty all machines that say this";
+  return fmt::format(
+      "{0} fails its probes: {1} was recovered without it, and is in a later epoch. To go on with "
+      "the data of {1}, {2}. To go on with theirs, empty {1} and start it again.",
+      to_string(self), to_string(successor), emptying);
 }
 
 // These are the asked node's own findings. They explain why the others do not answer it.
@@ -250,11 +279,7 @@ void judge_absent(NodeId self, const NodeStatus& own, const NodeReports& reports
                   std::vector<Reason>& reasons) {
   for (const NodeId node : own.successors) {
     reasons.push_back({.code = "superseded",
-                       .text = fmt::format(
-                           "{0} fails its probes: {1} was recovered without it, and is in a later "
-                           "epoch. To go on with the data of {1}, stop and empty all machines that "
-                           "say this. To go on with theirs, empty {1} and start it again.",
-                           to_string(self), to_string(node)),
+                       .text = advice_on_successor(self, node, !own.kept_groups.empty()),
                        .node = node});
   }
   for (const auto& [node, address] : own.withheld_addresses) {
@@ -283,6 +308,7 @@ std::set<NodeId> diverged_nodes(const NodeReports& reports) {
   std::set<NodeId> nodes;
   for (const auto& [node, report] : reports) {
     if (report) nodes.insert(report->parted_peers.begin(), report->parted_peers.end());
+    if (report && !report->kept_groups.empty()) nodes.insert(node);
   }
   return nodes;
 }

@@ -1,7 +1,11 @@
 // Tested by tests/core/node/key_heat_test.cc.
 #include "core/node/key_owner.h"
 
+#include <algorithm>
+
+#include "core/aws/keys.h"
 #include "core/dynamodb/store/table_keys.h"
+#include "core/kv/rows.h"
 #include "core/repair/row_kinds.h"
 #include "core/s3/store/bucket_keys.h"
 #include "core/sqs/store/queue_keys.h"
@@ -40,6 +44,16 @@ bool is_read_in_order(BytesView key) {
   const KeyOwner::Kind kind = owner_of(key).kind;
   if (kind != KeyOwner::Kind::queue) return kind != KeyOwner::Kind::none;
   return key.size() > api::sqs::kKindAt && key[api::sqs::kKindAt] == 'o';
+}
+
+bool is_of_clients(BytesView key) {
+  static constexpr BytesView kOwnRows[] = {"s3/clock-",        "s3/time",       "s3/all-nodes-new",
+                                           "s3/expiry/",       "s3/blob/",      "s3/chunk/",
+                                           "s3/events-in-use", "dynamodb/size/"};
+  const auto begins_key = [key](BytesView kind) {
+    return api::behind_spread(key).starts_with(kind);
+  };
+  return kv::is_user_key(key) && std::ranges::none_of(kOwnRows, begins_key);
 }
 
 }  // namespace keelson

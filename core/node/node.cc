@@ -174,10 +174,12 @@ std::size_t Node::connections() const {
 void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
                       const raft::Message& message) {
   if (repairs_ == nullptr) return;
-  directory_->timeline().note_seal(raft::epoch_of(raft::term_of(message)), marks().own());
-  repairs_->groups.epochs().on_message(group, message);
+  const raft::Epoch epoch = raft::epoch_of(raft::term_of(message));
   directory_->timeline().note_acceptance(from);
-  if (!successors().empty()) return;
+  if (!repairs_->holds.admit(from, incarnation, group, epoch)) return;
+  directory_->timeline().note_seal(epoch, marks().own());
+  repairs_->groups.epochs().on_message(group, message);
+  if (!refusing_successors().empty()) return;
   const auto* const vote = std::get_if<raft::RequestVote>(&message);
   if (vote != nullptr && vote->pre_vote && services_ != nullptr && services_->tokens.needs_time() &&
       transport_->version_of(from) < raft::kVersionOfDatedBatches) {

@@ -173,6 +173,8 @@ class Node : private raft::TransportHandler {
   std::vector<NodeId> parted_peers() const;
   // Returns the machines whose later epoch keeps this node from serving (timeline.h).
   std::set<NodeId> successors() const;
+  // Returns the recovered groups that this node keeps as they were, for its writes (holds.h).
+  std::set<GroupId> kept_groups() const;
   // Returns the addresses of absent members that this node does not use (cluster_shape.h).
   std::map<NodeId, Address> withheld_addresses() const;
   const raft::PeerMarks& marks() const;
@@ -212,6 +214,7 @@ class Node : private raft::TransportHandler {
   void on_connected(NodeId peer) override;
   void on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) override;
   raft::MajorityClock::Cluster cluster_for_clock() const;
+  std::set<NodeId> refusing_successors() const;
   void add_group(GroupId group, const std::map<NodeId, Incarnation>& founders);
   Result<void> adopt_group(const placement::NewGroup& group, Deadline deadline);
 

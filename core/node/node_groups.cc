@@ -55,6 +55,7 @@ Result<void> Node::adopt_group(const placement::NewGroup& group, Deadline deadli
   repairs_->groups.epochs().on_added(group.id);
   SOMETIMES(env_.marks, "node: added a group while it ran");
   env_.log.event("node", "adds the new group " + to_string(group.id));
+  repairs_->holds.refresh();
   // A start refuses a GROUPS that lacks a group.
   (void)copy_small_file(env_.disk, "GROUPS", deadline);
   return {};

@@ -7,6 +7,7 @@
 #include "core/base/packed.h"
 #include "core/base/protobuf_record.h"
 #include "core/placement/checked_file.h"
+#include "core/recovery/fork_wire.h"
 
 namespace keelson {
 
@@ -15,22 +16,30 @@ constexpr auto wire_form(protobuf::Of<Successor>) {
   return std::tuple(field(1, &Successor::node), field(2, &Successor::directory),
                     field(3, &Successor::of), field(4, &Successor::has_accepted));
 }
+constexpr auto wire_form(protobuf::Of<Hold>) {
+  using protobuf::field;
+  return std::tuple(field(1, &Hold::node), field(2, &Hold::directory), field(3, &Hold::epoch),
+                    field(4, &Hold::groups), field(5, &Hold::has_writes));
+}
 constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
   using protobuf::field;
   using Point = recovery::ResumePoint;
-  return std::tuple(
-      field(1, &StoredTimeline::of_image), field(2, &StoredTimeline::refused),
-      field(3, &StoredTimeline::resumed, &Point::epoch),
-      field(4, &StoredTimeline::resumed, &Point::last_write),
-      field(5, &StoredTimeline::resumed, &Point::last_stamp), field(6, &StoredTimeline::sealed_in),
-      field(7, &StoredTimeline::sealed_at, &raft::LogMark::run),
-      field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced),
-      field(9, &StoredTimeline::refused_by_any), field(10, &StoredTimeline::successors));
+  return std::tuple(field(1, &StoredTimeline::of_image), field(2, &StoredTimeline::refused),
+                    field(3, &StoredTimeline::resumed, &Point::epoch),
+                    field(4, &StoredTimeline::resumed, &Point::last_write),
+                    field(5, &StoredTimeline::resumed, &Point::last_stamp),
+                    field(6, &StoredTimeline::sealed_in),
+                    field(7, &StoredTimeline::sealed_at, &raft::LogMark::run),
+                    field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced),
+                    field(9, &StoredTimeline::refused_by_any),
+                    field(10, &StoredTimeline::successors), field(11, &StoredTimeline::forks),
+                    field(12, &StoredTimeline::holds), field(13, &StoredTimeline::ended_holds));
 }
 
 namespace {
 
 constexpr std::size_t kRefusedDirectoriesMax = 1000;
+constexpr std::uint32_t kVersionOfSuccessors = 12;
 constexpr Duration kRefusalShown = std::chrono::minutes(1);
 
 placement::CheckedFile timeline_file() {
@@ -128,8 +137,8 @@ Error Timeline::refuse(const raft::Session& peer) {
   SOMETIMES(env_.marks, "node: refused a peer of another timeline");
   return Error{ErrorCode::invalid_argument,
                to_string(peer.peer) +
-                   " is of another timeline: this node has gone on from an image or a copy that "
-                   "is older than what that node remembers. Both keep their data"};
+                   " is of another timeline: this node has gone on from an image, a copy or a "
+                   "recovery that lacks what that node remembers. Both keep their data"};
 }
 
 // The news of a recovery overwrites a peer. That is meant only for the machines that it gave up.
@@ -137,6 +146,11 @@ bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const
   if (!peer.outlook) return false;
   const raft::Outlook& theirs = *peer.outlook;
   if (is_witness && theirs.epoch < own.outlook.epoch) return true;
+  // Such a peer stays connected, so it also recalls marks from after the seal.
+  if (theirs.keeps_writes) return false;
+  // Releases before 0.11.0 would go on serving after a refusal.
+  const bool can_only_stop = !theirs.knows_forks && peer.version >= kVersionOfSuccessors;
+  if (can_only_stop && is_beyond_forks(theirs)) return true;
   // A recovered copy soon has a longer log than its original, so the marks of today show nothing.
   const raft::RunId run = peer.recalled.run;
   const bool is_own_mark = run == own.run || run == stored_.sealed_at.run;
@@ -145,6 +159,21 @@ bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const
   if (theirs.epoch < stored_.sealed_in && is_after_seal && !is_own_mark) return true;
   // A recovery from images has given up nobody.
   return theirs.epoch < stored_.resumed.epoch && !is_within_point(theirs, own);
+}
+
+// An earlier release cannot hold single groups, so only a refusal saves its writes. That is no
+// choice if a group has kept its majority, because it may need this peer.
+bool Timeline::is_beyond_forks(const raft::Outlook& theirs) const {
+  raft::Epoch missed;  // The first recovery that the peer has not heard of.
+  for (const recovery::Fork& fork : stored_.forks) {
+    if (fork.epoch > theirs.epoch && (missed == raft::Epoch() || fork.epoch < missed))
+      missed = fork.epoch;
+  }
+  const auto allows_refusal = [&](const recovery::Fork& fork) {
+    return fork.epoch != missed ||
+           (fork.is_of_all_groups && fork.last_stamp.value < theirs.last_stamp);
+  };
+  return missed != raft::Epoch() && std::ranges::all_of(stored_.forks, allows_refusal);
 }
 
 // True if the peer has no write that the recovery from images lacked, and serves no other cluster.
@@ -210,9 +239,98 @@ std::set<NodeId> Timeline::succeeding_machines(const std::function<Era()>& own) 
   return machines;
 }
 
+bool Timeline::hold(const Hold& found) {
+  std::vector<Hold>& all = stored_.holds;
+  auto known = std::ranges::find(all, found.directory, &Hold::directory);
+  if (known == all.end()) known = all.insert(known, {found.node, found.directory, found.epoch, {}});
+  bool has_changed = found.has_writes && !std::exchange(known->has_writes, true);
+  if (has_changed) {
+    env_.log.event("node", "keeps writes that " + to_string(found.node) +
+                               " lacks since a recovery, and does not serve: choose a side");
+  }
+  for (const GroupId group : found.groups) {
+    if (std::ranges::count(known->groups, group) > 0) continue;
+    known->groups.push_back(group);
+    has_changed = true;
+  }
+  if (has_changed) store_soon();
+  return has_changed;
+}
+
+bool Timeline::end_holds() {
+  return end_holds_if([](const Hold&) { return true; });
+}
+
+// A machine that was only rolled back has a new incarnation too. It tells its epochs again.
+bool Timeline::end_holds_if_emptied(NodeId peer, Incarnation directory) {
+  const auto was_emptied = [&](const Hold& each) {
+    return each.node == peer && each.directory != directory;
+  };
+  if (std::ranges::none_of(stored_.holds, was_emptied)) return false;
+  end_holds_if([&](const Hold& each) { return share_machine(each.node, peer); });
+  if (stored_.holds.empty()) heard_forks_.clear();
+  return true;
+}
+
+bool Timeline::end_holds_if(const std::function<bool(const Hold&)>& is_over) {
+  for (const Hold& each : stored_.holds) {
+    if (is_over(each) && std::ranges::count(stored_.ended_holds, each.directory) == 0)
+      stored_.ended_holds.push_back(each.directory);
+  }
+  if (std::erase_if(stored_.holds, is_over) == 0) return false;
+  store_soon();
+  return true;
+}
+
+std::set<GroupId> Timeline::held_groups() const {
+  std::set<GroupId> groups;
+  for (const Hold& each : stored_.holds) groups.insert(each.groups.begin(), each.groups.end());
+  return groups;
+}
+
+bool Timeline::keeps_writes() const {
+  return std::ranges::any_of(stored_.holds, &Hold::has_writes);
+}
+
+std::vector<recovery::Fork> Timeline::known_forks() const {
+  std::vector<recovery::Fork> forks = stored_.forks;
+  forks.insert(forks.end(), heard_forks_.begin(), heard_forks_.end());
+  return forks;
+}
+
+void Timeline::adopt_forks(raft::Epoch entered) {
+  const auto is_entered = [entered](const recovery::Fork& fork) { return fork.epoch <= entered; };
+  bool has_changed = false;
+  for (const recovery::Fork& fork : heard_forks_)
+    has_changed = (is_entered(fork) && add_fork(stored_.forks, fork)) || has_changed;
+  std::erase_if(heard_forks_, is_entered);
+  if (!has_changed) return;
+  refresh_news();  // The node tells its peers of the epoch before it suspends.
+  store_soon();
+}
+
+void Timeline::store_forks(const std::vector<recovery::Fork>& forks) {
+  for (const recovery::Fork& fork : forks) add_fork(stored_.forks, fork);
+  if (!forks.empty() && !store()) store_soon();
+}
+
+// A node that reaches only the old side must stop as well, or it might go on serving with others.
+void Timeline::hear_of_recoveries(const StoredTimeline& told,
+                                  const std::function<bool(NodeId)>& is_at_hand) {
+  for (const recovery::Fork& fork : told.forks) {
+    if (std::ranges::count(stored_.forks, fork) == 0) add_fork(heard_forks_, fork);
+  }
+  for (const Hold& each : told.holds) {
+    const bool has_ended = std::ranges::count(stored_.ended_holds, each.directory) > 0;
+    if (!has_ended && each.epoch > stored_.sealed_in && !is_at_hand(each.node))
+      hold({each.node, each.directory, each.epoch, each.groups});
+  }
+}
+
 bool Timeline::hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand) {
   const auto told = protobuf::decode_record<StoredTimeline>(news, "timeline");
   if (!told) return false;
+  hear_of_recoveries(*told, is_at_hand);
   for (const Successor& each : told->successors) {
     const bool is_known = std::ranges::any_of(stored_.successors, [&](const Successor& known) {
       return known.directory == each.directory && known.of >= each.of;
@@ -235,10 +353,13 @@ bool Timeline::hear(BytesView news, const std::function<bool(NodeId)>& is_at_han
 
 void Timeline::refresh_news() {
   const bool is_empty = stored_.refused_by_any.empty() && stored_.resumed.epoch == raft::Epoch() &&
-                        stored_.successors.empty();
+                        stored_.successors.empty() && stored_.forks.empty() &&
+                        stored_.holds.empty();
   const StoredTimeline told{.resumed = stored_.resumed,
                             .refused_by_any = stored_.refused_by_any,
-                            .successors = stored_.successors};
+                            .successors = stored_.successors,
+                            .forks = stored_.forks,
+                            .holds = stored_.holds};
   news_ = is_empty ? Bytes() : protobuf::encode_record(told);
 }
 

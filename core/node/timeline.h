@@ -17,6 +17,11 @@
 // That ends when the node enters a later era, or when that machine accepts it. The machine then
 // tells its epochs, unless it was emptied.
 //
+// A node that is accepted may still have writes that a recovery lacks (holds.h). The nodes tell
+// each other the forks by which it finds that out. It then has a *hold* for each member that is in
+// a later epoch, which counts as a successor. But it ignores only the recovered groups. A hold ends
+// when that member was emptied, or when an operator recovers these groups from this side.
+//
 // The file TIMELINE keeps what a restart must not forget of this. Without it, the node relies on
 // the marks alone, and starts no recovery by itself.
 #pragma once
@@ -27,6 +32,7 @@
 #include <set>
 #include <vector>
 
+#include "core/recovery/fork.h"
 #include "core/recovery/images.h"
 #include "core/runtime/fair_lock.h"
 #include "core/runtime/task_group.h"
@@ -52,6 +58,14 @@ struct Successor {
   bool has_accepted = false;  // The entry stays, so that a peer's old news cannot renew it.
 };
 
+struct Hold {
+  NodeId node;
+  Incarnation directory;
+  raft::Epoch epoch;            // That node is in this epoch,
+  std::vector<GroupId> groups;  // and has left this node's epoch in these groups.
+  bool has_writes = false;      // Otherwise this node has only heard of it from a peer.
+};
+
 // This is the content of the file.
 struct StoredTimeline {
   Incarnation of_image = {};            // The directory took this one for a witness.
@@ -62,6 +76,9 @@ struct StoredTimeline {
   raft::LogMark sealed_at = {};
   std::vector<DiskPrint> refused_by_any = {};  // This node or a peer has refused these.
   std::vector<Successor> successors = {};
+  std::vector<recovery::Fork> forks = {};  // Those of the epochs that this node has entered.
+  std::vector<Hold> holds = {};
+  std::vector<Incarnation> ended_holds = {};  // A peer's old news must not renew these.
 };
 
 class Timeline {
@@ -105,6 +122,21 @@ class Timeline {
   void note_acceptance(NodeId peer);
   std::set<NodeId> succeeding_machines(const std::function<Era()>& own);
 
+  // None of these suspends. Those that return a bool say whether the holds have changed.
+  bool hold(const Hold& found);
+  bool end_holds();
+  bool end_holds_if_emptied(NodeId peer, Incarnation directory);
+  // A fork that a peer has told of is stored and told on only when this node enters its epoch.
+  // Otherwise it would outlast a side that the operator has given up.
+  void adopt_forks(raft::Epoch entered);
+  std::vector<recovery::Fork> known_forks() const;
+  const std::vector<Hold>& holds() const { return stored_.holds; }
+  std::set<GroupId> held_groups() const;
+  bool keeps_writes() const;
+
+  // Suspends. After an error it keeps trying in the background, so a full disk stops no recovery.
+  void store_forks(const std::vector<recovery::Fork>& forks);
+
   // Errors of both: io_error, no_space.
   Result<void> store_image(Incarnation renewed);
   Result<void> store_point(const recovery::ResumePoint& point);
@@ -128,6 +160,7 @@ class Timeline {
   };
 
   bool would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const;
+  bool is_beyond_forks(const raft::Outlook& theirs) const;
   bool is_within_point(const raft::Outlook& theirs, const Own& own) const;
   bool has_parted(const raft::Session& peer, bool is_witness, const Own& own);
   bool must_wait(const raft::Session& peer, bool is_witness, const Own& own) const;
@@ -135,6 +168,9 @@ class Timeline {
   Met& meet(const raft::Session& peer);
   bool is_refused_stranger(const Met& met);
   Error refuse(const raft::Session& peer);
+  void hear_of_recoveries(const StoredTimeline& told,
+                          const std::function<bool(NodeId)>& is_at_hand);
+  bool end_holds_if(const std::function<bool(const Hold&)>& is_over);
   void refresh_news();
   void store_soon();
   Result<void> store();
@@ -142,6 +178,7 @@ class Timeline {
   Env& env_;
   StoredTimeline stored_;
   Bytes news_;
+  std::vector<recovery::Fork> heard_forks_;
   raft::LogIndex last_at_start_;
   std::map<NodeId, Met> met_;
   std::map<NodeId, Instant> refused_at_;

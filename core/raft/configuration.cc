@@ -59,7 +59,7 @@ bool Raft::is_removed() const {
 // The news may be old. A node that still hears a leader may have been added again.
 void Raft::note_removal(LogIndex committed, Instant now) {
   if (is_removed_ || committed == LogIndex() || committed < configuration().index) return;
-  if (leader_is_alive(now)) return;
+  if (is_frozen_ || leader_is_alive(now)) return;
   if (committed < first_index_of(epoch_of(persistent_.current_term))) return;
   is_removed_ = true;
   become_follower(persistent_.current_term, now);

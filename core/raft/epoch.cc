@@ -66,6 +66,13 @@ void Raft::enter_epoch(Epoch epoch, Instant now) {
   after_input(now);
 }
 
+void Raft::set_frozen(bool frozen, Instant now) {
+  is_frozen_ = frozen;
+  become_follower(persistent_.current_term, now);
+  reset_election_timer(now);
+  after_input(now);
+}
+
 bool Raft::extend_sealed_log(const AppendEntries& tail, Instant now) {
   const auto is_old = [this](const Entry& entry) {
     return epoch_of(entry.term) == epoch_of(log_.last_term());
@@ -108,6 +115,14 @@ void Raft::begin_epoch(const StateLabel& label, Instant now) {
 void RaftNode::enter_epoch(GroupId id, Epoch epoch) {
   Group& group = find(id);
   group.core.enter_epoch(epoch, env_.clock.now());
+  wake(group);
+}
+
+void RaftNode::set_frozen(GroupId id, bool frozen) {
+  Group& group = find(id);
+  if (group.core.is_frozen() == frozen) return;
+  group.core.set_frozen(frozen, env_.clock.now());
+  observe(group);
   wake(group);
 }
 

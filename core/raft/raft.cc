@@ -199,7 +199,7 @@ const Progress* Raft::progress_of(NodeId peer) const {
 // latest configuration leaves out is needed until that is committed: the others may lack it, and
 // need this log (dissertation §4.2.2). It does not count its own vote then.
 bool Raft::may_stand() const {
-  if (!log_.damaged().empty()) return false;
+  if (!log_.damaged().empty() || is_frozen_) return false;
   return (is_voter(configuration()) || is_voter(committed_configuration())) && !needs_snapshot_ &&
          !is_removed_ && !is_replaced();
 }

@@ -199,6 +199,10 @@ class Raft {
 
   // Leaves the old group for good. Does nothing unless the epoch is later than the current term's.
   void enter_epoch(Epoch epoch, Instant now);
+  // A frozen replica keeps what it has: it neither leads nor stands, and is not removed. The caller
+  // gives it no messages.
+  void set_frozen(bool frozen, Instant now);
+  bool is_frozen() const { return is_frozen_; }
   // True if a recovery has ended the epoch of this node's log.
   bool is_replaced() const;
   // True if it is replaced, and a restart would find that.
@@ -408,6 +412,7 @@ class Raft {
   bool needs_snapshot_ = false;  // The state is lost: nothing can be applied.
   bool is_reluctant_ = false;
   bool is_removed_ = false;
+  bool is_frozen_ = false;
   Instant election_deadline_;
   Duration election_timeout_drawn_ = Duration::zero();
   LeaderWait wait_;

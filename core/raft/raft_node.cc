@@ -404,7 +404,7 @@ void RaftNode::peer_refused(NodeId peer, Incarnation incarnation, bool may_use_l
 void RaftNode::receive(NodeId from, Incarnation incarnation, GroupId group_id,
                        const Message& message) {
   const auto found = groups_.find(group_id);
-  if (found == groups_.end()) return;
+  if (found == groups_.end() || found->second->core.is_frozen()) return;
   Group& group = *found->second;
   if (is_reply(message) && speaks_for_another(group, from, incarnation)) {
     return note_stranger(group, from, incarnation);

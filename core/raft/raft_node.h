@@ -223,6 +223,8 @@ class RaftNode {
 
   // See Raft::enter_epoch(). Never suspends.
   void enter_epoch(GroupId group, Epoch epoch);
+  // See Raft::set_frozen(). Never suspends.
+  void set_frozen(GroupId group, bool frozen);
   // Waits until the epoch that was entered is durable, and applies the whole log, committed or not.
   // Errors: timed_out.
   Result<void> seal(GroupId group, Deadline deadline);

@@ -83,7 +83,7 @@ void Raft::append_state(Bytes& out, Instant now) const {
     return write <= persisted_write_ ? 0 : last_write_.value - write.value + 1;
   };
   const int flags = (needs_snapshot_ ? 1 : 0) | (is_reluctant_ ? 2 : 0) | (is_removed_ ? 4 : 0) |
-                    (sent_timeout_now_ ? 8 : 0);
+                    (sent_timeout_now_ ? 8 : 0) | (is_frozen_ ? 16 : 0);
   append_packed(out, last_write_.value - persisted_write_.value, distance(hard_state_write_),
                 distance(restart_write_), base_configuration_,
                 configurations_.size(),  // Themselves they are in the log.

@@ -3,6 +3,7 @@
 
 #include "core/kv/wire.h"
 #include "core/raft/messages.h"
+#include "core/recovery/fork_wire.h"
 
 namespace keelson::recovery {
 
@@ -43,7 +44,8 @@ constexpr auto wire_form(Of<Replica>) {
       field(20, &Replica::snapshots_owed), field(21, &Replica::last_command),
       field(22, &Replica::unreadable_entries), field(23, &Replica::digest),
       field(24, &Replica::is_forecast), field(25, &Replica::forecast),
-      field(26, &Replica::merge_loss), field(27, &Replica::last_unreadable));
+      field(26, &Replica::merge_loss), field(27, &Replica::last_unreadable),
+      field(28, &Replica::term_ends), field(29, &Replica::is_frozen));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(
@@ -60,11 +62,12 @@ constexpr auto wire_form(Of<Ping>) {
   return std::tuple(field(1, &Ping::unused));
 }
 constexpr auto wire_form(Of<ReportRequest>) {
-  return std::tuple(
-      field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch),
-      field(3, &ReportRequest::examines), field(4, &ReportRequest::point, &ResumePoint::epoch),
-      field(5, &ReportRequest::point, &ResumePoint::last_write),
-      field(6, &ReportRequest::point, &ResumePoint::last_stamp), field(7, &ReportRequest::check));
+  return std::tuple(field(1, &ReportRequest::seal), field(2, &ReportRequest::epoch),
+                    field(3, &ReportRequest::examines),
+                    field(4, &ReportRequest::point, &ResumePoint::epoch),
+                    field(5, &ReportRequest::point, &ResumePoint::last_write),
+                    field(6, &ReportRequest::point, &ResumePoint::last_stamp),
+                    field(7, &ReportRequest::check), field(8, &ReportRequest::forks));
 }
 constexpr auto wire_form(Of<RowsRequest>) {
   return std::tuple(field(1, &RowsRequest::group),

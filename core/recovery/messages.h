@@ -19,6 +19,7 @@ struct ReportRequest {
   ResumePoint point = {};  // The node stores this, unless it is empty.
   // The node first checks the pages of these groups. 0.9.0 ignores that.
   std::vector<GroupId> check = {};
+  std::vector<Fork> forks = {};  // The node stores these before the seal. 0.11.0 ignores them.
 };
 
 // Asks for the first rows of a range in the node's own replica, however old that is.

@@ -46,6 +46,7 @@ Result<Reply> Recovery::carry_out(const Ping&, Deadline) {
 }
 
 Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadline) {
+  if (!request.seal.empty()) options_.take_part(request);
   if (!request.seal.empty()) options_.note_seal(request.epoch);
   for (const GroupId group : request.seal) epochs_.enter(group, request.epoch);
   for (const GroupId group : request.seal) {
@@ -150,7 +151,9 @@ Replica Recovery::describe(GroupId group) const {
           .last_command = last_command_of(core, memory),
           .unreadable_entries = static_cast<std::uint64_t>(
               std::distance(damaged.upper_bound(state_.applied_index(group)), damaged.end())),
-          .last_unreadable = damaged.empty() ? raft::LogIndex() : *damaged.rbegin()};
+          .last_unreadable = damaged.empty() ? raft::LogIndex() : *damaged.rbegin(),
+          .term_ends = term_ends_of(core.log()),
+          .is_frozen = core.is_frozen()};
 }
 
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {

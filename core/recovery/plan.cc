@@ -119,10 +119,25 @@ Result<void> check_all_can_merge(const Survey& survey, GroupId group) {
   return {};
 }
 
+// A seal ends the node's hold. Only an operator may do that, and only for this replica's own side.
+Result<void> check_none_is_kept(const Survey& survey, const Order& order, GroupId group) {
+  const Replica* const best = survey.best_replica(group);
+  for (const Replica* const one : survey.replicas_of(group)) {
+    const bool is_overruled =
+        best != nullptr && raft::epoch_of(best->last_term) > raft::epoch_of(one->last_term);
+    if (!one->is_frozen || (!is_overruled && !order.is_unasked)) continue;
+    return obstacle_at(one->node, "keeps " + to_string(group) +
+                                      " as it was before an earlier recovery: first stop the side "
+                                      "that you do not want");
+  }
+  return {};
+}
+
 Result<void> find_obstacle(const Survey& survey, const Order& order, Plan& planned) {
   TRY(check_is_complete(survey));
   TRY(check_order(survey, order, planned));
   if (planned.groups.empty()) return {};
+  for (const GroupPlan& one : planned.groups) TRY(check_none_is_kept(survey, order, one.group));
   for (const auto& [node, report] : survey.reports()) {
     if (report.has_successor)
       return obstacle_at(node,

@@ -31,6 +31,23 @@ raft::Epoch next_epoch(const Survey& survey, NodeId self) {
   return raft::epoch_after(term, index, self);
 }
 
+// The seal spreads the epoch, so the forks are those of the plan. A log that grows until then only
+// makes a returning machine keep more than it needs to.
+std::vector<Fork> forks_of(const Plan& planned, const Survey& survey, raft::Epoch epoch) {
+  std::vector<Fork> forks;
+  for (const GroupPlan& one : planned.groups) {
+    const Replica* const best = survey.best_replica(one.group);
+    if (best != nullptr && one.loss < Loss::latest_writes) continue;
+    Fork& fork = forks.emplace_back(Fork{one.group, epoch});
+    fork.is_of_all_groups = planned.ids() == survey.groups();
+    if (best == nullptr) continue;
+    fork.ends = best->term_ends;
+    if (fork.ends.empty()) fork.ends = {{best->last_term, best->last_index}};
+    fork.last_stamp = best->last_command.stamp;
+  }
+  return forks;
+}
+
 // Returns the other nodes that may have rows or entries of the group.
 std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node) {
   std::vector<NodeId> donors;
@@ -110,7 +127,9 @@ Result<std::vector<Recovered>> Recovery::run(const Order& order, Deadline deadli
   if (planned.is_of_images) TRY(check_logs_agree(before, lost, asker(deadline)));
   TRY(restart_damaged(planned, deadline));
   const raft::Epoch epoch = next_epoch(before, options_.self);
-  TRY(const Survey sealed, seal_and_merge(before, {{lost.begin(), lost.end()}, epoch}, deadline));
+  ReportRequest request{{lost.begin(), lost.end()}, epoch};
+  if (!order.is_unasked) request.forks = forks_of(planned, before, epoch);
+  TRY(const Survey sealed, seal_and_merge(before, request, deadline));
   TRY(check_loss_is_planned(planned, order, sealed));
   return begin_epoch(planned, order, sealed, epoch, deadline);
 }

@@ -53,6 +53,8 @@ struct Options {
   RemainsOf remains_of = {};
   std::uint64_t disk_reserve_bytes = 0;
   std::function<bool()> has_successor = [] { return false; };  // See core/node/timeline.h.
+  // It is called before a seal, and may suspend. See core/node/holds.h.
+  std::function<void(const ReportRequest&)> take_part = [](const ReportRequest&) {};
 };
 
 // This is the outcome for one group.

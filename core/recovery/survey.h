@@ -9,6 +9,7 @@
 #include "core/kv/command.h"
 #include "core/kv/ownership.h"
 #include "core/raft/epoch.h"
+#include "core/recovery/fork.h"
 
 namespace keelson::recovery {
 
@@ -50,6 +51,9 @@ struct Replica {
   std::vector<kv::KeyRange> forecast = {};  // Without any donor, it would lose at most these rows.
   std::vector<kv::KeyRange> merge_loss = {};  // The merge of an earlier attempt has left these.
   raft::LogIndex last_unreadable = {};        // This is the last damaged entry of its log.
+  // Releases up to 0.11.0 leave these empty.
+  std::vector<TermEnd> term_ends = {};
+  bool is_frozen = false;  // Its node keeps it out of a later epoch (core/node/holds.h).
 };
 
 struct NodeReport {

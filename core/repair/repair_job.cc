@@ -231,6 +231,7 @@ Result<kv::BatchOutcome> CollectorStore::execute(kv::Batch batch, Deadline deadl
   if (kv::ms_of(store_.now() + std::chrono::minutes(1)) < clock_.wall_ms()) {
     return Error{ErrorCode::unavailable, "the log's time has not yet followed the date"};
   }
+  recovery::mark_as_job(batch.token);
   return unless_repair_is_due(deadline, [&] { return store_.execute(std::move(batch), deadline); });
 }
 

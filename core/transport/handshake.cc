@@ -218,7 +218,7 @@ Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadlin
                                const Outlook& ours) {
   TRY(write_frame(*session.connection, FrameKind::recall,
                   packed(of_peer.run, of_peer.synced, ours.leader, ours.epoch, ours.last_stamp,
-                         ours.last_index, ours.last_term),
+                         ours.last_index, ours.last_term, ours.knows_forks, ours.keeps_writes),
                   session.sending.get(), deadline));
   TRY(const Bytes payload,
       read_payload(*session.connection, session.received, session.receiving.get(), deadline));
@@ -230,6 +230,7 @@ Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadlin
   Outlook theirs;
   if (take_packed(body, theirs.leader, theirs.epoch, theirs.last_stamp, theirs.last_index,
                   theirs.last_term)) {
+    (void)take_packed(body, theirs.knows_forks, theirs.keeps_writes);
     session.outlook = theirs;
   }
   return own;

@@ -79,6 +79,9 @@ struct Outlook {
   std::uint64_t last_stamp = 0;  // The timestamp of the newest command in any group.
   LogIndex last_index = {};      // These two are of the last entry in the default group.
   Term last_term = {};
+  // Releases up to 0.11.0 do not tell these (core/node/holds.h).
+  bool knows_forks = false;
+  bool keeps_writes = false;  // It enters no later epoch.
 };
 
 // Two nodes that have come to terms.

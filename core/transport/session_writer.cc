@@ -6,7 +6,8 @@
 namespace keelson::raft {
 
 // A new mark goes ahead of the promises that rest on it, in the same write. Entries do not take it
-// along, because that would cost a copy of them.
+// along, because that would cost a copy of them. The timeline's news goes ahead of all messages,
+// because a peer needs the forks of a recovery before it hears of the epoch.
 void Transport::write_loop(Peer& peer, Session& session) {
   const bool tells = options_.marks != nullptr && session.run != RunId();
   Deadline ping_at = Deadline::in(env_.clock, tells ? Duration::zero() : options_.ping_interval);
@@ -21,10 +22,10 @@ void Transport::write_loop(Peer& peer, Session& session) {
     }
     sending.clear();
     const std::uint64_t synced = tells ? options_.marks->own().synced : 0;
-    if (is_due || (synced != told && peer.outgoing.has_control())) {
+    const bool has_news = tells && handler_.timeline_news() != news_told;
+    if (is_due || has_news || (synced != told && peer.outgoing.has_control())) {
       const std::int64_t wall_ms = tells ? options_.clock->machine().wall_ms() : 0;
       const FixedInts body(synced, static_cast<std::uint64_t>(wall_ms));
-      const bool has_news = tells && handler_.timeline_news() != news_told;
       if (has_news) news_told = handler_.timeline_news();
       append_frame(sending, FrameKind::ping, tells ? body.view() : BytesView(),
                    has_news ? BytesView(news_told) : BytesView(), session.sending.get());

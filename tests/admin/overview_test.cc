@@ -321,6 +321,17 @@ TEST_F(OverviewTest, ItSaysFirstWhyAMemberIsAbsent) {
   EXPECT_TRUE(reasons(look()).starts_with("superseded n1, "));
 }
 
+TEST_F(OverviewTest, ANodeThatKeepsWritesIsNamedWithBothChoices) {
+  cluster.node.successors = {NodeId(1)};
+  cluster.node.kept_groups = {GroupId(0), GroupId(2)};
+  EXPECT_TRUE(reasons(look()).starts_with("superseded n1, diverged "));
+  const std::string said = boost::json::serialize(look());
+  EXPECT_NE(said.find("It keeps g0, g2 as before"), Bytes::npos);
+  EXPECT_NE(said.find("each after the one before"), Bytes::npos);
+  const NodeReport report{.id = NodeId(2), .kept_groups = cluster.node.kept_groups};
+  EXPECT_EQ(NodeReport::decode(report.encode())->kept_groups, report.kept_groups);
+}
+
 TEST_F(OverviewTest, AClockThatIsOffIsNamed) {
   clock_error = 400;
   EXPECT_EQ(reasons(look()), "");

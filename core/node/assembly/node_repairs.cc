@@ -21,7 +21,8 @@ RepairOptions options_of_repairs(const NodeConfig& config) {
           .body_bytes_least = config.body_bytes_least};
 }
 
-recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& directory) {
+recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& directory,
+                                      Holds& holds) {
   recovery::Options options{
       config.node_id, directory.identity().incarnation, {}, config.election_timeout};
   for (const auto& [id, address] : config.peers) options.peers.insert(id);
@@ -39,6 +40,10 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
       std::bind_front(&Timeline::has_namesake_within, &timeline, 5 * config.election_timeout);
   options.has_successor =
       std::bind_front(&Timeline::has_met_successor_within, &timeline, 5 * config.election_timeout);
+  options.take_part = [&timeline, &holds](const recovery::ReportRequest& request) {
+    timeline.store_forks(request.forks);
+    holds.take_part(request.seal);
+  };
   return options;
 }
 
@@ -51,10 +56,11 @@ NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& dire
              calls.caller(CallKind::value)),
       state(env, options_of_repairs(config), raft, directory.state(), coordinator.client(),
             calls.caller(CallKind::replacement)),
-      groups(env, options_of_recovery(config, directory), raft, transport, directory.state(),
+      groups(env, options_of_recovery(config, directory, holds), raft, transport, directory.state(),
              coordinator, calls.caller(CallKind::recovery)),
       watcher(env, config.node_id, config.election_timeout, groups, raft, directory.state()),
-      log(env, options_of_repairs(config), raft, directory.state(), directory.wal(), groups) {
+      log(env, options_of_repairs(config), raft, directory.state(), directory.wal(), groups),
+      holds(env, directory.timeline(), raft, directory.state(), groups.epochs()) {
   values.learn_versions_from(transport);
   calls.route_to(CallKind::value, values);
   calls.route_to(CallKind::replacement, state);
@@ -67,6 +73,7 @@ void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transpo
     return !values.has_recalled_damage() ||
            groups.losses().awaits_acceptance(Deadline::in(groups.clock(), patience));
   });
+  holds.start(config.heartbeat_interval);
   recovery::Epochs& epochs = groups.epochs();
   epochs.start(config.election_timeout);
   for (const NodeId id : epochs.peers()) {
@@ -84,6 +91,7 @@ void NodeRepairs::stop() {
   log.stop();
   groups.losses().stop();
   watcher.stop();
+  holds.stop();
 }
 
 void NodeRepairs::renew_incarnation(Incarnation incarnation) {

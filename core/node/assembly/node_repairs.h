@@ -3,6 +3,7 @@
 
 #include "core/node/assembly/node_calls.h"
 #include "core/node/assembly/node_directory.h"
+#include "core/node/holds.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/watcher.h"
 #include "core/repair/log_repair.h"
@@ -25,6 +26,7 @@ struct NodeRepairs {
   recovery::Recovery groups;
   recovery::Watcher watcher;
   LogRepair log;
+  Holds holds;
 };
 
 }  // namespace keelson

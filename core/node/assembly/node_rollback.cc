@@ -10,7 +10,7 @@
 namespace keelson {
 
 raft::Outlook Node::outlook() const {
-  raft::Outlook own;
+  raft::Outlook own{.knows_forks = true, .keeps_writes = directory_->timeline().keeps_writes()};
   if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return own;
   if (const auto leader = raft_->core(GroupId(0)).leader()) {
     own.leader = leader == config_.node_id ? marks().own().run : transport_->run_of(*leader);
@@ -29,6 +29,8 @@ raft::Outlook Node::outlook() const {
 
 Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
   Timeline& timeline = directory_->timeline();
+  if (timeline.end_holds_if_emptied(peer.peer, peer.incarnation) && repairs_ != nullptr)
+    repairs_->holds.refresh();
   if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return timeline.check_stranger(peer);
   // A machine that was restored with its memory has served before, and that proves nothing.
   if (is_witness && peer.recalled.run == marks().own().run) return {};
@@ -51,6 +53,17 @@ Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
 }
 
 std::set<NodeId> Node::successors() const {
+  std::set<NodeId> machines = refusing_successors();
+  for (const Hold& hold : directory_->timeline().holds()) machines.insert(machine_of(hold.node));
+  return machines;
+}
+
+std::set<GroupId> Node::kept_groups() const {
+  const Timeline& timeline = directory_->timeline();
+  return timeline.keeps_writes() ? timeline.held_groups() : std::set<GroupId>();
+}
+
+std::set<NodeId> Node::refusing_successors() const {
   return directory_->timeline().succeeding_machines(
       [this] { return era_of(raft_->core(GroupId(0)).current_term(), outlook().epoch); });
 }
@@ -64,6 +77,7 @@ void Node::on_timeline_news(BytesView news) {
     return share_machine(node, config_.node_id) || transport_->is_connected(node);
   };
   if (directory_->timeline().hear(news, is_at_hand)) transport_->renew_sessions();
+  if (repairs_ != nullptr) repairs_->holds.refresh();
 }
 
 // A part that has not started yet will take the incarnation from the directory.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "admin/run_node.h"
+#include "core/access/majority_time.h"
 #include "core/base/protobuf_record.h"
 #include "core/node/readiness.h"
 #include "core/node/siblings.h"
@@ -150,6 +151,11 @@ class Site {
     return on(number, [](Node& at, Deadline deadline) {
       const recovery::Plan advice = recovery::plan(at.recovery().survey(deadline));
       return at.recovery().recover(advice.ids(), advice.silent, deadline).has_value();
+    });
+  }
+  bool recover_only(std::size_t number, GroupId group) {
+    return on(number, [group](Node& at, Deadline deadline) {
+      return at.recovery().run({.groups = std::set{group}}, deadline).has_value();
     });
   }
   bool are_ready(const Ids& numbers) {
@@ -454,6 +460,139 @@ TEST(SuccessorsTest, ANodeThatHasMissedTheChoiceStopsNoOther) {
   site.start({5});
   site.run_for(3s);
   EXPECT_EQ(site.leaders_among({2, 3, 4}), 1);
+}
+
+// The first key lies in g0, and the second in g1.
+const std::string kLow = "later";
+const std::string kHigh = "\xF0later";
+
+// The others write a key while n1 is away, and then stop.
+void leave_n1_behind(Site& site, const Ids& others, const std::string& key) {
+  ASSERT_TRUE(site.write(1, "before"));
+  site.run_for(1s);
+  site.stop({1});
+  site.run_for(2s);
+  ASSERT_TRUE(site.write(2, key));
+  site.run_for(1s);
+  site.stop(others);
+  site.start({1});
+  site.run_for(1s);
+}
+
+void recover_behind(Site& site, const Ids& others, const std::string& key) {
+  leave_n1_behind(site, others, key);
+  ASSERT_TRUE(site.follow_advice(1));
+  ASSERT_TRUE(site.write(1, "after"));
+}
+
+TEST(HoldsTest, AMachineKeepsItsWritesAcrossRestartsOfBothSides) {
+  for (const Ids& returning : {Ids{2, 3}, {3}}) {
+    Site site;
+    recover_behind(site, {2, 3}, kHigh);
+    for (int start = 0; start < 3; ++start) {
+      site.start(returning);
+      site.run_for(3s);
+      EXPECT_EQ(site.node(3).kept_groups(), (std::set{GroupId(0), GroupId(1)}));
+      EXPECT_EQ(site.node(3).successors(), std::set{NodeId(1)});
+      EXPECT_FALSE(site.is_recovered(3));
+      EXPECT_EQ(site.leaders_among(returning), 0);
+      EXPECT_FALSE(site.write(3, "stale"));
+      EXPECT_EQ(site.leaders_among({1}), 1);
+      EXPECT_TRUE(site.write(1, "after"));
+      EXPECT_TRUE(site.node(1).parted_peers().empty());
+      site.start({1});
+    }
+  }
+}
+
+TEST(HoldsTest, AnOperatorChoosesEitherSide) {
+  for (const std::string way : {"empties the old", "empties n1", "recovers n2"}) {
+    SCOPED_TRACE(way);
+    Site site;
+    recover_behind(site, {2, 3}, kLow);
+    site.start({2, 3});
+    site.run_for(2s);
+    if (way == "recovers n2") {
+      site.stop({1});
+      site.run_for(2s);
+      ASSERT_TRUE(site.follow_advice(2));
+    }
+    for (const std::size_t number : way == "empties the old" ? Ids{2, 3} : Ids{1})
+      site.replace_disk(number);
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
+    EXPECT_EQ(site.leaders_among({1, 2, 3}), 1);
+    EXPECT_EQ(site.has(3, "after"), way == "empties the old");
+    EXPECT_EQ(site.has(1, kLow), way != "empties the old");
+  }
+}
+
+TEST(HoldsTest, AMachineWithOnlyTheNodesOwnWritesRejoins) {
+  Site site;
+  recover_behind(site, {2, 3}, access::MajorityTime::key());
+  site.start({2, 3});
+  EXPECT_TRUE(site.are_ready({1, 2, 3}));
+  EXPECT_TRUE(site.node(2).successors().empty());
+  EXPECT_TRUE(site.has(2, "after"));
+}
+
+TEST(HoldsTest, AGroupThatWasNotRecoveredKeepsItsVoters) {
+  Site site;
+  leave_n1_behind(site, {2, 3}, kLow);
+  ASSERT_TRUE(site.recover_only(1, GroupId(0)));
+  site.start({2, 3});
+  site.run_for(4s);
+  EXPECT_EQ(site.node(2).kept_groups(), std::set{GroupId(0)});
+  EXPECT_TRUE(site.write(1, kHigh));
+  for (const std::size_t number : {2, 3}) {
+    site.replace_disk(number);
+    EXPECT_TRUE(site.are_ready({1, number}));
+  }
+  EXPECT_TRUE(site.has(3, kHigh));
+}
+
+TEST(HoldsTest, ANodeThatReachesOnlyTheOldSideStopsToo) {
+  Site site(5);
+  recover_behind(site, {2, 3, 4, 5}, kLow);
+  site.cut_from_m1 = {3, 4, 5};
+  site.start({2});
+  site.run_for(2s);
+  site.stop({1});
+  site.start({3, 4, 5});
+  site.run_for(3s);
+  EXPECT_EQ(site.leaders_among({2, 3, 4, 5}), 0);
+  EXPECT_FALSE(site.write(4, "stale"));
+  site.cut_from_m1 = {};
+  site.replace_disk(1);
+  EXPECT_TRUE(site.are_ready({1, 2, 3, 4, 5}));
+  EXPECT_TRUE(site.has(1, kLow));
+}
+
+TEST(HoldsTest, ASecondRecoveryDoesNotHideTheFirst) {
+  Site site;
+  recover_behind(site, {2, 3}, kLow);
+  site.replace_disk(2);
+  ASSERT_TRUE(site.are_ready({1, 2}));
+  site.stop({1});
+  site.run_for(2s);
+  ASSERT_TRUE(site.follow_advice(2));
+  site.start({3});
+  site.run_for(3s);
+  EXPECT_EQ(site.node(3).successors(), std::set{NodeId(2)});
+  EXPECT_FALSE(site.is_recovered(3));
+}
+
+TEST(HoldsTest, NoRecoveryOfTheOtherSideOverwritesAKeptReplica) {
+  Site site;
+  recover_behind(site, {2, 3}, kLow);
+  site.replace_disk(2);
+  site.start({3});
+  ASSERT_TRUE(site.are_ready({1, 2}));
+  site.stop({1});
+  site.run_for(2s);
+  EXPECT_FALSE(site.follow_advice(2));
+  EXPECT_FALSE(site.is_recovered(3));
+  site.stop({3});
+  EXPECT_TRUE(site.follow_advice(2));
 }
 
 TEST(ImagesTest, TheNodesGoOnFromTheNewestImageOnceEveryVoterAnswers) {

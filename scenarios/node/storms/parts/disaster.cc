@@ -17,6 +17,7 @@
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
+#include "scenarios/node/storms/harm/returned_machines.h"
 #include "scenarios/node/storms/parts/adders.h"
 #include "sim/disk/sim_disk.h"
 
@@ -41,6 +42,7 @@ class Disaster : public DrawnEpisode {
       for (const auto& [id, address] : config().peers) groups_[group].members[id] = {};
     }
     storm_.keep_all_nodes();
+    storm_.add_observer(returned_);
     draft.flags.emplace_back([this](NodeConfig& config) { config.cluster_id = cluster_id_; });
   }
 
@@ -66,6 +68,7 @@ class Disaster : public DrawnEpisode {
   }
 
   void after_healing() override {
+    if (is_choice_open_) returned_.choose_recovered_side();
     CatchUpWait wait(context_, kOperatorBound);
     require(await_repair([&] { return wait.is_over(); }), "unfinished",
             "the repair after a loss did not end");
@@ -257,6 +260,9 @@ class Disaster : public DrawnEpisode {
 
   void recover_from_survivors() {
     check_date_of_laggard();
+    std::set<NodeId> machines;
+    for (const std::size_t machine : lost_) machines.emplace(machine);
+    returned_.give_up(std::move(machines));
     recover_lost_groups();
     loss_.note_recovery(now());
     sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());
@@ -269,27 +275,20 @@ class Disaster : public DrawnEpisode {
         node->restart();
       }
     }
-    if (!are_wiped && needs_repair_ && !has_rules_of_0_10()) await_news_at(returned);
+    if (!are_wiped && needs_repair_) meet_returned_machines();
   }
 
   // An old majority that reaches no informed node still serves, as the runbook says. So no cut may
   // come before these machines have heard of the recovery. lost_majority tests such a split.
-  void await_news_at(const std::set<std::size_t>& machines) {
-    const auto latest_epoch = [this](std::size_t number) {
-      raft::Epoch latest;
-      if (Node* const node = cluster_.node(number)) {
-        for (const auto& [group, epoch] : node->recovery().epochs().known())
-          latest = std::max(latest, epoch);
-      }
-      return latest;
-    };
-    raft::Epoch latest;
-    for (std::size_t number = 1; number <= cluster_.size(); ++number)
-      latest = std::max(latest, latest_epoch(number));
-    holds_by(now() + seconds(2), [&] {
-      return std::ranges::all_of(machines,
-                                 [&](std::size_t one) { return latest_epoch(one) >= latest; });
-    });
+  //
+  // The operator may leave them superseded while faults strike. Not if members change, because a
+  // group of two voters could never spare one.
+  void meet_returned_machines() {
+    is_choice_open_ = true;
+    if (has_rules_of_0_10()) return;
+    (void)returned_.await_news(seconds(2));
+    is_choice_open_ = !has("member_changes") && stream("rescuer/choice").chance(400'000);
+    if (!is_choice_open_) returned_.choose_recovered_side();
   }
 
   void recover_lost_groups() {
@@ -452,12 +451,14 @@ class Disaster : public DrawnEpisode {
 
   DataLoss& loss_;
   EpochChecks epochs_{storm_};
+  ReturnedMachines returned_{*this};
   const std::size_t founders_ = storm_.config().peers.size();  // Only these machines are lost.
   std::string cluster_id_ = storm_.config().cluster_id;
   std::set<std::size_t> lost_;
   std::size_t laggard_ = 0;
   std::set<GroupId> needed_in_backup_;
   bool needs_repair_ = false;
+  bool is_choice_open_ = false;  // A machine may still be superseded.
 
   // These follow the entries that any node applies, and are current until a recovery or a restore.
   std::map<GroupId, raft::LogIndex> applied_;

@@ -1,6 +1,7 @@
 // Five machines hold three or five copies of each group. Two or three are cut off and go on for a
 // while, so that they commit what the others never see. An operator takes a partial backup and
-// recovers the lost groups, while a survivor may lose power. Then the lost machines return.
+// recovers the lost groups, while a survivor may lose power. Then the lost machines return, and
+// the operator empties those that are superseded.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,6 +11,7 @@
 #include "core/kv/spread.h"
 #include "scenarios/node/oracles/probe_protocol.h"
 #include "scenarios/node/oracles/recovery_checks.h"
+#include "scenarios/node/storms/harm/returned_machines.h"
 #include "scenarios/node/storms/scripts/rows.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/network/sim_network.h"
@@ -27,11 +29,13 @@ class LostMajority {
   void run() {
     s_.options().own_cluster = config();
     s_.storm().add_observer(checks_);
+    s_.storm().add_observer(returned_);
     s_.start();
     shape_groups();
     write_for(600ms);
     if (chance_.choose(2) == 0) begin_move();
     for (const NodeId id : lost_) s_.storm().claim().given_up(id);
+    returned_.give_up(lost_);
     if (twist_ == Twist::haste) {
       kill_machines();
     } else {
@@ -41,6 +45,7 @@ class LostMajority {
     recover();
     mark_ranges();
     bring_back();
+    returned_.choose_recovered_side();
     await_full_groups();
     check_all_nodes();
     s_.finish();
@@ -444,6 +449,7 @@ class LostMajority {
   std::size_t connected_ = 0;  // Counts the lost machines that a survivor has answered again.
   std::size_t writes_ = 0;
   RecoveryChecks checks_{s_.context(), names_of_survivors()};
+  ReturnedMachines returned_{s_};
 };
 
 void lost_majority(ClusterScript& s) {
@@ -464,6 +470,7 @@ ScenarioRows lost_majority_rows() {
                "recovery: of the default group", "recovery: during a move",
                "recovery: of a group without a replica",
                "recovery: a returned machine answered a read",
+               "recovery: a returned machine kept its writes",
                "recovery: an old replica was overwritten",
                "recovery: one surviving replica was behind another",
                "recovery: a survivor still led a lost group"},
