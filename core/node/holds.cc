@@ -3,6 +3,7 @@
 #include "core/node/holds.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/node/key_owner.h"
 
@@ -14,8 +15,9 @@ constexpr GroupId kDefaultGroup(0);
 
 }  // namespace
 
-void Holds::start(Duration heartbeat_interval) {
+void Holds::start(Duration heartbeat_interval, Duration election_timeout) {
   interval_ = heartbeat_interval;
+  patience_ = 2 * election_timeout;  // Within this time a node has dialled all peers.
   refresh();
 }
 
@@ -23,16 +25,48 @@ bool Holds::admit(NodeId from, Incarnation directory, GroupId group, raft::Epoch
   if (epoch == raft::Epoch()) return true;
   const auto known = epochs_.known().find(group);
   if (known == epochs_.known().end() || epoch > known->second) {
-    if (timeline_.keeps_writes() || has_more_than_forks()) {
-      SOMETIMES(env_.marks, "node: kept the writes that a recovery lacks");
-      if (timeline_.hold({from, directory, epoch, {group}, /*has_writes=*/true})) refresh();
-      return false;
-    }
-    // A hold that this node has only heard of was to last until it could judge for itself.
-    if (timeline_.end_holds()) refresh();
+    const Hold told{from, directory, epoch, {group}};
+    if (awaits_forks(told) || !may_enter(told)) return false;
   }
   if (timeline_.holds().empty()) timeline_.adopt_forks(epoch);
   return true;
+}
+
+bool Holds::may_enter(const Hold& told) {
+  if (timeline_.keeps_writes() || has_more_than_forks()) {
+    SOMETIMES(env_.marks, "node: kept the writes that a recovery lacks");
+    if (timeline_.hold({told.node, told.directory, told.epoch, told.groups, true})) refresh();
+    return false;
+  }
+  // Any other hold was only to last until the node could judge for itself.
+  if (timeline_.end_holds()) refresh();
+  return true;
+}
+
+bool Holds::awaits_forks(const Hold& told) {
+  const GroupId group = told.groups.front();
+  const bool has_log = raft_.has_group(group) && raft_.core(group).last_log_index().value > 0;
+  if (!has_log || timeline_.tells_forks(told.node) || timeline_.keeps_writes()) return false;
+  if (told_without_forks_.empty()) wait_ends_ = env_.clock.now() + patience_;
+  Hold& latest = told_without_forks_[group];
+  if (told.epoch > latest.epoch) latest = told;
+  timeline_.hold(told);
+  refresh();
+  return true;
+}
+
+// A peer that does not lead tells an epoch only once, so the node must remember it.
+void Holds::end_wait_for_forks() {
+  // Such a hold has ended because the peer was emptied, or because another has told the forks.
+  std::erase_if(told_without_forks_, [this](const auto& each) {
+    return std::ranges::count(timeline_.holds(), each.second.directory, &Hold::directory) == 0;
+  });
+  if (env_.clock.now() < wait_ends_) return;
+  for (const auto& [group, told] : std::exchange(told_without_forks_, {})) {
+    if (!may_enter(told)) continue;
+    timeline_.adopt_forks(told.epoch);
+    epochs_.enter(group, told.epoch);
+  }
 }
 
 bool Holds::has_more_than_forks() const {
@@ -57,11 +91,12 @@ void Holds::take_part(const std::vector<GroupId>& sealed) {
 void Holds::refresh() {
   const std::set<GroupId> held = timeline_.held_groups();
   for (const GroupId group : raft_.groups()) raft_.set_frozen(group, held.contains(group));
-  if (held.empty() || fiber_.size() > 0) return;
-  fiber_.spawn("hand over while superseded", [this] {
-    while (!timeline_.holds().empty()) {
-      hand_over_default_group(Deadline::in(env_.clock, 10 * interval_));
+  if (held.empty() || is_stopped_ || fiber_.size() > 0) return;
+  fiber_.spawn("hold replicas", [this] {
+    while (!timeline_.holds().empty() || !told_without_forks_.empty()) {
+      hand_over_default_group(Deadline::in(env_.clock, patience_));
       env_.scheduler.sleep_for(interval_);
+      end_wait_for_forks();
     }
   });
 }

@@ -5,7 +5,12 @@
 // later epoch in any group, so that an operator can go back to all of them. It freezes these
 // replicas, and is superseded (timeline.h). Its sessions stay, because a group that was not
 // recovered may need its vote.
+//
+// A peer of an earlier release tells the epoch, but no forks. The node then holds still for a
+// moment, in which a later release may tell them.
 #pragma once
+
+#include <map>
 
 #include "core/node/timeline.h"
 #include "core/raft/raft_node.h"
@@ -18,7 +23,7 @@ class Holds {
  public:
   // The references outlive this object.
   Holds(Env& env, Timeline& timeline, raft::RaftNode& raft, const kv::StateStore& state,
-        const recovery::Epochs& epochs)
+        recovery::Epochs& epochs)
       : env_(env),
         timeline_(timeline),
         raft_(raft),
@@ -27,8 +32,11 @@ class Holds {
         fiber_(env.scheduler) {}
 
   // None of these suspends.
-  void start(Duration heartbeat_interval);
-  void stop() { fiber_.stop(); }
+  void start(Duration heartbeat_interval, Duration election_timeout);
+  void stop() {
+    is_stopped_ = true;
+    fiber_.stop();
+  }
 
   // A peer has sent a message of this epoch. Returns false if the node must ignore it.
   bool admit(NodeId from, Incarnation directory, GroupId group, raft::Epoch epoch);
@@ -38,6 +46,9 @@ class Holds {
   void refresh();
 
  private:
+  bool may_enter(const Hold& told);
+  bool awaits_forks(const Hold& told);
+  void end_wait_for_forks();
   bool has_more_than_forks() const;
   void hand_over_default_group(Deadline deadline);
 
@@ -45,8 +56,12 @@ class Holds {
   Timeline& timeline_;
   raft::RaftNode& raft_;
   const kv::StateStore& state_;
-  const recovery::Epochs& epochs_;
+  recovery::Epochs& epochs_;
   Duration interval_{};
+  Duration patience_{};
+  std::map<GroupId, Hold> told_without_forks_;
+  Instant wait_ends_;  // It is valid while that map has an entry.
+  bool is_stopped_ = false;
   TaskGroup fiber_;
 };
 

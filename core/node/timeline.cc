@@ -109,6 +109,7 @@ Timeline::Met& Timeline::meet(const raft::Session& peer) {
   if (may_have_data && peer.recalled.synced == 0) met.is_stranger = true;
   if (hears_a_leader(peer)) met.is_stranger = false;
   met.is_accepted = false;
+  met.knows_forks = peer.outlook && peer.outlook->knows_forks;
   return met;
 }
 

@@ -63,7 +63,7 @@ struct Hold {
   Incarnation directory;
   raft::Epoch epoch;            // That node is in this epoch,
   std::vector<GroupId> groups;  // and has left this node's epoch in these groups.
-  bool has_writes = false;      // Otherwise this node has only heard of it from a peer.
+  bool has_writes = false;      // Otherwise this node has yet to compare its logs with the forks.
 };
 
 // This is the content of the file.
@@ -133,6 +133,7 @@ class Timeline {
   const std::vector<Hold>& holds() const { return stored_.holds; }
   std::set<GroupId> held_groups() const;
   bool keeps_writes() const;
+  bool tells_forks(NodeId peer) const { return met_.contains(peer) && met_.at(peer).knows_forks; }
 
   // Suspends. After an error it keeps trying in the background, so a full disk stops no recovery.
   void store_forks(const std::vector<recovery::Fork>& forks);
@@ -157,6 +158,7 @@ class Timeline {
     Instant since;
     bool is_stranger = false;
     bool is_accepted = false;
+    bool knows_forks = false;
   };
 
   bool would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const;

@@ -73,7 +73,7 @@ void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transpo
     return !values.has_recalled_damage() ||
            groups.losses().awaits_acceptance(Deadline::in(groups.clock(), patience));
   });
-  holds.start(config.heartbeat_interval);
+  holds.start(config.heartbeat_interval, config.election_timeout);
   recovery::Epochs& epochs = groups.epochs();
   epochs.start(config.election_timeout);
   for (const NodeId id : epochs.peers()) {

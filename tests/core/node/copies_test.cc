@@ -158,6 +158,14 @@ class Site {
       return at.recovery().run({.groups = std::set{group}}, deadline).has_value();
     });
   }
+  // Returns false unless one of these nodes leads the group, and the work succeeds there.
+  bool at_leader(const Ids& numbers, GroupId group,
+                 const std::function<bool(raft::RaftNode&, Deadline)>& work) {
+    return std::ranges::any_of(numbers, [&](std::size_t number) {
+      return node(number).coordinator().client().leads(group) &&
+             on(number, [&](Node& at, Deadline deadline) { return work(at.raft(), deadline); });
+    });
+  }
   bool are_ready(const Ids& numbers) {
     run_for(4s);
     return std::ranges::all_of(
@@ -565,6 +573,49 @@ TEST(HoldsTest, ANodeThatReachesOnlyTheOldSideStopsToo) {
   site.replace_disk(1);
   EXPECT_TRUE(site.are_ready({1, 2, 3, 4, 5}));
   EXPECT_TRUE(site.has(1, kLow));
+}
+
+TEST(HoldsTest, AnEarlierReleaseThatTellsTheEpochFirstOverwritesNothing) {
+  for (const bool does_n1_run : {true, false}) {
+    Site site(5);
+    recover_behind(site, {2, 3, 4, 5}, kLow);
+    NodeConfig old = site.flags(2);
+    old.protocol_version_max = raft::kVersionOfMarks - 1;
+    site.start(2, old);
+    ASSERT_TRUE(site.are_ready({1, 2}));
+    site.stop({1});
+    site.start({3});
+    site.run_for(old.election_timeout);
+    EXPECT_FALSE(site.is_recovered(3));
+    if (does_n1_run) site.start({1});
+    site.run_for(3s);
+    EXPECT_EQ(site.is_recovered(3), !does_n1_run);
+    EXPECT_EQ(site.node(3).successors().empty(), !does_n1_run);
+  }
+}
+
+TEST(HoldsTest, ASupersededMachineDoesNotKeepTheLeadOfAHealthyDefaultGroup) {
+  Site site(5);
+  const Ids all{1, 2, 3, 4, 5};
+  const GroupId small(1);
+  for (const NodeId id : {NodeId(4), NodeId(5)}) {
+    ASSERT_TRUE(site.at_leader(all, small, [&](raft::RaftNode& raft, Deadline deadline) {
+      const raft::LogIndex now = raft.core(small).configuration().index;
+      return raft.change_configuration(small, raft::Remove{id}, now, deadline).has_value();
+    }));
+    site.run_for(2s);
+  }
+  recover_behind(site, {2, 3}, kHigh);
+  site.start({2});
+  site.run_for(2s);
+  ASSERT_EQ(site.node(2).kept_groups(), std::set{small});
+  ASSERT_TRUE(site.at_leader({1, 4, 5}, GroupId(0), [](raft::RaftNode& raft, Deadline deadline) {
+    return raft.transfer_leadership(GroupId(0), NodeId(2), deadline).has_value();
+  }));
+  site.stop({4});
+  site.run_for(2s);
+  EXPECT_EQ(site.leaders_among({1, 5}), 1);
+  EXPECT_TRUE(site.write(1, kLow)) << "g0 needs the vote of n2";
 }
 
 TEST(HoldsTest, ASecondRecoveryDoesNotHideTheFirst) {

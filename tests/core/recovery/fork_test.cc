@@ -65,7 +65,10 @@ TEST(ForkTest, TheLogsMayHaveParted) {
 
 TEST(ForkTest, ATransactionCountsByWhatItHasPrepared) {
   const auto prepare = [](const char* key) {
-    return Step{1, kv::Prepare{.transaction = "t", .mutations = {{key, "value"}}}};
+    kv::Prepare command{};
+    command.transaction = "t";
+    command.mutations = put(key).mutations;
+    return Step{1, command};
   };
   const Step commit{1, kv::Finish{"t", kv::Timestamp(9)}};
   EXPECT_TRUE(has_more({{1}}, log_of({{1}, prepare("client"), commit})));
