@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/coordinator/coordinator.h"
 #include "core/coordinator/token_rows.h"
+#include "core/kv/job_mark.h"
 
 namespace keelson::kv {
 
@@ -111,7 +112,7 @@ Result<BatchOutcome> Coordinator::execute_across(const Batch& batch, Deadline de
   SOMETIMES(env_.marks, "kv: a batch over several groups");
   const std::uint64_t map_version = shards().version();
   while (true) {
-    GroupCommit commit = begin_commit(new_identifier());
+    GroupCommit commit = begin_commit(marked_like(batch.token, new_identifier()));
     SplitConditions split(batch.conditions, shards(), commit.parts);
     if (home) {
       if (shards().version() != map_version) return Error{ErrorCode::conflict, "a shard has moved"};

@@ -9,6 +9,7 @@
 
 #include "core/base/packed.h"
 #include "core/coordinator/coordinator.h"
+#include "core/kv/job_mark.h"
 #include "core/kv/rows.h"
 #include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
@@ -109,7 +110,8 @@ Result<std::optional<BatchOutcome>> Mirrors::try_execute(const Batch& batch, Dea
   }
   if (keys.empty() || coordinator_.only_group_of(local) != group) return nothing;
   // The group must not remember a missing mirror as the outcome of the batch itself.
-  if (!local.token.empty()) local.token = own_token(coordinator_.new_identifier());
+  if (!local.token.empty())
+    local.token = marked_like(local.token, own_token(coordinator_.new_identifier()));
   const Work work(std::move(local));
   TRY(Answer answer, coordinator_.client().ask(group, work, deadline));
   auto& outcome = std::get<BatchOutcome>(answer);
@@ -231,7 +233,8 @@ Result<BatchOutcome> Mirrors::execute_and_remove(Batch batch, Deadline deadline)
     if (!lists) return Error{ErrorCode::unavailable, lists.error().message};
     rows = *std::move(lists);
     // A group remembers the failure under the old token.
-    if (!batch.token.empty()) batch.token = own_token(coordinator_.new_identifier());
+    if (!batch.token.empty())
+      batch.token = marked_like(batch.token, own_token(coordinator_.new_identifier()));
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/kv/command.h"
+#include "core/kv/job_mark.h"
 #include "core/raft/log.h"
 
 namespace keelson::recovery {
@@ -13,7 +14,6 @@ namespace keelson::recovery {
 namespace {
 
 constexpr std::size_t kTermsMax = 8;
-constexpr BytesView kJobMark{"\0job", 4};
 
 // Two logs that have an entry of one term agree up to it (§5.3). The terms before those that the
 // fork names are taken to be committed, and so to be in both.
@@ -30,16 +30,19 @@ bool is_write(const kv::Command& command, const IsOfClients& is_of_clients,
     return std::ranges::any_of(mutations, std::cref(is_of_clients), &kv::Mutation::key);
   };
   if (const auto* const batch = std::get_if<kv::Batch>(&command))
-    return !batch->token.starts_with(kJobMark) && has_clients_row(batch->mutations);
+    return !kv::has_job_mark(batch->token) && has_clients_row(batch->mutations);
   if (const auto* const prepare = std::get_if<kv::Prepare>(&command)) {
     prepared.insert(prepare->transaction);
-    return has_clients_row(prepare->mutations);
+    return !kv::has_job_mark(prepare->transaction) && has_clients_row(prepare->mutations);
   }
   // Only its Prepare shows what a transaction writes.
+  const auto is_unknown = [&](const Bytes& transaction) {
+    return !kv::has_job_mark(transaction) && !prepared.contains(transaction);
+  };
   if (const auto* const decide = std::get_if<kv::Decide>(&command))
-    return decide->kind == kv::Decide::Kind::commit && !prepared.contains(decide->transaction);
+    return decide->kind == kv::Decide::Kind::commit && is_unknown(decide->transaction);
   if (const auto* const finish = std::get_if<kv::Finish>(&command))
-    return finish->committed_at != kv::Timestamp() && !prepared.contains(finish->transaction);
+    return finish->committed_at != kv::Timestamp() && is_unknown(finish->transaction);
   // The group that had this shard may have dropped its rows since.
   return std::holds_alternative<kv::OwnRange>(command);
 }
@@ -96,10 +99,6 @@ bool has_writes_beyond(const Fork& fork, const raft::Log& log, kv::Timestamp app
     if (!stamped || is_write(stamped->command, is_of_clients, prepared)) return true;
   }
   return false;
-}
-
-void mark_as_job(Bytes& token) {
-  if (token.size() == kv::kOwnTokenBytes) token.replace(0, kJobMark.size(), kJobMark);
 }
 
 }  // namespace keelson::recovery

@@ -2,7 +2,8 @@
 // log with it, and so finds out whether it has clients' writes that the new epoch lacks.
 //
 // A replica cannot tell whether the last entries of its log were committed: only the leader knew,
-// and a restart forgets it. So they count as written.
+// and a restart forgets it. So they count as written. The writes of background jobs do not count,
+// because the recovered side runs the same jobs.
 #pragma once
 
 #include <compare>
@@ -57,9 +58,5 @@ using IsOfClients = std::function<bool(BytesView key)>;
 // stamp of the newest command in its state, or 0 without a state.
 bool has_writes_beyond(const Fork& fork, const raft::Log& log, kv::Timestamp applied,
                        const IsOfClients& is_of_clients);
-
-// Marks an own_token() as that of a background job. The recovered side runs the same jobs, so no
-// machine is kept apart for their writes.
-void mark_as_job(Bytes& token);
 
 }  // namespace keelson::recovery

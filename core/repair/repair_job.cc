@@ -8,6 +8,7 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
+#include "core/kv/job_mark.h"
 #include "core/runtime/knob.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
@@ -231,7 +232,7 @@ Result<kv::BatchOutcome> CollectorStore::execute(kv::Batch batch, Deadline deadl
   if (kv::ms_of(store_.now() + std::chrono::minutes(1)) < clock_.wall_ms()) {
     return Error{ErrorCode::unavailable, "the log's time has not yet followed the date"};
   }
-  recovery::mark_as_job(batch.token);
+  if (batch.token.size() == kv::kOwnTokenBytes) kv::mark_as_job(batch.token);
   return unless_repair_is_due(deadline, [&] { return store_.execute(std::move(batch), deadline); });
 }
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "core/kv/command.h"
+#include "core/kv/job_mark.h"
 #include "core/raft/log.h"
 
 namespace keelson::recovery::fork_test {
@@ -49,7 +50,8 @@ TEST(ForkTest, OnlyAClientsWriteBeyondTheFoundersLogCounts) {
 TEST(ForkTest, TheWriteOfAJobDoesNotCount) {
   Bytes token = kv::own_token("0123456789abcdef");
   EXPECT_TRUE(has_more({{1}}, log_of({{1}, {1, put("client", token)}})));
-  mark_as_job(token);
+  kv::mark_as_job(token);
+  EXPECT_FALSE(has_more({{1}}, log_of({{1}, {1, kv::Finish{token, kv::Timestamp(9)}}})));
   EXPECT_FALSE(has_more({{1}}, log_of({{1}, {1, put("client", token)}})));
 }
 
