@@ -338,6 +338,7 @@ class RepairWalk {
     for (int turn = 0, calm = 0; goes_on(); ++turn) {
       calm = pass_time() && !trouble() ? calm + 1 : 0;
       if (calm > (scrubs_ ? 5 : 0) && read_rows() && !trouble()) break;
+      empty_superseded_nodes();
       if (turn >= unattended) follow_advice(draw_node(), /*gives_up=*/false);
       if (turn < 120) continue;
       const auto left = trouble().value_or(ClusterTrouble{"no answer", "a read fails"});
@@ -347,6 +348,34 @@ class RepairWalk {
       if (!trouble()) on(node, 1s, [&](Node&, Deadline) { checks_.check_replica(node); });
     }
     if (goes_on()) context_.report.count("repairs checked");
+  }
+
+  // A machine that was given up may return with more writes. The operator stays with the recovered
+  // side. If that has not begun its epoch, the next recovery takes the machine in.
+  void empty_superseded_nodes() {
+    for (std::size_t node = 1; node <= size_; ++node) {
+      const Node* const running = cluster_.node(node);
+      const auto is_overruled = [&](GroupId group) { return has_later_epoch_than(node, group); };
+      if (running == nullptr || std::ranges::none_of(running->kept_groups(), is_overruled))
+        continue;
+      if (!checks_.holder(node).is_given_up)
+        context_.fail("repair", "superseded", fmt::format("n{} was never given up", node));
+      hold_down(node);
+      disk_of(node).wipe();
+      release(node);
+    }
+  }
+
+  bool has_later_epoch_than(std::size_t node, GroupId group) {
+    const auto epoch_at = [&](std::size_t one) {
+      Node* const running = cluster_.node(one);
+      return running != nullptr ? raft::epoch_of(running->raft().core(group).last_log_term())
+                                : raft::Epoch();
+    };
+    for (std::size_t other = 1; other <= size_; ++other) {
+      if (epoch_at(other) > epoch_at(node)) return true;
+    }
+    return false;
   }
 
   void follow_advice(std::size_t asked, bool gives_up) {
