@@ -98,8 +98,9 @@ struct NodeStatus {
   std::vector<NodeId> parted_peers = {};
   std::set<NodeId> successors = {};
   std::map<NodeId, std::string> withheld_addresses = {};
-  std::string date_problem =
-      {};  // See core/date/doubts.h. Only the default group's leader has one.
+  std::set<GroupId> kept_groups = {};
+  // See core/date/doubts.h. Only the default group's leader has one.
+  std::string date_problem = {};
 };
 
 class ClusterView {

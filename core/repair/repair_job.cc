@@ -8,6 +8,7 @@
 
 #include "core/access/user_repair.h"
 #include "core/dynamodb/jobs/table_repair.h"
+#include "core/kv/job_mark.h"
 #include "core/runtime/knob.h"
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
@@ -226,6 +227,7 @@ auto CollectorStore::unless_repair_is_due(Deadline deadline, const Call& call) -
 }
 
 Result<kv::BatchOutcome> CollectorStore::execute(kv::Batch batch, Deadline deadline) {
+  if (batch.token.size() == kv::kOwnTokenBytes) kv::mark_as_job(batch.token);
   return unless_repair_is_due(deadline, [&] { return store_.execute(std::move(batch), deadline); });
 }
 
