@@ -26,13 +26,13 @@ bool QueueStore::hears_of_catalogue() const {
 }
 
 Outcome<date::Ages> QueueStore::ages_of_messages(const Clock& clock, Deadline deadline) {
-  constexpr Duration kPatience = std::chrono::seconds(10);
+  constexpr Duration kPatience = std::chrono::seconds(4);
   std::optional<Instant>& since = memory_.lacks_ages_since;
+  const auto is_down = [&] { return since && clock.now() - *since >= kPatience; };
   const Instant begun = clock.now();
-  const bool is_down = since && begun - *since >= kPatience;
-  auto found = ages(now_ms(), is_down ? Deadline::in(clock, (deadline.at - begun) / 8) : deadline);
+  auto found = ages(now_ms(), Deadline::in(clock, (deadline.at - begun) / (is_down() ? 16 : 2)));
   since = found ? std::nullopt : std::optional(since.value_or(begun));
-  if (found || !is_down) return found;
+  if (!is_down()) return found;
   return date::Ages::unknown(now_ms());
 }
 

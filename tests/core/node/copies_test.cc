@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "admin/run_node.h"
-#include "core/access/majority_time.h"
 #include "core/base/protobuf_record.h"
+#include "core/date/majority_time.h"
 #include "core/node/readiness.h"
 #include "core/node/siblings.h"
 #include "core/placement/checked_file.h"

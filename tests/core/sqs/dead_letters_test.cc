@@ -285,6 +285,19 @@ TEST_F(SqsDeadLettersTest, MessagesExpire) {
   EXPECT_EQ(store_.values.size(), 6u);
 }
 
+TEST_F(SqsDeadLettersTest, AQueueServesWhileTheDoubtsOfTheDateCannotBeRead) {
+  create("jobs", "'MessageRetentionPeriod':'60'");
+  post("jobs", "a");
+  advance(61s);
+  store_.unreadable_key = date::doubts_key();
+  EXPECT_NE(receive("jobs").find("ServiceUnavailable"), std::string::npos);
+  advance(5s);
+  EXPECT_EQ(bodies("jobs"), Bodies{"a"}) << "it may be younger than it seems";
+  store_.unreadable_key.clear();
+  advance(61s);
+  EXPECT_EQ(receive("jobs"), "{}");
+}
+
 TEST_F(SqsDeadLettersTest, OperatorsSeeCountersAndTheAgeOfTheOldestMessage) {
   create("jobs");
   for (int i = 0; i < 3; ++i) post("jobs", "a");

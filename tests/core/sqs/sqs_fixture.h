@@ -34,6 +34,7 @@ class TimedStore : public RememberingStore {
   Result<std::vector<std::optional<kv::VersionedValue>>> get(std::vector<Bytes> keys,
                                                              Deadline deadline) override {
     ++reads;
+    if (keys.at(0) == unreadable_key) return Error{ErrorCode::unavailable, "no leader"};
     const bool are_messages = keys.at(0).size() > kKindAt && keys[0][kKindAt] == 'b';
     if (are_messages && others_delete_what_is_read) return {{std::nullopt}};
     TRY(auto rows, FakeStore::get(std::move(keys), deadline));
@@ -53,6 +54,7 @@ class TimedStore : public RememberingStore {
   // If it is set, this node's time is behind. It only moves on to that of the rows that it reads.
   std::optional<kv::Timestamp> lagging_time;
   bool others_delete_what_is_read = false;
+  Bytes unreadable_key;
   std::size_t batches = 0;
   std::size_t reads = 0;
   std::size_t rows_scanned_most = 0;

@@ -1,4 +1,4 @@
-// Tested by the planted bug R45.
+// Tested by the planted bug R46.
 #include "scenarios/node/storms/harm/returned_machines.h"
 
 #include <fmt/format.h>
