@@ -76,12 +76,26 @@ bool will_all_add(const Survey& survey, GroupId group) {
   });
 }
 
+// A directory that is new to the group, and has nothing of it, has survived nothing. As a voter it
+// would hold the group up until its snapshot had arrived. A voter that has only lost its state, or
+// whose image is older than the group, is not new.
+bool is_empty_newcomer(const NodeReport& report, const Replica& founder) {
+  const raft::Member* const member = founder.configuration.find(report.id);
+  if (!founder.has_data || member == nullptr || report.is_of_image) return false;
+  if (founder.configuration.is_voter(report.id) && member->incarnation == report.incarnation)
+    return false;
+  return std::ranges::none_of(report.replicas, [&](const Replica& one) {
+    return one.group == founder.group && (one.has_data || one.last_index != raft::LogIndex());
+  });
+}
+
 std::map<NodeId, Incarnation> survivors_of(const Survey& survey, const Replica& founder) {
   const NodeReport& its_node = survey.reports().at(founder.node);
   std::map<NodeId, Incarnation> survivors{{founder.node, its_node.incarnation}};
   if (!its_node.keeps_voters) return survivors;
   const bool counts_all = will_all_add(survey, founder.group);
   for (const auto& [id, report] : survey.reports()) {
+    if (is_empty_newcomer(report, founder)) continue;
     if (counts_all || std::ranges::count(report.replicas, founder.group, &Replica::group) > 0)
       survivors[id] = report.incarnation;
   }

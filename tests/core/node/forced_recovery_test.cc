@@ -144,6 +144,18 @@ TEST_F(ForcedRecoveryTest, AHealthyGroupIsRefusedAndARecoveredOneIsSkipped) {
   EXPECT_EQ(recover({kFirst, kSecond}, {}), "");
 }
 
+TEST_F(ForcedRecoveryTest, EmptyMachinesGetTheirVotesOnlyAfterTheirData) {
+  lose_the_others();
+  for (const std::size_t number : {2, 3}) machine(number).disk().wipe();
+  nodes_.cluster().start();
+  nodes_.run_for(2s);
+  ASSERT_EQ(recover({kFirst, kSecond}, {}), "");
+  const raft::Raft& core = first().raft().core(kSecond);
+  EXPECT_EQ(core.configuration().voters_count(), 1U);
+  nodes_.run_for(5s);
+  EXPECT_EQ(core.configuration().voters_count(), 3U);
+}
+
 TEST_F(ForcedRecoveryTest, ANodeRunsOneAtATime) {
   lose_the_others();
   machine(1).disk().stick();

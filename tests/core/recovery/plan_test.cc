@@ -163,7 +163,8 @@ void expect_sound(const Situation& situation, const Plan& planned) {
   for (const NodeId id : situation.members().nodes()) {
     const auto& [fate, terms] = situation.at(id);
     const bool has_data = fate != silent && fate != wiped && fate != stateless;
-    const bool survives = situation.members().is_voter(id) && fate != silent;
+    const bool is_newcomer = fate == wiped && group.last_index.value > 0;
+    const bool survives = situation.members().is_voter(id) && fate != silent && !is_newcomer;
     // An empty disk knows no members.
     EXPECT_EQ(group.members.is_voter(id),
               id == group.founder || (survives && founder.fate != wiped));
@@ -245,6 +246,22 @@ TEST(PlanTest, AVoterWhoseImageIsOlderThanTheGroupKeepsItsVoteIfItWillAddTheGrou
     survey.add(newest);
     EXPECT_EQ(plan_group(survey, GroupId(1)).members.voters_count(), fate == image ? 3U : 1U);
   }
+}
+
+TEST(PlanTest, ANewDirectoryVotesOnlyInTheGroupsThatItHasReceived) {
+  const Machine empty{wiped, {1, 1}};
+  Survey survey = Situation(3, {Machine{whole, {1, 1}}, empty, empty}).survey();
+  NodeReport survivor = survey.reports().at(NodeId(1));
+  NodeReport filling = survey.reports().at(NodeId(2));
+  filling.replicas.insert(filling.replicas.begin(), survivor.replicas.at(0));
+  survivor.replicas.push_back(survivor.replicas.at(0));
+  survivor.replicas[1].group = filling.replicas[1].group = GroupId(1);
+  survey.add(survivor);
+  survey.add(filling);
+  EXPECT_EQ(plan_group(survey, GroupId(0)).members.voters_count(), 2U);
+  const raft::Configuration members = plan_group(survey, GroupId(1)).members;
+  EXPECT_EQ(members.voters_count(), 1U);
+  EXPECT_TRUE(members.find(NodeId(2))->regains_vote && members.find(NodeId(3))->regains_vote);
 }
 
 TEST(PlanTest, AMergeThatLosesMoreStopsTheRecoveryUntilThePlanSaysSo) {

@@ -58,6 +58,8 @@ void EpochChecks::on_appointed(const sim::Machine& machine, GroupId group,
     return;
   for (const NodeId id : old.nodes()) {
     if (!old.is_voter(id) || storm_.oracles().raft().durable_epoch(id, group) != epoch) continue;
+    const auto replica = storm_.oracles().raft().replica(id, group);
+    if (replica.has_lost_disk && replica.durable_last == raft::LogIndex()) continue;
     storm_.context().report.reached("oracles: a voter survived into a new epoch");
     const auto votes_for_it = [&](NodeId one) {
       return members.is_voter(one) && share_machine(one, id);

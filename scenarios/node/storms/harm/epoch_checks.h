@@ -1,8 +1,9 @@
 // EpochChecks: each voter that survives into a new epoch must keep its vote there.
 //
-// A voter has survived if its disk is sealed for that epoch. QuorumChecks counts the durable copies
-// of each write against the same first members. So no write of a new epoch is acknowledged on fewer
-// copies than a majority of the survivors.
+// A voter has survived if its disk is sealed for that epoch, unless that disk was replaced and has
+// nothing of the group. QuorumChecks counts the durable copies of each write against the same first
+// members. So no write of a new epoch is acknowledged on fewer copies than a majority of the
+// survivors.
 #pragma once
 
 #include <map>
