@@ -12,6 +12,7 @@
 #include "core/node/key_requirement.h"
 #include "core/node/secret_watch.h"
 #include "core/placement/placement.h"
+#include "core/recovery/recovery.h"
 #include "core/repair/state_replacement.h"
 #include "core/repair/value_repair.h"
 #include "core/runtime/address.h"
@@ -109,6 +110,7 @@ GroupStatus NodeControl::describe(GroupId group) const {
                      .is_leader = core.role() == raft::Role::leader,
                      .is_transferring = core.is_transferring(),
                      .move_obstacle = node_.coordinator().shard_mover().obstacle(group)};
+  status.snapshot_bytes = node_.recovery().arrivals().received_bytes(group);
   const auto match_indexes = core.match_indexes();
   for (const NodeId id : configuration.nodes()) {
     const raft::Member* const member = configuration.find(id);

@@ -38,6 +38,7 @@ struct GroupStatus {
   bool is_transferring = false;       // This node is handing the lead over.
   bool is_elsewhere = false;          // This node has no replica of the group.
   std::string move_obstacle = {};     // See kv::ShardMover::obstacle().
+  std::uint64_t snapshot_bytes = 0;   // This node has this much of a snapshot that is on its way.
 };
 
 struct ClusterStatus {

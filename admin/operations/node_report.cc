@@ -44,7 +44,8 @@ void decode_groups(const json::object& groups, NodeReport& report) {
                              .applied_index = raft::LogIndex(number_in(*said, "applied_index")),
                              .voters = nodes_of(said->if_contains("voters")),
                              .is_joint = flag_in(*said, "is_joint"),
-                             .awaits_admission = flag_in(*said, "awaits_admission")};
+                             .awaits_admission = flag_in(*said, "awaits_admission"),
+                             .snapshot_bytes = number_in(*said, "snapshot_bytes")};
   }
 }
 
@@ -82,7 +83,8 @@ std::string NodeReport::encode() const {
                                          {"applied_index", said.applied_index.value},
                                          {"voters", std::move(voters)},
                                          {"is_joint", said.is_joint},
-                                         {"awaits_admission", said.awaits_admission}};
+                                         {"awaits_admission", said.awaits_admission},
+                                         {"snapshot_bytes", said.snapshot_bytes}};
   }
   json::object foreign;
   for (const auto& [node, cluster] : foreign_peers) foreign[to_string(node)] = cluster;

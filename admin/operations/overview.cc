@@ -108,7 +108,8 @@ NodeReport Overview::report(const Caller& caller, Deadline deadline) {
                                      .commit_index = group.commit_index,
                                      .applied_index = group.applied_index,
                                      .voters = voters_of(group),
-                                     .is_joint = group.is_joint};
+                                     .is_joint = group.is_joint,
+                                     .snapshot_bytes = group.snapshot_bytes};
   }
   report.rolled_back_ms = node.rolled_back_ms;
   report.obstacle_to_resuming = node.obstacle_to_resuming;

@@ -17,7 +17,8 @@
 //   superseded    the asked node does not serve, because this node was recovered without it
 //   address       the asked node does not use the address that it has for this absent node
 //   no_leader     the group cannot be read or written: a majority of its voters does not answer or
-//                 has lost its data, or nobody has led it for 10 s (an election is no alarm)
+//                 has lost its data or awaits the snapshot of a recovery, or nobody has led it for
+//                 10 s (an election is no alarm)
 //   no_writes     the group cannot be written: only with full disks would there be a majority
 //   damage        the node has found no good copy of some values, or its state is damaged
 //   rollback      the node's disk was rolled back, and a group has not admitted it again yet
@@ -61,6 +62,7 @@ struct NodeReport {
     std::vector<NodeId> voters = {};  // Empty: an earlier release, which does not tell.
     bool is_joint = false;            // A change of members is under way.
     bool awaits_admission = false;    // The node has no vote since its disk was rolled back.
+    std::uint64_t snapshot_bytes = 0;  // As in GroupStatus.
   };
 
   NodeId id;

@@ -10,6 +10,7 @@
 #include "admin/operations/overview.h"
 #include "core/date/dates.h"
 #include "core/http/date.h"
+#include "core/raft/epoch.h"
 #include "core/raft/lag.h"
 
 namespace keelson::admin {
@@ -162,6 +163,20 @@ bool lacks_replica(const NodeReport& report, GroupId group) {
   return said->second.voters.empty() && said->second.commit_index == raft::LogIndex();
 }
 
+std::string progress_of_snapshot(const NodeReport::Group& said) {
+  return fmt::format("has received {} MiB of its snapshot", said.snapshot_bytes >> 20);
+}
+
+// True if the node is getting its first state of the leader's epoch.
+bool awaits_snapshot(const NodeReports& reports, NodeId node, GroupId group) {
+  const std::optional<NodeReport>& report = reports.at(node);
+  const NodeReport::Group* const leader = leader_report(reports, group);
+  if (!report || leader == nullptr || !report->groups.contains(group)) return false;
+  const NodeReport::Group& said = report->groups.at(group);
+  const raft::Epoch epoch(leader->applied_index.value >> raft::kBitsInEpoch);
+  return said.snapshot_bytes > 0 && said.applied_index < raft::first_index_of(epoch);
+}
+
 // The voters of the group that do not answer or have no replica, if the others are no majority. For
 // writes also those whose disk is full.
 std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeReports& reports,
@@ -173,10 +188,31 @@ std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeRep
     if (found == reports.end()) return false;
     const std::optional<NodeReport>& report = found->second;
     if (!report || lacks_replica(*report, group.group_id)) return true;
-    return for_writes && report->is_disk_full;
+    return awaits_snapshot(reports, voter, group.group_id) || (for_writes && report->is_disk_full);
   });
   if (voters.size() - missing.size() > voters.size() / 2) missing.clear();
   return missing;
+}
+
+// Returns nothing unless the snapshots that are on their way will give the group a majority.
+std::optional<Reason> wait_for_snapshots(const GroupStatus& group, const NodeReports& reports) {
+  const GroupId id = group.group_id;
+  const std::vector<NodeId> missing = missing_for_majority(group, reports, false);
+  const std::size_t voters = voters_of(group).size();
+  std::size_t soon = voters - missing.size();
+  std::string progress;
+  for (const NodeId node : missing) {
+    if (!awaits_snapshot(reports, node, id)) continue;
+    ++soon;
+    progress += fmt::format(" {} {}.", to_string(node),
+                            progress_of_snapshot(reports.at(node)->groups.at(id)));
+  }
+  if (progress.empty() || soon <= voters / 2) return std::nullopt;
+  return Reason{.code = "no_leader",
+                .text = fmt::format("Reads and writes fail in {} until a majority has its "
+                                    "recovered state. Wait, and keep all nodes running.{}",
+                                    to_string(id), progress),
+                .group = id};
 }
 
 void take_voters(const NodeReport::Group& said, GroupStatus& group) {
@@ -360,6 +396,10 @@ void Overview::judge_majorities(const NodeReports& reports, std::vector<Reason>&
   };
   std::map<Lost, std::vector<GroupId>> groups_of_loss;
   for (const GroupStatus& group : groups_as_reported(view_.status(), reports)) {
+    if (auto reason = wait_for_snapshots(group, reports)) {
+      reasons.push_back(*std::move(reason));
+      continue;
+    }
     Lost lost{.missing = missing_for_majority(group, reports, false)};
     if (lost.missing.empty()) {
       lost = {.missing = missing_for_majority(group, reports, true), .only_writes = true};
@@ -435,8 +475,9 @@ void Overview::judge_lag(const NodeReports& reports, std::vector<Reason>& reason
       reasons.push_back(
           {.code = "lagging",
            .text = fmt::format(
-               "{} lags in {}: it is {} entries behind.", to_string(node), to_string(group),
-               raft::entries_behind(said.applied_index.value, latest.at(group).value)),
+               "{} lags in {}: it is {} entries behind{}.", to_string(node), to_string(group),
+               raft::entries_behind(said.applied_index.value, latest.at(group).value),
+               said.snapshot_bytes > 0 ? ", and " + progress_of_snapshot(said) : ""),
            .node = node,
            .group = group});
     }

@@ -189,6 +189,19 @@ json::array rooms_json(const recovery::Plan& plan) {
   return rooms;
 }
 
+json::array snapshots_json(const recovery::Survey& survey) {
+  json::array snapshots;
+  for (const GroupId group : survey.groups()) {
+    for (const recovery::Replica* const replica : survey.replicas_of(group)) {
+      if (replica->snapshot_bytes == 0) continue;
+      snapshots.push_back({{"group", to_string(group)},
+                           {"node", to_string(replica->node)},
+                           {"received_bytes", replica->snapshot_bytes}});
+    }
+  }
+  return snapshots;
+}
+
 // A range with all keys of the services is no measure of a loss.
 json::value measure_json(const std::vector<kv::KeyRange>& ranges) {
   if (!ranges.empty() && ranges.back().to.empty() && ranges.back().from <= kv::first_user_key({}))
@@ -304,6 +317,7 @@ Result<json::object> describe_losses(recovery::Recovery& recovery, Deadline dead
                     {"lost", json::array()},
                     {"ways", ways_json(plan)},
                     {"rooms", rooms_json(plan)},
+                    {"snapshots", snapshots_json(survey)},
                     {"obstacle", nullptr},
                     {"affected", nullptr},
                     {"repair", repair_json(recovery, survey, deadline)}};

@@ -6,6 +6,7 @@
 //                 founder, new_voters:[node], need_snapshots:[node],
 //                 greatest_loss: null | {rows, ranges}, is_being_measured, plan}],
 //          rooms:[{node, needed_bytes, free_bytes, restarts}], obstacle: null | text,
+//          snapshots:[{group, node, received_bytes}], those that are on their way,
 //          ways:[{action: "start_nodes" | "recover" | "restore", loses}], not ranked,
 //          affected: see below, or null if no group is lost,
 //          repair: {state: "none" | "due" | "done" | "unknown", waits_for_acceptance,

@@ -183,6 +183,7 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
       transport_->version_of(from) < raft::kVersionOfDatedBatches) {
     return;
   }
+  repairs_->groups.arrivals().on_message(group, message);
   raft_->receive(from, incarnation, group, message);
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/protobuf_record.h"
+#include "core/raft/epoch.h"
 
 namespace keelson {
 
@@ -50,6 +51,15 @@ bool may_be_member(const raft::RaftNode& raft, GroupId id) {
   return !core.is_removed() || (raft.last_applied(id).value > 0 && !core.needs_snapshot());
 }
 
+// The first leader of an epoch serves only when a majority has its state.
+bool awaits_first_majority(const raft::RaftNode& raft, GroupId id) {
+  if (!raft.has_group(id) || raft.core(id).role() != raft::Role::leader) return false;
+  const raft::Raft& core = raft.core(id);
+  const raft::Epoch epoch = raft::epoch_of(core.current_term());
+  return epoch != raft::Epoch() &&
+         core.log().term_at(core.commit_index()) <= raft::first_term_of(epoch);
+}
+
 }  // namespace
 
 Readiness::Readiness(Env& env, const NodeConfig& config, Incarnation incarnation,
@@ -90,7 +100,7 @@ void Readiness::start() {
 
 bool Readiness::is_node_ready() const {
   const auto is_served = [this](const kv::Shard& shard) {
-    return reachable_leader(shard.group).has_value();
+    return reachable_leader(shard.group) && !awaits_first_majority(raft_, shard.group);
   };
   const auto is_member = [this](GroupId id) { return !coordinator_.client().is_outside(id); };
   return coordinator_.is_ready() && is_whole() && std::ranges::any_of(raft_.groups(), is_member) &&

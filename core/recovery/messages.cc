@@ -43,7 +43,8 @@ constexpr auto wire_form(Of<Replica>) {
       field(20, &Replica::snapshots_owed), field(21, &Replica::last_command),
       field(22, &Replica::unreadable_entries), field(23, &Replica::digest),
       field(24, &Replica::is_forecast), field(25, &Replica::forecast),
-      field(26, &Replica::merge_loss), field(27, &Replica::last_unreadable));
+      field(26, &Replica::merge_loss), field(27, &Replica::last_unreadable),
+      field(30, &Replica::snapshot_bytes));
 }
 constexpr auto wire_form(Of<NodeReport>) {
   return std::tuple(

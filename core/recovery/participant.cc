@@ -79,6 +79,7 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
   for (const GroupId group : raft_.groups()) {
     TRY(Replica replica, report_on(group, request, deadline));
     if (replica.is_set_aside) report.shards = coordinator_.shards();
+    replica.snapshot_bytes = arrivals_.received_bytes(group);
     report.replicas.push_back(std::move(replica));
   }
   add_room(report, request);

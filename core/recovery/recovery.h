@@ -28,6 +28,7 @@
 #include <set>
 #include <vector>
 
+#include "core/recovery/arriving_snapshots.h"
 #include "core/recovery/epochs.h"
 #include "core/recovery/losses.h"
 #include "core/recovery/messages.h"
@@ -73,6 +74,7 @@ class Recovery {
   const Clock& clock() const { return env_.clock; }
   Repairs& repairs() { return repairs_; }
   PeerSnapshots& snapshots() { return snapshots_; }
+  ArrivingSnapshots& arrivals() { return arrivals_; }
   Losses& losses() { return losses_; }
   void observe_merges(Salvage::Observer observer) { salvage_.set_observer(std::move(observer)); }
   void renew_incarnation(Incarnation incarnation) { options_.incarnation = incarnation; }
@@ -181,6 +183,7 @@ class Recovery {
   bool is_recovering_ = false;
   Repairs repairs_;
   Salvage salvage_{env_, raft_, state_, caller(10 * options_.election_timeout)};
+  ArrivingSnapshots arrivals_{raft_};
   PeerSnapshots snapshots_{env_, raft_, state_, 10 * options_.election_timeout};
   Losses losses_{env_, repairs_, state_, coordinator_};
 };

@@ -50,6 +50,8 @@ struct Replica {
   std::vector<kv::KeyRange> forecast = {};  // Without any donor, it would lose at most these rows.
   std::vector<kv::KeyRange> merge_loss = {};  // The merge of an earlier attempt has left these.
   raft::LogIndex last_unreadable = {};        // This is the last damaged entry of its log.
+  // It has this much of a snapshot that is on its way. Releases up to 0.11.0 do not say.
+  std::uint64_t snapshot_bytes = 0;
 };
 
 struct NodeReport {

@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/raft/epoch.h"
 #include "tests/admin/listener_under_test.h"
 
 namespace keelson::admin {
@@ -155,6 +156,19 @@ TEST_F(OverviewTest, AGroupIsJudgedByItsReplicasWhateverThisNodeRemembersOfIt) {
     cluster.now.groups.insert(cluster.now.groups.end(), more.begin(), more.end());
     EXPECT_TRUE(reasons(look()).starts_with("no_leader g1"));
   }
+}
+
+TEST_F(OverviewTest, ARecoveredGroupThatAwaitsASnapshotNeedsOnlyTime) {
+  GroupStatus& group = cluster.now.groups[0];
+  group.members = {voter(1), voter(2)};
+  group.commit_index = group.applied_index = raft::first_index_of(raft::Epoch(1025));
+  other.groups[GroupId(0)].snapshot_bytes = 12 << 20;
+  const Json overview = look();
+  EXPECT_EQ(overview.at("reasons").at(0).at("text"),
+            "Reads and writes fail in g0 until a majority has its recovered state. Wait, and keep "
+            "all nodes running. n1 has received 12 MiB of its snapshot.");
+  EXPECT_NE(boost::json::serialize(overview).find("behind, and has received 12 MiB"), Bytes::npos);
+  EXPECT_EQ(boost::json::serialize(overview).find("keelsonctl recover"), Bytes::npos);
 }
 
 TEST_F(OverviewTest, FullDisksThatLeaveNoMajorityStopWrites) {

@@ -185,13 +185,35 @@ void print_ways(const json::object& losses) {
       "writes since that backup.\n");
 }
 
+// A node of 0.11.0 or earlier lists none.
+std::vector<std::string> snapshots_in(const json::object& state) {
+  std::vector<std::string> texts;
+  if (!state.contains("snapshots")) return texts;
+  for (const json::value& value : state.at("snapshots").as_array()) {
+    const json::object& snapshot = value.as_object();
+    texts.push_back(fmt::format("{} has received {} MiB of {}", admin::text_in(snapshot, "node"),
+                                admin::number_in(snapshot, "received_bytes") >> 20,
+                                admin::text_in(snapshot, "group")));
+  }
+  return texts;
+}
+
+void print_no_losses(const json::object& state) {
+  print_names("snapshots on their way", snapshots_in(state));
+  print_repair(repair_in(state));
+  const std::vector<std::string> waiting = names_in(state, "without_leader");
+  if (waiting.empty())
+    return fmt::print("Every group has its majority. There is nothing to recover.\n");
+  fmt::print(
+      "Reads and writes fail in {} until there is a leader, and a majority has its state. That "
+      "happens by itself, so there is nothing to recover.\n",
+      fmt::join(waiting, ", "));
+}
+
 void print_losses(const json::object& losses) {
   print_names("nodes that answer", names_in(losses, "answered"));
   print_names("nodes that do not answer", names_in(losses, "silent"));
-  if (losses.at("lost").as_array().empty()) {
-    print_repair(repair_in(losses));
-    return fmt::print("Every group has its majority. There is nothing to recover.\n");
-  }
+  if (losses.at("lost").as_array().empty()) return print_no_losses(losses);
   std::vector<std::string> groups;
   for (const json::value& group : losses.at("lost").as_array()) {
     groups.push_back(admin::text_in(group.as_object(), "id"));
@@ -315,8 +337,10 @@ int Operator::wait_until_recovered(const std::vector<std::string>& groups,
     const bool is_all_up = names_in(state, "without_leader").empty();
     const std::size_t open = common(transactions, names_in(state, "transactions")).size();
     if (!waiting.empty()) {
-      progress(fmt::format("waiting for a leader of {}, and for a majority to have its state",
-                           fmt::join(waiting, ", ")));
+      const std::vector<std::string> snapshots = snapshots_in(state);
+      progress(fmt::format("waiting for a leader of {}, and for a majority to have its state{}{}",
+                           fmt::join(waiting, ", "), snapshots.empty() ? "" : ": ",
+                           fmt::join(snapshots, ", ")));
     } else if (open > 0 && is_all_up) {
       progress(fmt::format("waiting for {} transactions to be settled", open));
     } else {

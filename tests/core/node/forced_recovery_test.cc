@@ -152,8 +152,12 @@ TEST_F(ForcedRecoveryTest, EmptyMachinesGetTheirVotesOnlyAfterTheirData) {
   ASSERT_EQ(recover({kFirst, kSecond}, {}), "");
   const raft::Raft& core = first().raft().core(kSecond);
   EXPECT_EQ(core.configuration().voters_count(), 1U);
+  const recovery::ArrivingSnapshots& arrivals = nodes_.cluster().node(2)->recovery().arrivals();
+  EXPECT_TRUE(nodes_.world().run_until([&] { return arrivals.received_bytes(kSecond) > 0; },
+                                       nodes_.world().now() + 3s));
   nodes_.run_for(5s);
   EXPECT_EQ(core.configuration().voters_count(), 3U);
+  EXPECT_EQ(arrivals.received_bytes(kSecond), 0U);
 }
 
 TEST_F(ForcedRecoveryTest, ANodeRunsOneAtATime) {
