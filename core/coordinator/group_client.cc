@@ -73,7 +73,7 @@ bool GroupClient::wait_for_leader(GroupId group, Deadline deadline) {
 
 bool GroupClient::has_given_up(GroupId group) {
   const Instant now = env_.clock.now();
-  return now >= note_failure(group, now).at;
+  return now >= note_failure(group, now).at && !transfers_.has_running_fiber();
 }
 
 Deadline GroupClient::note_failure(GroupId group, Instant begun) {

@@ -23,6 +23,7 @@
 #include "core/coordinator/forward.h"
 #include "core/coordinator/leader_patience.h"
 #include "core/coordinator/timestamps.h"
+#include "core/kv/begun_transfers.h"
 #include "core/raft/raft_node.h"
 #include "core/raft/types.h"
 #include "core/runtime/env.h"
@@ -129,7 +130,9 @@ class GroupClient : public CeilingSource, public LeaderView {
   // Returns that leader, if it is this node or has a session with it.
   std::optional<NodeId> reachable_leader(GroupId group) const;
   // Returns true if the group's leader has been out of reach for too long (leader_patience.h).
+  // That is never so for the steps of transfers().
   bool has_given_up(GroupId group);
+  BegunTransfers& transfers() { return transfers_; }
   // Finds the leaders of groups that this node does not belong to. Suspends.
   void look_for_leaders(Deadline deadline);
 
@@ -171,6 +174,7 @@ class GroupClient : public CeilingSource, public LeaderView {
   std::map<GroupId, Circuit> circuits_;
   LeaderSearch search_;
   LeaderPatience patience_{options_.election_timeout};
+  BegunTransfers transfers_;
   GroupClientCounts counts_;
   std::uint64_t next_request_id_ = 1;
 };

@@ -2,7 +2,8 @@
 //
 // They wait out an election. If none ends, this node is probably cut off, and its clients are
 // better served by another. All requests of a group share one clock, so a request that has several
-// steps, or that has queued behind others, does not wait several times.
+// steps, or that has queued behind others, does not wait several times. Transfers that have begun
+// are exempt (core/kv/begun_transfers.h).
 #pragma once
 
 #include <cstddef>

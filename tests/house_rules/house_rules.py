@@ -34,7 +34,8 @@ PRODUCT = ["core", "admin", "sim", "net", "scenarios"]
 BASE = ["core/base"]
 RUNTIME = BASE + ["core/runtime"]
 # What an adapter sees of the store.
-STORE = ["core/date", "core/kv/store.h", "core/kv/full_disk.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spread.h"]
+STORE = ["core/date", "core/kv/store.h", "core/kv/full_disk.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spread.h",
+         "core/kv/begun_transfers.h"]
 ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
 CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator", "core/date",
                   "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",

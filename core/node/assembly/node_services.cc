@@ -71,7 +71,7 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
       guarded(store, recovery.losses(), guards_row_of_clients, guards_scan_of_clients),
       repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
       s3(env.clock, env.scheduler, env.random, guarded, credentials,
-         options_of_listener(config, env.workers, memory, machine)),
+         options_of_listener(config, env.workers, memory, machine, coordinator)),
       collectors(env, guarded, recovery.repairs()),
       s3_collector(collectors.gate(s3.context()), coordinator,
                    {.interval = config.s3_collect_interval,
@@ -131,13 +131,14 @@ std::vector<std::uint64_t> NodeServices::members() const {
 }
 
 api::s3::Options NodeServices::options_of_listener(const NodeConfig& config, Workers& workers,
-                                                   api::RequestMemory& memory,
-                                                   const Clock& machine) const {
+                                                   api::RequestMemory& memory, const Clock& machine,
+                                                   kv::Coordinator& coordinator) const {
   api::s3::Options options = s3_options(config, workers);
   options.domains = config.s3_domains;
   options.sharing = this;
   options.memory = &memory;
   options.machine_clock = &machine;
+  options.transfers = &coordinator.client().transfers();
   return options;
 }
 

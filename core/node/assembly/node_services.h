@@ -73,7 +73,8 @@ class NodeServices : public api::s3::BlobSharing {
 
  private:
   api::s3::Options options_of_listener(const NodeConfig& config, Workers& workers,
-                                       api::RequestMemory& memory, const Clock& machine) const;
+                                       api::RequestMemory& memory, const Clock& machine,
+                                       kv::Coordinator& coordinator) const;
   api::sqs::Options sqs_options(const NodeConfig& config);
 
   const raft::RaftNode& raft_;

@@ -143,6 +143,7 @@ Outcome<bool> commit_part(const Context& context, const Call& call, const FoundU
   body.move_to(batch);
   batch.mutations.push_back({part_record_key(bucket, upload.id, number), record.encode()});
   batch.mutations.push_back({parts_mark_key(bucket, upload.id), key});
+  const kv::BegunTransfers::Step step(body.transfers);
   const auto done = context.store.execute(std::move(batch), call.deadline());
   if (!done || !done->applied) give_up(context, call, body.unfinished);
   TRY(const kv::BatchOutcome outcome, done);

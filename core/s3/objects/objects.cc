@@ -389,6 +389,7 @@ Outcome<bool> commit_body(const Context& context, const Call& call, const WriteC
   record.head.write = std::move(body.write);
   kv::Batch batch;
   body.move_to(batch);
+  const kv::BegunTransfers::Step step(body.transfers);
   const auto failed = commit_object(context, call, condition, record, std::move(batch));
   if (!failed || *failed) give_up(context, call, body.unfinished);
   if (!failed) return failed.error();

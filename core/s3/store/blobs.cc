@@ -17,6 +17,9 @@ namespace keelson::api::s3 {
 
 namespace {
 
+// A body that takes this long to arrive is a transfer, however short it is.
+constexpr Duration kSlowBody = std::chrono::seconds(1);
+
 // Writes a blob's chunks, one at a time, while the next is being read.
 class BlobWriter {
  public:
@@ -38,6 +41,7 @@ class BlobWriter {
     batch.conditions.push_back(chunks_ == 0 ? bucket_exists(owner_.bucket) : untouched());
     add_chunk(std::move(chunk), BlobRecord::State::unfinished, batch.mutations);
     writing_.spawn("write a chunk", [this, batch = std::move(batch)]() mutable {
+      const kv::BegunTransfers::Step step(context_.options.transfers);
       result_ = context_.store.execute_unseen(std::move(batch), call_.deadline());
       memory_.reset();
     });
@@ -256,7 +260,10 @@ Error explain_missing_chunk(const Context& context, const std::string& bucket, B
 Outcome<StoredBody> store_body(const Context& context, const Call& call, const BlobOwner& owner,
                                OctetSource& source) {
   Outcome<StoredBody> body(std::in_place);
+  const Instant begun = context.clock.now();
   auto stored = store_into(context, call, owner, source, *body);
+  if (body->unfinished || context.clock.now() - begun >= kSlowBody)
+    body->transfers = context.options.transfers;
   if (!stored) body = std::move(stored).error();
   return body;
 }
@@ -275,6 +282,8 @@ BlobSource::BlobSource(const Context& context, std::string bucket, std::vector<P
 
 Result<Bytes> BlobSource::next(Deadline deadline) {
   if (sent_ == range_.count) return Bytes();
+  // Before the first piece, a response has not begun, and a balancer may still ask another node.
+  const kv::BegunTransfers::Step step(sent_ > 0 ? context_.options.transfers : nullptr);
   const std::uint64_t at = range_.first + sent_;
   while (at >= piece_begin_ + pieces_[piece_].size) {
     piece_begin_ += pieces_[piece_].size;

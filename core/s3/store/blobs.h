@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "core/kv/begun_transfers.h"
 #include "core/s3/store/call.h"
 #include "core/s3/store/records.h"
 
@@ -41,6 +42,8 @@ struct StoredBody {
   std::vector<kv::Mutation> mutations = {};
   // For a blob that this batch is the first to refer to: its record must be as the writer left it.
   std::optional<kv::Condition> unfinished = {};
+  // Is set if the body was long or slow, so that its commit is a step of a begun transfer.
+  kv::BegunTransfers* transfers = nullptr;
 
   // Adds the latter two. REQUIRES: `batch` has its conditions on other things already.
   void move_to(kv::Batch& batch);

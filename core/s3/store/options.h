@@ -13,6 +13,10 @@ namespace keelson {
 class Workers;
 }
 
+namespace keelson::kv {
+class BegunTransfers;
+}
+
 namespace keelson::api {
 class RequestMemory;
 }
@@ -58,6 +62,7 @@ struct Options {
   bool is_encrypted_at_rest = false;
   RequestMemory* memory = nullptr;       // It bounds the bodies that arrive. Null: nothing does.
   const Clock* machine_clock = nullptr;  // Is set if the context's clock is that of a majority.
+  kv::BegunTransfers* transfers = nullptr;  // Null: the store ends no call early.
 };
 
 // How long a blob that was condemned stays for its readers. They say that they are still there

@@ -3,6 +3,7 @@
 from typing import NamedTuple
 
 WAIT_MAX_S = 8.0  # A request takes at most this much longer than its client makes it.
+TRANSFER_WAIT_MAX_S = 11.5  # At a node without its peers, a transfer has its timeout and a second to clean up.
 SHORT_S = 2.2  # A cut or a freeze of up to two seconds fails no request. A witness may add two of its rounds.
 RECOVERY_S = 6.0  # After a fault, a node may need this long to dial its peers and to count for a majority again.
 
@@ -58,8 +59,10 @@ def breach(request: Request, faults: list[Fault], balancer: Balancer) -> str:
     met = [fault.kind for fault in unplanned
            if (span > SHORT_S or fault.kind == DEAD) and may_have_reached(request, fault, balancer)]
     is_held = balancer.holds_long_requests and request.kind not in ("read", "write") and set(met) - {ALONE}
-    if request.end - request.begin - request.own_s > WAIT_MAX_S and not is_held:
-        return f"no {request.kind} waits more than {WAIT_MAX_S:.0f} s"
+    is_patient = request.kind in ("upload", "download") and ALONE in met
+    wait_max_s = TRANSFER_WAIT_MAX_S if is_patient else WAIT_MAX_S
+    if request.end - request.begin - request.own_s > wait_max_s and not is_held:
+        return f"no {request.kind} waits more than {wait_max_s:g} s"
     # A poll gets 503 if its time ends during an election.
     if not request.error or (request.kind == "poll" and request.error == "status 503" and unplanned):
         return ""
