@@ -60,6 +60,14 @@ std::uint32_t attempt_of(const HttpRequest& request) {
   return 0;
 }
 
+// Forked processes of the SDK for C++ draw the same ids. libcurl repeats a request unchanged if a
+// kept connection closes before the answer, and for that SDK the two cannot be told apart.
+std::uint32_t trusted_attempt_of(const HttpRequest& request) {
+  const std::uint32_t attempt = attempt_of(request);
+  if (attempt != 1) return attempt;
+  return request.headers.get("User-Agent").find("aws-sdk-cpp") != std::string_view::npos ? 1 : 0;
+}
+
 Bytes token_of_invocation(const HttpRequest& request) {
   const std::string_view invocation = invocation_of(request);
   if (invocation.empty()) return {};

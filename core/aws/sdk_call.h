@@ -11,7 +11,7 @@ struct SdkCall {
   // All attempts of a call have the same id. So may other calls, because forked processes of some
   // SDKs draw the same random numbers. If it is empty, a retry acts again.
   Bytes id = {};
-  std::uint32_t attempt = 0;  // It counts from 1, and is 0 if the request does not say.
+  std::uint32_t attempt = 0;  // It counts from 1, or is 0. See trusted_attempt_of().
 
   bool is_first_attempt() const { return attempt == 1; }
 };

@@ -205,7 +205,7 @@ dynamodb::Outcome<std::string> DynamoDbAdapter::dispatch(const HttpRequest& requ
                             .deadline = deadline,
                             .host = request.headers.get("Host"),
                             .token = token_of_invocation(request),
-                            .sending = attempt_of(request)};
+                            .sending = trusted_attempt_of(request)};
   if (operation.carry_out == nullptr) return dynamodb::answer_without_feature(context, call, name);
   return store.checked(operation.carry_out(context, call));
 }

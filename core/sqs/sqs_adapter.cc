@@ -184,7 +184,7 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
       .trace = std::string(request.headers.get("X-Amzn-Trace-Id")),
       .requester = &requester,
       .right = right_of(asked.is_for_topics ? "sns" : "sqs", asked.action),
-      .attempt = attempt_of(request)};
+      .attempt = trusted_attempt_of(request)};
   if (requester.who.caller.kind == access::Caller::Kind::anonymous) {
     TRY(admit_unsigned(context_, call));
     call.sender = access::source_ip(request);  // AWS reports this as the SenderId, too.

@@ -99,6 +99,8 @@ HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::stri
   encoded.headers.push_back({"amz-sdk-invocation-id", invocation});
   if (service_.is_told_attempts) {
     encoded.headers.push_back({"amz-sdk-request", fmt::format("attempt={}; max=99", attempt)});
+    // The node treats the first attempts of this SDK in another way, so half of the calls are its.
+    if (hash64(invocation) % 2 == 0) encoded.headers.push_back({"User-Agent", "aws-sdk-cpp/1.11"});
   }
   return encoded;
 }

@@ -72,7 +72,7 @@ Fields lasting_part(const Request& request, Fields leaves) {
   return leaves;
 }
 
-// The ways in which SDKs name a call and count its attempts.
+// The ways in which SDKs name a call and count its attempts. libcurl repeats one unchanged.
 struct SdkHeaders {
   const char* id;
   const char* attempt;
@@ -85,6 +85,7 @@ constexpr SdkHeaders kSdkHeaders[] = {
     {"amz-sdk-invocation-id", "amz-sdk-request", "attempt=1", "attempt=2; max=3"},
     {"amz-sdk-invocation-id", "amz-sdk-request", "", ""},
     {"aws-sdk-invocation-id", "aws-sdk-retry", "0/0", "1/50"},
+    {"aws-sdk-invocation-id", "aws-sdk-retry", "0/0", "0/0"},
     {"amz-sdk-invocation-id", "amz-sdk-retry", "0/0/500", "1/25/495"}};
 
 }  // namespace
@@ -324,10 +325,12 @@ void Client::write_once(Request request, const Model& model) {
   if (!is_repeated_now && !do_shards_move()) return (void)write(request, model);
   const SdkHeaders& sdk = kSdkHeaders[++invocations_ % std::ssize(kSdkHeaders)];
   add(request.headers, {{sdk.id, name(decimal(invocations_))}});
+  const bool is_forked = sdk.is_forked && get(headers_of_caller_, "user-agent").empty();
+  if (is_forked) add(request.headers, {{"user-agent", "aws-sdk-cpp/1.11.833"}});
   Request first = request;
   add(first.headers, {{sdk.attempt, sdk.first}});
   if (!write(first, model)) return;
-  if (sdk.is_forked && is_calm_) {
+  if (is_forked && is_calm_) {
     report_.reached("requests: two calls had the same id");
     return (void)write(first, model);
   }

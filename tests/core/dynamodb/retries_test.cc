@@ -69,7 +69,8 @@ TEST_F(RetriesTest, EachFirstAttemptActsUnlessItsOwnRetryHas) {
 }
 
 TEST_F(RetriesTest, APutActsOnceAlthoughAStreamBeginsOrEndsInBetween) {
-  for (const std::string attempts : {"12 on", "12 off", "21 on", "21 off", "00 on", "00 off"}) {
+  for (const std::string attempts : {"12 on", "12 off", "21 on", "21 off", "00 on", "00 off",
+                                     "FF on", "FF off", "F2 on", "F2 off", "2F on", "2F off"}) {
     put(1, sdk_headers(attempts, attempts[0]));
     toggle_stream();
     put(2);
