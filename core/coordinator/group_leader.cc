@@ -47,6 +47,19 @@ Error failed_read(raft::RaftNode& raft, GroupId group, const Error& error) {
           "the stored data is damaged: " + error.message};
 }
 
+// A deposed leader may never apply the entry, because it was replaced or the disk hangs.
+Result<void> apply_while_leading(raft::RaftNode& raft, const Clock& clock, GroupId group,
+                                 raft::LogIndex index, Deadline deadline) {
+  constexpr Duration kLookAgainAfter = std::chrono::milliseconds(200);
+  while (true) {
+    const Deadline soon = std::min(deadline, Deadline::in(clock, kLookAgainAfter));
+    Result<void> applied = raft.wait_until_applied(group, index, soon);
+    if (applied || soon == deadline) return applied;
+    if (raft.core(group).role() != raft::Role::leader)
+      return Error{ErrorCode::not_leader, fmt::format("not leader of {}", to_string(group))};
+  }
+}
+
 // Who asked knows an older shard map than the group.
 Error has_moved(GroupId group) {
   return {ErrorCode::conflict,
@@ -249,7 +262,7 @@ Result<Answer> GroupLeader::read(GroupId group, const ReadRequest& request, Dead
     // A new leader's clock may be behind its log. Readers rely on Store::now() being past all
     // versions that they could have read.
     timestamps_.observe(state_.memory(group).clock.last);
-    if (request.at) TRY(raft_.wait_until_applied(group, stamped_before, deadline));
+    if (request.at) TRY(apply_while_leading(raft_, env_.clock, group, stamped_before, deadline));
     if (request.at) TRY(cover_snapshot(group, *request.at, deadline));
     auto outcome = state_.read(group, request);
     if (!outcome) return failed_read(raft_, group, outcome.error());

@@ -324,6 +324,10 @@ void RaftNode::notice_leader_change(Group& group) {
   if (stands && core.current_term() != group.seen_term) ++group.elections;
   const bool leads_on = core.role() == Role::leader && core.current_term() == group.seen_term;
   const bool lost_leadership = group.seen_role == Role::leader && !leads_on;
+  if (lost_leadership) {
+    const Duration grace = (disk_is_stalled(group) ? 0 : 4) * group.options.heartbeat_interval;
+    group.lost_lead = {group.seen_term, Deadline::in(env_.clock, grace)};
+  }
   if (!core.is_transferring()) {
     group.note_end_of_handover(core.current_term() == group.seen_term, env_.clock.now());
   }
@@ -340,8 +344,10 @@ void RaftNode::notice_leader_change(Group& group) {
 }
 
 // Another leader may commit what was proposed here, or may not: the honest answer is "unknown".
-// What is committed is applied here too, and answered then.
+// Whoever waits for a committed entry is woken, to heed Group::lost_lead.
 void RaftNode::give_up_proposals(Group& group) {
+  group.applied_changed.notify_all();
+  for (Proposal& proposal : group.proposals) proposal.decided.notify_all();
   for (auto next = group.proposals.begin(); next != group.proposals.end();) {
     Proposal& proposal = *next++;
     if (proposal.index <= group.core.commit_index()) continue;
@@ -474,7 +480,7 @@ Result<Bytes> RaftNode::propose(GroupId id, Bytes command, Deadline deadline, Ro
   wake(group);
   Proposal proposal(env_.scheduler, group, *index, group.core.current_term(), bytes);
   while (proposal.outcome == Proposal::Outcome::pending) {
-    if (!proposal.decided.wait(deadline) && proposal.outcome == Proposal::Outcome::pending) break;
+    if (!proposal.decided.wait(group.end_of_wait(proposal.term, deadline))) break;
   }
   switch (proposal.outcome) {
     case Proposal::Outcome::applied:
@@ -511,6 +517,7 @@ Result<LogIndex> RaftNode::confirm_leadership(GroupId id, Deadline deadline) {
 
 Result<void> RaftNode::linearizable_read(GroupId id, Deadline deadline) {
   Group& group = find(id);
+  const Term term = group.core.current_term();
   auto read_index = group.core.lease_read_index(env_.clock.now());
   if (read_index) {
     SOMETIMES(env_.marks, "raft: read under a lease");
@@ -518,7 +525,13 @@ Result<void> RaftNode::linearizable_read(GroupId id, Deadline deadline) {
   } else {
     TRY(read_index, confirm_leadership(id, deadline));
   }
-  return wait_until_applied(id, *read_index, deadline);
+  while (group.last_applied < *read_index) {
+    if (!group.applied_changed.wait(group.end_of_wait(term, deadline))) break;
+  }
+  if (group.last_applied >= *read_index) return {};
+  if (env_.clock.now() >= deadline.at)
+    return Error{ErrorCode::timed_out, fmt::format("{}: not applied in time", to_string(id))};
+  return Error{ErrorCode::not_leader, fmt::format("lost leadership of {}", to_string(id))};
 }
 
 Result<void> RaftNode::wait_until_applied(GroupId id, LogIndex index, Deadline deadline) {

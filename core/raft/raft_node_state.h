@@ -1,6 +1,7 @@
 // What RaftNode keeps of a group, and of those who wait. For the .cc files of RaftNode only.
 #pragma once
 
+#include <algorithm>
 #include <boost/intrusive/list.hpp>
 #include <map>
 #include <memory>
@@ -99,6 +100,18 @@ struct RaftNode::Group {
   std::optional<NodeId> seen_leader;
   bool seen_transferring = false;
   WaitQueue leader_changed;
+
+  // A deposed leader answers for what is committed, but only if it applies that soon. Its disk may
+  // hang, and its callers are then better served by the new leader.
+  struct LostLead {
+    Term term;
+    Deadline waits_end;
+  };
+  std::optional<LostLead> lost_lead;
+  // Returns how long a caller may wait who found this node leading in the term.
+  Deadline end_of_wait(Term led_in, Deadline own) const {
+    return lost_lead && lost_lead->term >= led_in ? std::min(own, lost_lead->waits_end) : own;
+  }
 
   // What was last told of the configuration in force: its index, and whether it was committed.
   std::optional<LogIndex> seen_configuration;

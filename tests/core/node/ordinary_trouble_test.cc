@@ -80,4 +80,22 @@ TEST_F(OrdinaryTroubleTest, AnOutageEndsShortRequestsEarlyAndNoTransferThatHasBe
   }
 }
 
+// The followers commit what the leader can neither store nor apply.
+TEST_F(OrdinaryTroubleTest, ALeaderWhoseDiskHangsHoldsNoRequestAtAnyNode) {
+  ASSERT_EQ(finish(begin(leader_, {"PUT", "/data/note", {}, "1"})).status, 200);
+  machine(leader_).disk().stick();
+  std::vector<const Call*> calls;
+  for (int round = 0; round < 20; ++round) {
+    for (const std::size_t number : {leader_, follower_}) {
+      calls.push_back(&begin(number, {"PUT", "/data/note", {}, "2"}));
+      calls.push_back(&begin(number, {"GET", "/data/note"}));
+    }
+    nodes_.run_for(250ms);
+  }
+  for (const Call* const call : calls) {
+    EXPECT_EQ(finish(*call).status, 200);
+    EXPECT_LT(call->took, 8s);
+  }
+}
+
 }  // namespace keelson::scenarios::ordinary_trouble_test

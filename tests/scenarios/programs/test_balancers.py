@@ -14,7 +14,7 @@ BALANCERS = pathlib.Path(ROOT, "tools", "balancers")
 # Each node has recovered before the next event, so every promise applies to every request.
 EVENTS = ["at 1s: action transfer", "1s later: cut_clients leader for 1.8s", "10s later: kill leader for 1s",
           "8s later: stop leader for 8s", "15s later: crash leader for 2s", "9s later: cut_clients leader for 7s",
-          "14s later: isolate leader for 9s", "16s later: pause leader for 9s"]
+          "14s later: isolate leader for 9s", "16s later: pause leader for 9s", "16s later: stuck_disk leader for 12s"]
 PLANTED = {
     "no upload fails": ("inter 1s fall 3", "inter 100ms fall 2", "at 1s: cut_clients leader for 2s"),
     "no write waits": (" on-marked-down shutdown-sessions", "", "at 1s: pause leader for 9s"),

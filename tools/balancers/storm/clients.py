@@ -40,7 +40,7 @@ class Watch:
     def __init__(self) -> None:
         self.faults: list[Fault] = []
         self.last: dict[str, tuple[float, str, str]] = {}  # The time, life and state of each node's latest message.
-        self.alone_since: dict[str, float] = {}
+        self.since: dict[tuple[str, str], float] = {}  # By a node and the trouble that it reports.
         self.accepts: dict[tuple[str, float], bool] = {}  # By a node and the begin of its silence.
 
     def run(self) -> None:
@@ -69,10 +69,11 @@ class Watch:
             self.faults.append(Fault(node, promises.FROZEN, heard, now))
         elif life == last_life and now - heard > self.SILENCE_S:
             self.faults.append(Fault(node, promises.UNREACHABLE, heard, now))
-        if state == "alone":
-            self.alone_since.setdefault(node, now - 3 * witness.EVERY_S)
-        elif node in self.alone_since:
-            self.faults.append(Fault(node, promises.ALONE, self.alone_since.pop(node), now))
+        for trouble, kind in (("alone", promises.ALONE), ("hung", promises.HUNG)):
+            if state == trouble:
+                self.since.setdefault((node, trouble), now - 3 * witness.EVERY_S)
+            elif (node, trouble) in self.since:
+                self.faults.append(Fault(node, kind, self.since.pop((node, trouble)), now))
 
 
 def connect() -> http.client.HTTPConnection:

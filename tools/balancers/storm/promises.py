@@ -12,6 +12,7 @@ DEAD = "killed or without power"
 UNREACHABLE = "cut from the balancer"
 FROZEN = "frozen"
 ALONE = "cut from its peers"
+HUNG = "waiting for its disk"
 
 
 class Fault(NamedTuple):
@@ -45,6 +46,8 @@ def has_majority(near: list[Fault]) -> bool:
 
 def may_have_reached(request: Request, fault: Fault, balancer: Balancer) -> bool:
     """A node that accepts connections gets requests until it misses the quick probe. Any other gets none."""
+    if fault.kind == HUNG:  # It passes the probe for an election timeout after its next write.
+        return request.begin <= fault.begin + 3
     accepts = fault.kind in (FROZEN, ALONE) or balancer.shares_connections
     return request.begin <= fault.begin + (1.5 if accepts else 0.4)
 

@@ -7,10 +7,27 @@ import os
 import signal
 import socket
 import sys
+import threading
 import time
 
 PORT = 7100
 EVERY_S = 0.1
+FOLDER = "/srv"
+
+
+class Disk(threading.Thread):
+    """Syncs a folder of the node's disk again and again."""
+
+    def __init__(self) -> None:
+        super().__init__(daemon=True)
+        self.rounds_since_sync = 0
+
+    def run(self) -> None:
+        folder = os.open(FOLDER, os.O_RDONLY)
+        while True:
+            os.fsync(folder)
+            self.rounds_since_sync = 0
+            time.sleep(EVERY_S)
 
 
 def main() -> int:
@@ -21,15 +38,19 @@ def main() -> int:
     link.bind(("", PORT))
     life = f"{socket.gethostname()} {os.urandom(4).hex()}"
     silent_rounds = 0
+    disk = Disk()
+    disk.start()
     while True:
         silent_rounds += 1
+        disk.rounds_since_sync += 1
         try:
             while link.recv(100):
                 silent_rounds = 0
         except BlockingIOError:
             pass
         has_ended, status = os.waitpid(node, os.WNOHANG)
-        state = "ended" if has_ended else "alone" if silent_rounds > 2 else "well"
+        trouble = "alone" if silent_rounds > 2 else "hung" if disk.rounds_since_sync > 2 else "well"
+        state = "ended" if has_ended else trouble
         for receiver in receivers:
             link.sendto(f"{life} {state}".encode(), receiver)
         if has_ended:
