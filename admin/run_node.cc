@@ -72,6 +72,7 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
     if (node.reason_to_stop()) return *node.reason_to_stop();
     return {};
   };
+  if (hooks.has_admin_port) node.expect_listener("admin", config.admin_listen);
   TRY(const bool serves, node.start(hooks.on_waiting));
   if (!serves) return end();
   node.value_repair().name_keys_by(admin::row_names(env.clock, node.coordinator()));

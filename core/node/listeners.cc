@@ -53,6 +53,34 @@ void warn_of_loopback(EventLog& log, std::string_view listener, const Address& a
                                 setting_of(listener), asked, used));
 }
 
+// Port 0 is never in use, and the system might choose one that a later listener needs.
+void BoundPorts::want(std::string listener, Address address, bool is_optional) {
+  const auto parts = split_address(address);
+  if (!parts || parts->port == 0) return;
+  wanted_.push_back({std::move(listener), std::move(address), is_optional});
+}
+
+Result<void> BoundPorts::bind() {
+  CHECK(bound_.empty());
+  for (const auto& [listener, address, is_optional] : wanted_) {
+    auto port = network_.listen(address);
+    if (port) {
+      bound_[address] = *std::move(port);
+    } else if (!is_optional || port.error().code != ErrorCode::unavailable) {
+      release();
+      return Error{port.error().code,
+                   fmt::format("{}: {}", setting_of(listener), port.error().message)};
+    }
+  }
+  return {};
+}
+
+Result<std::unique_ptr<Listener>> BoundPorts::listen(const Address& address) {
+  auto held = bound_.extract(address);
+  if (held.empty()) return network_.listen(address);
+  return std::move(held.mapped());
+}
+
 Result<void> Listeners::open(const ListenerEntry& entry) {
   auto open = std::make_unique<Open>();
   api::HttpHandler* handler = &entry.handler;
@@ -83,7 +111,7 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
     options.long_waits = entry.awaited == nullptr ? &entry.handler : entry.awaited;
   }
   if (entry.tls != nullptr && !entry.tls->empty()) {
-    open->tls = std::make_unique<raft::TlsNetwork>(env_.network, env_.clock, *entry.tls);
+    open->tls = std::make_unique<raft::TlsNetwork>(network_, env_.clock, *entry.tls);
   }
   if (open->tls || !entry.proxies.empty()) {
     options.describe_client = [proxies = entry.proxies](const Connection& connection,
@@ -93,7 +121,7 @@ Result<void> Listeners::open(const ListenerEntry& entry) {
       proxies.apply(request);
     };
   }
-  Network& network = open->tls ? *open->tls : env_.network;
+  Network& network = open->tls ? *open->tls : network_;
   open->server = std::make_unique<api::HttpServer>(env_.clock, env_.scheduler, network, *handler,
                                                    metrics_, std::move(options));
   if (auto started = open->server->start(entry.address); !started) {

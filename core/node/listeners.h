@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/access/trusted_proxies.h"
 #include "core/http/http_server.h"
@@ -57,12 +58,45 @@ Result<void> wait_to_listen(Env& env, Duration span, const std::function<Result<
 void warn_of_loopback(EventLog& log, std::string_view listener, const Address& asked,
                       const Address& used);
 
+// BoundPorts: a network that holds ports until their listeners open. A node binds all its ports
+// before it takes part in Raft, so that it never votes, leads or is ready while it waits for one.
+class BoundPorts : public Network {
+ public:
+  // `network` outlives this object.
+  explicit BoundPorts(Network& network) : network_(network) {}
+
+  void want(std::string listener, Address address, bool is_optional);
+  // Binds all that are wanted, or none: nobody would answer at the others during a wait. An
+  // optional one may be missing. Errors: as Listeners::open().
+  Result<void> bind();
+  void release() { bound_.clear(); }
+
+  Result<std::unique_ptr<Listener>> listen(const Address& address) override;
+  Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline) override {
+    return network_.connect(address, deadline);
+  }
+
+ private:
+  struct Wanted {
+    std::string listener;
+    Address address;
+    bool is_optional = false;
+  };
+
+  Network& network_;
+  std::vector<Wanted> wanted_;
+  std::map<Address, std::unique_ptr<Listener>> bound_;
+};
+
 class Listeners {
  public:
   // The references outlive this object.
   Listeners(Env& env, const ListenerLimits& limits, kv::Leadership& leadership,
             api::Metrics& metrics)
-      : env_(env), limits_(limits), leadership_(leadership), metrics_(metrics) {}
+      : Listeners(env, limits, leadership, metrics, env.network) {}
+  Listeners(Env& env, const ListenerLimits& limits, kv::Leadership& leadership,
+            api::Metrics& metrics, Network& network)
+      : env_(env), network_(network), limits_(limits), leadership_(leadership), metrics_(metrics) {}
 
   // Begins to serve. Errors: those of Network::listen, the message naming the listener. REQUIRES:
   // no other has this name.
@@ -95,6 +129,7 @@ class Listeners {
   };
 
   Env& env_;
+  Network& network_;
   const ListenerLimits limits_;
   kv::Leadership& leadership_;
   api::Metrics& metrics_;

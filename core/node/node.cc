@@ -47,6 +47,11 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
     metrics_.gauge("keelson_disk_problems", "Damage to the log, and files that cannot be read now")
         .set(std::ssize(disk_problems()));
   });
+  expect_listener("s3", config_.s3_listen);
+  expect_listener("dynamodb", config_.dynamodb_listen);
+  expect_listener("sqs", config_.sqs_listen);
+  expect_listener(std::string(kSharedListener), config_.shared_listen);
+  expect_listener("metrics", config_.metrics_listen);
 }
 
 Node::~Node() = default;
@@ -128,6 +133,11 @@ std::vector<std::string> Node::disk_problems() const {
 std::vector<std::string> Node::job_stalls() const {
   if (services_ == nullptr) return {};
   return services_->job_stalls(coordinator_->is_leader());
+}
+
+void Node::expect_listener(std::string name, Address address) {
+  const bool is_optional = std::ranges::count(config_.optional_listeners, name) > 0;
+  ports_.want(std::move(name), std::move(address), is_optional);
 }
 
 Result<void> Node::serve(const ListenerEntry& entry) {

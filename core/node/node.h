@@ -72,6 +72,9 @@ class Node : private raft::TransportHandler {
   Node(Env& env, NodeConfig config, raft::RaftObserver* observer = nullptr);
   ~Node() override;
 
+  // Lets start() bind the port of a listener that serve() opens afterwards.
+  void expect_listener(std::string name, Address address);
+
   // Opens the data directory, joins the peers and serves (true). A node with a new directory waits
   // for a cluster, as long as it takes; false when env.stop_requested was set meanwhile, and there
   // is nothing to drain. Errors: invalid_argument (configuration, a directory of another node),
@@ -188,7 +191,9 @@ class Node : private raft::TransportHandler {
   Result<void> count_groups(const Shape& stored);
   void build_transport(const Shape& stored);
   void build_membership(Shape stored);
+  Result<void> bind_ports();
   Result<void> listen_to_peers();
+  Result<bool> join_cluster(const std::function<void()>& on_waiting);
   Result<bool> find_cluster();
   void adopt_shape();
   void build_groups();
@@ -226,6 +231,7 @@ class Node : private raft::TransportHandler {
 
   // Each part is destroyed before those above it, which it may use.
   Exclusion exclusion_{env_};
+  BoundPorts ports_{env_.network};
   const std::unique_ptr<NodeDirectory> directory_;
   std::unique_ptr<NodeCalls> calls_;
   std::function<Bytes(NodeId from, Bytes request)> serve_admin_call_;

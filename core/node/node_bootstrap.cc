@@ -65,7 +65,6 @@ date::MajorityClock::Cluster Node::cluster_for_clock() const {
 
 // False when the node was asked to stop while it waited.
 Result<bool> Node::find_cluster() {
-  if (!directory_->identity().founders.empty()) return true;
   std::vector<NodeId> others;
   for (const auto& [id, address] : config_.peers) {
     if (id != config_.node_id) others.push_back(id);

@@ -56,14 +56,12 @@ Duration election_timeout_for_requests(const NodeConfig& config) {
 Result<bool> Node::start(const std::function<void()>& on_waiting) {
   TRY(open_parts());
   const auto listening =
-      wait_to_listen(env_, config_.listen_patience, [this] { return listen_to_peers(); });
+      wait_to_listen(env_, config_.listen_patience, [this] { return bind_ports(); });
   if (!listening && env_.stop_requested.is_set()) return false;
   if (!listening) return listening.error();
   warn_of_loopback(env_.log, "raft", config_.raft_listen, transport_->address());
   joining_->seek_members();
-  const bool bootstraps_alone = config_.bootstrap && config_.peers.size() == 1;
-  if (on_waiting && directory_->identity().founders.empty() && !bootstraps_alone) on_waiting();
-  TRY(const bool is_founded, find_cluster());
+  TRY(const bool is_founded, join_cluster(on_waiting));
   if (!is_founded) {
     joining_->stop();
     transport_->stop();
@@ -97,6 +95,28 @@ Result<void> Node::open_parts() {
   calls_->route_to(CallKind::secrets, *secret_watch_);
   key_requirement_ = std::make_unique<KeyRequirement>(env_, config_, *transport_);
   return key_requirement_->open(deadline);
+}
+
+// The peers' port comes last, so that they count a node that waits as absent.
+Result<void> Node::bind_ports() {
+  TRY(ports_.bind());
+  Result<void> listening = listen_to_peers();
+  if (!listening) ports_.release();
+  return listening;
+}
+
+// A new directory may wait for ever. Its clients are refused meanwhile, and not left unanswered.
+Result<bool> Node::join_cluster(const std::function<void()>& on_waiting) {
+  if (!directory_->identity().founders.empty()) return true;
+  ports_.release();
+  const bool bootstraps_alone = config_.bootstrap && config_.peers.size() == 1;
+  if (on_waiting && !bootstraps_alone) on_waiting();
+  TRY(const bool is_founded, find_cluster());
+  if (!is_founded) return false;
+  const auto bound =
+      wait_to_listen(env_, config_.listen_patience, [this] { return ports_.bind(); });
+  if (bound || env_.stop_requested.is_set()) return bound.has_value();
+  return bound.error();
 }
 
 Result<void> Node::listen_to_peers() {
@@ -287,7 +307,7 @@ Result<void> Node::open_listeners() {
                      .handle_time = std::max(config_.request_timeout, config_.probe_timeout),
                      .probe_budget = config_.probe_timeout,
                      .memory = request_memory_.get()},
-      *siblings_, metrics_);
+      *siblings_, metrics_, ports_);
   using api::ProbeStyle;
   TRY(const auto proxies, access::TrustedProxies::parse(config_.trusted_proxies));
   const auto serve_data = [&](ListenerEntry entry) {

@@ -98,4 +98,23 @@ TEST_F(OrdinaryTroubleTest, ALeaderWhoseDiskHangsHoldsNoRequestAtAnyNode) {
   }
 }
 
+TEST_F(OrdinaryTroubleTest, ANodeThatWaitsForAPortIsAbsent) {
+  for (const int port : {kDynamodbPort, kAdminPort}) {
+    machine(follower_).kill();
+    nodes_.cluster().start();
+    bool is_held = true;
+    machine(follower_).spawn("another program", [&](Env& env) {
+      const auto holder = env.network.listen(Cluster::address(follower_, port));
+      EXPECT_TRUE(holder.has_value());
+      while (is_held) env.scheduler.sleep_for(100ms);
+    });
+    nodes_.run_for(6s);
+    EXPECT_EQ(finish(begin(follower_, {"GET", "/healthz/ready"})).status, 0);
+    EXPECT_FALSE(nodes_.cluster().node(leader_)->raft().all_members_speak(GroupId(0), 1));
+    is_held = false;
+    nodes_.run_for(6s);
+    EXPECT_EQ(finish(begin(follower_, {"GET", "/healthz/ready"})).status, 200);
+  }
+}
+
 }  // namespace keelson::scenarios::ordinary_trouble_test
