@@ -15,6 +15,7 @@
 // Every node is asked at once; each says how it is and whom it reaches. Reasons, the worst first:
 //
 //   superseded    the asked node does not serve, because this node was recovered without it
+//   removed       the asked node belongs to no group, so it does not know the present members
 //   address       the asked node does not use the address that it has for this absent node
 //   no_leader     the group cannot be read or written: a majority of its voters does not answer or
 //                 has lost its data or awaits the snapshot of a recovery, or nobody has led it for

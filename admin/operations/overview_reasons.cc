@@ -282,6 +282,18 @@ void judge_diverged(const NodeReports& reports, std::vector<Reason>& reasons) {
   }
 }
 
+// Its list of members ends with its removal, so the others' reports cannot show that all is well.
+void judge_removal(const ClusterStatus& own, std::vector<Reason>& reasons) {
+  if (own.groups.empty() || !std::ranges::all_of(own.groups, &GroupStatus::is_elsewhere)) return;
+  reasons.push_back({.code = "removed",
+                     .text = fmt::format("{0} is no member: it was removed from the cluster, or is "
+                                         "not added yet. What it says of the others may be "
+                                         "outdated, so ask a member. If it was removed, stop {0} "
+                                         "and disable its service.",
+                                         to_string(own.node_id)),
+                     .node = own.node_id});
+}
+
 // These are the asked node's own findings. They explain why the others do not answer it.
 void judge_absent(NodeId self, const NodeStatus& own, const NodeReports& reports,
                   std::vector<Reason>& reasons) {
@@ -522,6 +534,7 @@ void Overview::judge_clocks(std::vector<Reason>& reasons) const {
 
 std::vector<Reason> Overview::judge(const NodeReports& reports) {
   std::vector<Reason> reasons;
+  judge_removal(view_.status(), reasons);
   judge_leaders(reports, reasons);
   judge_majorities(reports, reasons);
   judge_foreign(reports, reasons);
@@ -550,9 +563,9 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_certificates(*report, date::of_machine(clock_), reasons);
   }
   static constexpr std::string_view kWorstFirst[] = {
-      "superseded", "address", "no_leader", "no_writes", "damage",      "rollback",   "diverged",
-      "foreign",    "keys",    "secrets",   "disk_full", "unreachable", "redundancy", "lagging",
-      "placement",  "job",     "date",      "disk_low",  "clock",       "certificate"};
+      "superseded", "removed",   "address", "no_leader", "no_writes", "damage",      "rollback",
+      "diverged",   "foreign",   "keys",    "secrets",   "disk_full", "unreachable", "redundancy",
+      "lagging",    "placement", "job",     "date",      "disk_low",  "clock",       "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

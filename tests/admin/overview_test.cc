@@ -335,6 +335,15 @@ TEST_F(OverviewTest, ItSaysFirstWhyAMemberIsAbsent) {
   EXPECT_TRUE(reasons(look()).starts_with("superseded n1, "));
 }
 
+TEST_F(OverviewTest, ANodeThatWasRemovedSaysSoFirst) {
+  other.groups[GroupId(0)].is_leader = true;
+  cluster.now.groups[0].is_leader = false;
+  cluster.now.groups[0].is_elsewhere = true;
+  EXPECT_EQ(reasons(look()), "removed n2");
+  answers = false;
+  EXPECT_TRUE(reasons(look()).starts_with("removed n2, "));
+}
+
 TEST_F(OverviewTest, AClockThatIsOffIsNamed) {
   clock_error = 400;
   EXPECT_EQ(reasons(look()), "");

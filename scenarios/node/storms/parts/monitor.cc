@@ -224,6 +224,9 @@ class Monitor : public DrawnEpisode {
       if (before.is_stopping) facts.stopping.insert(node);
       if (serving_node(node) != nullptr && !after.is_stopping) facts.serving.insert(node);
     }
+    // A node that was added again may not have heard of that yet.
+    if (!has_settled_members(asked_node, GroupId(0), asked) || asked.members != answered.members)
+      facts.possible_codes.insert("removed");
     facts.weak_group = weak_group_led_by(asked_node, asked, answered);
     // The asked node may not have heard of a recent change of members.
     const raft::Configuration& all = asked.members.at(GroupId(0));
