@@ -54,6 +54,8 @@ struct Replica {
   // Releases up to 0.11.0 leave these empty.
   std::vector<TermEnd> term_ends = {};
   bool is_frozen = false;  // Its node keeps it out of a later epoch (core/node/holds.h).
+  // It has this much of a snapshot that is on its way. Releases up to 0.11.0 do not say.
+  std::uint64_t snapshot_bytes = 0;
 };
 
 struct NodeReport {

@@ -144,6 +144,22 @@ TEST_F(ForcedRecoveryTest, AHealthyGroupIsRefusedAndARecoveredOneIsSkipped) {
   EXPECT_EQ(recover({kFirst, kSecond}, {}), "");
 }
 
+TEST_F(ForcedRecoveryTest, EmptyMachinesGetTheirVotesOnlyAfterTheirData) {
+  lose_the_others();
+  for (const std::size_t number : {2, 3}) machine(number).disk().wipe();
+  nodes_.cluster().start();
+  nodes_.run_for(2s);
+  ASSERT_EQ(recover({kFirst, kSecond}, {}), "");
+  const raft::Raft& core = first().raft().core(kSecond);
+  EXPECT_EQ(core.configuration().voters_count(), 1U);
+  const recovery::ArrivingSnapshots& arrivals = nodes_.cluster().node(2)->recovery().arrivals();
+  EXPECT_TRUE(nodes_.world().run_until([&] { return arrivals.received_bytes(kSecond) > 0; },
+                                       nodes_.world().now() + 3s));
+  nodes_.run_for(5s);
+  EXPECT_EQ(core.configuration().voters_count(), 3U);
+  EXPECT_EQ(arrivals.received_bytes(kSecond), 0U);
+}
+
 TEST_F(ForcedRecoveryTest, ANodeRunsOneAtATime) {
   lose_the_others();
   machine(1).disk().stick();
