@@ -15,56 +15,65 @@ constexpr GroupId kDefaultGroup(0);
 
 }  // namespace
 
-void Holds::start(Duration heartbeat_interval, Duration election_timeout) {
-  interval_ = heartbeat_interval;
-  patience_ = 2 * election_timeout;  // Within this time a node has dialled all peers.
-  refresh();
-}
-
 bool Holds::admit(NodeId from, Incarnation directory, GroupId group, raft::Epoch epoch) {
   if (epoch == raft::Epoch()) return true;
   const auto known = epochs_.known().find(group);
   if (known == epochs_.known().end() || epoch > known->second) {
     const Hold told{from, directory, epoch, {group}};
-    if (awaits_forks(told) || !may_enter(told)) return false;
+    if (keeps_writes(told)) return false;
+    if (must_wait(from, group)) {
+      wait(told);
+      return false;
+    }
+    // Such holds were only to last until the node could judge for itself.
+    if (timeline_.end_holds()) refresh();
   }
   if (timeline_.holds().empty()) timeline_.adopt_forks(epoch);
   return true;
 }
 
-bool Holds::may_enter(const Hold& told) {
-  if (timeline_.keeps_writes() || has_more_than_forks()) {
-    SOMETIMES(env_.marks, "node: kept the writes that a recovery lacks");
-    if (timeline_.hold({told.node, told.directory, told.epoch, told.groups, true})) refresh();
-    return false;
-  }
-  // Any other hold was only to last until the node could judge for itself.
-  if (timeline_.end_holds()) refresh();
+bool Holds::keeps_writes(const Hold& told) {
+  if (!timeline_.keeps_writes() && !has_more_than_forks()) return false;
+  SOMETIMES(env_.marks, "node: kept the writes that a recovery lacks");
+  if (timeline_.hold({told.node, told.directory, told.epoch, told.groups, config_.node_id}))
+    refresh();
   return true;
 }
 
-bool Holds::awaits_forks(const Hold& told) {
-  const GroupId group = told.groups.front();
-  const bool has_log = raft_.has_group(group) && raft_.core(group).last_log_index().value > 0;
-  if (!has_log || timeline_.tells_forks(told.node) || timeline_.keeps_writes()) return false;
-  if (told_without_forks_.empty()) wait_ends_ = env_.clock.now() + patience_;
-  Hold& latest = told_without_forks_[group];
-  if (told.epoch > latest.epoch) latest = told;
-  timeline_.hold(told);
-  refresh();
-  return true;
+bool Holds::must_wait(NodeId from, GroupId group) const {
+  const auto has_log = [this](GroupId one) {
+    return raft_.has_group(one) && raft_.core(one).last_log_index() != raft::LogIndex();
+  };
+  if (!timeline_.tells_forks(from) && has_log(group)) return true;
+  if (config_.cores == 1 || std::ranges::none_of(raft_.groups(), has_log)) return false;
+  return !awaited_.empty() ||
+         std::ranges::any_of(timeline_.known_forks(), [this](const recovery::Fork& fork) {
+           const auto known = epochs_.known().find(fork.group);
+           return known == epochs_.known().end() || fork.epoch > known->second;
+         });
 }
 
 // A peer that does not lead tells an epoch only once, so the node must remember it.
-void Holds::end_wait_for_forks() {
+void Holds::wait(const Hold& told) {
+  // Within this time a machine has dialled all peers, from all its cores.
+  if (awaited_.empty()) wait_ends_ = env_.clock.now() + 2 * config_.election_timeout;
+  Hold& latest = awaited_[told.groups.front()];
+  if (told.epoch > latest.epoch) latest = told;
+  timeline_.hold(told);
+  refresh();
+}
+
+void Holds::end_wait() {
   // Such a hold has ended because the peer was emptied, or because another has told the forks.
-  std::erase_if(told_without_forks_, [this](const auto& each) {
+  std::erase_if(awaited_, [this](const auto& each) {
     return std::ranges::count(timeline_.holds(), each.second.directory, &Hold::directory) == 0;
   });
   if (env_.clock.now() < wait_ends_) return;
-  for (const auto& [group, told] : std::exchange(told_without_forks_, {})) {
-    if (!may_enter(told)) continue;
+  for (const auto& [group, told] : std::exchange(awaited_, {})) {
+    if (keeps_writes(told)) continue;
+    if (timeline_.end_holds()) refresh();
     timeline_.adopt_forks(told.epoch);
+    timeline_.note_seal(told.epoch, marks_.own());
     epochs_.enter(group, told.epoch);
   }
 }
@@ -93,10 +102,10 @@ void Holds::refresh() {
   for (const GroupId group : raft_.groups()) raft_.set_frozen(group, held.contains(group));
   if (held.empty() || is_stopped_ || fiber_.size() > 0) return;
   fiber_.spawn("hold replicas", [this] {
-    while (!timeline_.holds().empty() || !told_without_forks_.empty()) {
-      hand_over_default_group(Deadline::in(env_.clock, patience_));
-      env_.scheduler.sleep_for(interval_);
-      end_wait_for_forks();
+    while (!timeline_.holds().empty() || !awaited_.empty()) {
+      hand_over_default_group(Deadline::in(env_.clock, 2 * config_.election_timeout));
+      env_.scheduler.sleep_for(config_.heartbeat_interval);
+      end_wait();
     }
   });
 }

@@ -6,12 +6,14 @@
 // replicas, and is superseded (timeline.h). Its sessions stay, because a group that was not
 // recovered may need its vote.
 //
-// A peer of an earlier release tells the epoch, but no forks. The node then holds still for a
-// moment, in which a later release may tell them.
+// A node without such writes may first hold still for a moment. A peer of an earlier release tells
+// the epoch but no forks, and another peer may yet tell them. And a sibling may have writes: an
+// operator empties whole machines, so all cores must take the same side.
 #pragma once
 
 #include <map>
 
+#include "core/node/node_config.h"
 #include "core/node/timeline.h"
 #include "core/raft/raft_node.h"
 #include "core/recovery/epochs.h"
@@ -22,17 +24,18 @@ namespace keelson {
 class Holds {
  public:
   // The references outlive this object.
-  Holds(Env& env, Timeline& timeline, raft::RaftNode& raft, const kv::StateStore& state,
-        recovery::Epochs& epochs)
+  Holds(Env& env, const NodeConfig& config, Timeline& timeline, const raft::PeerMarks& marks,
+        raft::RaftNode& raft, const kv::StateStore& state, recovery::Epochs& epochs)
       : env_(env),
+        config_(config),
         timeline_(timeline),
+        marks_(marks),
         raft_(raft),
         state_(state),
         epochs_(epochs),
         fiber_(env.scheduler) {}
 
   // None of these suspends.
-  void start(Duration heartbeat_interval, Duration election_timeout);
   void stop() {
     is_stopped_ = true;
     fiber_.stop();
@@ -46,20 +49,21 @@ class Holds {
   void refresh();
 
  private:
-  bool may_enter(const Hold& told);
-  bool awaits_forks(const Hold& told);
-  void end_wait_for_forks();
+  bool keeps_writes(const Hold& told);
+  bool must_wait(NodeId from, GroupId group) const;
+  void wait(const Hold& told);
+  void end_wait();
   bool has_more_than_forks() const;
   void hand_over_default_group(Deadline deadline);
 
   Env& env_;
+  const NodeConfig& config_;
   Timeline& timeline_;
+  const raft::PeerMarks& marks_;
   raft::RaftNode& raft_;
   const kv::StateStore& state_;
   recovery::Epochs& epochs_;
-  Duration interval_{};
-  Duration patience_{};
-  std::map<GroupId, Hold> told_without_forks_;
+  std::map<GroupId, Hold> awaited_;  // It has the latest epoch that each group was told.
   Instant wait_ends_;  // It is valid while that map has an entry.
   bool is_stopped_ = false;
   TaskGroup fiber_;

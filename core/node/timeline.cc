@@ -19,7 +19,7 @@ constexpr auto wire_form(protobuf::Of<Successor>) {
 constexpr auto wire_form(protobuf::Of<Hold>) {
   using protobuf::field;
   return std::tuple(field(1, &Hold::node), field(2, &Hold::directory), field(3, &Hold::epoch),
-                    field(4, &Hold::groups), field(5, &Hold::has_writes));
+                    field(4, &Hold::groups), field(5, &Hold::keeper));
 }
 constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
   using protobuf::field;
@@ -244,8 +244,9 @@ bool Timeline::hold(const Hold& found) {
   std::vector<Hold>& all = stored_.holds;
   auto known = std::ranges::find(all, found.directory, &Hold::directory);
   if (known == all.end()) known = all.insert(known, {found.node, found.directory, found.epoch, {}});
-  bool has_changed = found.has_writes && !std::exchange(known->has_writes, true);
+  bool has_changed = found.keeper != NodeId() && known->keeper == NodeId();
   if (has_changed) {
+    known->keeper = found.keeper;
     env_.log.event("node", "keeps writes that " + to_string(found.node) +
                                " lacks since a recovery, and does not serve: choose a side");
   }
@@ -258,8 +259,12 @@ bool Timeline::hold(const Hold& found) {
   return has_changed;
 }
 
+// Without writes no side is given up, so the same member may supersede this node another time.
 bool Timeline::end_holds() {
-  return end_holds_if([](const Hold&) { return true; });
+  if (keeps_writes()) return end_holds_if([](const Hold&) { return true; });
+  if (std::exchange(stored_.holds, {}).empty()) return false;
+  store_soon();
+  return true;
 }
 
 // A machine that was only rolled back has a new incarnation too. It tells its epochs again.
@@ -290,7 +295,8 @@ std::set<GroupId> Timeline::held_groups() const {
 }
 
 bool Timeline::keeps_writes() const {
-  return std::ranges::any_of(stored_.holds, &Hold::has_writes);
+  return std::ranges::any_of(stored_.holds,
+                             [](const Hold& each) { return each.keeper != NodeId(); });
 }
 
 std::vector<recovery::Fork> Timeline::known_forks() const {
@@ -323,8 +329,12 @@ void Timeline::hear_of_recoveries(const StoredTimeline& told,
   }
   for (const Hold& each : told.holds) {
     const bool has_ended = std::ranges::count(stored_.ended_holds, each.directory) > 0;
-    if (!has_ended && each.epoch > stored_.sealed_in && !is_at_hand(each.node))
+    if (has_ended || each.epoch <= stored_.sealed_in) continue;
+    if (each.keeper != NodeId() && share_machine(each.keeper, self_)) {
+      hold(each);
+    } else if (!is_at_hand(each.node)) {
       hold({each.node, each.directory, each.epoch, each.groups});
+    }
   }
 }
 

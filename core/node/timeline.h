@@ -63,7 +63,8 @@ struct Hold {
   Incarnation directory;
   raft::Epoch epoch;            // That node is in this epoch,
   std::vector<GroupId> groups;  // and has left this node's epoch in these groups.
-  bool has_writes = false;      // Otherwise this node has yet to compare its logs with the forks.
+  // This machine has writes that the recovery lacks. It is 0 until the node knows of any.
+  NodeId keeper = {};
 };
 
 // This is the content of the file.
@@ -99,6 +100,7 @@ class Timeline {
   void stop() { fibers_.stop(); }
   // The log of the default group ended here when this node started.
   void note_start(raft::LogIndex last) { last_at_start_ = last; }
+  void note_own_id(NodeId self) { self_ = self; }
   void note_seal(raft::Epoch epoch, const raft::LogMark& own);
 
   raft::Epoch sealed_in() const { return stored_.sealed_in; }
@@ -178,6 +180,7 @@ class Timeline {
   Result<void> store();
 
   Env& env_;
+  NodeId self_;
   StoredTimeline stored_;
   Bytes news_;
   std::vector<recovery::Fork> heard_forks_;

@@ -60,7 +60,8 @@ NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& dire
              coordinator, calls.caller(CallKind::recovery)),
       watcher(env, config.node_id, config.election_timeout, groups, raft, directory.state()),
       log(env, options_of_repairs(config), raft, directory.state(), directory.wal(), groups),
-      holds(env, directory.timeline(), raft, directory.state(), groups.epochs()) {
+      holds(env, config, directory.timeline(), directory.marks(), raft, directory.state(),
+            groups.epochs()) {
   values.learn_versions_from(transport);
   calls.route_to(CallKind::value, values);
   calls.route_to(CallKind::replacement, state);
@@ -73,7 +74,7 @@ void NodeRepairs::start(const NodeConfig& config, const raft::Transport& transpo
     return !values.has_recalled_damage() ||
            groups.losses().awaits_acceptance(Deadline::in(groups.clock(), patience));
   });
-  holds.start(config.heartbeat_interval, config.election_timeout);
+  holds.refresh();
   recovery::Epochs& epochs = groups.epochs();
   epochs.start(config.election_timeout);
   for (const NodeId id : epochs.peers()) {

@@ -107,8 +107,10 @@ void ReturnedMachines::check_has_nothing_more(NodeId id, GroupId group) {
 // With damage, the merge may choose another founder than the plan.
 void ReturnedMachines::check_has_cause(NodeId id) {
   const auto has_longer_log = [&](const auto& founder) {
-    const raft::Raft* const core = replica(id, founder.first);
-    return core != nullptr && log_end_of(*core) > founder.second;
+    return std::ranges::any_of(s_.siblings_of(id), [&](NodeId sibling) {
+      const raft::Raft* const core = replica(sibling, founder.first);
+      return core != nullptr && log_end_of(*core) > founder.second;
+    });
   };
   s_.require(s_.has("damage") || std::ranges::any_of(founders_logs_, has_longer_log), "recovery",
              "superseded", to_string(id) + " does not rejoin, although it has nothing more");
