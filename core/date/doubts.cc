@@ -69,7 +69,10 @@ std::optional<Doubt> present_doubt(const Clock& clock, kv::Timestamp log) {
 }
 
 void add_doubt(std::vector<Doubt>& doubts, const Doubt& present) {
-  if (doubts.empty() || present.seen_ms > doubts.back().seen_ms + Doubt::kCoversMs) {
+  const auto is_over = [&present](const Doubt& doubt) {
+    return present.seen_ms > std::min(doubt.seen_ms + Doubt::kCoversMs, doubt.end_ms);
+  };
+  if (doubts.empty() || is_over(doubts.back())) {
     doubts.push_back(present);
     if (doubts.size() > kDoubtsMax) join_nearest(doubts);
     return;

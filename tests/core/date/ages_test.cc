@@ -61,6 +61,12 @@ TEST(DoubtsTest, ADoubtThatNoLeapFollowsLeavesNothing) {
   EXPECT_TRUE(doubts.empty());
 }
 
+TEST(DoubtsTest, ADoubtThatHasEndedCoversNoLaterStamp) {
+  std::vector<Doubt> doubts{{.from_ms = kHour, .seen_ms = kHour, .end_ms = kHour + 12'000}};
+  add_doubt(doubts, {.from_ms = kHour + 14'000, .seen_ms = kHour + 14'000, .end_ms = 9 * kHour});
+  EXPECT_EQ(Ages(10 * kHour, doubts).since_stamp(kHour + 13'000), kHour + 13'000);
+}
+
 TEST(DoubtsTest, TheRowStaysSmallAndForgetsNoDoubt) {
   std::vector<Doubt> doubts;
   for (std::int64_t at = 0; at < 1000 * kHour; at += 10 * kHour)
