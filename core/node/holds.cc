@@ -41,11 +41,10 @@ bool Holds::keeps_writes(const Hold& told) {
 }
 
 bool Holds::must_wait(NodeId from, GroupId group) const {
-  const auto has_log = [this](GroupId one) {
-    return raft_.has_group(one) && raft_.core(one).last_log_index() != raft::LogIndex();
-  };
-  if (!timeline_.tells_forks(from) && has_log(group)) return true;
-  if (config_.cores == 1 || std::ranges::none_of(raft_.groups(), has_log)) return false;
+  const bool has_log = raft_.has_group(group) && raft_.core(group).last_log_index().value > 0;
+  if (!timeline_.tells_forks(from) && has_log) return true;
+  // Even a core without any log waits, because it would tell the epoch on whichever side stays.
+  if (config_.cores == 1) return false;
   return !awaited_.empty() ||
          std::ranges::any_of(timeline_.known_forks(), [this](const recovery::Fork& fork) {
            const auto known = epochs_.known().find(fork.group);

@@ -69,7 +69,8 @@ void ReturnedMachines::on_applied(const sim::Machine& machine, GroupId group,
 }
 
 void ReturnedMachines::on_appointed(const sim::Machine& machine, GroupId group,
-                                    const raft::Configuration&) {
+                                    const raft::Configuration& members) {
+  epoch_ = std::max(epoch_, epoch_of_index(members.index));
   const raft::Raft* const core = replica(id_of(machine), group);
   if (!lost_.empty() && core != nullptr) founders_logs_.try_emplace(group, log_end_of(*core));
 }
@@ -119,12 +120,10 @@ void ReturnedMachines::check_has_cause(NodeId id) {
 // --- the operator ---
 
 bool ReturnedMachines::await_news(Duration bound) {
-  raft::Epoch latest;
-  for (const NodeId id : s_.nodes()) latest = std::max(latest, latest_epoch(s_.serving_node(id)));
   const auto has_heard = [&](NodeId id) {
     if (!lost_.contains(machine_of(id))) return true;
     Node* const node = s_.serving_node(id);
-    return latest_epoch(node) >= latest || (node != nullptr && !node->kept_groups().empty());
+    return latest_epoch(node) >= epoch_ || (node != nullptr && !node->kept_groups().empty());
   };
   return s_.holds_by(s_.now() + bound, [&] { return std::ranges::all_of(s_.nodes(), has_heard); });
 }

@@ -50,6 +50,7 @@ class ReturnedMachines : public PartialObserver {
 
   ClusterScript& s_;
   std::set<NodeId> lost_;
+  raft::Epoch epoch_;               // The latest that a node has begun.
   std::set<NodeId> without_forks_;  // Their peer protocol has no room for them.
   std::map<std::pair<NodeId, GroupId>, Write> last_writes_;
   std::map<GroupId, recovery::TermEnd> founders_logs_;
