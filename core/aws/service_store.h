@@ -166,6 +166,7 @@ class ServiceStore {
                               .is_first_attempt = call.is_first_attempt()},
                              deadline);
       if (outcome && outcome->source == Source::first_attempt && call.is_first_attempt()) {
+        if (outcome->applied) --open_writes_;  // The other call has written, and not this one.
         call.id.clear();
         return kv::BatchOutcome();
       }

@@ -35,7 +35,9 @@ NodeWatch::NodeWatch(RunContext& context, Cluster& cluster, const ClusterOracles
 
 void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
   Watched& watched = nodes_[number - 1];
-  watched.started = watched.stalled = context_.world.now();
+  watched.stalled = context_.world.now();
+  // A group without a leader does not count, and a node that starts first waits for one.
+  watched.young_until = watched.stalled + 2 * config.election_timeout;
   watched.highest_version = std::max(watched.highest_version, config.protocol_version_max);
   watched.reserve_bytes = config.disk_reserve_bytes;
   // A follower is silent after two heartbeats, and a connection ends after two election timeouts.
@@ -75,7 +77,10 @@ void NodeWatch::follow_reigns() {
       Reign reign{number, core.current_term(), context_.world.now(),
                   std::min(core.commit_index(), oracles_.raft().highest_applied(group))};
       const auto last = reigns_.find(group);
-      if (last != reigns_.end() && last->second.term == reign.term)
+      // A cluster that was founded anew has the same terms again.
+      reign.life = cluster_.machine(number).incarnation();
+      if (last != reigns_.end() && last->second.term == reign.term &&
+          last->second.life == reign.life)
         reign.since = last->second.since;
       if (!reigns.emplace(group, reign).second) contested.insert(group);
     }
@@ -93,6 +98,8 @@ void NodeWatch::follow_machine(std::size_t number) {
       disturbances_ != nullptr && disturbances_->touched(machine.name(), looked_, now);
   if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen())
     watched.stalled = now;
+  // A start that is held up for that long has waited for the leaders in vain.
+  if (node == nullptr && now >= watched.young_until) watched.owed.clear();
   if (machine.disk().free_bytes() <= 10 * watched.reserve_bytes) watched.short_of_room = now;
 }
 
@@ -150,8 +157,7 @@ std::string NodeWatch::find_lack(std::size_t number, Node& node) {
   if (is_cut_off(number, node)) return "it has long heard no other machine";
   Watched& watched = nodes_[number - 1];
   const sim::TrueTime now = context_.world.now();
-  // A group without a leader does not count, and a node that starts first waits for one.
-  const bool is_young = now - watched.started < 2 * node.config().election_timeout;
+  const bool is_young = now < watched.young_until;
   std::erase_if(watched.owed, [&](const auto& each) {
     const auto reign = reigns_.find(each.first);
     if (reign == reigns_.end() || reign->second.since != each.second.since) return true;

@@ -44,13 +44,14 @@ class NodeWatch {
     raft::Term term;
     sim::TrueTime since;
     raft::LogIndex committed;
+    std::uint64_t life = 0;  // It counts the starts of the leader's machine.
   };
   struct Leading {
     raft::Term term;
     raft::Configuration members;
   };
   struct Watched {
-    sim::TrueTime started;
+    sim::TrueTime young_until;
     std::uint32_t highest_version = 0;  // It covers all starts.
     // These come from the settings of the present process.
     std::uint64_t reserve_bytes = 0;

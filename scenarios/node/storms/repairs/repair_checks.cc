@@ -53,7 +53,7 @@ void RepairChecks::on_applied(const sim::Machine& machine, GroupId group,
   // In another group, the healthy catalogue shows that there is no such table.
   const auto stamped = kv::decode_command(entry.data);
   const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
-  if (group == GroupId(0) && batch != nullptr &&
+  if (group == GroupId(0) && batch != nullptr && !batch->mutations.empty() &&
       std::ranges::count(batch->conditions, mark(), &kv::Condition::key) > 0)
     context_.fail("repair", "a silent loss", "the repair removes a table that it had to keep");
 }
