@@ -98,6 +98,8 @@ void NodeWatch::follow_machine(std::size_t number) {
       disturbances_ != nullptr && disturbances_->touched(machine.name(), looked_, now);
   if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen())
     watched.stalled = now;
+  // A clock that thaws may make up for the time before the start, too.
+  if (machine.clock().is_frozen()) watched.young_until = std::min(watched.young_until, now);
   // A start that is held up for that long has waited for the leaders in vain.
   if (node == nullptr && now >= watched.young_until) watched.owed.clear();
   if (machine.disk().free_bytes() <= 10 * watched.reserve_bytes) watched.short_of_room = now;
