@@ -23,13 +23,13 @@
 //   no_writes     the group cannot be written: only with full disks would there be a majority
 //   damage        the node has found no good copy of some values, or its state is damaged
 //   rollback      the node's disk was rolled back, and a group has not admitted it again yet
-//   diverged      the node has writes that the cluster lacks since a recovery or a start from
-//   images foreign       the node was refused: its data directory is of another cluster keys the
-//   node has no access keys, although the cluster or another node requires them secrets       the
-//   node's last reload has failed, or it accepts other secrets than its peers disk_full     the
-//   node takes no writes unreachable   the node does not answer, or two nodes do not reach each
-//   other redundancy    the group would stop if one more node were lost: it has too few voters, a
-//   node is
+//   diverged      the node has writes that the cluster lacks since a recovery or older images
+//   foreign       the node was refused: its data directory is of another cluster
+//   keys          the node has no access keys, although the cluster or another node requires them
+//   secrets       the node's last reload has failed, or it accepts other secrets than its peers
+//   disk_full     the node takes no writes
+//   unreachable   the node does not answer, or two nodes do not reach each other
+//   redundancy    the group would stop if one more node were lost: it has too few voters, a node is
 //                 still being given its data and has no vote, a voter is shutting down, or a change
 //                 of members is under way
 //   lagging       the node has not applied yet what was committed 5 s ago; if nobody looked then,

@@ -304,10 +304,14 @@ std::string advice_on_successor(NodeId self, NodeId successor, bool keeps_groups
   const char* const emptying = keeps_groups ? "stop, empty and start the machines that say this, "
                                               "each after the one before has its votes back"
                                             : "stop and empty all machines that say this";
+  const char* const going_back =
+      keeps_groups ? "and read \"Choose a side\" in the runbook lost-majority.md before you empty "
+                     "it, because a group that both sides share may need its copy"
+                   : "empty it and start it again";
   return fmt::format(
       "{0} fails its probes: {1} was recovered without it, and is in a later epoch. To go on with "
-      "the data of {1}, {2}. To go on with theirs, empty {1} and start it again.",
-      to_string(self), to_string(successor), emptying);
+      "the data of {1}, {2}. To go on with theirs, stop {1}, {3}.",
+      to_string(self), to_string(successor), emptying, going_back);
 }
 
 // Its list of members ends with its removal, so the others' reports cannot show that all is well.

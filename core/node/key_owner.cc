@@ -47,9 +47,10 @@ bool is_read_in_order(BytesView key) {
 }
 
 bool is_of_clients(BytesView key) {
-  static constexpr BytesView kOwnRows[] = {"s3/clock-",        "s3/time",        "s3/all-nodes-new",
-                                           "s3/expiry/",       "s3/blob/",       "s3/chunk/",
-                                           "s3/events-in-use", "dynamodb/size/", "date/"};
+  // A chunk is not among these, because its object's record may lie in a group that lives on.
+  static constexpr BytesView kOwnRows[] = {"s3/clock-",      "s3/time",  "s3/all-nodes-new",
+                                           "s3/expiry/",     "s3/blob/", "s3/events-in-use",
+                                           "dynamodb/size/", "date/"};
   const auto begins_key = [key](BytesView kind) {
     return api::behind_spread(key).starts_with(kind);
   };

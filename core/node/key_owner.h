@@ -28,8 +28,7 @@ bool holds_client_data(BytesView key);
 bool is_read_by_name(BytesView key);
 // True for the rows of buckets, tables and FIFO groups, whose readers rely on their order.
 bool is_read_in_order(BytesView key);
-// False for the rows that the nodes keep for themselves, or that no client sees until another row
-// refers to them. True for any unknown kind.
+// False for the rows that the nodes keep for themselves. True for any unknown kind.
 bool is_of_clients(BytesView key);
 
 }  // namespace keelson

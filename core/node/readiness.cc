@@ -223,6 +223,8 @@ void Readiness::take(const Standing& standing) {
     group = {.is_confirmed = false, .led_at = now};
     return;
   }
+  // An operator has given up the epoch of that index, so no leader will reach it.
+  if (group.due >= raft::first_index_of(raft::epoch_of(standing.term).next())) group.due.reset();
   // A replica that the planner is moving here is not counted on yet.
   const bool is_arriving = group.is_confirmed && !standing.is_voter && id != kFirstGroup;
   if (!standing.is_member || is_arriving) {

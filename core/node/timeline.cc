@@ -274,7 +274,10 @@ bool Timeline::end_holds_if_emptied(NodeId peer, Incarnation directory) {
   };
   if (std::ranges::none_of(stored_.holds, was_emptied)) return false;
   end_holds_if([&](const Hold& each) { return share_machine(each.node, peer); });
-  if (stored_.holds.empty()) heard_forks_.clear();
+  if (!stored_.holds.empty()) return true;
+  heard_forks_.clear();
+  // Until a peer has told its forks anew, their absence shows nothing.
+  for (auto& [id, met] : met_) met.knows_forks = false;
   return true;
 }
 

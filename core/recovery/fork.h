@@ -3,7 +3,7 @@
 //
 // A replica cannot tell whether the last entries of its log were committed: only the leader knew,
 // and a restart forgets it. So they count as written. The writes of background jobs do not count,
-// because the recovered side runs the same jobs.
+// because the recovered side runs the same jobs. A job that moves a message is the exception.
 #pragma once
 
 #include <compare>

@@ -13,6 +13,7 @@
 #include "core/s3/jobs/bucket_repair.h"
 #include "core/sns/topic_repair.h"
 #include "core/sqs/jobs/queue_repair.h"
+#include "core/sqs/store/queue_keys.h"
 
 namespace keelson {
 
@@ -227,7 +228,11 @@ auto CollectorStore::unless_repair_is_due(Deadline deadline, const Call& call) -
 }
 
 Result<kv::BatchOutcome> CollectorStore::execute(kv::Batch batch, Deadline deadline) {
-  if (batch.token.size() == kv::kOwnTokenBytes) kv::mark_as_job(batch.token);
+  // The other side of a recovery could not move a message again, if its source's group lives on.
+  const bool adds_message = std::ranges::any_of(batch.mutations, [](const kv::Mutation& each) {
+    return each.value && api::sqs::is_message_key(each.key);
+  });
+  if (batch.token.size() == kv::kOwnTokenBytes && !adds_message) kv::mark_as_job(batch.token);
   return unless_repair_is_due(deadline, [&] { return store_.execute(std::move(batch), deadline); });
 }
 

@@ -29,8 +29,10 @@ raft::Outlook Node::outlook() const {
 
 Result<void> Node::check_timeline(const raft::Session& peer, bool is_witness) {
   Timeline& timeline = directory_->timeline();
-  if (timeline.end_holds_if_emptied(peer.peer, peer.incarnation) && repairs_ != nullptr)
-    repairs_->holds.refresh();
+  if (timeline.end_holds_if_emptied(peer.peer, peer.incarnation)) {
+    if (repairs_ != nullptr) repairs_->holds.refresh();
+    transport_->renew_sessions();  // A peer tells its forks and its epochs once in a session.
+  }
   if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return timeline.check_stranger(peer);
   // A machine that was restored with its memory has served before, and that proves nothing.
   if (is_witness && peer.recalled.run == marks().own().run) return {};

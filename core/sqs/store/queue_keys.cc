@@ -179,6 +179,10 @@ BytesView content_of_key(BytesView key) {
   return key.substr(kKindAt - kContentOctets, kContentOctets);
 }
 
+bool is_message_key(BytesView key) {
+  return !content_of_key(key).empty() && key[kKindAt] == 'b';
+}
+
 Bytes timed_place(kv::Timestamp sent, BytesView message_id, std::string_view group) {
   CHECK(message_id.size() == 16);
   Bytes place;

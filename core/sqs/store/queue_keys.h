@@ -137,6 +137,9 @@ bool is_of_catalogue(BytesView key);
 // The 8 octets of the content that a key belongs to; empty if it is of no queue.
 BytesView content_of_key(BytesView key);
 
+// True if the key is a message_key().
+bool is_message_key(BytesView key);
+
 // `group` is the MessageGroupId, or "".
 Bytes timed_place(kv::Timestamp sent, BytesView message_id, std::string_view group);
 // Tells the tenants of a standard queue apart by the places of their messages, as well as 16 bits

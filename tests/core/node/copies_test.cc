@@ -7,6 +7,7 @@
 #include "admin/run_node.h"
 #include "core/base/protobuf_record.h"
 #include "core/date/majority_time.h"
+#include "core/kv/spread.h"
 #include "core/node/readiness.h"
 #include "core/node/siblings.h"
 #include "core/placement/checked_file.h"
@@ -541,6 +542,15 @@ TEST(HoldsTest, AMachineWithOnlyTheNodesOwnWritesRejoins) {
   EXPECT_TRUE(site.are_ready({1, 2, 3}));
   EXPECT_TRUE(site.node(2).successors().empty());
   EXPECT_TRUE(site.has(2, "after"));
+}
+
+TEST(HoldsTest, AMachineKeepsChunksWhoseObjectMayLieInAnotherGroup) {
+  Site site;
+  recover_behind(site, {2, 3}, kv::spread("bucket") + "s3/chunk/bucket/0");
+  site.start({2, 3});
+  site.run_for(3s);
+  EXPECT_EQ(site.node(2).successors(), std::set{NodeId(1)});
+  EXPECT_FALSE(site.is_recovered(2));
 }
 
 TEST(HoldsTest, AGroupThatWasNotRecoveredKeepsItsVoters) {
