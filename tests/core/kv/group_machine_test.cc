@@ -461,6 +461,14 @@ TEST_F(GroupMachineTest, LocksAreInTheRows) {
   EXPECT_EQ(loaded.find("t")->expires_at, at(1110));
 }
 
+TEST_F(GroupMachineTest, TheLockOfATokensRowIsNotInTheFirstShard) {
+  using namespace std::string_literals;
+  LockTable locks;
+  locks.add(prepare("t", {}, {{"\0t1"s, "outcome"}, {"x", "1"}}), at(110));
+  EXPECT_EQ(locks.holder_in({"", "m"}), nullptr);
+  EXPECT_NE(locks.holder_in({"m", ""}), nullptr);
+}
+
 TEST_F(GroupMachineTest, TheCeilingOnlyRises) {
   const CommandResult first = apply(at(1), RaiseCeiling{at(3000), 10ms});
   EXPECT_EQ(first.at, at(3000));
