@@ -3,8 +3,6 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
-#include <pthread.h>
-#include <signal.h>
 
 #include <algorithm>
 #include <cstring>
@@ -14,6 +12,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/sync.h"
+#include "net/signals_held.h"
 
 namespace keelson {
 
@@ -94,10 +93,7 @@ Result<std::vector<SocketAddress>> HostNames::find(const std::string& host, std:
 void HostNames::begin(const std::string& host) {
   const Deadline late = Deadline::in(clock_, kPatienceWithKnownHost);
   under_way_.emplace(host, std::make_shared<Lookup>(scheduler_, late));
-  // The thread inherits the mask: signals are for the loop.
-  sigset_t all, before;
-  sigfillset(&all);
-  CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
+  const SignalsHeld held;
   std::thread([way_back = way_back_, host] {
     Found found = ask_resolver(host);
     const std::lock_guard lock(way_back->mutex);
@@ -106,7 +102,6 @@ void HostNames::begin(const std::string& host) {
       if (way_back->names != nullptr) way_back->names->finish(host, found);
     });
   }).detach();
-  CHECK(pthread_sigmask(SIG_SETMASK, &before, nullptr) == 0);
 }
 
 // An answer counts even if it comes late, so a slow name server still tells of a host's move.

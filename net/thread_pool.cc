@@ -1,14 +1,12 @@
 // Tested by tests/net/posix_disk_test.cc and tests/conformance/workers_properties.cc.
 #include "net/thread_pool.h"
 
-#include <pthread.h>
-#include <signal.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/runtime/sync.h"
+#include "net/signals_held.h"
 
 namespace keelson {
 
@@ -28,12 +26,8 @@ struct Running {
 }  // namespace
 
 ThreadPool::ThreadPool(int threads_count) {
-  // The threads inherit the mask: signals are for the loop.
-  sigset_t all, before;
-  sigfillset(&all);
-  CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
+  const SignalsHeld held;
   for (int i = 0; i < threads_count; ++i) threads_.emplace_back([this] { work(); });
-  CHECK(pthread_sigmask(SIG_SETMASK, &before, nullptr) == 0);
 }
 
 ThreadPool::~ThreadPool() {

@@ -509,7 +509,9 @@ void Overview::judge_lag(const NodeReports& reports, std::vector<Reason>& reason
     if (!report) continue;
     for (const auto& [group, said] : report->groups) {
       const auto was = due.find(group);
-      if (was == due.end() || said.applied_index >= was->second) continue;
+      // The cluster may have gone back to an earlier epoch since then.
+      if (was == due.end() || said.applied_index >= std::min(was->second, latest.at(group)))
+        continue;
       // A follower cannot learn of further commits while its leader is silent.
       const bool has_applied_all = said.applied_index >= said.commit_index;
       if (has_applied_all && is_any_silent && leader_report(reports, group) == nullptr) continue;

@@ -60,12 +60,17 @@ std::uint32_t attempt_of(const HttpRequest& request) {
   return 0;
 }
 
-// Forked processes of the SDK for C++ draw the same ids. libcurl repeats a request unchanged if a
-// kept connection closes before the answer, and for that SDK the two cannot be told apart.
+// Forked processes of the SDKs for C++ and Rust draw the same ids. That cannot be told from a
+// request which libcurl has repeated unchanged, because a kept connection closed before the answer.
 std::uint32_t trusted_attempt_of(const HttpRequest& request) {
   const std::uint32_t attempt = attempt_of(request);
   if (attempt != 1) return attempt;
-  return request.headers.get("User-Agent").find("aws-sdk-cpp") != std::string_view::npos ? 1 : 0;
+  const std::string_view agent = request.headers.get("User-Agent");
+  // A program in C++ may replace that header, but its SDK still sends the API's version.
+  const bool repeats_ids = agent.find("aws-sdk-cpp") != agent.npos ||
+                           agent.find("aws-sdk-rust") != agent.npos ||
+                           !request.headers.get("x-amz-api-version").empty();
+  return repeats_ids ? 1 : 0;
 }
 
 Bytes token_of_invocation(const HttpRequest& request) {

@@ -104,7 +104,14 @@ Result<bool> continues(const Survey& survey, const Replica& best, const Replica&
   }
   // The command has left the best log, or a later leader has replaced it. Both happen only if the
   // other image is the older one.
-  if (has_lost_its_place(survey, best) && !has_lost_its_place(survey, other)) return false;
+  const auto vouches_for_best = [&](const Replica* each) {
+    // A recovery that was cut off may have copied the best image to a node that has lost its place.
+    return each->last_command.stamp == best.last_command.stamp &&
+           !has_lost_its_place(survey, *each);
+  };
+  if (std::ranges::none_of(survey.replicas_of(best.group), vouches_for_best) &&
+      !has_lost_its_place(survey, other))
+    return false;
   return last.stamp <= last_stamp_of(survey.reports().at(best.node));
 }
 

@@ -4,8 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <pthread.h>
-#include <signal.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -21,6 +19,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "net/signals_held.h"
 
 namespace keelson::recorder {
 
@@ -215,12 +214,8 @@ bool is_recording(const std::string& path) {
 }
 
 MemoryAhead::MemoryAhead(std::span<char> memory) : memory_(memory) {
-  // The thread inherits the mask: signals are for the loop.
-  sigset_t all, before;
-  sigfillset(&all);
-  CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
+  const SignalsHeld held;
   thread_ = std::thread([this] { work(); });
-  CHECK(pthread_sigmask(SIG_SETMASK, &before, nullptr) == 0);
   reached(0);
 }
 

@@ -2,15 +2,14 @@
 #include "tools/server/cores.h"
 
 #include <fmt/format.h>
-#include <pthread.h>
 
 #include <algorithm>
-#include <csignal>
 #include <filesystem>
 #include <thread>
 #include <utility>
 
 #include "core/raft/types.h"
+#include "net/signals_held.h"
 
 namespace keelson::server {
 
@@ -63,14 +62,10 @@ Result<void> run_on_threads(std::size_t count,
                             const std::function<Result<void>(std::size_t)>& body) {
   std::vector<Result<void>> results(count);
   std::vector<std::jthread> threads;
-  sigset_t all;
-  sigset_t before;
-  sigfillset(&all);
-  CHECK(pthread_sigmask(SIG_BLOCK, &all, &before) == 0);
   for (std::size_t core = 1; core < count; ++core) {
+    const SignalsHeld held;
     threads.emplace_back([&, core] { results[core] = body(core); });
   }
-  CHECK(pthread_sigmask(SIG_SETMASK, &before, nullptr) == 0);
   results.front() = body(0);
   threads.clear();
   for (Result<void>& result : results) TRY(std::move(result));

@@ -1,8 +1,12 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
 """A node that crashes prints a backtrace, which the commands of docs/node/packages.md turn into functions and lines."""
 
+import ctypes
+import os
+import platform
 import re
 import signal
+from pathlib import Path
 
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.commands import run
@@ -10,10 +14,11 @@ from tests.support.processes import RealTest, main, require_programs
 
 
 class Crash(RealTest):
-    def start(self, name):
+    def start(self, name, *arguments):
         node, = nodes = loopback_nodes(1)
         node.prefix = ["prlimit", "--core=0"]
         cluster = Cluster(self.children, self.binary, nodes, name=name)
+        cluster.arguments = [*cluster.arguments, *arguments]
         cluster.start_node(node, name)
         cluster.wait_served(node)
         return node.process
@@ -30,6 +35,15 @@ class Crash(RealTest):
             self.assertEqual(process.wait(20), -number)
             self.assertIn(f"has crashed with {number.name}", self.children.log_of(number.name))
             self.assertRegex(self.calls_in(number.name), r"keelson::Reactor::run.* at \S*net/reactor.cc:\d+")
+
+    def test_a_fault_of_another_thread_has_its_backtrace_too(self):
+        process = self.start("cores", "--cores", "2")
+        thread = max(int(each) for each in os.listdir(f"/proc/{process.pid}/task")
+                     if not Path(f"/proc/{process.pid}/task/{each}/comm").read_text().startswith("iou-"))
+        tgkill = {"x86_64": 234, "aarch64": 131}[platform.machine()]
+        self.assertEqual(ctypes.CDLL(None).syscall(tgkill, process.pid, thread, int(signal.SIGILL)), 0)
+        self.assertEqual(process.wait(20), -signal.SIGILL)
+        self.assertIn("has crashed with SIGILL", self.children.log_of("cores"))
 
 
 if __name__ == "__main__":
