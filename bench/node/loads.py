@@ -85,14 +85,15 @@ def leave_out(options: argparse.Namespace, is_installed: Callable[[str], bool]) 
         options.systems.remove(name)
 
 
-def run(options: argparse.Namespace, measure: Callable[[argparse.Namespace], tuple[Any, bool]]) -> int:
+def run(options: argparse.Namespace, measure: Callable[[argparse.Namespace], tuple[Any, bool]],
+        programs: Iterable[str] = ("keelson", "keelson-bench")) -> int:
     """The exit code. `measure` prints, and returns what --json is to say, and if all answers were as expected."""
     machine = {"cores": os.cpu_count(), "load_average": os.getloadavg()[0],
                "kernel": platform.release(), "machine": platform.machine()}
     if os.getloadavg()[0] > 0.5:
         say(f"load average {machine['load_average']:.2f}: others use this machine, and the figures show it")
     try:
-        for program in ("keelson", "keelson-bench"):
+        for program in programs:
             if not os.access(os.path.join(options.bin, program), os.X_OK):
                 raise CannotRun(f"{options.bin} has no {program}: cmake --preset release && "
                                 "cmake --build --preset release")
