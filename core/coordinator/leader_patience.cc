@@ -25,8 +25,9 @@ Deadline LeaderPatience::on_no_leader(GroupId group, const View& view, Instant b
   if (!outage.had_news) outage.since = std::min(outage.since, std::max(begun, now - round));
   outage.view = view;
   outage.seen_at = now;
-  // A quorum may need a second round, after a split vote.
-  return {outage.since + round + (view.has_quorum ? round : round / 4)};
+  // A quorum may need a second round, after a split vote. Without one, all nodes may be apart for
+  // some seconds, and no other would serve the request. But its retry must still have time.
+  return {outage.since + round + (view.has_quorum ? round : round * 7 / 8)};
 }
 
 }  // namespace keelson::kv

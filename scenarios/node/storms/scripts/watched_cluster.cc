@@ -245,7 +245,7 @@ class WatchedCluster {
       heals.push_back(s_.strike_until(FaultKind::cut_one_way, {node, other}, "for its requests"));
       heals.push_back(s_.strike_until(FaultKind::cut_one_way, {other, node}, "for its requests"));
     }
-    const sim::TrueTime limit = s_.now() + 4 * timeout_;
+    const sim::TrueTime limit = s_.now() + 5 * timeout_;
     const char* const promise = "a node that is cut off soon ends its requests";
     for (const char* const method : {"PUT", "GET", "DELETE"})
       manual_.demand(promise, node, concat({"s3 ", method, " /bucket-1/slow | gets 503"}));
