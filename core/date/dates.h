@@ -60,7 +60,12 @@ inline std::int64_t to_delete_by(const Clock& clock, kv::Timestamp log) {
 // Returns the date for a message, if the log's stamp would be too early for it. Otherwise it
 // returns 0. Such a message is safe even from earlier releases, which know no doubts.
 inline std::int64_t ahead_of_log(const Clock& clock, kv::Timestamp log) {
-  return clock.wall_ms() > kv::ms_of(log) + kLeapMs ? clock.wall_ms() : 0;
+  const std::int64_t date_ms = clock.wall_ms();
+  if (date_ms <= kv::ms_of(log) + kLeapMs) return 0;
+  // While clocks disagree, the date may be a slow one's. A doubt covers only the log's own stamps,
+  // and this node may not have heard the latest of those.
+  const std::int64_t latest_ms = clock.wall_bounds().latest_ms;
+  return latest_ms > date_ms + kLeapMs && latest_ms < WallBounds::kUnbounded ? 0 : date_ms;
 }
 
 // Returns the date of a record that only recognizes a repeated request. It may be late, so that a
