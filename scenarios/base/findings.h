@@ -36,6 +36,11 @@ struct Coverage {
   std::uint64_t struck_chances() const;
 };
 
+struct LineInFile {
+  std::string file = {};
+  int number = 0;
+};
+
 // What further runs have shown about a failure.
 struct Diagnosis {
   std::string text = {};
@@ -46,6 +51,8 @@ struct Diagnosis {
   std::string fault = {};
   bool is_cut_short = false;  // The budget ran out, or the diagnosis was never begun.
   NeededFaults needs = {};
+  // The failure needs delays at these lines. That of the race comes first.
+  std::vector<LineInFile> delayed_lines = {};
 };
 
 // Counts the seeds that were to run a test.

@@ -66,9 +66,12 @@ class Search {
   // tests of that seed (suite_part.h), or more tests if those do not work alone. With `is_hasty`,
   // it does not try that out, and the caller must ask gives_way() after the seed's run.
   virtual void look_first(std::uint64_t seed, bool is_hasty, const Run& run) = 0;
-  // Call it after look_first(). The following runs have only this test, if it runs alone at all.
-  // The arguments are Finding::format and Finding::short_name.
-  virtual void narrow_to(const std::string& format, const std::string& test, const Run& run) = 0;
+  // Call it after look_first(). The following runs have only these tests, if they run alone at all.
+  // The arguments are Finding::format and Finding::short_name. A name need not exist.
+  virtual void narrow_to(const std::string& format, const std::vector<std::string>& tests,
+                         const Run& run) = 0;
+  // The following seeds delay threads only near these lines, unless there are none.
+  virtual void aim_at(const ChangedLines& lines) = 0;
   // True if the last run says nothing, because its tests also fail alone without any fault, or
   // none ran. The seed must then run again, after a look that is not hasty.
   virtual bool gives_way(const Run& run) = 0;

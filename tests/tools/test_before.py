@@ -1,6 +1,7 @@
 """`gate --before` decides by experiment whether a failure is new."""
 
 import os
+import re
 import shutil
 
 import pytest
@@ -164,3 +165,42 @@ def test_a_scenario_in_cpp_runs_in_the_earlier_program(sim, earlier, exit_codes,
 @pytest.mark.parametrize("path, error", [("gone", "does not exist"), (".", "present build"), ("/bin/sh", "no folder")])
 def test_a_wrong_path_is_refused(sim, path, error):
     assert error in sim("gate", "--before", path, "--", "true", expect=2).stderr
+
+
+# The change is in main(), far from the race. Among so many other places, few seeds delay a thread at its line.
+LEDGER = r"""
+#include <pthread.h>
+#include <stdio.h>
+static _Atomic int sum, work;
+static int uses_lock;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+#define TEN(step) step, step, step, step, step, step, step, step, step, step
+static void* add(void* unused) {
+  TEN(TEN(++work));
+  if (uses_lock) pthread_mutex_lock(&lock);
+  sum = sum + 1;
+  if (uses_lock) pthread_mutex_unlock(&lock);
+  return unused;
+}
+int main(int count, char** words) {
+  pthread_t threads[2];
+  uses_lock = count == COUNT;
+  for (int i = 0; i < 2; ++i) pthread_create(&threads[i], 0, add, 0);
+  for (int i = 0; i < 2; ++i) pthread_join(threads[i], 0);
+  printf("%sok 1 - adds\n", sum == 2 ? "" : "not ");
+  return sum != 2;
+}
+"""
+
+
+@pytest.mark.parametrize("count_before, code, words", [(1, 1, "not found before"), (3, 0, "also before this change")])
+def test_a_rare_race_is_decided_at_its_line(sim, count_before, code, words):
+    moved = LEDGER.replace("  pthread_t threads", "  work = 1;\n  pthread_t threads").replace("++work", "work += 2")
+    for folder, source, count in (sim.folder / "old", "\n\n" + moved, count_before), (sim.folder, LEDGER, 2):
+        folder.mkdir(exist_ok=True)
+        (folder / "suite.c").write_text(source.replace("COUNT", str(count)))
+        commands.run("cc", "-g", "-O1", "-pthread", "suite.c", "-o", "suite", cwd=folder)
+    text = sim(*gate_flags(150), "--before", "old", "--search", "20s", "--", "./suite", expect=code).stdout
+    assert words in text
+    # Without an aim, seven failures take about 250 runs.
+    assert all(int(runs) < 100 for runs in re.findall(r"in (\d+) runs, but", text))

@@ -66,9 +66,10 @@ class Hearing {
     if (has(Sign::early_exit)) return has(Sign::may_retry_start);
     if (!has(Sign::exit) || !is_orderly(Sign::blames_network)) return false;
     const bool follows_fault = has(Sign::after_fault) || has(Sign::after_action);
-    const bool was_reached = has(Sign::lost_peer) || has(Sign::disturbed);
-    if (!has(Sign::restart_policy)) return follows_fault && was_reached;
-    return follows_fault || was_reached || has(Sign::just_restarted);
+    // A pause or a step of the clock gives a program no error that it could pass on.
+    if (!has(Sign::restart_policy)) return follows_fault && has(Sign::lost_peer);
+    return follows_fault || has(Sign::lost_peer) || has(Sign::disturbed) ||
+           has(Sign::just_restarted);
   }
 
   bool passes_on_reset() const {
@@ -204,7 +205,7 @@ constexpr ExcuseRow kExcuseRows[] = {
      "an orderly exit of a service that an `[[action]]` has stopped"},
     {Rule::restart, "restart", &Hearing::relies_on_restart,
      "an orderly exit of a service that [has a restart policy, or that a fault has "
-     "reached](deployments.md#alive), and a retry of its start"},
+     "cut off from a peer](deployments.md#alive), and a retry of its start"},
     {Rule::reset, "reset", &Hearing::passes_on_reset,
      "a command that only passes on [a reset connection](scenario-file.md#lost-replies)"},
     {Rule::list, "list", &Hearing::is_listed,
@@ -255,6 +256,7 @@ std::uint64_t chance_of_rise(sim::Rate now, sim::Rate then) {
 // A checkout that was not built, or lacks a file, fails in every run. And one failure there does
 // not explain many here. Old flakes are compared in many gates, so a rise needs more evidence.
 Age age_of(const EarlierResult& result) {
+  if (result.is_in_new_test) return Age::newer;
   if (result.is_found ? is_far_more_frequent(result.now, result.then, false)
                       : chance_of_rise(result.now, result.then) < 10'000)
     return Age::newer;

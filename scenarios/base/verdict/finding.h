@@ -108,6 +108,7 @@ struct EarlierResult {
   sim::Rate now = {};
   bool is_divided = false;    // Some of those have run only a part of the suite.
   bool is_undecided = false;  // These figures show neither that it is new, nor that it is old.
+  bool is_in_new_test = false;  // The earlier build lacks the test, so there are no figures.
 };
 
 struct Finding : Failure {

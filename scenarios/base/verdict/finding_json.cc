@@ -27,7 +27,9 @@ BOOST_DESCRIBE_STRUCT(FailureFacts, (),
                       (test, machines, program, signal, place, reason, stack, output, needs,
                        causes))
 BOOST_DESCRIBE_STRUCT(Failure, (), (oracle, message, fingerprint, at, facts))
-BOOST_DESCRIBE_STRUCT(Diagnosis, (), (text, delay_ns, suspects, fault, is_cut_short, needs))
+BOOST_DESCRIBE_STRUCT(LineInFile, (), (file, number))
+BOOST_DESCRIBE_STRUCT(Diagnosis, (),
+                      (text, delay_ns, suspects, fault, is_cut_short, needs, delayed_lines))
 BOOST_DESCRIBE_ENUM(Origin, seed, baseline, calibration, extra_run)
 BOOST_DESCRIBE_ENUM(Sign, tested_command, inside_command, crash, early_exit, exit, gave_up,
                     uncaught, admits_bug, memory_error, blames_disk, blames_network, timed_out,
@@ -40,7 +42,8 @@ BOOST_DESCRIBE_ENUM(Rule, none, trial, exit_code, may_crash, disk_error, stop, d
                     restart, reset, list, accept, slow_requests, timing, left_to_seeds, before)
 BOOST_DESCRIBE_STRUCT(Ruling, (), (rule, entries, open))
 BOOST_DESCRIBE_STRUCT(EarlierResult, (),
-                      (is_found, can_pass, runs, then, now, is_divided, is_undecided))
+                      (is_found, can_pass, runs, then, now, is_divided, is_undecided,
+                       is_in_new_test))
 BOOST_DESCRIBE_STRUCT(Finding, (Failure),
                       (scenario, origin, seed, is_first, signs, fails_anyway, is_unfinished,
                        short_name, format, symptom, effort, request_delay_ns, answered, need,

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/command/delay_experiments.h"
 #include "sim/shrinking/removal.h"
 #include "sim/stream_table.h"
@@ -193,11 +194,25 @@ class BoundaryReport {
             (boundary.too_short + boundary.long_enough) / 2)) {}
 
   scenarios::Diagnosis write() {
-    if (boundary_.is_timing) return {say_timing() + say_other_delays(), length_.count()};
-    return {(boundary_.rival ? say_race() : say_guess()) + say_other_delays()};
+    const std::string cause = boundary_.is_timing ? say_timing()
+                              : boundary_.rival   ? say_race()
+                                                  : say_guess();
+    return {.text = cause + say_other_delays(),
+            .delay_ns = boundary_.is_timing ? length_.count() : 0,
+            .delayed_lines = delayed_lines()};
   }
 
  private:
+  std::vector<scenarios::LineInFile> delayed_lines() const {
+    std::vector<scenarios::LineInFile> lines;
+    for (const PlaceDelay& each : traced_.place_delays) {
+      const packaged::SourceLine line = each.passage.spot.source_line();
+      lines.push_back({scenarios::printable_text(line.file), line.number});
+    }
+    std::swap(lines.front(), lines.at(boundary_.delay));
+    return lines;
+  }
+
   ThreadAtLine line_of(const Passage& passage) {
     return passage.spot.describe(passage.thread, texts_);
   }

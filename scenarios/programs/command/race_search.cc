@@ -29,7 +29,8 @@ std::string_view turns_of_styles(const RaceOrders& orders, const scenarios::Chan
 
 Preemptions::Style style_of_seed(const RaceOrders& orders, const scenarios::Chances& chances) {
   using Style = Preemptions::Style;
-  const std::string_view turns = orders.focus ? "P" : turns_of_styles(orders, chances);
+  const std::string_view turns =
+      orders.focus || !orders.aim.empty() ? "P" : turns_of_styles(orders, chances);
   switch (turns[(orders.seed - 1) % turns.size()]) {
     case 'P':
       return Style::slow_places;
@@ -68,6 +69,7 @@ void RaceSearch::make_places_slow(scenarios::RunContext& context, const PlaceSco
   if (trial.window || trial.moved) trial_.emplace(scope, trial, record_.passages);
   PlacePlan plan = draw_place_plan(context.choices, orders.seed);
   plan.focus = orders.focus;
+  if (!orders.aim.empty()) plan.aim = &orders.aim;
   places_.emplace(context, scope, orders.known, plan, trial.traces);
   places_->on_delay = [this, &trial](PlaceDelay& delay, std::optional<std::uint64_t> place) {
     if (trial.lengths.contains(delay.id)) delay.length = trial.lengths.at(delay.id);

@@ -26,6 +26,7 @@ struct RaceOrders {
   bool surveys_again = false;  // This run adds the places that an early exit has hidden.
   std::uint64_t seed = 0;
   std::optional<std::uint64_t> focus = {};  // It is that of the seed, except in a replay.
+  scenarios::ChangedLines aim = {};         // See Search::aim_at(). A replay has none.
   RaceTrial trial = {};
   bool is_filtered = false;  // Other seeds run the whole suite.
 };

@@ -117,9 +117,11 @@ class CommandSearch final : public scenarios::Search {
   void look_first(std::uint64_t seed, bool is_hasty, const Run& run) override {
     suite_.turn_to_seed(seed, is_hasty, run);
   }
-  void narrow_to(const std::string& format, const std::string& test, const Run& run) override {
-    (void)suite_.turn_to_test({test, test, format}, run);
+  void narrow_to(const std::string& format, const std::vector<std::string>& tests,
+                 const Run& run) override {
+    (void)suite_.turn_to_tests(format, tests, run);
   }
+  void aim_at(const scenarios::ChangedLines& lines) override { aim_ = lines; }
   bool gives_way(const Run& run) override { return suite_.gives_way(run); }
   std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
                                          const Run& run) override {
@@ -134,6 +136,7 @@ class CommandSearch final : public scenarios::Search {
     RunOrders& orders = state().orders;
     orders.threads.seed = seed;
     orders.threads.focus = replayed == nullptr ? scenarios::focus_of(seed) : std::nullopt;
+    orders.threads.aim = replayed == nullptr ? aim_ : scenarios::ChangedLines();
     orders.threads.trial = {};
     orders.threads.is_filtered = suite_.present().is_filtered;
     // The baseline has counted the chances of all tests, so its numbers mean nothing in a subset.
@@ -262,8 +265,9 @@ class CommandSearch final : public scenarios::Search {
   // choices of the whole suite mean nothing there. Under AWS, its runs explain many tests at once.
   bool turn_to_failed_test(const RunRecord& whole, const std::string& fingerprint, const Run& run) {
     const scenarios::Finding& failure = whole.failures.at(fingerprint);
+    const SkippedTest test = name_for_filter(failure);
     if (failure.facts.test.empty() || whole.has_aws || whole.system_calls < kCallsOfLongSuite ||
-        suite_.present().is_filtered || !suite_.turn_to_test(name_for_filter(failure), run))
+        suite_.present().is_filtered || !suite_.turn_to_tests(test.format, {test.short_name}, run))
       return false;
     const CommandBaseline& baseline = suite_.present().baseline;
     return baseline.failing_anyway.empty() && 2 * baseline.calls <= whole.system_calls;
@@ -272,6 +276,7 @@ class CommandSearch final : public scenarios::Search {
   const std::shared_ptr<scenarios::Recorder> recorder_;
   const std::shared_ptr<KeptResults> kept_;
   Suite suite_;
+  scenarios::ChangedLines aim_;
 };
 
 }  // namespace

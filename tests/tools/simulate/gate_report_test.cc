@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <boost/algorithm/string/replace.hpp>
+
+#include "core/base/version.h"
 #include "tools/simulate/gate/gate_text.h"
 
 namespace keelson::simulate {
@@ -256,6 +259,33 @@ TEST(GateReportTest, AStoredFailureThatFailsInOneShardBreaksTheMergedGate) {
       ASSERT_TRUE(merge_into(merged, report).has_value());
     }
     EXPECT_EQ(exit_code(merged), ExitCode::broken) << failing;
+  }
+}
+
+TEST(GateReportTest, AReportOfALaterReleaseIsReadWholeOrNamesItsVersion) {
+  const struct {
+    const char* old;
+    const char* replacement;
+    bool is_read;
+  } rows[] = {{R"("canary":)", R"("of_a_later_release":1,"canary":)", true},
+              {R"("signs":[)", R"("signs":["of_a_later_release",)", false},
+              {R"("format":1)", R"("format":2)", false},
+              {R"("exit_code":1)", R"("exit_code":6)", false},
+              {R"("failure_count":1)", R"("failure_count":2)", false},
+              // The later release has given this excuse up.
+              {R"("signs":[)", R"("signs":["exit","disk_error",)", false}};
+  for (const auto& row : rows) {
+    std::string text = to_json(report_of({outcome(1, false), outcome(2, true)}));
+    ASSERT_THAT(text, HasSubstr(row.old));
+    boost::replace_all(text, row.old, row.replacement);
+    boost::replace_all(text, KEELSON_VERSION, "0.100.0");
+    const Result<GateReport> read = gate_report_from_json(text);
+    ASSERT_EQ(read.has_value(), row.is_read) << row.replacement;
+    if (read) {
+      EXPECT_EQ(exit_code(*read), ExitCode::broken);
+    } else {
+      EXPECT_THAT(read.error().message, HasSubstr("needs Keelson 0.100.0 or later"));
+    }
   }
 }
 

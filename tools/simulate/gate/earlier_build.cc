@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_before.py.
+// Tested by tests/tools/test_before.py and test_renames.py.
 #include "tools/simulate/gate/earlier_build.h"
 
 #include <fmt/format.h>
@@ -12,6 +12,7 @@
 #include "sim/shrinking/shrink.h"
 #include "tools/simulate/gate/other_checkout.h"
 #include "tools/simulate/reports/turns.h"
+#include "tools/simulate/reruns/diagnoses.h"
 #include "tools/simulate/specs/catalogue.h"
 
 namespace keelson::simulate {
@@ -23,6 +24,11 @@ constexpr std::int64_t kSearchMsBefore = 120'000;
 std::string folder_of(const ScenarioSpec& scenario) {
   const scenarios::Search* const search = search_of(*find_scenario(scenario));
   return search != nullptr ? search->folder() : "";
+}
+
+Sources sources_of(const ScenarioSpec& scenario, const ScenarioSpec& other) {
+  return folder_of(scenario).empty() ? Sources()
+                                     : sources_in(folder_of(scenario), folder_of(other));
 }
 
 // The paths and offsets in a fingerprint differ between two builds.
@@ -112,6 +118,8 @@ void EarlierBuild::start() {
   }
   if (!checked) return static_cast<void>(scenario_ = checked.error());
   found_ = bugs_in(outcome);
+  parts_ = outcome.parts;
+  edit_.emplace(sources_of(*scenario_, present_), sources_of(present_, *scenario_));
   const auto bugs = std::bind_front(&EarlierBuild::bugs_in, this);
   const Outcome here = outcome.parts.empty() ? outcome : plan(present_, *scenario_);
   experiment_.emplace(Experiment::Build{present_, present_pool_, bugs, here.parts},
@@ -149,18 +157,37 @@ void EarlierBuild::repeat_seed(const Finding& finding, const std::vector<Finding
   std::ranges::move(bugs_in(there), std::back_inserter(found_));
 }
 
-// A failed test also runs alone, and the faults of a failed storm are also played as a script.
-std::vector<Job> EarlierBuild::searches_for(const Finding& finding) {
+// The test also runs alone. Names decide which tests are in a subset, so the subset of a renamed
+// test is replaced by its program or file, or else by the whole command.
+std::vector<Experiment::Jobs> EarlierBuild::searches_for_test(const Finding& finding,
+                                                              Job plain) const {
+  using scenarios::PartKey;
+  if (scenarios::names_part(plain.seed) && edit_->earlier_names(finding.facts.test).size() > 1) {
+    const std::uint64_t file = PartKey::of_seed(plain.seed).file;
+    const bool has_file = std::ranges::any_of(parts_, [&](const scenarios::SuitePart& each) {
+      return each.first_seed != 0 && PartKey::of_seed(each.first_seed).file == file;
+    });
+    const bool is_in_same_file = has_file && !edit_->may_have_moved(finding.facts.test);
+    plain.seed =
+        plain.seed % PartKey::kSeeds + (is_in_same_file ? PartKey{file, 0}.first_seed() : 0);
+  }
+  Experiment::Jobs alone{plain, plain};
+  if (!finding.format.empty() && !finding.short_name.empty()) {
+    alone.now.only_tests = {finding.short_name};
+    alone.then.only_tests = edit_->earlier_names(finding.short_name);
+    alone.now.format_of_test = alone.then.format_of_test = finding.format;
+  }
+  return {alone, {plain, plain}};
+}
+
+// The faults of a failed storm are also played as a script.
+std::vector<Experiment::Jobs> EarlierBuild::searches_for(const Finding& finding) {
   const Job plain{.scenario = present_,
                   .seed = finding.seed,
                   .times = options_.times,
                   .wants_needs = !finding.need.empty() && !finding.is_unfinished};
+  if (finding.has(scenarios::Sign::tested_command)) return searches_for_test(finding, plain);
   Job aimed = plain;
-  if (finding.has(scenarios::Sign::tested_command)) {
-    aimed.only_test = finding.format.empty() ? "" : finding.short_name;
-    aimed.format_of_test = finding.format;
-    return {aimed, plain};
-  }
   Job recorded = plain;
   recorded.wants_choices = recorded.wants_faults = true;
   Outcome failed = run_one(present_pool_, recorded);
@@ -170,7 +197,40 @@ std::vector<Job> EarlierBuild::searches_for(const Finding& finding) {
   Job replay = job_like(failed, sim::by_stream(failed.choices));
   replay.times = options_.times;
   std::ranges::move(bugs_in(run_one(pool_, replay)), std::back_inserter(found_));
-  return {aimed, plain};
+  return {{aimed, aimed}, {plain, plain}};
+}
+
+scenarios::Ledger::Filter EarlierBuild::same_cause(const Finding& finding,
+                                                   const std::string& cause) const {
+  const bool is_test = !finding.facts.test.empty();
+  return [kinds = is_test ? edit_->earlier_names(finding.fingerprint)
+                          : edit_->earlier_causes(finding.fingerprint),
+          causes = edit_->earlier_causes(cause)](const Finding& each) {
+    const auto is_its_kind = std::bind_front(scenarios::is_listed_as, each.fingerprint);
+    return std::ranges::any_of(kinds, is_its_kind) &&
+           (causes.front().empty() ||
+            std::ranges::find_first_of(causes, each.facts.causes) != causes.end());
+  };
+}
+
+// Both builds must be delayed at the same code. So the line of the race must not be new.
+std::optional<Experiment::Aim> EarlierBuild::aim_of(Experiment::Suspect& suspect,
+                                                    Summary& summary) {
+  const std::int64_t budget_ms =
+      std::min(options_.search_ms.value_or(kSearchMsBefore), time_left_ms() / 4 * 3);
+  const std::string& key = suspect.example().key;
+  diagnose_test(present_pool_, summary, key, options_.times, budget_ms);
+  const Finding& finding = summary.ledger.book().findings.at(key);
+  if (finding.decision.rule == scenarios::Rule::timing) suspect.wants_turns = false;
+  Experiment::Aim aim;
+  for (const scenarios::LineInFile& line : finding.diagnosis.delayed_lines) {
+    const std::optional<SourceEdit::LinePair> pair = edit_->find_again(line);
+    if (!pair && aim.now.empty()) break;
+    if (!pair) continue;
+    aim.now[pair->now.file].insert(pair->now.number);
+    aim.then[pair->then.file].insert(pair->then.number);
+  }
+  return aim.now.empty() ? std::nullopt : std::optional(aim);
 }
 
 Experiment::Suspect& EarlierBuild::suspect(const std::string& name, const Finding& example,
@@ -185,14 +245,12 @@ std::vector<Experiment::Suspect*> EarlierBuild::suspects_in(const Finding& findi
                                                             const Summary& summary) {
   std::vector<Experiment::Suspect*> all;
   for (const scenarios::KnownCause& entry : options_.policy.unlisted(finding)) {
-    const auto has_cause = [finding, cause = entry.cause](const Finding& each) {
-      return is_same_kind(each, finding) &&
-             (cause.empty() || std::ranges::count(each.facts.causes, cause) > 0);
-    };
+    const scenarios::Ledger::Filter has_cause = same_cause(finding, entry.cause);
     Experiment::Suspect& its = *all.emplace_back(&suspect(entry.text(), finding, has_cause));
     std::uint64_t seeds = 0;
     for (const Finding& each : summary.ledger.all(has_cause)) seeds += each.seeds;
     its.in_gate = rate_of_failure(summary, finding.fingerprint, seeds);
+    its.is_in_new_test = !finding.short_name.empty() && edit_->is_new_test(finding.short_name);
     // A diagnosis may excuse a timeout at once.
     its.wants_turns =
         (!finding.has(scenarios::Sign::beside_skipped) || skips_same_tests(found_, summary)) &&
@@ -230,7 +288,8 @@ void EarlierBuild::examine(Summary& summary) {
   }
   constexpr const char* kCutShort = "no time was left to compare the rate of each old failure";
   summary.notes.erase(kCutShort);
-  if (!experiment_->run()) summary.notes.insert(kCutShort);
+  const auto aim = [&](Experiment::Suspect& each) { return aim_of(each, summary); };
+  if (!experiment_->run(aim)) summary.notes.insert(kCutShort);
   for (const Finding& each : findings) answer(each, worst_of(suspects.at(each.key)), ledger);
   for (const auto& [entry, rate] : too_frequent)
     ledger.learn_age(entry, age_of(suspects_.at(entry)->result()));

@@ -9,6 +9,7 @@
 
 #include "tools/simulate/gate/experiment.h"
 #include "tools/simulate/gate/gate.h"
+#include "tools/simulate/gate/source_edit.h"
 #include "tools/simulate/reports/summary.h"
 
 namespace keelson::simulate {
@@ -30,7 +31,10 @@ class EarlierBuild {
   void start();
   std::vector<Finding> bugs_in(const Outcome& outcome) const;
   void repeat_seed(const Finding& finding, const std::vector<Finding>& all);
-  std::vector<Job> searches_for(const Finding& finding);
+  std::vector<Experiment::Jobs> searches_for(const Finding& finding);
+  std::vector<Experiment::Jobs> searches_for_test(const Finding& finding, Job plain) const;
+  scenarios::Ledger::Filter same_cause(const Finding& finding, const std::string& cause) const;
+  std::optional<Experiment::Aim> aim_of(Experiment::Suspect& suspect, Summary& summary);
   Experiment::Suspect& suspect(const std::string& name, const Finding& example,
                                const scenarios::Ledger::Filter& has_cause);
   std::vector<Experiment::Suspect*> suspects_in(const Finding& finding, const Summary& summary);
@@ -41,7 +45,9 @@ class EarlierBuild {
   WorkerPool& present_pool_;
   WorkerPool own_pool_;  // Built-in scenarios run in the earlier program.
   WorkerPool& pool_;
-  std::optional<Experiment> experiment_;                  // It is set once the build has started.
+  std::optional<Experiment> experiment_;  // These three are set once the build has started.
+  std::optional<SourceEdit> edit_;
+  std::vector<scenarios::SuitePart> parts_;
   std::map<std::string, Experiment::Suspect*> suspects_;  // By the text of an entry.
   std::vector<Finding> found_;                            // They are from outside the experiment.
   std::set<std::uint64_t> repeated_seeds_;

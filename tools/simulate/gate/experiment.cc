@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "scenarios/base/promise_table.h"
 
@@ -20,6 +21,8 @@ constexpr std::uint64_t kTurnsOfOldFailure = 4;
 constexpr std::uint64_t kTurnsInRedGate = 10;
 constexpr std::uint64_t kTurnsToPass = 20;
 constexpr std::uint64_t kTurnsToCompareRates = 100;
+// For a rarer failure, a diagnosis and an aimed search take fewer runs than seven failures do.
+constexpr std::uint64_t kTurnsOfRareFailure = 12;
 // A search has so many seeds of its own.
 constexpr std::uint64_t kTurnsWithFocus = scenarios::kSeedsOfFocus / 2 - 1;
 constexpr std::uint64_t kTurnsWithoutFocus = 1 << 14;
@@ -31,6 +34,11 @@ bool has_same_need(const Finding& other, const Finding& example) {
          (!is_narrow(other.need) &&
           (!is_narrow(example.need) || example.need == scenarios::need::kLongDelay)) ||
          example.is_unfinished || example.need.empty();
+}
+
+bool has_delays_at_places(const Outcome& outcome) {
+  return outcome.findings && outcome.findings->coverage.contains("place") &&
+         !outcome.findings->coverage.at("place").struck.empty();
 }
 
 }  // namespace
@@ -45,6 +53,7 @@ void Experiment::Suspect::compare_with(const Finding& earlier) {
 }
 
 scenarios::EarlierResult Experiment::Suspect::result() const {
+  if (is_in_new_test && !seen_.is_found) return {.is_in_new_test = true};
   const Counts counts = std::min(of_cause_, of_same_need_, [](const Counts& a, const Counts& b) {
     return scenarios::chance_of_rise(a.now, a.then) < scenarios::chance_of_rise(b.now, b.then);
   });
@@ -54,10 +63,26 @@ scenarios::EarlierResult Experiment::Suspect::result() const {
   result.runs = counts.then.runs;
   result.can_pass |= of_cause_.then.failed < result.runs || !result.is_found ||
                      example_.has(scenarios::Sign::beside_skipped);
-  if (!had_same_need_ && of_same_need_.now.failed > 0 && age_of(result) == Age::older)
+  const bool has_other_need = !had_same_need_ && of_same_need_.now.failed > 0;
+  if ((has_other_need || may_always_fail()) && age_of(result) == Age::older)
     result.is_found = false;
   result.is_undecided = age_of(result) == Age::unknown;
   return result;
+}
+
+// A few runs cannot tell a flaky test from a broken one, until it has passed once.
+bool Experiment::Suspect::may_always_fail() const {
+  constexpr std::uint64_t kManySeeds = 4;
+  const auto [now, then] = of_cause_;
+  if (now.failed < now.runs || (in_gate.failed > 0 && in_gate.failed < in_gate.runs)) return false;
+  const bool fails_each_seed_before = then.runs > 0 && then.failed == then.runs;
+  return example_.fails_anyway || (in_gate.failed >= kManySeeds && !fails_each_seed_before);
+}
+
+bool Experiment::Suspect::wants_aim() const {
+  const scenarios::EarlierResult so_far = result();
+  return !is_aimed_ && so_far.is_undecided && so_far.can_pass &&
+         so_far.now.runs >= kTurnsOfRareFailure * (1 + so_far.now.failed);
 }
 
 std::uint64_t Experiment::Suspect::count(const std::vector<Finding>& now,
@@ -104,29 +129,42 @@ scenarios::Foci Experiment::Build::foci_for(std::uint64_t seed) const {
   return all;
 }
 
-// The search that is like the failed seed begins with that failure's weight. Suspects share a
-// search, unless it has foci, which would settle where only one of them fails.
-Experiment::Suspect& Experiment::add(Suspect suspect, const std::vector<Job>& jobs) {
-  for (const Job& job : jobs) {
-    const auto focus = scenarios::focus_of(job.seed);
-    const auto add_search = [&](Search search) {
-      search.first_turn = search.foci_now.empty() ? searches_.size() * kTurnsWithoutFocus
-                                                  : (&job - jobs.data()) * kTurnsWithFocus;
-      search.failures = search.foci_now.empty() == !focus ? 1 : 0;
-      searches_.try_emplace(
-          suspect.searches_.emplace_back(
-              fmt::format("{} {} {} {}", scenarios::seed_in_part_of(job.seed, 0), job.only_test,
-                          job.played.lines, search.foci_now.empty() ? 0 : 1 + suspects_.size())),
-          search);
-    };
-    const Search focused{job, focus ? scenarios::Foci{*focus} : present_.foci_for(job.seed),
-                         earlier_.foci_for(job.seed)};
-    if (scenarios::names_part(job.seed) && !focused.foci_now.empty() && !focused.foci_then.empty())
-      add_search(focused);
-    add_search({job});
+// Suspects share a search, unless it has foci, which would settle where only one of them fails.
+void Experiment::add_search(Suspect& suspect, Search search) {
+  const Job& job = search.jobs.now;
+  if (search.foci_now.empty()) search.first_turn = searches_.size() * kTurnsWithoutFocus;
+  const std::string name =
+      fmt::format("{} {} {} {} {}", scenarios::seed_in_part_of(job.seed, 0), job.only_tests,
+                  job.played.lines, job.aim, search.foci_now.empty() ? 0 : 1 + suspects_.size());
+  searches_.try_emplace(suspect.searches_.emplace_back(name), std::move(search));
+}
+
+// The search that is like the failed seed begins with that failure's weight.
+Experiment::Suspect& Experiment::add(Suspect suspect, const std::vector<Jobs>& jobs) {
+  suspect.jobs_ = jobs;
+  for (const Jobs& each : jobs) {
+    const std::uint64_t seed = each.now.seed;
+    const auto focus = scenarios::focus_of(seed);
+    const Search focused{.jobs = each,
+                         .foci_now = focus ? scenarios::Foci{*focus} : present_.foci_for(seed),
+                         .foci_then = earlier_.foci_for(seed),
+                         .first_turn = (&each - jobs.data()) * kTurnsWithFocus,
+                         .failures = focus ? 1U : 0U};
+    if (scenarios::names_part(seed) && !focused.foci_now.empty() && !focused.foci_then.empty())
+      add_search(suspect, focused);
+    add_search(suspect, {.jobs = each, .failures = focus ? 0U : 1U});
   }
   for (const auto& [identity, bug] : bugs_before_) suspect.compare_with(bug);
   return suspects_.emplace_back(std::move(suspect));
+}
+
+void Experiment::aim(Suspect& suspect, const Aim& lines) {
+  suspect.is_aimed_ = true;
+  for (Jobs each : suspect.jobs_) {
+    each.now.aim = lines.now;
+    each.then.aim = lines.then;
+    add_search(suspect, {.jobs = each, .failures = 1});
+  }
 }
 
 // Once the change is blamed, the time is better spent on explaining.
@@ -142,13 +180,20 @@ std::vector<Experiment::Suspect*> Experiment::open_suspects() {
 }
 
 // The searches that show failures get most of the time. Those of both builds count alike.
-bool Experiment::run() {
+bool Experiment::run(const std::function<std::optional<Aim>(Suspect&)>& aim_of) {
   const auto cost_of = [this](const std::string& name) {
     const Search& search = searches_.at(name);
     const auto weight = static_cast<std::int64_t>(1 + 4 * search.failures);
     return std::pair(search.is_void, (search.spent_ns + last_turn_ns_) / weight);
   };
+  std::set<const Suspect*> asked;
   for (auto open = open_suspects(); !open.empty() && !is_time_up(); open = open_suspects()) {
+    const auto rare = std::ranges::find_if(
+        open, [&](const Suspect* each) { return each->wants_aim() && asked.insert(each).second; });
+    if (rare != open.end()) {
+      if (const std::optional<Aim> lines = aim_of(**rare)) aim(**rare, *lines);
+      continue;
+    }
     std::vector<std::string> names;
     for (const Suspect* const each : open)
       names.insert(names.end(), each->searches_.begin(), each->searches_.end());
@@ -166,15 +211,16 @@ bool Experiment::run() {
 }
 
 // It is long before these seeds come round to the failed one.
-std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Search& search,
-                                                    scenarios::Foci& foci, std::size_t count,
+std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Job& job,
+                                                    const Search& search, scenarios::Foci& foci,
+                                                    std::size_t count,
                                                     const std::vector<Suspect*>& suspects) {
-  const std::uint64_t like = search.job.seed;
+  const std::uint64_t like = job.seed;
   std::vector<Job> jobs;
   const std::uint64_t first = search.first_turn + search.turns;
   for (std::uint64_t turn = first; turn < first + count; ++turn) {
     const auto add_job = [&](std::uint64_t seed) {
-      jobs.push_back(search.job);
+      jobs.push_back(job);
       jobs.back().scenario = build.scenario;
       jobs.back().seed = seed;
     };
@@ -194,6 +240,7 @@ std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Se
     Turn& turn = turns[i / runs_of_turn];
     turn.processor_ns += outcomes[i].processor_ns;
     turn.is_refused |= !outcomes[i].script.refusal.empty();
+    turn.has_delays |= has_delays_at_places(outcomes[i]);
     for (const Finding& bug : build.bugs_in(outcomes[i])) {
       turn.bugs.push_back(bug);
       const auto is_its = [&](const Suspect* each) {
@@ -208,13 +255,16 @@ std::vector<Experiment::Turn> Experiment::run_turns(const Build& build, const Se
 }
 
 void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspects) {
+  const Job& job = search.jobs.now;
   const bool tries_several = search.foci_now.size() > 1 || search.foci_then.size() > 1;
   const std::size_t count = tries_several ? 1 : present_.pool.size();
   search.is_void =
       search.turns + count > (search.foci_now.empty() ? kTurnsWithoutFocus : kTurnsWithFocus);
   if (search.is_void) return;
-  const std::vector<Turn> now = run_turns(present_, search, search.foci_now, count, suspects);
-  const std::vector<Turn> then = run_turns(earlier_, search, search.foci_then, count, suspects);
+  const std::vector<Turn> now =
+      run_turns(present_, search.jobs.now, search, search.foci_now, count, suspects);
+  const std::vector<Turn> then =
+      run_turns(earlier_, search.jobs.then, search, search.foci_then, count, suspects);
   for (std::size_t i = 0; i < std::min(now.size(), then.size()); ++i) {
     ++search.turns;
     // A worker that has died reports no time, and the budget must still run out.
@@ -222,11 +272,16 @@ void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspect
     search.spent_ns += last_turn_ns_;
     // A test that needs the others fails alone with any words, which must not excuse those.
     search.is_void |=
-        then[i].is_refused || (!search.job.only_test.empty() &&
-                               std::ranges::any_of(then[i].bugs, [](const Finding& each) {
-                                 return each.fails_anyway && each.origin == scenarios::Origin::seed;
-                               }));
+        then[i].is_refused ||
+        (!job.only_tests.empty() && std::ranges::any_of(then[i].bugs, [](const Finding& each) {
+          return each.fails_anyway && each.origin == scenarios::Origin::seed;
+        }));
+    // A build without line tables gets no aimed delay, and so its passes would say nothing.
+    search.has_delayed_earlier |= then[i].has_delays;
+    const bool misses_aim = !job.aim.empty() && !search.has_delayed_earlier;
+    search.is_void |= misses_aim && search.turns >= kTurnsToPass;
     if (search.is_void) return;
+    if (misses_aim) continue;
     for (const Finding& bug : then[i].bugs) {
       bugs_before_.try_emplace(bug.identity(), bug);
       for (Suspect& each : suspects_) each.compare_with(bug);
@@ -234,8 +289,7 @@ void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspect
     for (Suspect* const each : suspects) {
       search.failures += each->count(now[i].bugs, then[i].bugs);
       each->spent_ns_ += last_turn_ns_;
-      each->seen_.is_divided |=
-          scenarios::names_part(search.job.seed) || !search.job.only_test.empty();
+      each->seen_.is_divided |= scenarios::names_part(job.seed) || !job.only_tests.empty();
     }
   }
 }

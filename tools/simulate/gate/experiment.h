@@ -7,6 +7,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,16 @@ class Experiment {
     scenarios::Foci foci_for(std::uint64_t seed) const;
   };
 
+  // The same search, as each build names its tests and its lines.
+  struct Jobs {
+    Job now;
+    Job then;
+  };
+  struct Aim {
+    scenarios::ChangedLines now;
+    scenarios::ChangedLines then;
+  };
+
   // One cause of a failure, which may be new.
   class Suspect {
    public:
@@ -39,8 +50,11 @@ class Experiment {
     void compare_with(const Finding& earlier);
     scenarios::EarlierResult result() const;
 
+    const Finding& example() const { return example_; }
+
     sim::Rate in_gate;        // The gate's own seeds have had it so often.
     bool wants_turns = true;  // Otherwise it is only looked for.
+    bool is_in_new_test = false;
 
    private:
     friend class Experiment;
@@ -51,6 +65,8 @@ class Experiment {
     // Returns how many of the two runs have it.
     std::uint64_t count(const std::vector<Finding>& now, const std::vector<Finding>& then);
     bool is_open(std::int64_t budget_ms) const;
+    bool may_always_fail() const;
+    bool wants_aim() const;
 
     const Finding example_;
     const scenarios::Ledger::Filter has_cause_;
@@ -61,6 +77,8 @@ class Experiment {
     bool had_same_need_ = false;
     std::int64_t spent_ns_ = 0;
     std::vector<std::string> searches_;
+    std::vector<Jobs> jobs_;
+    bool is_aimed_ = false;
   };
 
   // Each suspect may take `budget_ms` of processor time.
@@ -70,14 +88,15 @@ class Experiment {
   // The experiment varies the seed of each job, within its part. A job must favour neither build,
   // so it cannot keep the choices of a failed run. The result lasts as long as this object.
   // REQUIRES: there are at most two jobs.
-  Suspect& add(Suspect suspect, const std::vector<Job>& jobs);
+  Suspect& add(Suspect suspect, const std::vector<Jobs>& jobs);
   // Goes on until no suspect needs further runs, or the time is up. Returns false if an old one may
-  // still have become far more frequent.
-  bool run();
+  // still have become far more frequent. It asks once for the racing lines of each suspect that is
+  // too rare to be decided soon.
+  bool run(const std::function<std::optional<Aim>(Suspect&)>& aim_of);
 
  private:
   struct Search {
-    Job job;
+    Jobs jobs;
     // If there are any, each build has delays only near one place where it differs from the other.
     // A turn tries each focus of a build, until one of them fails and remains. So neither build
     // gains from having more changed lines, or fewer.
@@ -89,15 +108,19 @@ class Experiment {
     std::uint64_t failures = 0;
     std::int64_t spent_ns = 0;
     bool is_void = false;  // The earlier build cannot take part in it, or it has no seeds left.
+    bool has_delayed_earlier = false;
   };
   struct Turn {
     std::vector<Finding> bugs;
     std::int64_t processor_ns = 0;
     bool is_refused = false;
+    bool has_delays = false;
   };
+  void add_search(Suspect& suspect, Search search);
+  void aim(Suspect& suspect, const Aim& lines);
   std::vector<Suspect*> open_suspects();
   // Returns the turns that have ended in time.
-  static std::vector<Turn> run_turns(const Build& build, const Search& search,
+  static std::vector<Turn> run_turns(const Build& build, const Job& job, const Search& search,
                                      scenarios::Foci& foci, std::size_t count,
                                      const std::vector<Suspect*>& suspects);
   void take_turns(Search& search, const std::vector<Suspect*>& suspects);

@@ -5,10 +5,12 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
+#include <cstring>
 #include <pugixml.hpp>
 #include <set>
 #include <sstream>
 
+#include "core/base/version.h"
 #include "scenarios/base/printed_text.h"
 #include "tools/simulate/gate/missed_turns.h"
 #include "tools/simulate/reports/evidence_report.h"
@@ -101,6 +103,9 @@ void list_gate(JsonMembers& members, GateReport& report) {
     return json::object{{"scenarios", json::value_from(missed.scenarios)},
                         {"parts", json::value_from(missed.parts)}};
   });
+  // Every later release keeps these two members, so that an earlier one can say what it lacks.
+  members.derived("written_by", [] { return KEELSON_VERSION; });
+  members.derived("exit_code", [&] { return static_cast<int>(exit_code(report)); });
   members.derived("marks", [&] { return json::value_from(marks_by_reach(report)); });
   members.only_if(!report.example_page.empty(), "example_page", report.example_page);
   if (in != nullptr) report.is_merged = in->contains("merged");
@@ -255,7 +260,32 @@ void add_untested_claim(const GateReport& report, Summary& all) {
   all.vacuities.push_back("no " + claim->words_for_trials + "; raise --seeds or --time");
 }
 
+// Returns an empty text unless a release after this one has written the report.
+std::string later_writer_of(const json::object& report) {
+  const json::value* const member = report.if_contains("written_by");
+  if (member == nullptr || !member->is_string()) return "";
+  const std::string version(member->get_string());
+  return strverscmp(version.c_str(), KEELSON_VERSION) > 0 ? scenarios::printable_text(version) : "";
+}
+
+// A later release may know other failures, or may have given up a rule that excuses one here.
+bool keeps_verdict(GateReport report, const json::object& written) {
+  review_report(report, {});
+  const int code = written.at("exit_code").to_number<int>();
+  return (code == 0 || code == static_cast<int>(exit_code(report))) &&
+         judge(report).failure_count() >= written.at("failure_count").to_number<std::uint64_t>();
+}
+
 }  // namespace
+
+void review_report(GateReport& report, const Policy& policy) {
+  for (Summary& each : report.scenarios) each.review(policy);
+  for (Regression& each : report.regressions) {
+    const bool had_failed = each.failure.has_value();
+    each.review(policy);
+    each.has_struck_in_search |= had_failed && !each.failure;
+  }
+}
 
 bool GateReport::is_of_all_scenarios() const {
   return std::ranges::any_of(shards, [](const Shard& shard) { return shard.scenarios.empty(); });
@@ -305,12 +335,23 @@ std::string to_json(const GateReport& report) {
 Result<GateReport> gate_report_from_json(const std::string& text) {
   boost::system::error_code failed;
   const json::value value = json::parse(text, failed);
-  const Error no_report{ErrorCode::corrupt, "not the output of `gate --json`"};
-  if (failed || !value.is_object()) return no_report;
+  if (failed || !value.is_object() ||
+      !(value.get_object().contains("canary") || value.get_object().contains("written_by")))
+    return Error{ErrorCode::corrupt, "not the output of `gate --json`"};
+  const std::string later = later_writer_of(value.get_object());
+  const Error too_new{
+      ErrorCode::unsupported,
+      later.empty()
+          ? "Keelson " KEELSON_VERSION
+            " cannot read this report: it is damaged, or needs the later version that wrote it"
+          : fmt::format("this report needs Keelson {} or later, and this is " KEELSON_VERSION,
+                        later)};
   try {
-    return kGateForm.read(value);
+    Result<GateReport> report = kGateForm.read(value);
+    if (later.empty() || (report && keeps_verdict(*report, value.get_object()))) return report;
+    return too_new;
   } catch (const std::exception&) {
-    return no_report;
+    return too_new;
   }
 }
 

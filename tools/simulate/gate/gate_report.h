@@ -31,9 +31,11 @@ struct GateReport {
 // The scenarios added up, with what is vacuous about the whole.
 Summary judge(const GateReport& report);
 ExitCode exit_code(const GateReport& report);
+// Decides its red findings again. The list may have grown since the shards ran.
+void review_report(GateReport& report, const Policy& policy);
 
 std::string to_json(const GateReport& report);
-// Errors: corrupt.
+// Errors: corrupt; unsupported: it is a report, but this release cannot be sure of its verdict.
 Result<GateReport> gate_report_from_json(const std::string& text);
 // JUnit XML, a test case for each scenario, each failed test of a command, and each regression.
 std::string to_junit(const GateReport& report);

@@ -32,7 +32,8 @@ Result<GateReport> read_report(const std::string& path, bool takes_runs) {
   const Result<std::string> plain = plain_text(bytes);
   const std::string& text = plain ? *plain : bytes;
   Result<GateReport> report = gate_report_from_json(text);
-  if (!report && takes_runs) report = report_of_run(text);
+  if (!report && report.error().code == ErrorCode::corrupt && takes_runs)
+    report = report_of_run(text);
   if (!report) return Error{report.error().code, path + ": " + report.error().message};
   return report;
 }
@@ -46,16 +47,6 @@ Result<void> add_to_its_build(std::vector<GateReport>& builds, const GateReport&
   TRY(merge_into(found == builds.end() ? builds.emplace_back() : *found, report));
   for (const GateReport& other : report.other_builds) TRY(add_to_its_build(builds, other));
   return {};
-}
-
-// The list may have grown since the shards ran.
-void review_report(GateReport& report, const Policy& policy) {
-  for (Summary& each : report.scenarios) each.review(policy);
-  for (Regression& each : report.regressions) {
-    const bool had_failed = each.failure.has_value();
-    each.review(policy);
-    each.has_struck_in_search |= had_failed && !each.failure;
-  }
 }
 
 // A lower rank is worse. Of equal verdicts, that of more shards counts.

@@ -70,6 +70,7 @@ std::string unlisted_entry(const Ledger& ledger, const Finding& finding) {
 }
 
 std::string say_experiment(const scenarios::EarlierResult& before) {
+  if (before.is_in_new_test) return "in a new test, which the earlier build lacks";
   if (before.runs == 0)
     return "undecided, as no time was left to compare it with the earlier build";
   if (!before.can_pass)
@@ -78,7 +79,7 @@ std::string say_experiment(const scenarios::EarlierResult& before) {
     return before.is_found ? "far more frequent than before this change"
                            : "not found before this change in " + counted(before.runs, "run");
   const std::string since = fmt::format("in {} of {} with it", before.now.failed, before.now.runs);
-  if (!before.is_undecided && !before.is_found)
+  if (!before.is_undecided && !before.is_found && before.then.failed == 0)
     return fmt::format("not found before this change in {}, but {}", counted(before.runs, "run"),
                        since);
   return fmt::format(
@@ -91,7 +92,8 @@ std::string say_experiment(const scenarios::EarlierResult& before) {
 std::map<std::string, std::string> experiments_in(const Ledger& ledger, bool are_undecided) {
   std::map<std::string, std::string> answers;
   for (const Finding& each : excused_by(ledger, Rule::none)) {
-    if (each.is_undecided() != are_undecided || (!are_undecided && each.before.runs == 0)) continue;
+    const bool has_answer = are_undecided || each.before.runs > 0 || each.before.is_in_new_test;
+    if (each.is_undecided() != are_undecided || !has_answer) continue;
     answers.emplace(unlisted_entry(ledger, each),
                     each.has(scenarios::Sign::beside_skipped) && each.before.runs == 0
                         ? "undecided, as skipping an accepted test may be its cause"

@@ -64,14 +64,18 @@ std::deque<Finding> plan_diagnoses(Summary& summary, std::set<std::string>& plan
   return plan;
 }
 
+void take_diagnosis(const Outcome& outcome, const Finding& test, scenarios::Ledger& ledger) {
+  ledger.learn(test.key, [&](Finding& each) {
+    each.diagnosis = outcome.diagnoses.at(test.fingerprint);
+    if (each.diagnosis.needs.proof != Proof::unknown) each.facts.needs = each.diagnosis.needs;
+    if (!each.diagnosis.is_cut_short) each.answered.insert(scenarios::Question::diagnosis);
+  });
+}
+
 void take_diagnoses(const Outcome& outcome, scenarios::Ledger& ledger) {
   for (const Finding& test : ledger.red_kinds()) {
-    if (!test.diagnosis.is_cut_short || !outcome.diagnoses.contains(test.fingerprint)) continue;
-    ledger.learn(test.key, [&](Finding& each) {
-      each.diagnosis = outcome.diagnoses.at(test.fingerprint);
-      if (each.diagnosis.needs.proof != Proof::unknown) each.facts.needs = each.diagnosis.needs;
-      if (!each.diagnosis.is_cut_short) each.answered.insert(scenarios::Question::diagnosis);
-    });
+    if (test.diagnosis.is_cut_short && outcome.diagnoses.contains(test.fingerprint))
+      take_diagnosis(outcome, test, ledger);
   }
 }
 
@@ -159,6 +163,22 @@ DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short) {
   const std::int64_t in_proportion = seeds_ms * 2 / 3;
   const std::int64_t for_first = std::max(in_proportion, kMsForFirstDiagnosis);
   return {is_short ? for_first : in_proportion, for_first};
+}
+
+void diagnose_test(WorkerPool& pool, Summary& summary, const std::string& key,
+                   const RunTimes& times, std::int64_t budget_ms) {
+  const Finding test = summary.ledger.book().findings.at(key);
+  if (!test.has(scenarios::Sign::tested_command) || test.origin != scenarios::Origin::seed ||
+      test.answered.contains(scenarios::Question::diagnosis))
+    return;
+  const Outcome outcome = run_one(pool, {.scenario = summary.scenario,
+                                         .seed = test.seed,
+                                         .times = times,
+                                         .diagnoses = test.fingerprint,
+                                         .diagnosis_ms = budget_ms});
+  const auto found = outcome.diagnoses.find(test.fingerprint);
+  if (found != outcome.diagnoses.end() && !found->second.is_cut_short)
+    take_diagnosis(outcome, test, summary.ledger);
 }
 
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,

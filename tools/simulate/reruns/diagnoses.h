@@ -22,4 +22,9 @@ DiagnosisBudget usual_diagnosis_budget(std::int64_t seeds_ms, bool is_short);
 void diagnose_failures(WorkerPool& pool, Summary& summary, const RunTimes& times,
                        DiagnosisBudget budget);
 
+// Does the same for the one failed test with this key in the ledger, unless it has its diagnosis.
+// It stays without one if the budget runs out.
+void diagnose_test(WorkerPool& pool, Summary& summary, const std::string& key,
+                   const RunTimes& times, std::int64_t budget_ms);
+
 }  // namespace keelson::simulate

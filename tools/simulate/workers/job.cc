@@ -80,8 +80,9 @@ void list_job(JsonMembers& members, Job& job) {
   members.only_if(!job.played.empty(), "played", job.played);
   members.if_set("plans", job.plans);
   members.only_if(job.wants_needs, "wants_needs", job.wants_needs);
-  members.only_if(!job.only_test.empty(), "only_test", job.only_test);
-  members.only_if(!job.only_test.empty(), "format_of_test", job.format_of_test);
+  members.only_if(!job.only_tests.empty(), "only_tests", job.only_tests);
+  members.only_if(!job.only_tests.empty(), "format_of_test", job.format_of_test);
+  members.only_if(!job.aim.empty(), "aim", job.aim);
   members.if_set("cuts_of", job.cuts_of);
   members.only_if(!job.policy.list.empty() || !job.policy.accepted.empty(), "policy", job.policy);
   members.only_if(job.wants_lines, "wants_lines", job.wants_lines);

@@ -4,10 +4,12 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/result.h"
 #include "scenarios/base/line_coverage.h"
 #include "scenarios/base/scenario.h"
+#include "scenarios/base/suite_part.h"
 #include "scenarios/base/verdict/policy.h"
 #include "sim/choices.h"
 #include "sim/shrinking/script.h"
@@ -64,8 +66,10 @@ struct Job {
   bool wants_needs = false;             // See Search::examine().
   // If set, the run ends when it has generated the value of this number, and names its cuts.
   std::optional<std::size_t> cuts_of = {};
-  std::string only_test = {};  // If it is set, these two are the arguments of Search::narrow_to().
+  // If there are any, these two are the arguments of Search::narrow_to().
+  std::vector<std::string> only_tests = {};
   std::string format_of_test = {};
+  scenarios::ChangedLines aim = {};  // See Search::aim_at().
   Policy policy = {};  // A pool that has one sets it.
 };
 

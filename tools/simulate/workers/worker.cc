@@ -396,9 +396,10 @@ void run_baseline(const scenarios::Scenario& scenario, const Job& job, const OnE
   scenarios::Search* const search = search_of(scenario);
   if (search != nullptr)
     search->look_first(job.seed, is_hasty, runs_for_search(scenario, job, on_end, true));
-  if (search != nullptr && !job.only_test.empty())
-    search->narrow_to(job.format_of_test, job.only_test,
+  if (search != nullptr && !job.only_tests.empty())
+    search->narrow_to(job.format_of_test, job.only_tests,
                       runs_for_search(scenario, job, on_end, true));
+  if (search != nullptr) search->aim_at(job.aim);
   const auto* const servers = scenario.run.target<scenarios::ControlledRun>();
   if (servers != nullptr && servers->calibrate && (!job.fixed || job.redraw)) {
     servers->calibrate(runs_for_search(scenario, job, on_end, true));
@@ -448,7 +449,7 @@ Outcome run_seed(const scenarios::Scenario& scenario, const Job& job, sim::Choic
   // Whoever watches the run must see only one.
   const bool is_watched = options.listener || options.on_world || options.watcher != nullptr ||
                           options.digest_log != nullptr;
-  if (search_of(scenario) != nullptr && !job.fixed && !is_watched && job.only_test.empty()) {
+  if (search_of(scenario) != nullptr && !job.fixed && !is_watched && job.only_tests.empty()) {
     std::optional<Outcome> outcome = try_seed(scenario, job, choices, options, on_end, times, true);
     if (outcome) return *std::move(outcome);
     choices.rewind();

@@ -113,11 +113,12 @@ bool Suite::gives_way(const Run& run) {
   return !works_alone(*part, run) || !enter(part);
 }
 
-bool Suite::turn_to_test(const SkippedTest& test, const Run& run) {
+bool Suite::turn_to_tests(const std::string& format, const std::vector<std::string>& names,
+                          const Run& run) {
   const PartPtr wider = present_;
   const PartPtr part = unfiltered(present_->program);
   if (!wider->state.test.exit_code_counts) part->state.test = *given_;
-  const auto filtered = with_only_tests(part->state.test.program, test.format, {test.short_name});
+  const auto filtered = with_only_tests(part->state.test.program, format, names);
   if (!filtered || (whole_->state.test.may_be_divided && !can_divide())) return false;
   part->state.test.program = *filtered;
   part->tests.clear();

@@ -37,9 +37,10 @@ class Suite {
   void turn_to_seed(std::uint64_t seed, bool is_hasty, const Run& run);
   // See Search::gives_way().
   bool gives_way(const Run& run);
-  // Narrows the present part, unless the test does not run alone. Returns false then, and also if
-  // the test fails in a new way when it is alone.
-  bool turn_to_test(const SkippedTest& test, const Run& run);
+  // Narrows the present part, unless the tests do not run alone. Returns false then, and also if
+  // they fail in a new way when they are alone.
+  bool turn_to_tests(const std::string& format, const std::vector<std::string>& names,
+                     const Run& run);
   // See Search::plan().
   std::vector<scenarios::SuitePart> plan(const std::function<scenarios::ChangedLines()>& changes,
                                          const Run& run);

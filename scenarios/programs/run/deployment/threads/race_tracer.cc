@@ -23,11 +23,6 @@ constexpr std::uint64_t kTracedStopsOfPlace = 3;
 constexpr std::size_t kMaxPassages = 4096;
 constexpr std::size_t kMaxStopsOfScript = 12;
 
-packaged::SourceLine line_of_spot(const RaceTracer::Spot& spot) {
-  if (!spot.code.file || spot.line.number > 0) return spot.line;
-  return spot.code.file->line_at(spot.offset, spot.code.path);
-}
-
 // Returns 0 unless the two use the same memory, and more for a surer race.
 int conflict_between(const std::optional<packaged::Touch>& one,
                      const std::optional<packaged::Touch>& other) {
@@ -99,8 +94,13 @@ bool is_asynchronous(const packaged::AgentPlace& place) {
          (place.part.ends_with("start") || place.part.ends_with("end"));
 }
 
+packaged::SourceLine RaceTracer::Spot::source_line() const {
+  if (!code.file || line.number > 0) return line;
+  return code.file->line_at(offset, code.path);
+}
+
 scenarios::ThreadAtLine RaceTracer::Spot::describe(int thread, SourceTexts& texts) const {
-  const packaged::SourceLine found = line_of_spot(*this);
+  const packaged::SourceLine found = source_line();
   std::string text = texts.text_of(found);
   if (text.empty() && !found.function.empty()) text = "in " + found.function;
   return {thread, {}, scenarios::printable_text(found.brief()), scenarios::printable_text(text)};
@@ -117,7 +117,7 @@ void RaceTracer::begin_stop(const std::string& place, const packaged::WatchedThr
   const std::uint64_t nth = ++counts_[place];
   has_begun_stop_ = !spot.code.file;
   if (writes_script_ && nth <= kTracedStopsOfPlace && script_stops_.size() < kMaxStopsOfScript) {
-    const std::string line = line_of_spot(spot).brief();
+    const std::string line = spot.source_line().brief();
     script_stops_.push_back({thread.machine.name(), line, spot.code.file ? place : line,
                              context_.world.now() - context_.script->storm_began_at, length});
   }
@@ -189,7 +189,7 @@ scenarios::Race RaceTracer::race_at(const std::string& place) const {
       const int conflict = conflict_between(stop.own.spot.touch, other.spot.touch);
       if (conflict < std::get<0>(best_rank)) continue;
       const scenarios::ThreadAtLine told = tell(other);
-      const std::tuple rank(conflict, line_of_spot(other.spot).author == packaged::Author::user,
+      const std::tuple rank(conflict, other.spot.source_line().author == packaged::Author::user,
                             std::ranges::count_if(names_in_line(told.text), [&](const auto& each) {
                               return conflict < 2 && names.contains(each);
                             }));

@@ -48,6 +48,7 @@ class RaceTracer final : public ScopedWatcher {
     std::optional<packaged::Touch> touch = {};
     packaged::SourceLine line = {};
 
+    packaged::SourceLine source_line() const;
     scenarios::ThreadAtLine describe(int thread, SourceTexts& texts) const;
   };
   void begin_stop(const std::string& place, const packaged::WatchedThread& thread, Spot spot,

@@ -53,7 +53,7 @@ void SlowPlaces::watch(const sim::Machine& machine) {
 void SlowPlaces::wait_for_start(std::uint64_t offset) {
   is_waiting_ = true;
   offset_of_start_ = offset;
-  if (!plan_.focus) plan_ = for_late_start(plan_);
+  if (!plan_.is_focused()) plan_ = for_late_start(plan_);
 }
 
 void SlowPlaces::start_afresh(int thread) {
@@ -83,7 +83,7 @@ std::uint32_t SlowPlaces::rate_of_block(const packaged::MappedCode& code,
                                         std::uint64_t begin) const {
   const auto surveyed = known_.in_files.find(code.file->shape());
   if (surveyed == known_.in_files.end()) return 0;
-  if (plan_.focus)
+  if (plan_.is_focused())
     return in_focus_.lower_bound(begin) != in_focus_.lower_bound(begin + kBytesOfBlock) ? kCertain
                                                                                         : 0;
   if (offset_of_start_ > 0 && offset_of_start_ - begin < kBytesOfBlock) return kCertain;
@@ -99,22 +99,38 @@ std::uint32_t SlowPlaces::rate_of_block(const packaged::MappedCode& code,
 void SlowPlaces::find_focus(const packaged::MappedCode& code) {
   constexpr std::ptrdiff_t kPlacesBefore = 2, kPlacesFromThere = 8;
   in_focus_.clear();
-  if (!plan_.focus || !known_.in_files.contains(code.file->shape())) return;
+  if (!plan_.is_focused() || !known_.in_files.contains(code.file->shape())) return;
   packaged::Offsets own;
   for (const auto& [offset, place] : known_.in_files.at(code.file->shape())) {
     if (place.author == packaged::Author::user) own.push_back(offset);
   }
-  for (auto at = own.begin(); at != own.end(); ++at) {
-    if (focus_at(*at) != plan_.focus) continue;
+  const auto add_near = [&](packaged::Offsets::iterator at) {
     in_focus_.insert(at - std::min(at - own.begin(), kPlacesBefore),
                      at + std::min(own.end() - at, kPlacesFromThere));
+  };
+  for (auto at = own.begin(); at != own.end(); ++at) {
+    if (focus_at(*at) == plan_.focus) add_near(at);
+  }
+  if (own.empty() || plan_.aim == nullptr) return;
+  for (const auto& [file, lines] : *plan_.aim) {
+    for (const int line : lines) {
+      for (const std::uint64_t offset : code.file->offsets_of(file, line)) {
+        in_focus_.insert(offset);  // The baseline may not have run it.
+        add_near(std::ranges::lower_bound(own, offset));
+      }
+    }
   }
 }
 
 std::uint32_t SlowPlaces::share_of_slow(const packaged::SourceLine& line) const {
-  if (!plan_.focus) return std::uint64_t{plan_.share} * rate_for(line.author) / kCertain;
-  const bool is_near =
-      focus_at(line) == plan_.focus || focus_at({line.file, line.number - 1}) == plan_.focus;
+  if (!plan_.is_focused()) return std::uint64_t{plan_.share} * rate_for(line.author) / kCertain;
+  const auto is_in_focus = [&](int number) {
+    if (plan_.aim == nullptr) return focus_at({line.file, number}) == plan_.focus;
+    return std::ranges::any_of(*plan_.aim, [&](const auto& each) {
+      return each.second.contains(number) && packaged::is_same_source(line.file, each.first);
+    });
+  };
+  const bool is_near = is_in_focus(line.number) || is_in_focus(line.number - 1);
   return is_near ? std::max<std::uint32_t>(plan_.share, kCertain / 2) : 0;
 }
 
@@ -155,7 +171,7 @@ bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t off
            code.file->author_of(*code.file->function_at(offset)) == packaged::Author::user;
   };
   const bool is_wanted =
-      plan_.focus ? in_focus_.contains(offset) : plan_.has_libraries || is_in_own_code();
+      plan_.is_focused() ? in_focus_.contains(offset) : plan_.has_libraries || is_in_own_code();
   Place place = draw_place(name_of_place(code, offset), plan_, is_wanted ? plan_.share : 0);
   if (place.level == 0) return false;
   place.has_main_thread = !code.file->is_go();

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "scenarios/base/scenario.h"
+#include "scenarios/base/suite_part.h"
 #include "scenarios/programs/run/deployment/threads/place_survey.h"
 #include "scenarios/programs/run/deployment/threads/race_trial.h"
 #include "sim/choices.h"
@@ -48,6 +49,9 @@ struct PlacePlan {
   bool follows_one_thread = false;  // It is the one that makes the late start.
   // Only the few places near it are slow, so that other delays do not undo theirs.
   std::optional<std::uint64_t> focus = {};
+  const scenarios::ChangedLines* aim = nullptr;  // The same holds for these lines.
+
+  bool is_focused() const { return focus || aim != nullptr; }
 };
 
 // Consecutive turns get different ways.

@@ -1,0 +1,343 @@
+// Tested by tests/tools/simulate/source_edit_test.cc and tests/tools/test_renames.py.
+#include "tools/simulate/gate/source_edit.h"
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+
+#include "core/base/text.h"
+#include "tools/common/files.h"
+#include "tools/simulate/workers/inputs.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+using Tokens = std::vector<std::string>;
+using Renames = std::set<std::pair<std::string, std::string>>;
+
+constexpr std::ptrdiff_t kLinesAround = 5;
+constexpr int kPointsOfSameLine = 3;
+
+bool is_in_word(char letter) {
+  return std::isalnum(letter & 0xff) != 0 || letter == '_' || (letter & 0x80) != 0;
+}
+
+bool is_quote(char letter) {
+  return letter == '"' || letter == '\'' || letter == '`';
+}
+
+// A token is a word, a quoted text, or one other character.
+Tokens tokens_of(std::string_view line) {
+  Tokens tokens;
+  for (std::size_t begin = 0, end = 1; begin < line.size(); begin = end++) {
+    if (std::isspace(line[begin] & 0xff) != 0) continue;
+    if (is_quote(line[begin]) && line.find(line[begin], end) != line.npos)
+      end = line.find(line[begin], end) + 1;
+    while (is_in_word(line[begin]) && end < line.size() && is_in_word(line[end])) ++end;
+    tokens.emplace_back(line.substr(begin, end - begin));
+  }
+  return tokens;
+}
+
+bool is_quoted(const std::string& token) {
+  return token.size() > 2 && is_quote(token.front());
+}
+
+// Many runners name a test by a quoted text.
+bool is_name(const std::string& token) {
+  return is_quoted(token) || (is_in_word(token.front()) && std::isdigit(token.front() & 0xff) == 0);
+}
+
+bool differs_only_in_names(const Tokens& one, const Tokens& other) {
+  return std::ranges::equal(one, other, [](const std::string& a, const std::string& b) {
+    return a == b || (is_name(a) && is_name(b) && is_quoted(a) == is_quoted(b));
+  });
+}
+
+bool stands_at(std::string_view text, std::size_t at, std::string_view words) {
+  const std::size_t end = at + words.size();
+  return text.substr(at).starts_with(words) && (at == 0 || !is_in_word(text[at - 1])) &&
+         (end == text.size() || !is_in_word(text[end]));
+}
+
+bool has_words(std::string_view text, std::string_view words) {
+  for (std::size_t at = text.find(words); at != text.npos; at = text.find(words, at + 1)) {
+    if (stands_at(text, at, words)) return true;
+  }
+  return false;
+}
+
+bool has_words(const Sources& sources, std::string_view words) {
+  return std::ranges::any_of(sources, [&](const auto& file) {
+    return has_words(file.first, words) || has_words(file.second, words);
+  });
+}
+
+std::string with_letter(std::string text, char old, char replacement) {
+  std::ranges::replace(text, old, replacement);
+  return text;
+}
+
+// A runner may name a file by its path, its module, its last part, or its folder.
+void add_renamed_file(const std::filesystem::path& now, const std::filesystem::path& then,
+                      Renames& renames) {
+  const auto add = [&](const std::string& present, const std::string& earlier) {
+    if (present == earlier || present.empty() || earlier.empty()) return;
+    renames.emplace(present, earlier);
+    renames.emplace(with_letter(present, '/', '.'), with_letter(earlier, '/', '.'));
+  };
+  add(now, then);
+  add(now.parent_path() / now.stem(), then.parent_path() / then.stem());
+  add(now.stem(), then.stem());
+  add(now.parent_path(), then.parent_path());
+}
+
+// The same word may stand for several things, so each use may or may not have been renamed.
+std::vector<std::string> earlier_forms(const std::string& text, const Renames& renames) {
+  constexpr std::size_t kMaxForms = 64;
+  std::vector<std::vector<std::string>> forms_from(text.size() + 1);
+  forms_from.back() = {""};
+  for (std::size_t at = text.size(); at-- > 0;) {
+    std::vector<std::string>& forms = forms_from[at];
+    const auto add = [&](const std::string& start, std::size_t end) {
+      for (const std::string& rest : forms_from[end]) {
+        if (std::ranges::count(forms, start + rest) == 0) forms.push_back(start + rest);
+      }
+    };
+    add(text.substr(at, 1), at + 1);
+    for (const auto& [present, earlier] : renames) {
+      if (stands_at(text, at, present)) add(earlier, at + present.size());
+    }
+    // The forms with the fewest and with the most renames are the likeliest.
+    if (forms.size() > kMaxForms)
+      forms.erase(forms.begin() + kMaxForms / 2, forms.end() - kMaxForms / 2);
+  }
+  return forms_from.front();
+}
+
+// Returns its file, its groups and its own name, also if these are sentences.
+std::vector<std::string> parts_of_name(std::string name) {
+  for (const std::string_view arrow : {" > ", " › "}) {
+    for (std::size_t at = 0; (at = name.find(arrow)) != name.npos;)
+      name.replace(at, arrow.size(), "/");
+  }
+  for (const char separator : std::string_view(":.()[]"))
+    std::ranges::replace(name, separator, '/');
+  std::vector<std::string> parts;
+  std::istringstream all(name);
+  for (std::string part; std::getline(all, part, '/');) {
+    if (!without_margins(part).empty()) parts.emplace_back(without_margins(part));
+  }
+  return parts;
+}
+
+// A program knows a source by a longer path, or by one that begins in a folder of its build.
+// Returns an empty text unless one file fits.
+std::string path_among(const Sources& sources, const std::filesystem::path& known) {
+  const std::string given = "/" + known.lexically_normal().string();
+  std::string longest;
+  std::vector<std::string> deeper;
+  for (const auto& [path, text] : sources) {
+    if (given.ends_with("/" + path) && path.size() > longest.size()) longest = path;
+    if (path.ends_with(given)) deeper.push_back(path);
+  }
+  return longest.empty() && deeper.size() == 1 ? deeper.front() : longest;
+}
+
+}  // namespace
+
+Sources sources_in(const std::string& folder, const std::string& other) {
+  Sources sources;
+  for (const std::string& path : list_sources(folder)) {
+    const std::string whole = std::filesystem::path(folder) / path;
+    if (other.starts_with(folder) && whole.starts_with(other + "/")) continue;
+    if (Result<std::string> text = files::read(whole)) sources[path] = *std::move(text);
+  }
+  return sources;
+}
+
+SourceEdit::SourceEdit(Sources earlier, Sources present)
+    : earlier_(std::move(earlier)),
+      present_(std::move(present)),
+      edited_then_(edited_files(earlier_, present_)),
+      edited_now_(edited_files(present_, earlier_)) {
+  for (const auto& file : edited_then_) {
+    for (std::size_t i = 0; i < file.second.size(); ++i)
+      places_then_[file.second[i].tokens].push_back({&file, i});
+  }
+  find_renames();
+}
+
+SourceEdit::Files SourceEdit::edited_files(const Sources& own, const Sources& other) {
+  Files files;
+  for (const auto& [path, text] : own) {
+    if (other.contains(path) && other.at(path) == text) continue;
+    std::vector<Line>& lines = files[path];
+    std::istringstream all(text);
+    int number = 1;
+    for (std::string line; std::getline(all, line); ++number) {
+      if (Tokens tokens = tokens_of(line); !tokens.empty())
+        lines.push_back({number, std::move(tokens)});
+    }
+  }
+  return files;
+}
+
+// Counts the lines on one side that agree. A line that has only moved a little still counts, and a
+// line without a name, such as a brace, says nothing.
+int SourceEdit::likeness_of_surroundings(Place now, Place then, int direction) {
+  const auto tokens_near = [&](Place place, std::ptrdiff_t distance) -> const Tokens* {
+    const std::size_t index = place.index + direction * distance;
+    return index < place.file->second.size() ? &place.file->second[index].tokens : nullptr;
+  };
+  int points = 0;
+  for (std::ptrdiff_t distance = 1; distance <= kLinesAround; ++distance) {
+    const Tokens* const own = tokens_near(now, distance);
+    if (own == nullptr && tokens_near(then, distance) == nullptr) return points + kPointsOfSameLine;
+    if (own == nullptr || std::ranges::none_of(*own, is_name)) continue;
+    int best = 0;
+    for (std::ptrdiff_t other = 1; other <= kLinesAround && tokens_near(then, other); ++other) {
+      const Tokens& its = *tokens_near(then, other);
+      if (its == *own) best = std::max(best, other == distance ? kPointsOfSameLine : 2);
+      if (other == distance && differs_only_in_names(its, *own)) best = std::max(best, 2);
+    }
+    points += best;
+  }
+  return points;
+}
+
+// A definition is known by its body, so a line with other names must agree with the lines below it.
+std::optional<SourceEdit::Place> SourceEdit::counterpart_of(Place now) const {
+  const Tokens& tokens = now.line().tokens;
+  std::optional<Place> best;
+  int most = 0;
+  const auto consider = [&](Place then, std::size_t rivals) {
+    // A generated table has thousands of lines that are alike.
+    constexpr std::size_t kMany = 300;
+    if (rivals > kMany && std::max(now.index, then.index) - std::min(now.index, then.index) > kMany)
+      return;
+    if (!differs_only_in_names(then.line().tokens, tokens)) return;
+    const bool is_same = then.line().tokens == tokens;
+    const int below = likeness_of_surroundings(now, then, 1);
+    const int around = below + likeness_of_surroundings(now, then, -1);
+    const bool is_only_one = is_same && rivals == 1;
+    if (!is_only_one && (is_same ? around : below) < kPointsOfSameLine) return;
+    const int points = 1 + around + (is_same ? 2 * kPointsOfSameLine : 0) +
+                       (then.file->first == now.file->first ? 1 : 0);
+    if (points >= most) best = points > most ? std::optional(then) : std::nullopt;
+    most = std::max(most, points);
+  };
+  if (const auto same = places_then_.find(tokens); same != places_then_.end()) {
+    for (const Place then : same->second) consider(then, same->second.size());
+  }
+  if (const auto lost = lost_.find(tokens.size()); lost != lost_.end()) {
+    for (const Place then : lost->second) {
+      if (then.line().tokens != tokens) consider(then, lost->second.size());
+    }
+  }
+  return best;
+}
+
+std::vector<std::pair<SourceEdit::Place, SourceEdit::Place>> SourceEdit::pair_lines() {
+  std::map<Tokens, int> gain;
+  std::map<std::string, std::map<Tokens, int>> gain_of_file;
+  for (const auto& [files, sign] : {std::pair(&edited_now_, 1), std::pair(&edited_then_, -1)}) {
+    for (const auto& [path, lines] : *files) {
+      for (const Line& line : lines) {
+        gain[line.tokens] += sign;
+        gain_of_file[path][line.tokens] += sign;
+      }
+    }
+  }
+  for (const auto& [tokens, places] : places_then_) {
+    if (gain[tokens] < 0) std::ranges::copy(places, std::back_inserter(lost_[tokens.size()]));
+  }
+  std::vector<std::pair<Place, Place>> pairs;
+  for (const auto& file : edited_now_) {
+    for (std::size_t i = 0; i < file.second.size(); ++i) {
+      const Tokens& tokens = file.second[i].tokens;
+      if (gain_of_file[file.first][tokens] <= 0 || std::ranges::none_of(tokens, is_name)) continue;
+      const std::optional<Place> then = counterpart_of({&file, i});
+      if (then && gain_of_file[then->file->first][then->line().tokens] < 0)
+        pairs.emplace_back(Place{&file, i}, *then);
+    }
+  }
+  return pairs;
+}
+
+void SourceEdit::find_renames() {
+  constexpr int kLinesOfMovedTest = 3;
+  std::map<Rename, int> moved_lines;
+  std::map<Rename, std::set<std::string>> tokens_before;
+  for (const auto& [now, then] : pair_lines()) {
+    if (++moved_lines[{now.file->first, then.file->first}] == kLinesOfMovedTest)
+      add_renamed_file(now.file->first, then.file->first, moves_);
+    const Tokens& tokens = now.line().tokens;
+    for (std::size_t at = 0; at < tokens.size(); ++at) {
+      const std::string& earlier = then.line().tokens[at];
+      if (tokens[at] != earlier)
+        tokens_before[{tokens[at], earlier}].insert(at == 0 ? "" : tokens[at - 1]);
+    }
+  }
+  renames_ = moves_;
+  for (const auto& [tokens, before] : tokens_before) {
+    const auto inside = [](const std::string& token) {
+      return is_quoted(token) ? token.substr(1, token.size() - 2) : token;
+    };
+    const Rename rename(inside(tokens.first), inside(tokens.second));
+    renames_.insert(rename);
+    // Go's runner prints a name without its blanks.
+    renames_.emplace(with_letter(rename.first, ' ', '_'), with_letter(rename.second, ' ', '_'));
+    // A definition and a call follow different tokens.
+    if (before.size() > 1) redefined_.insert(rename);
+  }
+}
+
+std::optional<SourceEdit::LinePair> SourceEdit::find_again(
+    const scenarios::LineInFile& line) const {
+  const std::string path = path_among(present_, line.file);
+  if (path.empty()) return std::nullopt;
+  const scenarios::LineInFile here{path, line.number};
+  const auto file = edited_now_.find(path);
+  if (file == edited_now_.end()) return LinePair{here, here};
+  const auto found = std::ranges::find(file->second, line.number, &Line::number);
+  if (found == file->second.end()) return std::nullopt;
+  const std::optional<Place> then =
+      counterpart_of({&*file, static_cast<std::size_t>(found - file->second.begin())});
+  if (!then) return std::nullopt;
+  return LinePair{here, {then->file->first, then->line().number}};
+}
+
+std::vector<std::string> SourceEdit::earlier_names(const std::string& test) const {
+  return earlier_forms(test, renames_);
+}
+
+std::vector<std::string> SourceEdit::earlier_causes(const std::string& cause) const {
+  Renames sure;
+  for (const Rename& each : renames_) {
+    if (has_words(cause, each.first) &&
+        (redefined_.contains(each) || !has_words(present_, each.second)))
+      sure.insert(each);
+  }
+  return earlier_forms(cause, sure);
+}
+
+bool SourceEdit::may_have_moved(const std::string& test) const {
+  return earlier_forms(test, moves_).size() > 1;
+}
+
+bool SourceEdit::is_new_test(const std::string& test) const {
+  const auto is_new = [&](const std::string& part) {
+    return is_name(part) && !has_words(earlier_, part) && has_words(present_, part);
+  };
+  // A checkout may have only its programs.
+  return !earlier_.empty() &&
+         std::ranges::all_of(earlier_names(test), [&](const std::string& name) {
+           return std::ranges::any_of(parts_of_name(name), is_new);
+         });
+}
+
+}  // namespace keelson::simulate
