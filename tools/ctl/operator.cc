@@ -100,6 +100,8 @@ int Operator::status() {
 
 int Operator::overview(bool waits) {
   std::string body, why;  // Of the last answer; the next may be cut off by the end of the wait.
+  // A node that has just restarted has no peers yet, and would advise a recovery.
+  const Instant quiet_until = scheduler_.clock().now() + std::chrono::seconds(3);
   while (true) {
     const auto answer = ask_leader("overview");
     const auto view = answer ? parse_overview(answer->body) : answer.error();
@@ -113,7 +115,7 @@ int Operator::overview(bool waits) {
       if (!view->is_well) why = view->reasons.empty() ? "not well" : view->reasons.front();
     }
     if (!waits || (view && why.empty()) || !has_time()) return tell_overview(body, why);
-    progress(view ? why : view.error().message);
+    if (scheduler_.clock().now() >= quiet_until) progress(view ? why : view.error().message);
     pause();
   }
 }
