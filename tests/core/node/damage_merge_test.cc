@@ -299,6 +299,35 @@ TEST(DamageMergeTest, AGroupIsRecoveredIfOnlyADamagedStateHasAnEntry) {
   bench.cluster.read_all(bench.all_objects(), "");
 }
 
+TEST(DamageMergeTest, ADamagedEntryThatWasNeverCommittedCostsNoRow) {
+  DamageBench bench(3);
+  fill_state(bench);
+  Cluster& nodes = bench.cluster.nodes();
+  const std::size_t leader = nodes.leader_of(GroupId(0)).value();
+  const std::array others{1 + leader % 3, 1 + (leader + 1) % 3};
+  bench.world.run_for(200ms);
+  for (const std::size_t node : others) nodes.machine(node).crash();
+  const Bytes key = api::s3::object_record_key(DamagedCluster::kBucket, "small-30");
+  const Bytes unacknowledged(400, 'u');
+  bench.cluster.on(leader, [&](Env& env, Node& node) {
+    for (const Bytes& value : {unacknowledged, Bytes(400, 'v')}) {
+      const kv::Batch batch{.token = kv::own_token(env.random.identifier()),
+                            .mutations = {{value == unacknowledged ? key : Bytes("other"), value}}};
+      (void)node.coordinator().execute(batch, Deadline::in(env.clock, 20ms));
+    }
+  });
+  bench.stop();
+  const auto [path, offset] =
+      GoodCopies(bench.cluster.disk(leader)).of(unacknowledged, "wal/0").at(0);
+  bench.erase(leader, path, offset, 100);
+  for (const std::size_t node : others) {
+    erase_page_with(bench, node, bench.cluster.objects().at("small-30"));
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.read_all(bench.all_objects(), "");
+}
+
 // A slow disk stands for a large group.
 TEST(DamageMergeTest, ACheckOfPagesGoesOnOverSeveralAttempts) {
   DamageBench bench(1);
