@@ -256,7 +256,6 @@ std::uint64_t chance_of_rise(sim::Rate now, sim::Rate then) {
 // A checkout that was not built, or lacks a file, fails in every run. And one failure there does
 // not explain many here. Old flakes are compared in many gates, so a rise needs more evidence.
 Age age_of(const EarlierResult& result) {
-  if (result.is_in_new_test) return Age::newer;
   if (result.is_found ? is_far_more_frequent(result.now, result.then, false)
                       : chance_of_rise(result.now, result.then) < 10'000)
     return Age::newer;

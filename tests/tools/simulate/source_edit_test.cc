@@ -75,6 +75,7 @@ TEST(SourceEditTest, ARenamedTestHasItsEarlierName) {
        "tests/test_cash.py::test_two",
        "tests/test_till.py::test_two"},
       {{{"tests/", "tests/unit/"}}, "tests.unit.test_till.TillTest", "tests.test_till.TillTest"},
+      {{{"tests/", "tests/unit/"}}, "unit.test_till.TillTest", "test_till.TillTest"},
       {{{"opens at once", "is quick"}}, "drawer > is quick", "drawer > opens at once"},
       {{{"opens at once", "is quick"}}, "TestDrawer/is_quick", "TestDrawer/opens_at_once"},
       {{{"test_till", "test_cash"}, {"TillTest", "CashTest"}, {"test_two", "test_race"}},
@@ -97,6 +98,12 @@ TEST(SourceEditTest, OnlyARenameKeepsTheCauseOfAnEditedStatement) {
               ElementsAre("`till.count()`"));
   EXPECT_THAT(edit_of({{"10", "11"}}).earlier_causes("`total(), 11`"),
               ElementsAre("`total(), 11`"));
+}
+
+TEST(SourceEditTest, ANameThatStaysIsOnlyAPossibleOne) {
+  const SourceEdit edit = edit_of({{"race(till.add", "race(till.count"}});
+  EXPECT_THAT(edit.possible_names("TestTill/count"), Contains("TestTill/add"));
+  EXPECT_THAT(edit.earlier_names("TestTill/count"), ElementsAre("TestTill/count"));
 }
 
 TEST(SourceEditTest, ACopyOfATestIsNew) {

@@ -122,6 +122,7 @@ void EarlierBuild::start() {
   edit_.emplace(sources_of(*scenario_, present_), sources_of(present_, *scenario_));
   const auto bugs = std::bind_front(&EarlierBuild::bugs_in, this);
   const Outcome here = outcome.parts.empty() ? outcome : plan(present_, *scenario_);
+  present_parts_ = here.parts;
   experiment_.emplace(Experiment::Build{present_, present_pool_, bugs, here.parts},
                       Experiment::Build{*scenario_, pool_, bugs, outcome.parts},
                       options_.search_ms.value_or(kSearchMsBefore));
@@ -162,7 +163,7 @@ void EarlierBuild::repeat_seed(const Finding& finding, const std::vector<Finding
 std::vector<Experiment::Jobs> EarlierBuild::searches_for_test(const Finding& finding,
                                                               Job plain) const {
   using scenarios::PartKey;
-  if (scenarios::names_part(plain.seed) && edit_->earlier_names(finding.facts.test).size() > 1) {
+  if (scenarios::names_part(plain.seed) && edit_->possible_names(finding.facts.test).size() > 1) {
     const std::uint64_t file = PartKey::of_seed(plain.seed).file;
     const bool has_file = std::ranges::any_of(parts_, [&](const scenarios::SuitePart& each) {
       return each.first_seed != 0 && PartKey::of_seed(each.first_seed).file == file;
@@ -174,7 +175,7 @@ std::vector<Experiment::Jobs> EarlierBuild::searches_for_test(const Finding& fin
   Experiment::Jobs alone{plain, plain};
   if (!finding.format.empty() && !finding.short_name.empty()) {
     alone.now.only_tests = {finding.short_name};
-    alone.then.only_tests = edit_->earlier_names(finding.short_name);
+    alone.then.only_tests = edit_->possible_names(finding.short_name);
     alone.now.format_of_test = alone.then.format_of_test = finding.format;
   }
   return {alone, {plain, plain}};
@@ -200,11 +201,25 @@ std::vector<Experiment::Jobs> EarlierBuild::searches_for(const Finding& finding)
   return {{aimed, aimed}, {plain, plain}};
 }
 
+// A word may be gone from one test and stay in others. Only a list of the tests shows that.
+std::vector<std::string> EarlierBuild::earlier_fingerprints(const Finding& finding) const {
+  if (finding.facts.test.empty()) return edit_->earlier_causes(finding.fingerprint);
+  const auto is_listed = [this](const std::string& fingerprint) {
+    return std::ranges::any_of(present_parts_, [&](const scenarios::SuitePart& part) {
+      return std::ranges::any_of(part.tests, std::bind_front(names_test, fingerprint));
+    });
+  };
+  std::vector<std::string> all = edit_->earlier_names(finding.fingerprint);
+  if (is_listed(finding.fingerprint)) {
+    std::ranges::remove_copy_if(edit_->possible_names(finding.fingerprint), std::back_inserter(all),
+                                is_listed);
+  }
+  return all;
+}
+
 scenarios::Ledger::Filter EarlierBuild::same_cause(const Finding& finding,
                                                    const std::string& cause) const {
-  const bool is_test = !finding.facts.test.empty();
-  return [kinds = is_test ? edit_->earlier_names(finding.fingerprint)
-                          : edit_->earlier_causes(finding.fingerprint),
+  return [kinds = earlier_fingerprints(finding),
           causes = edit_->earlier_causes(cause)](const Finding& each) {
     const auto is_its_kind = std::bind_front(scenarios::is_listed_as, each.fingerprint);
     return std::ranges::any_of(kinds, is_its_kind) &&
@@ -228,7 +243,10 @@ std::optional<Experiment::Aim> EarlierBuild::aim_of(Experiment::Suspect& suspect
     if (!pair && aim.now.empty()) break;
     if (!pair) continue;
     aim.now[pair->now.file].insert(pair->now.number);
-    aim.then[pair->then.file].insert(pair->then.number);
+    // An edit may have moved this line into the window of an old race.
+    const int reach = pair->has_other_neighbours ? 2 : 0;
+    for (int distance = -reach; distance <= reach; ++distance)
+      aim.then[pair->then.file].insert(pair->then.number + distance);
   }
   return aim.now.empty() ? std::nullopt : std::optional(aim);
 }

@@ -33,6 +33,7 @@ class EarlierBuild {
   void repeat_seed(const Finding& finding, const std::vector<Finding>& all);
   std::vector<Experiment::Jobs> searches_for(const Finding& finding);
   std::vector<Experiment::Jobs> searches_for_test(const Finding& finding, Job plain) const;
+  std::vector<std::string> earlier_fingerprints(const Finding& finding) const;
   scenarios::Ledger::Filter same_cause(const Finding& finding, const std::string& cause) const;
   std::optional<Experiment::Aim> aim_of(Experiment::Suspect& suspect, Summary& summary);
   Experiment::Suspect& suspect(const std::string& name, const Finding& example,
@@ -45,9 +46,10 @@ class EarlierBuild {
   WorkerPool& present_pool_;
   WorkerPool own_pool_;  // Built-in scenarios run in the earlier program.
   WorkerPool& pool_;
-  std::optional<Experiment> experiment_;  // These three are set once the build has started.
+  std::optional<Experiment> experiment_;  // These four are set once the build has started.
   std::optional<SourceEdit> edit_;
   std::vector<scenarios::SuitePart> parts_;
+  std::vector<scenarios::SuitePart> present_parts_;
   std::map<std::string, Experiment::Suspect*> suspects_;  // By the text of an entry.
   std::vector<Finding> found_;                            // They are from outside the experiment.
   std::set<std::uint64_t> repeated_seeds_;

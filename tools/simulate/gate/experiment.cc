@@ -52,28 +52,35 @@ void Experiment::Suspect::compare_with(const Finding& earlier) {
   seen_.can_pass |= earlier.has(scenarios::Sign::tested_command) && !earlier.fails_anyway;
 }
 
+// The aim comes from a failure of the present build. So it can show that the earlier one lacks that
+// failure, but it would overstate a rise of its rate.
+const Experiment::Suspect::Tally& Experiment::Suspect::fair_tally() const {
+  return had_same_need_ ? of_unaimed_turns_ : of_all_turns_;
+}
+
 scenarios::EarlierResult Experiment::Suspect::result() const {
-  if (is_in_new_test && !seen_.is_found) return {.is_in_new_test = true};
-  const Counts counts = std::min(of_cause_, of_same_need_, [](const Counts& a, const Counts& b) {
+  const auto& [of_cause, of_same_need] = fair_tally();
+  const Counts counts = std::min(of_cause, of_same_need, [](const Counts& a, const Counts& b) {
     return scenarios::chance_of_rise(a.now, a.then) < scenarios::chance_of_rise(b.now, b.then);
   });
   scenarios::EarlierResult result = seen_;
   result.now = counts.now;
   result.then = counts.then;
   result.runs = counts.then.runs;
-  result.can_pass |= of_cause_.then.failed < result.runs || !result.is_found ||
+  result.can_pass |= of_cause.then.failed < result.runs || !result.is_found ||
                      example_.has(scenarios::Sign::beside_skipped);
-  const bool has_other_need = !had_same_need_ && of_same_need_.now.failed > 0;
+  const bool has_other_need = !had_same_need_ && of_same_need.now.failed > 0;
   if ((has_other_need || may_always_fail()) && age_of(result) == Age::older)
     result.is_found = false;
   result.is_undecided = age_of(result) == Age::unknown;
+  result.is_in_new_test = is_in_new_test && !seen_.is_found;
   return result;
 }
 
 // A few runs cannot tell a flaky test from a broken one, until it has passed once.
 bool Experiment::Suspect::may_always_fail() const {
   constexpr std::uint64_t kManySeeds = 4;
-  const auto [now, then] = of_cause_;
+  const auto [now, then] = fair_tally().of_cause;
   if (now.failed < now.runs || (in_gate.failed > 0 && in_gate.failed < in_gate.runs)) return false;
   const bool fails_each_seed_before = then.runs > 0 && then.failed == then.runs;
   return example_.fails_anyway || (in_gate.failed >= kManySeeds && !fails_each_seed_before);
@@ -81,12 +88,12 @@ bool Experiment::Suspect::may_always_fail() const {
 
 bool Experiment::Suspect::wants_aim() const {
   const scenarios::EarlierResult so_far = result();
-  return !is_aimed_ && so_far.is_undecided && so_far.can_pass &&
+  return !is_aimed_ && !had_same_need_ && so_far.is_undecided && so_far.can_pass &&
          so_far.now.runs >= kTurnsOfRareFailure * (1 + so_far.now.failed);
 }
 
 std::uint64_t Experiment::Suspect::count(const std::vector<Finding>& now,
-                                         const std::vector<Finding>& then) {
+                                         const std::vector<Finding>& then, Tally& tally) const {
   const auto count_in = [&](const std::vector<Finding>& bugs, sim::Rate Counts::*side) {
     bool has_cause = false;
     bool has_need = false;
@@ -95,8 +102,8 @@ std::uint64_t Experiment::Suspect::count(const std::vector<Finding>& now,
       has_cause = true;
       has_need |= has_same_need(each, example_);
     }
-    for (auto [rate, has_it] :
-         {std::pair(&(of_cause_.*side), has_cause), std::pair(&(of_same_need_.*side), has_need)})
+    for (auto [rate, has_it] : {std::pair(&(tally.of_cause.*side), has_cause),
+                                std::pair(&(tally.of_same_need.*side), has_need)})
       *rate = {rate->failed + (has_it ? 1 : 0), rate->runs + 1};
     return has_cause ? 1U : 0U;
   };
@@ -173,7 +180,8 @@ std::vector<Experiment::Suspect*> Experiment::open_suspects() {
       suspects_, [](const Suspect& each) { return age_of(each.result()) == Age::newer; });
   std::vector<Suspect*> open;
   for (Suspect& each : suspects_) {
-    if (each.is_open(budget_ms_) && (!is_red || each.of_cause_.now.runs < kTurnsInRedGate))
+    if (each.is_open(budget_ms_) &&
+        (!is_red || each.of_all_turns_.of_cause.now.runs < kTurnsInRedGate))
       open.push_back(&each);
   }
   return open;
@@ -195,8 +203,11 @@ bool Experiment::run(const std::function<std::optional<Aim>(Suspect&)>& aim_of) 
       continue;
     }
     std::vector<std::string> names;
-    for (const Suspect* const each : open)
-      names.insert(names.end(), each->searches_.begin(), each->searches_.end());
+    for (const Suspect* const each : open) {
+      std::ranges::copy_if(each->searches_, std::back_inserter(names), [&](const auto& name) {
+        return !each->had_same_need_ || searches_.at(name).jobs.now.aim.empty();
+      });
+    }
     const std::string next = std::ranges::min(names, {}, cost_of);
     std::erase_if(open,
                   [&](Suspect* each) { return std::ranges::count(each->searches_, next) == 0; });
@@ -287,7 +298,8 @@ void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspect
       for (Suspect& each : suspects_) each.compare_with(bug);
     }
     for (Suspect* const each : suspects) {
-      search.failures += each->count(now[i].bugs, then[i].bugs);
+      search.failures += each->count(now[i].bugs, then[i].bugs, each->of_all_turns_);
+      if (job.aim.empty()) (void)each->count(now[i].bugs, then[i].bugs, each->of_unaimed_turns_);
       each->spent_ns_ += last_turn_ns_;
       each->seen_.is_divided |= scenarios::names_part(job.seed) || !job.only_tests.empty();
     }

@@ -62,8 +62,15 @@ class Experiment {
       sim::Rate now;
       sim::Rate then;
     };
+    struct Tally {
+      Counts of_cause;
+      // An old timeout must not drown a new race that has the same words.
+      Counts of_same_need;
+    };
     // Returns how many of the two runs have it.
-    std::uint64_t count(const std::vector<Finding>& now, const std::vector<Finding>& then);
+    std::uint64_t count(const std::vector<Finding>& now, const std::vector<Finding>& then,
+                        Tally& tally) const;
+    const Tally& fair_tally() const;
     bool is_open(std::int64_t budget_ms) const;
     bool may_always_fail() const;
     bool wants_aim() const;
@@ -71,9 +78,8 @@ class Experiment {
     const Finding example_;
     const scenarios::Ledger::Filter has_cause_;
     scenarios::EarlierResult seen_;  // It lacks the rates.
-    Counts of_cause_;
-    // An old timeout must not drown a new race that has the same words.
-    Counts of_same_need_;
+    Tally of_all_turns_;
+    Tally of_unaimed_turns_;
     bool had_same_need_ = false;
     std::int64_t spent_ns_ = 0;
     std::vector<std::string> searches_;

@@ -7,7 +7,6 @@
 #include <sstream>
 #include <string_view>
 
-#include "core/base/text.h"
 #include "tools/common/files.h"
 #include "tools/simulate/workers/inputs.h"
 
@@ -93,6 +92,10 @@ void add_renamed_file(const std::filesystem::path& now, const std::filesystem::p
   add(now.parent_path() / now.stem(), then.parent_path() / then.stem());
   add(now.stem(), then.stem());
   add(now.parent_path(), then.parent_path());
+  // The runner may begin its names in any folder that both paths share.
+  const std::filesystem::path first = *now.begin();
+  if (now.has_parent_path() && then.has_parent_path() && first == *then.begin())
+    add_renamed_file(now.lexically_relative(first), then.lexically_relative(first), renames);
 }
 
 // The same word may stand for several things, so each use may or may not have been renamed.
@@ -118,20 +121,14 @@ std::vector<std::string> earlier_forms(const std::string& text, const Renames& r
   return forms_from.front();
 }
 
-// Returns its file, its groups and its own name, also if these are sentences.
-std::vector<std::string> parts_of_name(std::string name) {
-  for (const std::string_view arrow : {" > ", " › "}) {
-    for (std::size_t at = 0; (at = name.find(arrow)) != name.npos;)
-      name.replace(at, arrow.size(), "/");
+// unittest has the groups in brackets behind it, and pytest the parameters.
+std::string own_name_of(std::string name) {
+  name.resize(std::min(name.size(), name.ends_with(')') ? name.find(" (") : name.find('[')));
+  for (const std::string_view separator : {" > ", " › ", "::", ".", "/"}) {
+    if (const std::size_t at = name.rfind(separator); at != name.npos)
+      name.erase(0, at + separator.size());
   }
-  for (const char separator : std::string_view(":.()[]"))
-    std::ranges::replace(name, separator, '/');
-  std::vector<std::string> parts;
-  std::istringstream all(name);
-  for (std::string part; std::getline(all, part, '/');) {
-    if (!without_margins(part).empty()) parts.emplace_back(without_margins(part));
-  }
-  return parts;
+  return name;
 }
 
 // A program knows a source by a longer path, or by one that begins in a folder of its build.
@@ -273,8 +270,11 @@ void SourceEdit::find_renames() {
   std::map<Rename, int> moved_lines;
   std::map<Rename, std::set<std::string>> tokens_before;
   for (const auto& [now, then] : pair_lines()) {
-    if (++moved_lines[{now.file->first, then.file->first}] == kLinesOfMovedTest)
+    if (++moved_lines[{now.file->first, then.file->first}] == kLinesOfMovedTest) {
       add_renamed_file(now.file->first, then.file->first, moves_);
+      if (!present_.contains(then.file->first))
+        add_renamed_file(now.file->first, then.file->first, of_gone_files_);
+    }
     const Tokens& tokens = now.line().tokens;
     for (std::size_t at = 0; at < tokens.size(); ++at) {
       const std::string& earlier = then.line().tokens[at];
@@ -290,7 +290,9 @@ void SourceEdit::find_renames() {
     const Rename rename(inside(tokens.first), inside(tokens.second));
     renames_.insert(rename);
     // Go's runner prints a name without its blanks.
-    renames_.emplace(with_letter(rename.first, ' ', '_'), with_letter(rename.second, ' ', '_'));
+    if (is_quoted(tokens.first) && rename.first != with_letter(rename.first, ' ', '_') &&
+        !has_words(present_, rename.second))
+      renames_.emplace(with_letter(rename.first, ' ', '_'), with_letter(rename.second, ' ', '_'));
     // A definition and a call follow different tokens.
     if (before.size() > 1) redefined_.insert(rename);
   }
@@ -305,24 +307,37 @@ std::optional<SourceEdit::LinePair> SourceEdit::find_again(
   if (file == edited_now_.end()) return LinePair{here, here};
   const auto found = std::ranges::find(file->second, line.number, &Line::number);
   if (found == file->second.end()) return std::nullopt;
-  const std::optional<Place> then =
-      counterpart_of({&*file, static_cast<std::size_t>(found - file->second.begin())});
+  const Place now{&*file, static_cast<std::size_t>(found - file->second.begin())};
+  const std::optional<Place> then = counterpart_of(now);
   if (!then) return std::nullopt;
-  return LinePair{here, {then->file->first, then->line().number}};
+  const auto neighbours_of = [](Place place) {
+    const std::vector<Line>& lines = place.file->second;
+    return std::pair(lines[std::max<std::size_t>(place.index, 1) - 1].tokens,
+                     lines[std::min(place.index + 1, lines.size() - 1)].tokens);
+  };
+  return LinePair{
+      here, {then->file->first, then->line().number}, neighbours_of(now) != neighbours_of(*then)};
 }
 
-std::vector<std::string> SourceEdit::earlier_names(const std::string& test) const {
+Renames SourceEdit::sure_renames_in(const std::string& text, const Renames& sure) const {
+  Renames found;
+  for (const Rename& each : renames_) {
+    if (has_words(text, each.first) && (sure.contains(each) || !has_words(present_, each.second)))
+      found.insert(each);
+  }
+  return found;
+}
+
+std::vector<std::string> SourceEdit::possible_names(const std::string& test) const {
   return earlier_forms(test, renames_);
 }
 
+std::vector<std::string> SourceEdit::earlier_names(const std::string& test) const {
+  return earlier_forms(test, sure_renames_in(test, of_gone_files_));
+}
+
 std::vector<std::string> SourceEdit::earlier_causes(const std::string& cause) const {
-  Renames sure;
-  for (const Rename& each : renames_) {
-    if (has_words(cause, each.first) &&
-        (redefined_.contains(each) || !has_words(present_, each.second)))
-      sure.insert(each);
-  }
-  return earlier_forms(cause, sure);
+  return earlier_forms(cause, sure_renames_in(cause, redefined_));
 }
 
 bool SourceEdit::may_have_moved(const std::string& test) const {
@@ -330,14 +345,11 @@ bool SourceEdit::may_have_moved(const std::string& test) const {
 }
 
 bool SourceEdit::is_new_test(const std::string& test) const {
-  const auto is_new = [&](const std::string& part) {
-    return is_name(part) && !has_words(earlier_, part) && has_words(present_, part);
-  };
+  const std::string name = own_name_of(test);
   // A checkout may have only its programs.
-  return !earlier_.empty() &&
-         std::ranges::all_of(earlier_names(test), [&](const std::string& name) {
-           return std::ranges::any_of(parts_of_name(name), is_new);
-         });
+  return !earlier_.empty() && !name.empty() && is_name(name) && has_words(present_, name) &&
+         std::ranges::none_of(possible_names(name),
+                              [&](const std::string& each) { return has_words(earlier_, each); });
 }
 
 }  // namespace keelson::simulate

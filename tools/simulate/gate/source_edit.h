@@ -28,20 +28,23 @@ class SourceEdit {
   struct LinePair {
     scenarios::LineInFile now;
     scenarios::LineInFile then;
+    bool has_other_neighbours = false;
   };
   // The path may be that which a program knows. Returns nothing for a line that is new, or outside
   // the sources, or if several earlier lines fit equally well.
   std::optional<LinePair> find_again(const scenarios::LineInFile& line) const;
 
-  // These two return the forms that a text may have had before the change. The text itself is the
-  // first. The name of a test stands only once in the sources, so one edited line can rename it.
+  // These return the forms that a text may have had before the change, and the text itself first.
+  // One edited line is enough for a possible name, so that may be the name of another test.
+  std::vector<std::string> possible_names(const std::string& test) const;
+  // No test has one of these any more, because their words or their files are gone.
   std::vector<std::string> earlier_names(const std::string& test) const;
-  // A statement that now uses something else says something else. So this needs more evidence.
+  // A statement that now uses something else says something else, unless that was renamed.
   std::vector<std::string> earlier_causes(const std::string& cause) const;
 
   // True if the name of the test has a file or a folder that has taken code from another.
   bool may_have_moved(const std::string& test) const;
-  // True if each earlier name of the test has a part that only the present sources have.
+  // True if only the present sources have the own name of the test, without its file and groups.
   bool is_new_test(const std::string& test) const;
 
  private:
@@ -64,6 +67,8 @@ class SourceEdit {
   // Returns the lines that a file has gained, each with the line that it has replaced or moved.
   std::vector<std::pair<Place, Place>> pair_lines();
   void find_renames();
+  // Returns those that the text has, and whose earlier words are gone or which are among `sure`.
+  std::set<Rename> sure_renames_in(const std::string& text, const std::set<Rename>& sure) const;
 
   const Sources earlier_;
   const Sources present_;
@@ -72,7 +77,8 @@ class SourceEdit {
   std::map<std::vector<std::string>, std::vector<Place>> places_then_;  // By their tokens.
   std::map<std::size_t, std::vector<Place>> lost_;  // These lines are gone. By their lengths.
   std::set<Rename> renames_;
-  std::set<Rename> moves_;      // These two are also in `renames_`.
+  std::set<Rename> moves_;  // These three are also in `renames_`.
+  std::set<Rename> of_gone_files_;
   std::set<Rename> redefined_;  // Each was made in a definition and in a use.
 };
 

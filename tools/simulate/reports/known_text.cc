@@ -70,7 +70,8 @@ std::string unlisted_entry(const Ledger& ledger, const Finding& finding) {
 }
 
 std::string say_experiment(const scenarios::EarlierResult& before) {
-  if (before.is_in_new_test) return "in a new test, which the earlier build lacks";
+  if (before.is_in_new_test)
+    return before.is_undecided ? "undecided, in a new test" : "in a new test";
   if (before.runs == 0)
     return "undecided, as no time was left to compare it with the earlier build";
   if (!before.can_pass)
@@ -92,8 +93,7 @@ std::string say_experiment(const scenarios::EarlierResult& before) {
 std::map<std::string, std::string> experiments_in(const Ledger& ledger, bool are_undecided) {
   std::map<std::string, std::string> answers;
   for (const Finding& each : excused_by(ledger, Rule::none)) {
-    const bool has_answer = are_undecided || each.before.runs > 0 || each.before.is_in_new_test;
-    if (each.is_undecided() != are_undecided || !has_answer) continue;
+    if (each.is_undecided() != are_undecided || (!are_undecided && each.before.runs == 0)) continue;
     answers.emplace(unlisted_entry(ledger, each),
                     each.has(scenarios::Sign::beside_skipped) && each.before.runs == 0
                         ? "undecided, as skipping an accepted test may be its cause"

@@ -27,6 +27,8 @@ bool has_run_through(const scenarios::Turns& turns) {
   return turns.seeds > turns.cut_short;
 }
 
+}  // namespace
+
 // A failure's name may add the groups of the test, and a subtest or parameters. A part may be a
 // file.
 bool names_test(const std::string& fingerprint, const std::string& test) {
@@ -36,8 +38,6 @@ bool names_test(const std::string& fingerprint, const std::string& test) {
   return fingerprint.ends_with(" " + test) ||
          std::ranges::any_of(std::array{"/", "[", " > ", " › "}, goes_on_with);
 }
-
-}  // namespace
 
 bool is_divided(const Summary& summary) {
   return turns_in(summary).size() > turns_in(summary).count("");

@@ -9,6 +9,9 @@
 
 namespace keelson::simulate {
 
+// True if it is a failure of this test, which is one of SuitePart::tests.
+bool names_test(const std::string& fingerprint, const std::string& test);
+
 // Fewer seeds may well miss an accepted failure whose rate is not known.
 inline constexpr std::uint64_t kSeedsToMissAnEntry = 300;
 
