@@ -231,6 +231,7 @@ void Machine::resume() {
   paused_ = false;
   if (incarnation_->scheduler.has_ready()) world_.ledger().effective("machine.pause");
   world_.trace().record(index_, Kind::resume, 0, [] { return std::string("resumes"); });
+  world_.network().machine_resumed(*this);
   touch();
 }
 

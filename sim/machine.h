@@ -87,6 +87,7 @@ class Machine : public EventTarget {
   void resume();
   // Fibers run only this long after an event has made them ready; 0 is a fast machine.
   void set_slowness(Duration span);
+  Duration slowness() const { return slowness_; }
   // Books this much processor time. No fiber gets another turn until all booked time has passed, so
   // a harness that knows what work costs can limit the machine's throughput. Fibers may call it.
   void occupy(Duration span);

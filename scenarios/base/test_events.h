@@ -20,6 +20,14 @@ struct OwnCallEvent {
   std::string_view client;
   std::string_view call;
   std::string_view answer = {};  // It is empty at the beginning.
+  bool is_poll = false;          // It has changed nothing, as a read or a refused write.
+};
+
+// The network has held the request of this call, which now reaches its node.
+struct LateRequestEvent {
+  std::string_view client;
+  std::string_view call;
+  std::string_view node;
 };
 
 inline std::string sentence_of(const PartsEvent& parts) {
@@ -32,9 +40,15 @@ inline std::string sentence_of(const OwnCallEvent& event) {
   return text;
 }
 
+inline std::string sentence_of(const LateRequestEvent& event) {
+  std::string text = std::string(event.node).append(" gets the late request of ");
+  return text.append(event.client).append(": ").append(event.call);
+}
+
 // --- the names of counts, which add up over seeds and shards ---
 //
-//   name = ( "part" | "wanted fault" | "scripted fault" | "expected refusal" | "active" ) "|" name
+//   name = ( "part" | "wanted fault" | "scripted fault" | "expected refusal" | "active" | "mark" )
+//          "|" name
 //        | "call|" workload "|" ending "|" refusal "|" operation
 
 inline constexpr std::string_view kCountOfPart = "part|";
@@ -44,6 +58,10 @@ inline constexpr std::string_view kCountOfExpectedRefusal = "expected refusal|";
 inline constexpr std::string_view kCountOfCalls = "call|";
 // It counts the runs in which a workload did anything to the cluster.
 inline constexpr std::string_view kCountOfActiveRuns = "active|";
+// A test's own mark has this name only within its run. The outcome lists it among those reached.
+inline constexpr std::string_view kCountOfMark = "mark|";
+// scenarios/node/oracles/probe_claim.h says which probes this counts.
+inline constexpr const char* kCountOfStaleProbes = "probes that reached a stale leader";
 
 // The scripts before and after the faults, and those with verbs, count as these workloads.
 inline constexpr const char* kFirstScripts = "before_faults";

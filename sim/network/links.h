@@ -80,6 +80,9 @@ class Link {
   bool is_cut() const { return cuts_ != 0; }
   void clog(Duration extra_delay);
   Duration clogged_by() const { return clog_; }
+  // True between SimNetwork::hold() and release(). The streams themselves keep what is held.
+  bool is_holding() const { return is_holding_; }
+  void set_holding(bool is_holding) { is_holding_ = is_holding; }
   // Notes that a cut stopped something.
   void count_cut_effect();
 
@@ -120,6 +123,7 @@ class Link {
   Duration base_delay_{};
   std::uint8_t cuts_ = 0;
   Duration clog_{};
+  bool is_holding_ = false;
   TrueTime busy_until_;  // When the last byte has left, while bandwidth is limited.
   LinkCounters counters_;
 };

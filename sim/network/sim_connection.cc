@@ -136,6 +136,7 @@ std::size_t SimConnection::accept_some(BytesView bytes) {
         return fmt::format("#{} {}>{} {} bytes", wire_->id(), self.name, other_host().name,
                            some.size());
       });
+  if (self.before_write) self.before_write(out, *other_host().machine);
   out.put(some);
   network.tell_written(*self.machine, *other_host().machine, wire_->id(), some);
   return some.size();

@@ -129,6 +129,17 @@ void SimNetwork::machine_gone(Machine& machine, bool silently) {
   CHECK(self.live_connections == 0);
 }
 
+void SimNetwork::machine_resumed(const Machine& machine) {
+  if (!tells_breaks_at_resume_) return;
+  for (const auto& wire : wires_) {
+    for (const std::size_t end : {std::size_t{0}, std::size_t{1}}) {
+      const Wire::End& own = wire->end(end);
+      if (wire->is_in_use() && own.host->machine == &machine && own.is_broken)
+        wire->out_of(end).tell_break_soon();
+    }
+  }
+}
+
 // --- conditions ---
 
 void SimNetwork::set_conditions(const LinkConditions& conditions) {
@@ -221,6 +232,7 @@ void SimNetwork::hold(const Machine& from, const Machine& to) {
   bool is_first = true;
   for_each_wire_between(host_of(from), host_of(to), [&](Wire& wire, std::size_t end) {
     wire.out_of(end).hold();
+    wire.out_of(end).link().set_holding(true);
     if (is_first) world_.ledger().injected("net.hold");
     is_first = false;
   });
@@ -230,6 +242,7 @@ void SimNetwork::release(const Machine& from, const Machine& to) {
   note_fault(fmt::format("release {}>{}", from.name(), to.name()));
   for_each_wire_between(host_of(from), host_of(to),
                         [](Wire& wire, std::size_t end) { wire.out_of(end).release(); });
+  if (find_link(from, to) != nullptr) link(from, to).set_holding(false);
 }
 
 std::size_t SimNetwork::reset_connections(const Machine& a, const Machine& b,
@@ -279,6 +292,7 @@ void SimNetwork::heal_all() {
       if (each == nullptr) continue;
       each->set_conditions(healthy(each->conditions()));
       each->heal();
+      each->set_holding(false);
       if (each->clogged_by().count() > 0) each->clog(Duration{});
     }
   }
@@ -308,6 +322,13 @@ std::string SimNetwork::names_of(std::span<Machine* const> machines) {
 }
 
 // --- for oracles ---
+
+const Link* SimNetwork::find_link(const Machine& from, const Machine& to) const {
+  const auto writer = hosts_by_name_.find(from.name());
+  const auto reader = hosts_by_name_.find(to.name());
+  if (writer == hosts_by_name_.end() || reader == hosts_by_name_.end()) return nullptr;
+  return links_[writer->second->index][reader->second->index].get();
+}
 
 LinkCounters SimNetwork::sent(const Machine& from, const Machine& to) {
   return link(from, to).counters();

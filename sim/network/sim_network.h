@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <span>
@@ -56,6 +57,8 @@ struct Host {
   std::uint16_t next_listener_port = 20000;
   std::uint16_t next_client_port = 40000;
   std::size_t live_connections = 0;
+  // If it is set, it sees each write of the machine before the bytes leave, and may hold them.
+  std::function<void(Pipe& out, const Machine& to)> before_write;
 };
 
 class SimNetwork {
@@ -76,6 +79,12 @@ class SimNetwork {
   // goes unanswered until it is started again, which answers with resets. Otherwise its kernel
   // closes all connections at once: peers are reset, connects are refused.
   void machine_gone(Machine& machine, bool silently);
+  void machine_resumed(const Machine& machine);
+
+  // A paused machine is offered each of its broken connections every millisecond, which stored runs
+  // depend on. After this call it hears of them when it resumes, so a long pause takes no events.
+  void tell_breaks_at_resume() { tells_breaks_at_resume_ = true; }
+  bool tells_breaks_at_resume() const { return tells_breaks_at_resume_; }
 
   // --- conditions ---
 
@@ -138,6 +147,8 @@ class SimNetwork {
   Duration clogged_by(const Machine& from, const Machine& to) {
     return link(from, to).clogged_by();
   }
+  // Returns null if the link was never used, and no fault has struck it.
+  const Link* find_link(const Machine& from, const Machine& to) const;
   LinkCounters sent(const Machine& from, const Machine& to);
   // Connections that the machine's node holds now, those that broke included.
   std::size_t live_connections(const Machine& machine);
@@ -187,6 +198,7 @@ class SimNetwork {
   NetworkTap* tap_ = nullptr;
   NetworkTap* watcher_ = nullptr;
   LinkConditions conditions_;
+  bool tells_breaks_at_resume_ = false;
   std::map<std::string, std::unique_ptr<Host>> hosts_by_name_;
   std::vector<Host*> hosts_;                               // By index, in the order of appearance.
   std::vector<std::vector<std::unique_ptr<Link>>> links_;  // [from][to], made when first used.

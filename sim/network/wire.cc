@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
 #include "sim/machine.h"
@@ -205,6 +206,7 @@ void Pipe::begin(Wire& wire, std::size_t from_end, Link& link, Link& back) {
   woken_at_ = TrueTime::end();
   writer_waits_ = room_event_pending_ = room_is_stalled_ = false;
   is_stalled_ = is_held_ = false;
+  on_arrival_ = nullptr;
   end_was_put_ = reset_was_put_ = has_ended_ = false;
   opens_at_ = paced_until_ = {};
 }
@@ -320,6 +322,15 @@ void Pipe::release() {
   go_on();
 }
 
+std::function<void()> Pipe::hold_alone(std::function<void()> on_arrival) {
+  wire_->network().world().ledger().injected("net.hold");
+  hold();
+  on_arrival_ = std::move(on_arrival);
+  return [this, generation = wire_->generation()] {
+    if (wire_->generation() == generation) release();
+  };
+}
+
 void Pipe::pace(TrueTime from, Duration gap, TrueTime until) {
   CHECK(from <= until && gap >= Duration::zero());
   opens_at_ = from;
@@ -400,10 +411,10 @@ void Pipe::on_event(std::uint64_t argument) {
       return;
     case Wake::tell_writer_of_break:
       if (writer == nullptr) return;
-      if (wire_->end(from_end_).host->machine->is_paused()) {
-        schedule(now() + kPausedRetry, Wake::tell_writer_of_break);
-      } else {
+      if (!wire_->end(from_end_).host->machine->is_paused()) {
         writer->tell_break();
+      } else if (!wire_->network().tells_breaks_at_resume()) {
+        schedule(now() + kPausedRetry, Wake::tell_writer_of_break);
       }
       return;
   }
@@ -493,6 +504,7 @@ void Pipe::on_payload(std::uint64_t end) {
     wire_->refuse(1 - from_end_);
     return;
   }
+  if (on_arrival_) std::exchange(on_arrival_, nullptr)();
   if (reader.connection != nullptr) reader.connection->on_readable();
 }
 

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -66,6 +67,9 @@ class Pipe : public EventTarget {
   Link& link() { return *link_; }
   void hold();
   void release();
+  // Holds this stream alone, until the result is called or everything is healed. `on_arrival` is
+  // called when its next payload reaches a node, and never if the node has lost the connection.
+  std::function<void()> hold_alone(std::function<void()> on_arrival);
   // Delays this stream alone. Nothing arrives before `from`. What is overdue then arrives one write
   // at a time, `gap` apart, until it has caught up or `until` has come.
   void pace(TrueTime from, Duration gap, TrueTime until);
@@ -134,6 +138,7 @@ class Pipe : public EventTarget {
   bool room_is_stalled_ = false;  // The news of room stalls on a cut link.
   bool is_stalled_ = false;
   bool is_held_ = false;
+  std::function<void()> on_arrival_;  // See hold_alone().
   std::uint8_t stall_ = 0;        // Counts stalls, to know which one a give-up belongs to.
   bool end_was_put_ = false;
   bool reset_was_put_ = false;

@@ -174,6 +174,27 @@ TEST_F(NetworkTest, AWatcherSetAfterTheBreakIsToldToo) {
   EXPECT_TRUE(was_told);
 }
 
+TEST_F(NetworkTest, ABreakThatIsToldAtResumeTakesNoEventsMeanwhile) {
+  network().tell_breaks_at_resume();
+  int told = 0;
+  serve(n1_, [&](Env& env, Connection& peer) {
+    peer.set_on_break([&] { ++told; });
+    idle(env);
+  });
+  call(n2_, n1_, [](Env& env, Connection& peer) {
+    env.scheduler.sleep_for(1s);
+    peer.reset();
+  });
+  world_.run_for(500ms);
+  n1_.pause();
+  world_.run_for(1min);
+  EXPECT_EQ(told, 0);
+  EXPECT_LT(world_.events().taken(), 100U);
+  n1_.resume();
+  world_.run_for(1us);
+  EXPECT_EQ(told, 1);
+}
+
 TEST_F(NetworkTest, APausedProcessLearnsOfABreakOnlyWhenItGoesOn) {
   bool was_told = false;
   serve(n1_, [&](Env& env, Connection& peer) {

@@ -214,6 +214,19 @@ class Page(unittest.TestCase):
         self.assertEqual(self.marks("m.item.type === 'message' && m.item.group === 0"), 0)
         self.assertGreater(self.marks("m.item.type === 'message' && m.item.group === 1"), 0)
 
+    def test_the_failure_of_a_test_shows_its_clients_and_their_pauses(self):
+        client, at = self.wrong[2], self.wrong[1]
+        pause = [at - 10**9, client, self.run_data["eventKinds"].index("pause"), 0, 0, 0]
+        events = sorted([*self.run_data["events"], pause], key=lambda event: event[0])
+        self.open(self.write("own.html", {**self.run_data, "ownClients": [client], "events": events}))
+        self.assertEqual(self.browser.run("return [...keelson.diagram.clientLanes.keys()]"
+                                          ".filter((index) => !keelson.model.machines[index].isNode)"), [client])
+        self.assertEqual(self.marks("m.item.type === 'message'"), 0)
+        self.assertTrue(self.browser.run(
+            """const d = keelson.diagram;
+            const {y, height} = d.clientLanes.get(arguments[0]);
+            return d.labels.waiting.some(({box, rank}) => rank === 1 && box.y > y && box.y < y + height);""", client))
+
     def test_search_counts_finds_and_walks(self):
         self.open()
         self.browser.press("/")

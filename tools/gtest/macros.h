@@ -32,6 +32,17 @@
   KEELSON_DEFINE_TEST(fixture, name, parameters, fixture,  \
                       ::testing::internal::GetTypeId<fixture>(), __VA_ARGS__)
 
+// These two run for each value of INSTANTIATE_TEST_SUITE_P, which GetParam() returns.
+#define KEELSON_TEST_P(fixture, name, ...) KEELSON_PROPERTY_P(fixture, name, (), __VA_ARGS__)
+#define KEELSON_PROPERTY_P(fixture, name, parameters, ...) \
+  KEELSON_DEFINE_TEST_P(fixture, name, parameters, __VA_ARGS__)
+
+// These two run for each type of TYPED_TEST_SUITE, which the body knows as TypeParam.
+#define KEELSON_TYPED_TEST(fixture, name, ...) \
+  KEELSON_TYPED_PROPERTY(fixture, name, (), __VA_ARGS__)
+#define KEELSON_TYPED_PROPERTY(fixture, name, parameters, ...) \
+  KEELSON_DEFINE_TYPED_TEST(fixture, name, parameters, __VA_ARGS__)
+
 // In a simulated run, a trace belongs to its fiber. Elsewhere this is GoogleTest's macro.
 #undef SCOPED_TRACE
 #define SCOPED_TRACE(message)                                                      \
@@ -54,6 +65,45 @@
     ::keelson::gtest::run_with<suite##_##name, fixture>({__VA_ARGS__});        \
   }                                                                            \
   void suite##_##name::simulate KEELSON_WITH_CONTEXT parameters
+
+// GoogleTest gives the instances their names as the program starts, so the label has only the stem.
+#define KEELSON_RUN_INSTANCE(suite, name, test, fixture, ...)                   \
+  void TestBody() override {                                                    \
+    ::keelson::gtest::keep_label("\001keelson instances 1: " #suite "." #name); \
+    ::keelson::gtest::run_with<test, fixture>({__VA_ARGS__});                   \
+  }
+
+#define KEELSON_DEFINE_TEST_P(suite, name, parameters, ...)                                     \
+  struct suite##_##name : suite {                                                               \
+    void TestBody() override {}                                                                 \
+    void simulate KEELSON_WITH_CONTEXT parameters;                                              \
+  };                                                                                            \
+  struct suite##_##name##_Test : ::keelson::gtest::SuiteOf<suite>,                              \
+                                 ::testing::WithParamInterface<suite::ParamType> {              \
+    KEELSON_RUN_INSTANCE(suite, name, suite##_##name, suite, __VA_ARGS__)                       \
+  };                                                                                            \
+  [[maybe_unused]] static const bool suite##_##name##_is_added =                                \
+      ::keelson::gtest::add_for_each_value<suite, suite##_##name##_Test>(#suite, #name,         \
+                                                                         {__FILE__, __LINE__}); \
+  void suite##_##name::simulate KEELSON_WITH_CONTEXT parameters
+
+#define KEELSON_DEFINE_TYPED_TEST(suite, name, parameters, ...)                                    \
+  template <typename TypeParam>                                                                    \
+  struct suite##_##name : suite<TypeParam> {                                                       \
+    using TestFixture = suite<TypeParam>;                                                          \
+    void TestBody() override {}                                                                    \
+    void simulate KEELSON_WITH_CONTEXT parameters;                                                 \
+  };                                                                                               \
+  template <typename TypeParam>                                                                    \
+  struct suite##_##name##_Test : ::keelson::gtest::SuiteOf<suite<TypeParam>> {                     \
+    KEELSON_RUN_INSTANCE(suite, name, suite##_##name<TypeParam>, suite<TypeParam>, __VA_ARGS__)    \
+  };                                                                                               \
+  [[maybe_unused]] static const bool suite##_##name##_is_added =                                   \
+      ::keelson::gtest::add_for_each_type<suite, suite##_##name##_Test, GTEST_TYPE_PARAMS_(suite), \
+                                          GTEST_NAME_GENERATOR_(suite)>(#suite, #name,             \
+                                                                        {__FILE__, __LINE__});     \
+  template <typename TypeParam>                                                                    \
+  void suite##_##name<TypeParam>::simulate KEELSON_WITH_CONTEXT parameters
 // NOLINTEND(bugprone-macro-parentheses)
 
 namespace keelson::gtest {
@@ -218,6 +268,26 @@ struct SuiteOf : ::testing::Test {
   }
 };
 
+// These two register `Runner` as TEST_P and TYPED_TEST would register a subclass of the fixture.
+template <typename Fixture, typename Runner>
+bool add_for_each_value(const char* suite, const char* name,
+                        const ::testing::internal::CodeLocation& place) {
+  ::testing::UnitTest::GetInstance()
+      ->parameterized_test_registry()
+      .GetTestSuitePatternHolder<Fixture>(suite, place)
+      ->AddTestPattern(suite, name, new ::testing::internal::TestMetaFactory<Runner>(), place);
+  return true;
+}
+
+template <template <typename> class Fixture, template <typename> class Runner, typename Types,
+          typename Names>
+bool add_for_each_type(const char* suite, const char* name,
+                       const ::testing::internal::CodeLocation& place) {
+  namespace internal = ::testing::internal;
+  return internal::TypeParameterizedTest<Fixture, internal::TemplateSel<Runner>, Types>::Register(
+      "", place, suite, name, 0, internal::GenerateNames<Names, Types>());
+}
+
 // A fixture may make these two private, so they are reached through its base.
 struct FixtureSteps : ::testing::Test {
   static void set_up(::testing::Test& test) { (test.*&FixtureSteps::SetUp)(); }
@@ -272,7 +342,7 @@ void run_with(TestSettings settings) {
                        .body = {},
                        .make_fixture = FixtureOf<Test>::make,
                        .is_fixture_empty = std::is_same_v<Fixture, ::testing::Test>,
-                       .settings = settings});
+                       .settings = std::move(settings)});
 }
 
 // For macros of your own: each run gets a copy of an object that exists already.

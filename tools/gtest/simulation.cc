@@ -26,6 +26,7 @@
 #include "tools/simulate/failures/regressions.h"
 #include "tools/simulate/failures/shrinking.h"
 #include "tools/simulate/reports/evidence_report.h"
+#include "tools/simulate/reports/test_report.h"
 #include "tools/simulate/reports/wording.h"
 #include "tools/simulate/runs/run_source.h"
 #include "tools/simulate/runs/test_program.h"
@@ -59,11 +60,18 @@ simulate::RunTimes times_to_repeat(const scenarios::Failure& failure) {
                                                       : simulate::RunTimes();
 }
 
-bool has_faults_or_calls(const simulate::Summary& summary) {
-  return std::ranges::any_of(summary.counts, [](const auto& count) {
+bool has_evidence(const simulate::Summary& summary) {
+  return !summary.reached.empty() || std::ranges::any_of(summary.counts, [](const auto& count) {
     return count.first == simulate::kBegunFaults ||
            count.first.starts_with(scenarios::kCountOfCalls);
   });
+}
+
+// Only a test with a ClusterStorm has this count.
+std::string say_stale_probes(const simulate::Summary& summary) {
+  const auto count = summary.counts.find(scenarios::kCountOfStaleProbes);
+  if (count == summary.counts.end()) return "";
+  return fmt::format("  {} met a stale leader\n", simulate::counted(count->second, "probe"));
 }
 
 class TestFront {
@@ -158,9 +166,10 @@ class TestFront {
     if (!summary.divergences.empty())
       text += fmt::format("{}\n  {}\n", kNotDeterministic, summary.divergences[0]);
     for (const std::string& each : missing_evidence(summary)) text += "vacuous: " + each + "\n";
-    if (text.empty() && (has_faults_or_calls(summary) || settings_.time)) {
-      fmt::print("{}held in {}, with {}\n", caveats_as_text(summary),
-                 simulate::counted(summary.seeds, "seed"), say_evidence(summary));
+    if (text.empty() && (has_evidence(summary) || settings_.time)) {
+      fmt::print("{}held in {}, with {}\n{}{}", caveats_as_text(summary),
+                 simulate::counted(summary.seeds, "seed"), say_evidence(summary),
+                 say_stale_probes(summary), marks_as_text(summary));
     }
     if (!text.empty()) verdict.ending = Ending::failed;
     return verdict;
@@ -230,7 +239,7 @@ class TestFront {
     return {.scenario = simulate::built_in(test_.name), .seed = seed};
   }
 
-  LastFailure last_failure() const { return {settings_.out, test_.name}; }
+  LastFailure last_failure() const { return {settings_.out, simulate::as_file_name(test_.name)}; }
 
   std::string stem_of(std::uint64_t seed) const {
     return settings_.out + "/" + simulate::file_stem(simulate::built_in(test_.name), seed);

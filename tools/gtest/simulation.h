@@ -21,6 +21,8 @@ struct TestSettings {
   std::optional<std::uint64_t> first_seed = {};
   std::optional<int> jobs = {};  // So many seeds run at once.
   std::optional<sim::Duration> shrink_time = {};
+  // The test is vacuous unless some seed reaches each of these marks.
+  std::vector<std::string> must_reach = {};
 };
 
 // A run is discarded if its arguments miss a precondition. A whole test never is.
@@ -113,5 +115,7 @@ bool replays_file_of_0_8();
 bool replays_file_up_to_0_9();
 // True if it is from a file of 0.8 to 0.10, whose ClusterStorm drew parts by default.
 bool replays_file_up_to_0_10();
+// True if it is from a file of 0.8 to 0.11, whose clients had other faults and fewer operations.
+bool replays_file_up_to_0_11();
 
 }  // namespace keelson::gtest

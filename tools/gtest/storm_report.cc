@@ -23,6 +23,10 @@ void copy_failure(const scenarios::Failure& failure, scenarios::Report& to) {
 
 }  // namespace
 
+bool is_node_of_storm(const sim::Machine& machine) {
+  return machine.name().starts_with('n') && parse_number(machine.name().substr(1));
+}
+
 StormReport::StormReport(scenarios::RunContext& of_test)
     : context_{.world = of_test.world,
                .choices = of_test.choices,
@@ -60,8 +64,7 @@ simulate::Blame StormReport::blame_for_failure() const {
 
 simulate::Blame StormReport::blame_for_crash() const {
   const sim::Machine* const machine = context_.world.running();
-  const std::string name = machine == nullptr ? "" : machine->name();
-  const bool is_node = name.starts_with('n') && parse_number(name.substr(1));
+  const bool is_node = machine != nullptr && is_node_of_storm(*machine);
   return is_node ? simulate::Blame::keelson : simulate::Blame::code_of_test;
 }
 

@@ -8,6 +8,9 @@
 
 namespace keelson::gtest {
 
+// True for n1, n2 and so on.
+bool is_node_of_storm(const sim::Machine& machine);
+
 class StormReport {
  public:
   // This object lasts until the run of `of_test` has ended.

@@ -32,19 +32,23 @@ void showValue(const AnyOperation& operation, std::ostream& out) {
 
 std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
                                                          const std::vector<std::string>& clients,
-                                                         Duration span) {
+                                                         Duration span, std::size_t most) {
   if (clients.empty()) misuse("a workload needs at least one client");
-  const scenarios::WorkloadBounds bounds{
+  scenarios::WorkloadBounds bounds{
       .clients = clients.size(), .span = span, .are_runs_slow = !replays_file_of_0_8()};
+  if (!replays_file_up_to_0_11()) bounds.requests_most = most;
+  // A list hands its own size to its elements, but their values should not depend on `most`.
+  const auto lists = rc::gen::withSize([operations = std::move(operations), bounds](int size) {
+    return scenarios::workloads(
+        replays_file_up_to_0_11() ? operations : rc::gen::resize(size, operations), bounds);
+  });
   const auto add_names = [clients](const std::vector<scenarios::Request<AnyOperation>>& drawn) {
     std::vector<NamedRequest> named;
     named.reserve(drawn.size());
     for (const auto& each : drawn) named.push_back({each, clients[each.client]});
     return named;
   };
-  const auto requests =
-      *rc::gen::map(scenarios::workloads(std::move(operations), bounds), add_names)
-           .as("the operations");
+  const auto requests = *rc::gen::map(lists, add_names).as("the operations");
   std::vector<scenarios::OwnOperation> all;
   all.reserve(requests.size());
   for (const auto& each : requests) all.push_back({each.at, each.client, each.operation.value});

@@ -35,7 +35,7 @@ void showValue(const AnyOperation& operation, std::ostream& out);
 // REQUIRES: called from within a test's body.
 std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
                                                          const std::vector<std::string>& clients,
-                                                         Duration span);
+                                                         Duration span, std::size_t most);
 
 // Returns an empty function, unless the present run is from a file of 0.8, which generated its
 // plan.

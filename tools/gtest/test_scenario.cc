@@ -24,6 +24,7 @@
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
 #include "sim/tripwire/tripwire.h"
+#include "tools/gtest/own_marks.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/storm_report.h"
 #include "tools/gtest/storm_values.h"
@@ -189,6 +190,7 @@ struct {
   const simulate::Job* job = nullptr;
   scenarios::RunContext* context = nullptr;
   std::optional<GeneratedValues> values;
+  std::optional<TagCounter> tags;
   std::string discarded;
   std::string skipped;
   scenarios::Evidence::Counts counts;
@@ -290,8 +292,9 @@ void run_and_note_variables(Body body) {
     if (forked.fixture) forked.fixture->on_drawn_value();
   });
   forked.counts.clear();
+  forked.tags.emplace(forked.counts);
   forked.former_rules = scenarios::given_choice(
-      context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf010 + 1);
+      context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf011 + 1);
   forked.storm.reset();
   if (forked.fixture) forked.fixture->set_up();
   watch_host();
@@ -314,6 +317,8 @@ void add_evidence(simulate::Outcome& outcome) {
   };
   add(forked.context->report);
   if (forked.storm) add(forked.storm->report());
+  add_own_marks(*forked.context, forked.storm ? &forked.storm->report() : nullptr,
+                forked.test->settings.must_reach, outcome);
   outcome.counts[simulate::kFinishedRuns] =
       forked.discarded.empty() && forked.skipped.empty() ? 1 : 0;
   for (const std::string& warning : forked.order->warnings) outcome.evidence.warnings[warning] = 1;
@@ -419,6 +424,10 @@ bool replays_file_up_to_0_9() {
 }
 
 bool replays_file_up_to_0_10() {
+  return replays_file_up_to_0_9() || forked.former_rules == simulate::kTestOf010;
+}
+
+bool replays_file_up_to_0_11() {
   return forked.former_rules != 0;
 }
 

@@ -114,6 +114,17 @@ json::object to_object(const FailureSteps& steps) {
   return {{"shown", std::move(shown)}, {"faultsLeftOut", steps.faults_left_out}};
 }
 
+// Returns the machines of a test's clients, if the test's own check or code has failed.
+json::array clients_to_blame(const Timeline& timeline) {
+  json::array clients;
+  if (!timeline.violation || timeline.violation->blames_keelson) return clients;
+  for (std::size_t index = 1; index < timeline.machines.size(); ++index) {
+    if (std::ranges::count(timeline.own_calls, timeline.machines[index].name, &OwnCall::client) > 0)
+      clients.emplace_back(index);
+  }
+  return clients;
+}
+
 // Puts `content` in each place of `marker`.
 void fill(std::string& page, std::string_view marker, std::string_view content) {
   CHECK(page.find(marker) != std::string::npos);
@@ -171,6 +182,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"groups", timeline.groups},
                          {"violation", std::move(violation)},
                          {"calls", to_object(calls_and_faults(timeline))},
+                         {"ownClients", clients_to_blame(timeline)},
                          {"faults", to_object(faults)},
                          {"needs", json::value_from(lines_beside_faults(timeline.needs))},
                          {"comparison", to_object(timeline.comparison.value_or(Comparison()))},

@@ -5,8 +5,37 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace keelson::show {
+
+namespace {
+
+// A poll that gets its last answer again is no news. It joins the equal line since the latest news,
+// so the reader still sees what each poll said after every change.
+std::vector<OwnCall> folded(const std::vector<OwnCall>& calls) {
+  std::vector<OwnCall> kept;
+  std::map<std::size_t, std::size_t> repeats;     // By position among the kept ones.
+  std::map<std::string, std::size_t> since_news;  // It has the position of each text.
+  std::map<std::string, std::string> last_texts;  // By the text without its answer.
+  for (const OwnCall& call : calls) {
+    std::string& last = last_texts[call.text.substr(0, call.text.find(" -> "))];
+    const bool is_repeat = std::exchange(last, call.text) == call.text &&
+                           (call.is_poll || kept.back().text == call.text);
+    if (!is_repeat) since_news.clear();
+    const auto [line, is_new] = since_news.try_emplace(call.text, kept.size());
+    if (is_new) {
+      kept.push_back(call);
+    } else {
+      ++repeats[line->second];
+    }
+  }
+  for (const auto& [position, count] : repeats)
+    kept[position].text += fmt::format(" ({} times)", count + 1);
+  return kept;
+}
+
+}  // namespace
 
 void add_own_call(const scenarios::OwnCallEvent& event, std::int64_t at, Timeline& timeline) {
   std::vector<OwnCall>& calls = timeline.own_calls;
@@ -18,6 +47,7 @@ void add_own_call(const scenarios::OwnCallEvent& event, std::int64_t at, Timelin
   if (begun == calls.rend()) return;
   begun->text = sentence_of(event);
   begun->returned = at;
+  begun->is_poll = event.is_poll;
 }
 
 std::vector<OwnCall> calls_and_faults(const Timeline& timeline) {
@@ -27,18 +57,7 @@ std::vector<OwnCall> calls_and_faults(const Timeline& timeline) {
     if (event.fault) all.push_back({"", timeline.texts.all()[event.text], event.at, event.at});
   }
   std::ranges::stable_sort(all, {}, &OwnCall::called);
-  std::vector<OwnCall> kept;
-  std::map<std::size_t, std::size_t> repeats;  // By position among the kept ones.
-  for (const OwnCall& call : all) {
-    if (!kept.empty() && kept.back().text == call.text) {
-      ++repeats[kept.size() - 1];
-    } else {
-      kept.push_back(call);
-    }
-  }
-  for (const auto& [position, count] : repeats)
-    kept[position].text += fmt::format(" ({} times)", count + 1);
-  return kept;
+  return folded(all);
 }
 
 std::string own_calls_as_text(const Timeline& timeline) {

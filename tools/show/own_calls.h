@@ -12,8 +12,8 @@ namespace keelson::show {
 
 void add_own_call(const scenarios::OwnCallEvent& event, std::int64_t at, Timeline& timeline);
 
-// Returns the calls with the faults between them, by time. A call that a client repeats with the
-// same answer comes once. Without calls, the result is empty.
+// Returns the calls with the faults between them, by time. A call that is repeated at once with the
+// same answer comes once, and so do polls that take turns. Without calls, the result is empty.
 std::vector<OwnCall> calls_and_faults(const Timeline& timeline);
 
 // Returns the first and the last of those as indented lines, and the parts of the storm.

@@ -124,6 +124,7 @@ struct OwnCall {
   std::string text;  // It has the answer, too.
   std::int64_t called = 0;
   std::int64_t returned = kNever;
+  bool is_poll = false;  // It has changed nothing.
 };
 
 // A direction between two machines that was cut, or slower by some time.
@@ -141,6 +142,7 @@ struct Violation {
   std::int64_t at = 0;
   std::string verdict = {};  // How `run` begins its sentence: "broke 'token'".
   std::string machine = {};  // The failure is about this one, if that is known.
+  bool blames_keelson = false;  // In a test, one of Keelson's own checks has failed.
 };
 
 struct Timeline {

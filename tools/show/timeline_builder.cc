@@ -215,6 +215,8 @@ void TimelineBuilder::on_note(const sim::TraceEvent& event) {
   if (const auto* const call = event.as<scenarios::OwnCallEvent>()) {
     return add_own_call(*call, event.at.ns, timeline_);
   }
+  if (event.as<scenarios::LateRequestEvent>() != nullptr)
+    timeline_.own_calls.push_back({"", std::string(event.detail), event.at.ns, event.at.ns});
   if (const auto* const parts = event.as<scenarios::PartsEvent>()) timeline_.parts = parts->list;
   add_event(event, EventKind::note);
   timeline_.events.back().heals = event.as<scenarios::HealingEvent>() != nullptr;

@@ -80,8 +80,7 @@ void write_junit(const std::vector<Summary>& summaries, const RunCommand& comman
 // The text has named what is missing. That fails a test in its own program too, after any run.
 void demand_evidence(Summary& summary) {
   if (summary.has_failed()) return;
-  std::ranges::move(summary.scenario.is_test() ? missing_evidence(summary)
-                                               : unmet_wishes(summary.counts, summary.seeds),
+  std::ranges::move(summary.scenario.is_test() ? missing_evidence(summary) : unmet_wishes(summary),
                     std::back_inserter(summary.vacuities));
 }
 

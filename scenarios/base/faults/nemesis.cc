@@ -85,6 +85,7 @@ Nemesis::~Nemesis() {
 
 void Nemesis::start() {
   began_ = world_.now();
+  has_started_ = true;
   ++world_.ledger().plans().started;
   set_conditions();
   for (const FaultAction& action : plan_.actions) {
@@ -194,6 +195,7 @@ void Nemesis::hold(Duration span) {
 void Nemesis::resume(Duration span) {
   if (over_ || !is_held()) return;
   held_until_ = world_.now();
+  if (!has_started_) return;
   restore_conditions();
   prolong(world_.now() + span - began_);
 }

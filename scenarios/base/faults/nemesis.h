@@ -104,7 +104,8 @@ class Nemesis {
   // Undoes all faults, as heal_everything() does, but the plan goes on after `span`. Actions that
   // are due until then are skipped. REQUIRES: the plan does not strike leaders.
   void hold(Duration span);
-  // Ends a hold now, and draws further actions for this long.
+  // Ends a hold now, and draws further actions for this long. Before start(), it only ends the
+  // hold.
   void resume(Duration span);
   bool is_held() const { return world_.now() < held_until_; }
 
@@ -206,6 +207,7 @@ class Nemesis {
   std::map<std::tuple<LinkFault, std::uint32_t, std::uint32_t>, std::uint32_t> on_links_;
   std::map<FaultKind, std::uint64_t> begun_;
   sim::TrueTime began_;
+  bool has_started_ = false;
   std::size_t scheduled_slots_ = 0;
   bool over_ = false;
   std::uint64_t holds_ = 0;  // Calls of hold().

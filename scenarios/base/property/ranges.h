@@ -42,15 +42,20 @@ template <typename T>
 rc::Gen<std::vector<T>> halving_lists(rc::Gen<T> element) {
   using Trees = std::vector<rc::Shrinkable<T>>;
   const auto simpler = [](const Trees& trees) {
-    std::vector<Trees> shorter;
+    using Stretch = std::pair<std::ptrdiff_t, std::ptrdiff_t>;
+    std::vector<Stretch> stretches;
     const std::ptrdiff_t size = std::ssize(trees);
     for (std::ptrdiff_t count = size; count > 0; count /= 2) {
-      for (std::ptrdiff_t first = 0; first + count <= size; first += count) {
-        Trees& rest = shorter.emplace_back(trees);
-        rest.erase(rest.begin() + first, rest.begin() + first + count);
-      }
+      for (std::ptrdiff_t first = 0; first + count <= size; first += count)
+        stretches.emplace_back(first, first + count);
     }
-    return rc::seq::concat(rc::seq::fromContainer(std::move(shorter)),
+    // All shorter lists together would take a quadratic amount of memory.
+    const auto without = [trees](const Stretch& stretch) {
+      Trees rest = trees;
+      rest.erase(rest.begin() + stretch.first, rest.begin() + stretch.second);
+      return rest;
+    };
+    return rc::seq::concat(rc::seq::map(rc::seq::fromContainer(std::move(stretches)), without),
                            rc::shrink::eachElement(trees, [](const rc::Shrinkable<T>& tree) {
                              return tree.shrinks();
                            }));

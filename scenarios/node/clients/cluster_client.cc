@@ -8,8 +8,10 @@
 #include <cctype>
 
 #include "core/base/check.h"
+#include "core/base/number.h"
 #include "core/http/http.h"
 #include "core/http/xml.h"
+#include "scenarios/base/words.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/json_clients.h"
 #include "scenarios/programs/protocols/s3/s3_client.h"
@@ -48,7 +50,27 @@ std::string say_item_values(const ItemValues& values) {
 
 using JsonObject = boost::json::object;
 
-constexpr Duration kClientPatience = std::chrono::milliseconds(1500);
+struct ProbeRoute {
+  const char* listener;
+  int port;
+  const char* target = "/healthz/leader";
+  Endpoint::Access access = Endpoint::Access::anonymous;
+};
+
+const ProbeRoute& route_of(ProbedListener listener) {
+  static constexpr ProbeRoute kRoutes[] = {
+      {"s3", kS3Port},
+      {"dynamodb", kDynamodbPort},
+      {"sqs", kSqsPort},
+      {"admin", kAdminPort, "/admin/healthz/leader", Endpoint::Access::direct}};
+  return kRoutes[static_cast<std::size_t>(listener)];
+}
+
+// A probe asks a question, so its 503 is an answer. That of any other request is a failure.
+bool is_probe(const HttpRequest& request) {
+  constexpr std::string_view kPaths[] = {"/healthz/", "/admin/healthz/", "/sqs_leader_health"};
+  return std::ranges::any_of(kPaths, [&](auto path) { return request.target.starts_with(path); });
+}
 
 template <typename Value, typename Other>
 Reply<Value> with_value(const Reply<Other>& reply, Value value) {
@@ -120,6 +142,9 @@ std::string say_value(std::monostate /*nothing*/) {
 std::string say_value(bool leads) {
   return leads ? "200" : "503";
 }
+std::string say_value(const ProbeAnswer& answer) {
+  return fmt::format("{} in term {}", answer.status, answer.term);
+}
 std::string say_value(const std::string& text) {
   constexpr std::size_t kBytesShown = 200;
   return '"' + text.substr(0, kBytesShown) + (text.size() > kBytesShown ? "...\"" : "\"");
@@ -184,7 +209,8 @@ Exchange send_watched(CallWatcher* watcher, Env& env, const Endpoint& to,
     watcher->after_call(Outcome::fail, name, "");
   } else {
     const std::string answer = fmt::format("{} {}", got.status, say_value(got.response.body));
-    watcher->after_call(got.outcome, "", got.status == 0 ? "" : answer);
+    const Outcome outcome = got.status == 503 && is_probe(request) ? Outcome::ok : got.outcome;
+    watcher->after_call(outcome, "", got.status == 0 ? "" : answer);
   }
   return got;
 }
@@ -290,23 +316,37 @@ auto ClusterClient::watched(std::string_view operation, const std::string& argum
 }
 
 Reply<bool> ClusterClient::probe(std::size_t node) {
-  return watched("probe", fmt::format("n{}", wrapped(node)), [&] { return ask_probe(node); });
+  return watched("probe", fmt::format("n{}", wrapped(node)), [&] {
+    const Reply<ProbeAnswer> reply = ask_probe(wrapped(node), ProbedListener::s3);
+    return with_value(reply, reply.value.status == 200);
+  });
 }
 
-Reply<bool> ClusterClient::ask_probe(std::size_t node) {
+Reply<ProbeAnswer> ClusterClient::probe(std::size_t node, ProbedListener listener) {
+  return watched("probe", fmt::format("n{} {}", wrapped(node), route_of(listener).listener),
+                 [&] { return ask_probe(wrapped(node), listener); });
+}
+
+Reply<ProbeAnswer> ClusterClient::ask_probe(std::size_t node, ProbedListener listener) {
+  const ProbeRoute& route = route_of(listener);
   const sim::TrueTime begun = now();
   const auto read = [&](Exchange& got) {
     const int status = got.response.status;
     got.outcome = status == 200 || status == 503 ? Outcome::ok : Outcome::fail;
     std::string answer = status == 0 ? got.why : std::to_string(status);
-    last_answer_ = fmt::format("the probe of n{} got {}", wrapped(node), answer);
+    last_answer_ = fmt::format("the probe of n{} got {}", node, answer);
     return answer;
   };
-  const Exchange got =
-      send_request(env_, {machine_.world(), wrapped(node), kS3Port, Endpoint::Access::anonymous},
-                   {.target = "/healthz/leader"}, Deadline::in(env_.clock, kClientPatience),
-                   {.words = "GET /healthz/leader", .read = read});
-  return {got.outcome, {}, {begun, now()}, got.response.status == 200};
+  if (watcher_ != nullptr) watcher_->before_probe(node, route.target, route.port);
+  const Exchange got = send_request(env_, {machine_.world(), node, route.port, route.access},
+                                    {.target = route.target}, Deadline::in(env_.clock, kPatience),
+                                    {.words = concat({"GET ", route.target}), .read = read});
+  if (watcher_ != nullptr) watcher_->after_probe(got.response.status);
+  const std::string* const term = got.response.header("X-Keelson-Term");
+  return {got.outcome,
+          {},
+          {begun, now()},
+          {got.response.status, term == nullptr ? 0 : parse_number(*term).value_or(0)}};
 }
 
 // --- S3 ---
@@ -364,7 +404,7 @@ Reply<Bytes> ClusterClient::ask_s3_for_body(const HttpRequest& request) {
 }
 
 S3Reply ClusterClient::ask_object_store(const HttpRequest& request) {
-  S3Reply told{ask_s3({machine_.world(), report_, nodes_, kClientPatience}, s3_, request)};
+  S3Reply told{ask_s3({machine_.world(), report_, nodes_, kPatience}, s3_, request)};
   last_answer_ = fmt::format("{} {} got {} {:.400}", request.method, request.target,
                              told.status == 0 ? "no whole answer" : std::to_string(told.status),
                              told.status >= 500 ? told.response.body : told.error);
@@ -559,7 +599,7 @@ JsonReply ClusterClient::ask_sqs(std::string_view operation, const std::string& 
 JsonReply ClusterClient::ask_json(AwsJsonClient& client, const AwsJsonRequest& request) {
   chance_.begin_item();
   const sim::TrueTime begun = now();
-  const AwsJsonAnswer answer = client.ask(request, kClientPatience + request.wait);
+  const AwsJsonAnswer answer = client.ask(request, kPatience + request.wait);
   if (!answer.violation.empty()) report_.fail("agreement", "protocol", answer.violation, now());
   last_answer_ = answer.body.empty() ? client.last_failure()
                                      : fmt::format("{} {:.100} got {:.400}", request.operation,
@@ -581,8 +621,8 @@ SnsReply ClusterClient::sns(const std::string& form) {
 
 SnsReply ClusterClient::ask_sns(const std::string& form) {
   const sim::TrueTime begun = now();
-  const Exchange got = send_to_sns(env_, machine_.world(), s3_.node, form,
-                                   Deadline::in(env_.clock, kClientPatience));
+  const Exchange got =
+      send_to_sns(env_, machine_.world(), s3_.node, form, Deadline::in(env_.clock, kPatience));
   last_answer_ = fmt::format("{} got {:.400}{}", form, got.response.body, got.why);
   SnsReply reply{{got.outcome, {}, {begun, now()}, got.response.body}};
   if (reply.is_done()) return reply;

@@ -114,6 +114,15 @@ struct MessageOrder {
   std::string deduplication_id = {};
 };
 
+// A node has a listener for each of these, and each answers leader probes.
+enum class ProbedListener : std::uint8_t { s3, dynamodb, sqs, admin };
+
+// Both numbers are 0 if the probe got no answer.
+struct ProbeAnswer {
+  int status = 0;          // The leader answers 200, and any other node 503.
+  std::uint64_t term = 0;  // It is the node's Raft term, from the header X-Keelson-Term.
+};
+
 // It hears each call of a client on that client's fiber, and may suspend or kill it.
 class CallWatcher {
  public:
@@ -130,6 +139,9 @@ class CallWatcher {
   virtual void after_call(Outcome outcome, const std::string& refusal,
                           const std::string& value) = 0;
   virtual void before_sleep(Duration /*span*/) {}
+  // The call is a leader probe, which leaves now. Its status is 0 without an answer.
+  virtual void before_probe(std::size_t /*node*/, const std::string& /*target*/, int /*port*/) {}
+  virtual void after_probe(int /*status*/) {}
   // until_done() will repeat the last call.
   virtual void before_repeat(const std::string& /*last_answer*/) {}
 };
@@ -151,6 +163,8 @@ class ClusterClient {
     std::string group = {};
   };
   enum class SortKey : std::uint8_t { none, string, number };
+  // A call waits this long for its answer. A long poll gets its own time, too.
+  static constexpr Duration kPatience = std::chrono::milliseconds(1500);
 
   // `env` is that of `machine`. The references outlive this object.
   ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes,
@@ -174,6 +188,8 @@ class ClusterClient {
 
   // Sends a leader probe to this node. The value is true for 200, and false for 503.
   Reply<bool> probe(std::size_t node);
+  // Asks this listener for /healthz/leader, or the admin listener for /admin/healthz/leader.
+  Reply<ProbeAnswer> probe(std::size_t node, ProbedListener listener);
 
   // To create what exists already is no error, and neither is to read or delete what does not.
   Reply<> create_bucket(const std::string& bucket);
@@ -227,7 +243,7 @@ class ClusterClient {
   // Each public call goes through this once. The functions below it tell no watcher.
   template <typename Call>
   auto watched(std::string_view operation, const std::string& arguments, Call call);
-  Reply<bool> ask_probe(std::size_t node);
+  Reply<ProbeAnswer> ask_probe(std::size_t node, ProbedListener listener);
   S3Reply ask_object_store(const HttpRequest& request);
   Reply<Bytes> ask_s3_for_body(const HttpRequest& request);
   JsonReply ask_dynamodb(std::string_view operation, const boost::json::object& json);

@@ -20,6 +20,7 @@
 #include "core/base/bytes.h"
 #include "core/raft/types.h"
 #include "scenarios/base/report.h"
+#include "scenarios/base/test_events.h"
 #include "sim/machine.h"
 #include "sim/true_time.h"
 
@@ -123,7 +124,7 @@ class ProbeClaim {
 class Cluster;
 
 // The names of the report's counts.
-inline constexpr const char* kStaleProbes = "probes that reached a stale leader";
+inline constexpr const char* kStaleProbes = kCountOfStaleProbes;
 inline constexpr const char* kStaleProbesWith200 = "probes that a stale leader answered with 200";
 inline constexpr const char* kStaleProbesWith503 = "probes that a stale leader answered with 503";
 // These count the same probes again, by their situation.

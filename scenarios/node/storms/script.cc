@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/user/script_failure.h"
@@ -48,6 +49,11 @@ void ClusterScript::fail(std::string_view oracle, std::string_view kind,
   context().fail(oracle, kind, message.empty() ? std::string(kind) : message);
   if (faults_ != nullptr) mark_failure_of_script(report(), oracle, kind);
   unwind_if_failed();
+}
+
+void ClusterScript::reached(std::string_view path) {
+  if (own_counts_ == nullptr) return report().reached(path);
+  ++(*own_counts_)[concat({kCountOfMark, path})];
 }
 
 // --- mistakes of a script, for which the cluster must not be blamed ---
@@ -245,7 +251,7 @@ std::string ClusterScript::word_for(const FaultTarget& target) const {
 }
 
 void ClusterScript::calm_down() {
-  (void)storm().calm_down();
+  faults_ != nullptr ? faults_->calm_down() : (void)storm().calm_down();
   unwind_if_failed();
 }
 

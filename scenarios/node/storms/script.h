@@ -39,6 +39,8 @@ class ClusterScript {
       : draft_(draft), name_(std::move(name)), runs_storm_(runs_storm) {}
   // A test's script shares the rules and the counts of the test's lines. `faults` outlives it.
   void strike_through(ChosenFaults& faults) { faults_ = &faults; }
+  // reached() adds to these counts from now on, in place of Keelson's own marks. They outlive it.
+  void count_marks_in(Evidence::Counts& counts) { own_counts_ = &counts; }
 
   // --- the course of a scenario. An episode or a test's script finds the storm under way ---
 
@@ -107,7 +109,7 @@ class ClusterScript {
     if (!holds) fail(oracle, kind, message);
   }
   // REQUIRES: `path` is a string literal.
-  void reached(std::string_view path) { context().report.reached(path); }
+  void reached(std::string_view path);
   // Follows a call that runs the world and is no verb, such as one of Storm.
   void unwind_if_failed();
 
@@ -138,8 +140,8 @@ class ClusterScript {
   // A fault that aims at an election mostly keeps its span, and otherwise draws one.
   Duration vary_span(Duration aimed) const;
   // Strikes like the line "<kind> <targets> by <amount> for <duration>" (fault_script.h). A fault
-  // of one machine strikes each target. It does nothing while the storm is calm, or after the
-  // healing.
+  // of one machine strikes each target. While the storm is calm, and after the healing, it does
+  // nothing in Keelson's own scripts, and fails a test.
   void strike(FaultKind kind, const FaultTargets& targets, Duration duration, Duration amount = {});
   // The fault lasts until the result is called. `until` tells people what will end it.
   std::function<void()> strike_until(FaultKind kind, const FaultTargets& targets,
@@ -148,7 +150,7 @@ class ClusterScript {
   void restart(NodeId node) { strike_until(FaultKind::kill, node, "to restart it")(); }
   // The node starts again with an empty disk, whatever the fault budget says.
   void lose_disk(NodeId node) { storm().nemesis().lose_disk(number_of(node) - 1); }
-  // See Storm::calm_down().
+  // See Storm::calm_down(). In a test's script, later faults strike again.
   void calm_down();
 
   // --- the nodes' processes. These are an operator's commands, and count as no faults ---
@@ -270,6 +272,7 @@ class ClusterScript {
   const std::string name_;
   const bool runs_storm_;
   ChosenFaults* faults_ = nullptr;  // If it is null, the script is one of Keelson's own.
+  Evidence::Counts* own_counts_ = nullptr;
   sim::Machine* client_machine_ = nullptr;
   CallWatcher* call_watcher_ = nullptr;
   bool has_finished_ = false;

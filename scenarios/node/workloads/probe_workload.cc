@@ -81,11 +81,15 @@ ProbeWorkload::ProbeWorkload(sim::World& world, const ProbeWorkloadOptions& opti
     : world_(world), options_(options), claim_(claim), disturbances_(disturbances),
       report_(report) {
   for (std::size_t node = 1; node <= options_.nodes; ++node) {
-    machines_.push_back(&world_.add_machine(fmt::format("p{}", node)));
+    machines_.push_back(&world_.add_machine(client_of(node)));
   }
   if (!options_.has_shared_port) return;
   listeners_.push_back({"shared", kSharedPort, "sqs"});
   listeners_.push_back({"shared admin", kSharedPort, "admin"});
+}
+
+std::string ProbeWorkload::client_of(std::size_t node) {
+  return fmt::format("p{}", node);
 }
 
 void ProbeWorkload::start() {

@@ -50,6 +50,8 @@ class ProbeWorkload {
   ProbeWorkload(sim::World& world, const ProbeWorkloadOptions& options, ProbeClaim& claim,
                 const Disturbances& disturbances, Report& report);
 
+  // Returns the name of the machine that probes the node of this number.
+  static std::string client_of(std::size_t node);
   const std::vector<sim::Machine*>& machines() const { return machines_; }
   // Begins to probe; ends when the machines do.
   void start();

@@ -69,14 +69,70 @@ void try_until_healed(Shop& shop) {
   });
 }
 
+// Each of these clients tries only once, so the second must begin after the lease has ended.
 void try_once(Shop& shop) {
-  shop.add_two_clients([&](ClusterClient& db) { shop.try_to_sell(db, 0s); });
+  shop.storm.add_workload(
+      rc::gen::just(0),
+      [&, tried = std::make_shared<std::set<ClusterClient*>>()](ClusterClient& db, int) {
+        if (tried->insert(&db).second) shop.try_to_sell(db, 0s);
+      });
 }
 
 void wait_once_and_work_long(Shop& shop) {
   shop.add_two_clients([&](ClusterClient& db) {
     while (!shop.try_to_sell(db, 10s)) db.sleep_for(1s);
   });
+}
+
+// This lock needs no wall clocks: a contender takes it once it has seen one version for 30 s.
+class WatchedLock {
+ public:
+  WatchedLock(RunContext& context, bool is_careful) : storm(context), is_careful_(is_careful) {
+    storm.before_faults([](ClusterClient& db) {
+      db.until_done([&] { return db.create_table("myshop"); });
+      db.until_done([&] { return db.put_item("myshop", {{"id", "lock"}, {"version", 0}}); });
+    });
+  }
+
+  // Returns false if the lock was not free. An odd version is held.
+  bool try_to_sell(ClusterClient& db) {
+    auto lock = db.until_done([&] { return db.get_item("myshop", "lock"); });
+    const int seen = std::stoi(lock->at("version"));
+    const Instant since = first_seen_.try_emplace({&db, seen}, db.clock().now()).first->second;
+    if (seen % 2 == 1 && db.clock().now() - since < 30s) return false;
+    const int mine = seen + 1 + seen % 2;
+    if (!db.update_item("myshop", "lock", set_version(mine), has_version(seen)).is_done())
+      return false;
+    const auto last = db.until_done([&] { return db.get_item("myshop", "last"); });
+    const int ticket = last ? std::stoi(last->at("ticket")) + 1 : 1;
+    std::vector writes{ItemRequest::put("myshop", {{"id", "last"}, {"ticket", ticket}})};
+    if (is_careful_) writes.push_back(ItemRequest::check("myshop", "lock", has_version(mine)));
+    EXPECT_TRUE(!db.transact_write(writes).is_done() || sold_.insert(ticket).second);
+    db.update_item("myshop", "lock", set_version(mine + 1), has_version(mine));
+    return true;
+  }
+
+  ClusterStorm storm;
+
+ private:
+  static ItemExpression set_version(int version) {
+    return {"SET version = :new", {{":new", version}}};
+  }
+  static ItemExpression has_version(int version) { return {"version = :old", {{":old", version}}}; }
+
+  const bool is_careful_;
+  std::map<std::pair<ClusterClient*, int>, Instant> first_seen_;
+  std::set<int> sold_;
+};
+
+void watch_within_an_operation(WatchedLock& lock) {
+  lock.storm.add_workload(rc::gen::just(0), [&](ClusterClient& db, int) {
+    while (!lock.try_to_sell(db)) db.sleep_for(1s);
+  });
+}
+
+void watch_across_operations(WatchedLock& lock) {
+  lock.storm.add_workload(rc::gen::just(0), [&](ClusterClient& db, int) { lock.try_to_sell(db); });
 }
 
 // It books payments from a queue. Only a careful one books a message under that message's id.
@@ -168,9 +224,36 @@ KEELSON_TWINS(LockThatIsAwaited, wait_at_each_operation)
 KEELSON_TWINS(LockInALoop, try_until_healed)
 KEELSON_TWINS(LockThatIsTriedOnce, try_once)
 KEELSON_TWINS(LockForLongWork, wait_once_and_work_long)
+KEELSON_TWINS(LockThatIsWatched, watch_within_an_operation)
+KEELSON_TWINS(LockThatIsGlancedAt, watch_across_operations)
 KEELSON_TWINS(WorkersThatPoll, poll_beside_senders)
 KEELSON_TWINS(WorkersThatAlsoSend, send_and_book)
 KEELSON_TWINS(WorkersOfOneLongJob, poll_long_for_one_job)
+
+// Three candidates renew or take a lease every 5 s. A paused leader must not stop the other two.
+KEELSON_TEST(Standbys, TakeOver, .must_reach = {"a standby took over"}) {
+  ClusterStorm storm(context);
+  Duration renewed{};
+  std::string leader;
+  storm.before_faults([](auto& db) { db.until_done([&] { return db.create_table("myvote"); }); });
+  for (const std::string name : {"ada", "bob", "cy"}) {
+    storm.add_client([&, name](ClusterClient& db) {
+      for (; !storm.is_healed(); db.sleep_for(5s)) {
+        const std::int64_t now = db.clock().wall_ms();
+        const ItemExpression may_lead{"attribute_not_exists(id) OR holder = :me OR ends < :now",
+                                      {{":me", name}, {":now", now}}};
+        const ItemValues lease{{"id", "lease"}, {"holder", name}, {"ends", now + 30'000}};
+        if (!db.put_item("myvote", lease, may_lead).is_done()) continue;
+        RC_CLASSIFY(!leader.empty() && leader != name, "a standby took over");
+        leader = name;
+        renewed = storm.elapsed();
+      }
+    });
+  }
+  storm.add_invariant("some candidate leads again",
+                      [&] { return storm.is_healed() || storm.elapsed() < renewed + 90s; });
+  storm.run();
+}
 
 }  // namespace
 }  // namespace keelson::scenarios

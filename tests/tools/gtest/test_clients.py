@@ -109,13 +109,17 @@ def test_a_part_beside_a_change_of_members_holds_or_is_refused(specimen, name, p
 @pytest.mark.parametrize("name", TWINS)
 def test_a_program_that_trusts_a_timeout_of_30_seconds_fails(specimen, name):
     output = specimen(f"Trusting.{name}", 1, seeds=100)
-    assert "real_timeouts.cc" in output and re.search(r"aimed_pause user\d, paused for .* stand still", output), output
+    assert "real_timeouts.cc" in output and re.search(r"aimed_pause user\d, paused for \d\d+(\.\d+)? s", output), output
 
 
 def test_a_long_pause_shrinks_to_the_only_fault(specimen):
     output = specimen("Trusting.LockThatIsTried", 1, seeds=100, shrink="20")
     assert re.search(r"\n  1 fault:\n.* aimed_pause user\d, paused for 3\d\b", output), output
     assert len(re.findall(r"\dm?s user\d: \d", output)) == 2, output
+
+
+def test_a_long_pause_stops_no_standby(specimen):
+    assert "a standby took over" in specimen("Standbys.TakeOver", 0, seeds=sized(20, 2000))
 
 
 def test_their_careful_twins_hold(specimen):

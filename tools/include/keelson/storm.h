@@ -19,6 +19,7 @@ class ClusterStorm : public UserStorm {
       : UserStorm(gtest::context_for_storm(context), options, gtest::plans_of_stored_run()) {
     if (gtest::replays_file_up_to_0_9()) keep_rules_of_0_9();
     if (gtest::replays_file_up_to_0_10()) keep_rules_of_0_10();
+    if (gtest::replays_file_up_to_0_11()) keep_rules_of_0_11();
     gtest::share_call_sites(call_sites());
   }
   ~ClusterStorm() { gtest::add_counts(counts()); }
@@ -38,7 +39,7 @@ class ClusterStorm : public UserStorm {
     };
     add_operations(
         gtest::generate_operations(rc::gen::map(std::move(operations), hide_type),
-                                   names_of_next_clients(clients), length()),
+                                   names_of_next_clients(clients), length(), operations_most()),
         [perform](ClusterClient& client, const void* value) mutable {
           perform(client, *static_cast<const Operation*>(value));
         },

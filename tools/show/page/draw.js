@@ -11,6 +11,7 @@ const STRIPE = 18;         // A node's role in one group.
 const LANE_GAP = 58;       // Between nodes: room for arrows.
 const LANE_GAP_MIN = 30;
 const OPERATION_ROW = 15;
+const OWN_CLIENT_GAP = 40;  // Below a client of a test: room for the labels of its faults.
 const MESSAGES_MAX = 2500; // Drawn one by one.
 const NOTABLE_MAX = 300;   // Votes and the like that are drawn one by one among more messages.
 const FLAGS_MAX = 60;      // Whose lines go through all lanes.
@@ -81,7 +82,9 @@ class Diagram {
     const room = innerHeight - this.canvas.getBoundingClientRect().top - scrollY - LABEL_ROOM;
     const hasStep = (node) => steps.some((step) => step.machine === node.index);
     const reordered = [...nodes.filter(hasStep), ...nodes.filter((node) => !hasStep(node))];
-    for (const [order, gap] of [[nodes, LANE_GAP], [nodes, LANE_GAP_MIN], [reordered, LANE_GAP_MIN]]) {
+    const usual =
+        this.model.ownClients.size > 0 && this.shown.kinds.size === 0 ? LANE_GAP_MIN : LANE_GAP;
+    for (const [order, gap] of [[nodes, usual], [nodes, LANE_GAP_MIN], [reordered, LANE_GAP_MIN]]) {
       this.#placeLanes(order, gap);
       if (steps.every((step) => placeOfStep(this, step).y < room)) return;
     }
@@ -106,10 +109,11 @@ class Diagram {
       // Clients may live in nodes.
       const rows = this.model.operationRows.get(machine.index) ?? (machine.isNode ? 0 : 1);
       if (rows === 0 || machine.index === 0 || !this.shown.machines.has(machine.index)) continue;
-      const lane = {machine, y, height: rows * OPERATION_ROW, isNode: false};
+      const height = rows * OPERATION_ROW;
+      const lane = {machine, y, height, band: height, isNode: false};
       this.clientLanes.set(machine.index, lane);
       if (!machine.isNode) this.lanes.set(machine.index, lane);
-      y += lane.height + 12;
+      y += lane.height + (this.model.ownClients.has(machine.index) ? OWN_CLIENT_GAP : 12);
     }
     this.height = y + 8;
   }
@@ -183,7 +187,7 @@ class Diagram {
     this.#messages();
     for (const lane of this.clientLanes.values()) this.#operations(lane);
     for (const lane of this.lanes.values()) if (lane.isNode) drawPrograms(this, lane);
-    for (const lane of this.lanes.values()) if (lane.isNode) this.#absences(lane);
+    for (const lane of this.lanes.values()) this.#absences(lane);
     for (const lane of this.lanes.values()) this.#troubles(lane);
     this.#events();
     this.#selection();
@@ -385,7 +389,8 @@ class Diagram {
       c.fillStyle = this.colour.ink;
       this.labels.add(text, start, lane.y + STRIPE / 2 - 1, {rank: 1, plate: this.colour.paper});
     };
-    for (const span of this.model.absences.get(lane.machine.index) ?? []) {
+    // A client that has finished is not down.
+    for (const span of (lane.isNode && this.model.absences.get(lane.machine.index)) || []) {
       shade(span, this.colour.faint, span.text);
     }
     for (const span of this.model.pauses.get(lane.machine.index) ?? []) {

@@ -63,6 +63,7 @@ class Model {
     const text = (number) => run.texts[number];
     this.machines = run.machines.map(([name, isNode], index) => ({index, name, isNode}));
     this.nodes = this.machines.filter((machine) => machine.isNode);
+    this.ownClients = new Set(run.ownClients);  // It is empty unless a test's own check has failed.
 
     this.messages = run.messages.map(
       ([sent, received, lost, from, to, kind, group, term, words]) => ({

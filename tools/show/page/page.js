@@ -11,12 +11,19 @@ class Page {
     this.model = model;
     // Of a system that nobody explains, there is nothing else.
     const hasOnlyQuiet = model.messages.every((message) => QUIET_KINDS.includes(message.kind));
+    // The bug of a test is in its own clients, so Raft and Keelson's clients wait in the menus.
+    const isOfTest = model.ownClients.size > 0;
+    const hasLane = (index) =>
+        isOfTest ? model.ownClients.has(index) : model.operationRows.has(index);
     this.shown = {
       group: this.#groupOfInterest(),
       // Who does nothing of its own needs no lane.
-      machines: new Set(model.machines.map((machine) => machine.index).filter((index) =>
-        model.machines[index].isNode || model.nodes.length === 0 || model.operationRows.has(index))),
-      kinds: new Set(model.messageKinds.filter((kind) => !QUIET_KINDS.includes(kind) || hasOnlyQuiet)),
+      machines: new Set(model.machines.map((machine) => machine.index)
+                            .filter(
+                                (index) => model.machines[index].isNode ||
+                                    model.nodes.length === 0 || hasLane(index))),
+      kinds: new Set(model.messageKinds.filter(
+          (kind) => !isOfTest && (!QUIET_KINDS.includes(kind) || hasOnlyQuiet))),
       events: new Set(model.eventKinds),
     };
     this.diagram = new Diagram(byId("diagram"), model, this.shown);

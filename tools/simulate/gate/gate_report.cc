@@ -173,6 +173,7 @@ std::string finish_junit(pugi::xml_document& document) {
 void judge_reached(const GateReport& report, Summary& all) {
   std::map<std::string, std::uint64_t> seeds_in_vain;  // By path.
   for (const Summary& each : report.scenarios) {
+    if (each.scenario.is_test()) continue;  // add_missing_evidence() has its marks.
     for (const auto& [name, count] : each.reached) {
       if (count > 0) continue;
       if (each.seeds >= kSeedsToJudgeReached) {

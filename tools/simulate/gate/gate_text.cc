@@ -225,7 +225,7 @@ std::string say_scenario(const Summary& each, const GateReport& report, ExitCode
       fmt::format("{:20} {:>7} seeds, {:>9.0f} virtual seconds: {}\n", each.scenario.name(),
                   each.seeds, seconds_number(each.virtual_ns), bound(each, report, code));
   if (each.evidence.is_counted || each.scenario.is_test())
-    text += "  evidence: " + say_evidence(each) + "\n";
+    text += "  evidence: " + say_evidence(each) + "\n" + marks_as_text(each);
   for (const std::string& line :
        {say_controls(each.controls), say_coverage(each), say_left_out(each)}) {
     if (!line.empty()) text += " " + line + "\n";

@@ -146,7 +146,7 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
   }
   if (!evidence.is_counted) {
     missing = missing_world_evidence(summary.counts, summary.seeds);
-    std::ranges::move(unmet_wishes(summary.counts, summary.seeds), std::back_inserter(missing));
+    std::ranges::move(unmet_wishes(summary), std::back_inserter(missing));
     // A test without a plan is an ordinary test.
     if (missing.empty() && !summary.scenario.is_test() && effects_in_ledger(summary) == 0) {
       missing.emplace_back("no fault struck; run more seeds, or add faults to the scenario");
@@ -186,7 +186,7 @@ std::vector<std::string> warnings_of(const Summary& summary) {
   }
   if (summary.has_failed()) return warnings;
   if (summary.scenario.is_test() || summary.scenario.is_chosen_storm())
-    std::ranges::move(doubtful_wishes(summary.counts, summary.seeds), std::back_inserter(warnings));
+    std::ranges::move(doubtful_wishes(summary), std::back_inserter(warnings));
   std::ranges::move(warnings_about_turns(summary), std::back_inserter(warnings));
   if (evidence.operations == 0 && evidence.health_checks > 0) {
     warnings.push_back(fmt::format(

@@ -206,7 +206,8 @@ std::string conclusion_as_text(const Summary& summary, bool with_counters) {
   if (has_list(summary)) text += news_as_text(summary) + known_as_text(summary);
   text += excuses_as_text(summary);
   for (const std::string& each : missing_evidence(summary)) text += "  vacuous: " + each + "\n";
-  if (with_counters) text += counters_as_text(summary) + parts_as_text(summary.counts);
+  text += with_counters ? counters_as_text(summary) + parts_as_text(summary.counts)
+                        : marks_as_text(summary);
   text += say_trials_of_claim(summary);
   for (const auto& [fingerprint, file] : summary.repro_files) {
     text += fmt::format("  written: {}\n", file.path);

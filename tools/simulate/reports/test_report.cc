@@ -183,6 +183,12 @@ std::vector<CountedCalls> calls_in(const TestCounts& counts) {
   return all;
 }
 
+// True for the clients of add_workload() and add_client().
+bool is_under_faults(const std::string& workload) {
+  return workload != scenarios::kFirstScripts && workload != scenarios::kScriptsWithVerbs &&
+         workload != scenarios::kFinalScripts;
+}
+
 // Each operation is checked by itself, or a probe that succeeds would hide a put that never does.
 void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes& unmet) {
   struct Sum {
@@ -215,16 +221,36 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes
                                                                 fmt::join(sum.refusals, " or "));
     // A set-up, a script or a final check may well demand a refusal.
     unmet.add(
-        is_sure && whose.first != scenarios::kFirstScripts &&
-            whose.first != scenarios::kScriptsWithVerbs && whose.first != scenarios::kFinalScripts,
+        is_sure && is_under_faults(whose.first),
         fmt::format("{} of {} never succeeded in {}{}; if that is intended, call expect_refusal()",
                     whose.second, whose.first, counted(sum.calls, "call"), refusals));
   }
 }
 
-UnmetWishes wishes_in(const TestCounts& counts, std::uint64_t seeds) {
+// A client that calls once in ten seconds makes hardly any call while the faults strike.
+void add_few_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes& unmet) {
+  constexpr std::uint64_t kFewCallsOfSeed = 10;
+  std::uint64_t total = 0;
+  for (const CountedCalls& calls : calls_in(counts)) {
+    if (is_under_faults(calls.workload)) total += calls.count;
+  }
+  if (total == 0 || seeds < kSeedsOfWish || total >= kFewCallsOfSeed * seeds) return;
+  unmet.doubtful.push_back(
+      fmt::format("the clients made only {:.1f} calls a seed, so few faults met a call; call more "
+                  "often, or lengthen faults.span",
+                  static_cast<double>(total) / static_cast<double>(seeds)));
+}
+
+UnmetWishes wishes_in(const Summary& summary) {
+  const TestCounts& counts = summary.counts;
+  const std::uint64_t seeds = summary.seeds;
   UnmetWishes unmet;
   add_futile_calls(counts, seeds, unmet);
+  add_few_calls(counts, seeds, unmet);
+  for (const auto& [mark, count] : summary.reached) {
+    if (count == 0 && summary.scenario.is_test())
+      unmet.add(seeds >= kSeedsOfWish, "never reached: " + mark);
+  }
   const auto add_zeros = [&](std::string_view prefix, std::uint64_t seeds_of_each,
                              const char* sentence) {
     const TestCounts wishes = counts_under(counts, prefix);
@@ -373,12 +399,25 @@ std::string say_test_evidence(const TestCounts& counts) {
   return fmt::format("{} ({}) and {}", counted(total, "call"), fmt::join(list, ", "), faults);
 }
 
-std::vector<std::string> unmet_wishes(const TestCounts& counts, std::uint64_t seeds) {
-  return wishes_in(counts, seeds).sure;
+std::vector<std::string> unmet_wishes(const Summary& summary) {
+  return wishes_in(summary).sure;
 }
 
-std::vector<std::string> doubtful_wishes(const TestCounts& counts, std::uint64_t seeds) {
-  return wishes_in(counts, seeds).doubtful;
+std::vector<std::string> doubtful_wishes(const Summary& summary) {
+  return wishes_in(summary).doubtful;
+}
+
+std::string marks_as_text(const Summary& summary) {
+  constexpr std::size_t kMarksShown = 30;  // A tag of a generated value can have thousands.
+  if (!summary.scenario.is_test() || summary.reached.empty()) return "";
+  std::vector<std::pair<std::string, std::uint64_t>> marks(summary.reached.begin(),
+                                                           summary.reached.end());
+  std::ranges::stable_sort(marks, std::greater(), [](const auto& each) { return each.second; });
+  std::string text = "  marks, and how often they were reached:\n";
+  for (std::size_t i = 0; i < std::min(marks.size(), kMarksShown); ++i)
+    text += fmt::format("  {:>8}  {}\n", marks[i].second, marks[i].first);
+  if (marks.size() <= kMarksShown) return text;
+  return text + fmt::format("  ... and {}\n", counted(marks.size() - kMarksShown, "rarer mark"));
 }
 
 std::string parts_as_text(const TestCounts& counts) {

@@ -40,13 +40,14 @@ std::vector<TestCase> failed_test_cases(const Summary& summary);
 // Returns "12 calls (9 done, 3 refused [3 NoSuchBucket]) and 5 faults".
 std::string say_test_evidence(const scenarios::Evidence::Counts& counts);
 
-// Returns a sentence for each wish that no run has met.
-std::vector<std::string> unmet_wishes(const scenarios::Evidence::Counts& counts,
-                                      std::uint64_t seeds);
+// Returns a sentence for each wish that no run has met, such as a mark that a test demands.
+std::vector<std::string> unmet_wishes(const Summary& summary);
 
 // Returns those that are not sure enough for that, because of few seeds or a likely intent.
-std::vector<std::string> doubtful_wishes(const scenarios::Evidence::Counts& counts,
-                                         std::uint64_t seeds);
+std::vector<std::string> doubtful_wishes(const Summary& summary);
+
+// Returns indented lines with the marks of a test, the most frequent first, or an empty text.
+std::string marks_as_text(const Summary& summary);
 
 // Returns an indented line with the parts that the runs had, or an empty text.
 std::string parts_as_text(const scenarios::Evidence::Counts& counts);

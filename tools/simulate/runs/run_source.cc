@@ -37,7 +37,7 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
   // A test reads this choice (tools/gtest/simulation.h).
   for (const auto& [release, value] :
        {std::pair("keelson 0.8.", kTestOf08), std::pair("keelson 0.9.", kTestOf09),
-        std::pair("keelson 0.10.", kTestOf010)}) {
+        std::pair("keelson 0.10.", kTestOf010), std::pair("keelson 0.11.", kTestOf011)}) {
     if (!located.is_test() || !repro->build_id.starts_with(release)) continue;
     // 0.9.0 has kept the choice when it shrank a file of 0.8.
     repro->choices.try_emplace(stream_name(sim::StreamKind::former_rules),

@@ -18,6 +18,7 @@ namespace keelson::simulate {
 inline constexpr std::uint64_t kTestOf08 = 1;
 inline constexpr std::uint64_t kTestOf09 = 2;
 inline constexpr std::uint64_t kTestOf010 = 3;
+inline constexpr std::uint64_t kTestOf011 = 4;
 
 // The scenario is named as it is found from the working directory, or among the `named` ones.
 // Errors: invalid_argument, whose message names the file.

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 #include <fnmatch.h>
 
+#include <algorithm>
 #include <deque>
 #include <filesystem>
 #include <fstream>
@@ -14,6 +15,7 @@
 #include "core/base/check.h"
 #include "scenarios/base/nearest_names.h"
 #include "tools/common/files.h"
+#include "tools/simulate/subprocess.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -41,15 +43,44 @@ Error unknown_scenario(const std::string& name) {
 
 // KEELSON_TEST leaves this text in the program, before the name of each test.
 constexpr std::string_view kLabelOfTest = "\001keelson test 1: ";
+// KEELSON_TEST_P and KEELSON_TYPED_TEST leave this one, before "Suite.Name".
+constexpr std::string_view kLabelOfInstances = "\001keelson instances 1: ";
 
-std::set<std::string> labels_in(const std::string& program) {
+// Returns the tests such as "Prefix/Suite.Name/0" or "Suite/0.Name" that have one of these stems.
+// GoogleTest lists each suite with a dot, and indents its tests. A comment may follow either.
+std::set<std::string> instances_in(const std::string& program, const std::set<std::string>& stems) {
+  std::set<std::string> names;
+  std::istringstream listing(
+      output_of(program, {"--gtest_list_tests", "--gtest_filter=*"}).value_or(""));
+  std::string suite;
+  for (std::string line, word; std::getline(listing, line);) {
+    if (!(std::istringstream(line) >> word)) continue;
+    if (!line.starts_with(' ')) {
+      suite = word.substr(0, word.size() - 1);
+      continue;
+    }
+    const std::size_t slash = word.find('/');
+    const std::string stem = slash == word.npos
+                                 ? suite.substr(0, suite.find('/')) + "." + word
+                                 : suite.substr(suite.rfind('/') + 1) + "." + word.substr(0, slash);
+    if (stems.contains(stem)) names.insert(suite + "." + word);
+  }
+  return names;
+}
+
+std::set<std::string> tests_in(const std::string& program) {
+  std::set<std::string> stems;
   std::set<std::string> names;
   std::ifstream file(program, std::ios::binary);
   for (std::string piece; std::getline(file, piece, kLabelOfTest.front());) {
-    if (!piece.starts_with(kLabelOfTest.substr(1))) continue;
-    const std::string name = &piece[kLabelOfTest.size() - 1];  // It ends at the first null.
-    if (name.find('.') != name.npos) names.insert(name);
+    for (const auto& [label, found] :
+         {std::pair(kLabelOfTest, &names), std::pair(kLabelOfInstances, &stems)}) {
+      if (!piece.starts_with(label.substr(1))) continue;
+      const std::string name = &piece[label.size() - 1];  // It ends at the first null.
+      if (name.find('.') != name.npos) found->insert(name);
+    }
   }
+  if (!stems.empty()) names.merge(instances_in(program, stems));
   return names;
 }
 
@@ -111,19 +142,35 @@ const scenarios::Deck* deck_of(const ScenarioSpec& spec) {
 std::string file_stem(const ScenarioSpec& spec, std::uint64_t seed) {
   // The simulator does not list files with such names, so they do not change the command's runs.
   if (spec.is_command()) return fmt::format("keelson-seed-{}", seed);
-  return fmt::format(
-      "{}-{}",
-      spec.is_described() ? std::filesystem::path(spec.source).stem().string() : spec.source, seed);
+  return fmt::format("{}-{}",
+                     spec.is_described() ? std::filesystem::path(spec.source).stem().string()
+                                         : as_file_name(spec.source),
+                     seed);
+}
+
+std::string as_file_name(std::string test) {
+  std::ranges::replace(test, '/', '_');
+  return test;
+}
+
+std::size_t colon_before_test(const std::string& name) {
+  const std::size_t colon = name.rfind(':');
+  if (colon == name.npos || name.find('/', colon) == name.npos) return colon;
+  // The slash is that of an instance, unless the colon is in the name of a folder.
+  for (std::size_t at = 0; (at = name.find(':', at + 1)) != name.npos;) {
+    if (files::check_executable(name.substr(0, at))) return colon;
+  }
+  return name.npos;
 }
 
 Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
                                                    const std::string& pattern) {
   // A name is split at its last colon, but a filter may have colons too.
-  const std::size_t colon = program.find_last_of(":/");
-  if (colon != program.npos && program[colon] == ':' && !files::check_executable(program))
+  const std::size_t colon = colon_before_test(program);
+  if (colon != program.npos && !files::check_executable(program))
     return tests_of_program(program.substr(0, colon), program.substr(colon + 1) + ":" + pattern);
   TRY(files::check_executable(program));
-  const std::set<std::string> names = labels_in(program);
+  const std::set<std::string> names = tests_in(program);
   if (names.empty()) {
     return bad_input(
         fmt::format("'{}' has no KEELSON_TEST of 0.9.0 or later; to test any other "
@@ -132,7 +179,8 @@ Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
   }
   std::vector<ScenarioSpec> tests;
   for (const std::string& name : names) {
-    const bool is_disabled = ("." + name).find(".DISABLED_") != name.npos;
+    const bool is_disabled =
+        ("." + name).find(".DISABLED_") != name.npos || name.find("/DISABLED_") != name.npos;
     if (name == pattern || (!is_disabled && passes_filter(pattern, name)))
       tests.push_back({.source = name, .program = usual_path_of(program)});
   }

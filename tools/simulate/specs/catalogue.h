@@ -19,6 +19,10 @@ const scenarios::Scenario* find_scenario(const ScenarioSpec& spec);
 // Returns the name of files about this run, without an ending: "redis-3" for seed 3 of
 // a/redis.toml.
 std::string file_stem(const ScenarioSpec& spec, std::uint64_t seed);
+// The name of an instance of a test has slashes, which this replaces.
+std::string as_file_name(std::string test);
+// Returns the position of the last colon of "PROGRAM:TEST", or npos if the name has no such form.
+std::size_t colon_before_test(const std::string& name);
 
 // A gate without --scenario runs these.
 std::vector<ScenarioSpec> default_scenarios();

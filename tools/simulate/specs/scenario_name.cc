@@ -10,6 +10,7 @@
 #include "scenarios/base/fault_selection.h"
 #include "scenarios/base/printed_text.h"
 #include "tools/common/shell_word.h"
+#include "tools/simulate/specs/catalogue.h"
 #include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
@@ -137,8 +138,8 @@ std::optional<StormChoice> storm_named(std::string_view name) {
 }
 
 ScenarioSpec built_in_or_test(const std::string& name) {
-  const std::size_t colon = name.rfind(':');
-  if (colon == 0 || colon == name.npos || name.find('/', colon) != name.npos ||
+  const std::size_t colon = colon_before_test(name);
+  if (colon == 0 || colon == name.npos ||
       std::ranges::count(this_program().scenarios, name, &scenarios::Scenario::name) > 0)
     return built_in(name);
   return {.source = name.substr(colon + 1), .program = name.substr(0, colon)};

@@ -40,7 +40,8 @@ show::Timeline RunTelling::take_timeline(const Outcome& outcome, const sim::Choi
       .message = failure.message + details_of(failure),
       .at = failure.at.ns != 0 ? failure.at.ns : timeline.end,
       .verdict = scenarios::printable_text(say_what_broke(failure)),
-      .machine = failure.facts.machines.empty() ? "" : failure.facts.machines.front()};
+      .machine = failure.facts.machines.empty() ? "" : failure.facts.machines.front(),
+      .blames_keelson = outcome.blame == Blame::keelson};
   if (!order_.shrunk.empty()) {
     timeline.needs = {needs_of(timeline, choices.recorded()), order_.shrunk != sim::kFullyShrunk};
   }

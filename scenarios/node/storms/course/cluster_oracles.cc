@@ -6,6 +6,7 @@
 
 #include "scenarios/node/oracles/entry_checks.h"
 #include "scenarios/node/oracles/member_checks.h"
+#include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {
 
@@ -49,7 +50,7 @@ ProbeWorkloadOptions ClusterOracles::probe_options(const sim::LinkConditions& li
   probes.has_shared_port = !config_.shared_listen.empty();
   probes.interval = options_.probe_interval;
   probes.bound.budget = config_.probe_timeout;
-  probes.bound.allowance = allowance(links);
+  probes.bound.allowance = allowance_of_probes_ = allowance(links);
   probes.bound.drift_ppm_most = options_.profile.drift_ppm_most;
   probes.stale_probes = &stale_probes_;
   probes.has_stalled = [this](std::size_t number, sim::TrueTime since) {
@@ -67,10 +68,28 @@ void ClusterOracles::watch_nodes() {
   watch_.look();
   for (std::size_t node = 0; node < cluster_.size(); ++node) {
     sim::Machine& machine = cluster_.machine(node + 1);
-    if (machine.is_paused() || machine.clock().is_frozen())
-      last_stalled_[node] = context_.world.now();
+    if (machine.is_paused() || machine.clock().is_frozen() || machine.slowness() > Duration())
+      last_stalled_[node] = std::max(last_stalled_[node], context_.world.now());
+    watch_way_of_probes(node);
   }
   context_.world.at(context_.world.now() + milliseconds(50), [this] { watch_nodes(); });
+}
+
+// What a slow link has taken is still under way when the link is well again.
+void ClusterOracles::watch_way_of_probes(std::size_t node) {
+  const sim::Machine* const client =
+      context_.world.find_machine(ProbeWorkload::client_of(node + 1));
+  if (client == nullptr) return;
+  const sim::Machine& server = cluster_.machine(node + 1);
+  const sim::SimNetwork& network = context_.world.network();
+  for (const auto* link :
+       {network.find_link(*client, server), network.find_link(server, *client)}) {
+    if (link == nullptr) continue;
+    const Duration excess = allowance(link->conditions()) - allowance_of_probes_;
+    const Duration delay = link->clogged_by() + std::max(excess, Duration());
+    if (link->is_cut() || link->is_holding() || delay > Duration())
+      last_stalled_[node] = std::max(last_stalled_[node], context_.world.now() + delay);
+  }
 }
 
 // --- logs ---

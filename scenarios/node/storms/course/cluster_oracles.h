@@ -1,7 +1,8 @@
 // ClusterOracles: the oracles that watch the nodes of a storm from outside.
 //
-// They learn of restarts, empty disks and pauses from the machines, so it does not matter who has
-// caused those. They go on through every recovery, and begin anew with a restored cluster.
+// They learn of restarts, empty disks and pauses from the machines, and of cuts from the network,
+// so it does not matter who has caused those. They go on through every recovery, and begin anew
+// with a restored cluster.
 #pragma once
 
 #include <functional>
@@ -53,6 +54,7 @@ class ClusterOracles : public ApplyObserver {
   std::function<void()> take_image(std::size_t node, Incarnation directory);
 
   ProbeClaim& claim() { return claim_; }
+  StaleProbes& stale_probes() { return stale_probes_; }
   const RaftChecks& raft() const { return logs_->raft; }
   const LogTap& log_of(std::size_t node) const { return *logs_->taps[node]; }
   const NodeWatch& watch() const { return watch_; }
@@ -115,6 +117,7 @@ class ClusterOracles : public ApplyObserver {
   void read_restored_logs();
   void note_members(GroupId group, const raft::Configuration& members);
   void watch_nodes();
+  void watch_way_of_probes(std::size_t node);
   bool has_state(std::size_t node) const;
   bool is_admitted(std::size_t node) const;
   void check_no_false_rollback();
@@ -141,6 +144,7 @@ class ClusterOracles : public ApplyObserver {
   std::set<std::size_t> rolled_back_;
   std::set<std::size_t> called_by_copy_;
   std::map<std::size_t, sim::TrueTime> last_stalled_;
+  Duration allowance_of_probes_{};  // It covers the conditions that the plan gives to all links.
 };
 
 }  // namespace keelson::scenarios

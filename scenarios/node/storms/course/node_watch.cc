@@ -96,7 +96,8 @@ void NodeWatch::follow_machine(std::size_t number) {
   Node* const node = cluster_.node(number);
   const bool is_disturbed =
       disturbances_ != nullptr && disturbances_->touched(machine.name(), looked_, now);
-  if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen())
+  if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen() ||
+      machine.slowness() > Duration())
     watched.stalled = now;
   // A clock that thaws may make up for the time before the start, too.
   if (machine.clock().is_frozen()) watched.young_until = std::min(watched.young_until, now);

@@ -45,6 +45,13 @@ void CallRecorder::prepare_call(std::string_view operation, const std::string& a
   note_activity();
 }
 
+bool CallRecorder::looks_like_read() const {
+  const std::string name = in_lower_case(operation_);
+  constexpr const char* kWords[] = {"get", "head", "list", "scan", "query", "receive", "probe"};
+  return std::ranges::any_of(kWords,
+                             [&](const char* word) { return name.find(word) != name.npos; });
+}
+
 void CallRecorder::show_call() const {
   world_.trace().note(0, OwnCallEvent{client_, call_});
 }
@@ -70,7 +77,8 @@ void CallRecorder::after_call(Outcome outcome, const std::string& refusal,
   std::string detail = as_short_line(refusal + value);
   if (!refusal.empty() && !said_.empty()) detail += ": " + said_;
   const std::string answer = concat({ending, detail.empty() ? "" : ": ", detail});
-  world_.trace().note(0, OwnCallEvent{client_, call_, answer});
+  const bool is_poll = outcome == Outcome::fail || looks_like_read();
+  world_.trace().note(0, OwnCallEvent{client_, call_, answer, is_poll});
   last_exchange_ = concat({call_, " -> ", answer});
   cause_.clear();
   was_refused_ = !refusal.empty();

@@ -52,6 +52,8 @@ class CallRecorder : public CallWatcher {
 
   void forget_waits() { waited_ = {}; }
   const std::string& operation() const { return operation_; }
+  // It guesses by the name of the operation, which is enough to aim a fault or to fold a report.
+  bool looks_like_read() const;
   const std::string& call() const { return call_; }
   const std::string& said() const { return said_; }
   // Returns the last call that has ended, with its answer.

@@ -22,7 +22,8 @@ struct Scenario;
 // Each has the name of a flag of `keelson serve`, such as "lease-ms".
 using NodeSettings = std::map<std::string, std::uint64_t>;
 
-// Faults at the calls of a test's own clients. Each level includes those before it.
+// Faults at the calls of a test's own clients. Each level includes those before it, and the second
+// also has late requests.
 enum class ClientFaults : std::uint8_t { none, pauses_and_lost_answers, kills };
 
 // How wrong the clocks of a test's own clients may be while faults strike.
@@ -69,6 +70,10 @@ struct ClusterOptions {
   ClientClocks client_clocks = {};
   // A random pause of a client may last minutes. Without this, it lasts at most 3 s.
   bool long_pauses = true;
+  // A workload has up to this many operations in a seed, and a quarter of them on average.
+  std::size_t operations_most = 200;
+  // Without Keelson's own leader probes, only the test's clients can find a wrong answer to one.
+  bool sends_probes = true;
 };
 
 // Returns the storm without clients of a test. Errors: invalid_argument.

@@ -133,6 +133,9 @@ bool means_client(const std::string& word, Steps earlier) {
 // Returns the line without its clients, or nothing if it strikes only clients.
 std::optional<programs::ScriptStep> without_clients(programs::ScriptStep step, Steps earlier) {
   const auto is_client = [&](const std::string& word) { return means_client(word, earlier); };
+  // The hold of a request may name its node, which it then strikes no more than this cut would.
+  if (step.fault == name_of(FaultKind::hold_and_release) && is_client(step.machines.front()))
+    step.fault = name_of(FaultKind::cut_clients);
   if (std::erase_if(step.machines, is_client) > 0 && step.machines.empty()) return std::nullopt;
   return step;
 }
@@ -150,6 +153,8 @@ Result<void> check_clients(const programs::ScriptStep& step, Steps earlier,
       return bad_options("'{}' strikes only nodes; the faults of a client are {}", step.fault,
                          fmt::join(possible, ", "));
     }
+    if (step.fault == name_of(FaultKind::hold_and_release) && word != step.machines.front())
+      return bad_options("'{}' holds a client's request, so only a node may follow", step.fault);
     if (std::ranges::count(step.machines, word) > 1) return bad_options("'{}' is repeated", word);
     if (means_client(word, {}) && std::ranges::count(clients, word) == 0) {
       return bad_options("no client '{}' runs while faults strike{}{}", word,
@@ -308,6 +313,7 @@ Result<StormRecipe> StormRecipe::from(const ClusterOptions& options, bool may_ge
       options.faults.span > std::chrono::days(1))
     return bad_options("the length of a storm must be from 10 ms to a day");
   TRY(check_client_clocks(options.client_clocks));
+  if (options.operations_most == 0) return bad_options("operations_most must be at least 1");
   StormRecipe recipe{options, {.draws_others = options.draws_parts}};
   TRY(recipe.options.settings, checked_settings(options.settings));
   TRY(add_names(recipe));
@@ -376,6 +382,8 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
                      owner.storm_.cluster().size()),
         owner_(owner) {}
 
+  bool has_skipped() const { return has_skipped_; }
+
  protected:
   // The storm lasts until the fault has had its whole length.
   virtual void begin(const FaultAction& action) {
@@ -392,15 +400,22 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
   void strike(const FaultAction& action) override {
     std::uint64_t& count = owner_.struck_[step().fault];
     UserClient* const client = owner_.client_among(action.targets);
-    if (client != nullptr && !client->is_busy())
-      return warn("was skipped, because " + client->name() + " had finished");
+    if (client != nullptr && !client->is_busy()) return skip(client->name() + " had finished");
     if (client == nullptr && !is_survivable(action))
-      return warn("was skipped, because the cluster of that run need not survive it");
+      return skip("the cluster of that run need not survive it");
     const auto is_vacant = [this](const std::string& word) { return nodes_meant_by(word).empty(); };
     // A line that names several machines counts once.
     const bool is_new = std::exchange(counted_, &step()) != &step();
     if (is_new && std::ranges::none_of(step().machines, is_vacant)) ++count;
-    client != nullptr ? begin_at(*client, action) : begin(action);
+    if (client == nullptr) return begin(action);
+    FaultAction named = action;  // A hold has drawn a node, unless the line names one.
+    named.targets.resize(std::min(named.targets.size(), step().machines.size()));
+    begin_at(*client, named);
+  }
+
+  void skip(const std::string& reason) {
+    has_skipped_ = true;
+    warn("was skipped, because " + reason);
   }
 
   bool is_survivable(const FaultAction& action) const {
@@ -411,6 +426,7 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
 
   ChosenFaults& owner_;
   const programs::ScriptStep* counted_ = nullptr;
+  bool has_skipped_ = false;
 };
 
 class ChosenFaults::VerbRunner : public Runner {
@@ -446,7 +462,11 @@ class ChosenFaults::VerbRunner : public Runner {
 
 ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultProfile& fair,
                            const ClientGround& clients)
-    : storm_(storm), recipe_(recipe), fair_(fair), clients_(clients) {
+    : storm_(storm),
+      recipe_(recipe),
+      fair_(fair),
+      clients_(clients),
+      may_drop_verbs_(clients.has_rules_of_0_11) {
   for (std::size_t line = 0; line < recipe.script.size(); ++line) {
     const Steps earlier = Steps(recipe.script).first(line);
     if (const auto fits = check_clients(recipe.script[line], earlier, names_of_clients()); !fits) {
@@ -457,7 +477,9 @@ ChosenFaults::ChosenFaults(Storm& storm, const StormRecipe& recipe, const FaultP
 }
 
 ChosenFaults::ChosenFaults(Storm& storm)
-    : ChosenFaults(storm, empty_recipe(), all_faults(), no_clients()) {}
+    : ChosenFaults(storm, empty_recipe(), all_faults(), no_clients()) {
+  may_drop_verbs_ = true;
+}
 
 ChosenFaults::~ChosenFaults() = default;
 
@@ -473,7 +495,7 @@ bool ChosenFaults::strike(const std::string& fault) {
   if (!step) misuse(fmt::format("strike() got '{}': {}", fault, step.error().message));
   const std::uint64_t before = struck_[step->fault];
   // A client that strikes in a loop must not prolong the storm for ever.
-  const bool is_in_time = is_script_running_ || world_.now() <= last_strike_ + clients_.stood_still;
+  const bool is_in_time = is_script_running_ || world_.now() <= last_strike_ + clients_.put_off_by;
   if (storm_.is_raging() && is_in_time) Runner(*this, storm_.context(), {*step}).play();
   return struck_[step->fault] > before;
 }
@@ -487,14 +509,28 @@ std::function<void()> ChosenFaults::strike_verb(const programs::ScriptStep& step
                        checked.error().message));
   }
   struck_.try_emplace(line.fault);
-  if (!until && (storm_.nemesis().is_over() || storm_.nemesis().is_held())) return [] {};
+  if (!until && (storm_.nemesis().is_over() || storm_.nemesis().is_held())) {
+    if (may_drop_verbs_) return [] {};
+    misuse(fmt::format(
+        "the script strikes '{}' {}, so that fault would be dropped", fault_and_machines(line),
+        storm_.nemesis().is_over() ? "after the healing" : "while the storm is calm"));
+  }
   // A verb draws nothing. Whatever it leaves open gets the simplest value.
   sim::Choices zeros{sim::ChoicesByStream()};
   RunContext context{world_, zeros, storm_.context().report};
   const std::vector steps{line};
   VerbRunner runner(*this, context, steps, until);
   runner.play_now();
+  if (!may_drop_verbs_)
+    have_verbs_struck_.try_emplace(line.fault, true).first->second &= !runner.has_skipped();
   return runner.take_end();
+}
+
+void ChosenFaults::calm_down() {
+  if (may_drop_verbs_) return (void)storm_.calm_down();
+  end_ = world_.now();
+  for (UserClient* const client : clients_.under_faults) client->end_all_faults();
+  if (storm_.calm_down()) storm_.nemesis().resume({});
 }
 
 bool ChosenFaults::is_fair(FaultKind kind) const {
@@ -539,9 +575,14 @@ void ChosenFaults::count_evidence() const {
                                            std::cmp_greater_equal(struck->second, lines);
     const bool has_lost_answer = row.name == name_of(FaultKind::reset_connections) &&
                                  ledger.plans().begun.contains(programs::kAimedReset);
+    const bool has_struck = (has_begun && row.had_effect(ledger)) || has_lost_answer;
+    // One verb that strikes must not hide another that every seed skips.
+    const auto verbs = have_verbs_struck_.find(row.name);
+    const bool has_verbs = verbs != have_verbs_struck_.end();
     storm_.context().report.count(
-        count_of_fault(lines > 0 ? kCountOfScriptedFault : kCountOfWantedFault, row.name),
-        (has_begun && row.had_effect(ledger)) || has_lost_answer ? 1 : 0);
+        count_of_fault(lines > 0 || has_verbs ? kCountOfScriptedFault : kCountOfWantedFault,
+                       row.name),
+        has_struck && (!has_verbs || verbs->second) ? 1 : 0);
   }
 }
 

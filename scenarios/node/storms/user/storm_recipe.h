@@ -61,6 +61,9 @@ class ChosenFaults {
   // called. A line that does not suit the cluster ends the run as a misuse.
   std::function<void()> strike_verb(const programs::ScriptStep& step,
                                     const std::optional<std::string>& until);
+  // Ends the present faults of nodes and clients, and waits until the nodes run. Later faults
+  // strike as if it had not been called.
+  void calm_down();
   // While a script with verbs runs, strike() also works beyond the storm's length.
   void set_script_running(bool is_running) { is_script_running_ = is_running; }
   // The storm must not end before this is true.
@@ -87,6 +90,8 @@ class ChosenFaults {
   const ClientGround& clients_;
   std::unique_ptr<Runner> script_;
   bool is_script_running_ = false;
+  bool may_drop_verbs_;  // Keelson's own scripts do, and so do stored runs up to 0.11.0.
+  std::map<std::string, bool, std::less<>> have_verbs_struck_;  // By fault: true if all have.
   std::map<std::string, std::uint64_t, std::less<>> struck_;  // By the fault of each line so far.
   sim::TrueTime last_strike_;
   sim::TrueTime end_;

@@ -8,9 +8,9 @@
 #include "core/base/check.h"
 #include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/faults/fault_names.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/storm.h"
+#include "sim/network/sim_network.h"
 #include "sim/stream_table.h"
 
 namespace keelson::scenarios {
@@ -24,14 +24,6 @@ Duration draw_long_time(sim::ChoiceStream& stream) {
   return least + least / 500 * static_cast<std::int64_t>(stream.choose(100));
 }
 
-// It guesses by the name, which is enough to aim a fault.
-bool looks_like_read(const std::string& operation) {
-  const std::string name = in_lower_case(operation);
-  constexpr const char* kWords[] = {"get", "head", "list", "scan", "query", "receive", "probe"};
-  return std::ranges::any_of(kWords,
-                             [&](const char* word) { return name.find(word) != name.npos; });
-}
-
 // Returns a value from -most to most. The two ends find the most bugs, so they are more likely.
 std::int64_t draw_deviation(sim::ChoiceStream& stream, std::int64_t most) {
   return most * pick<std::int64_t>(stream, {0, 4, -4, 4, -4, 3, -3, 2, -2, 1, -1}) / 4;
@@ -41,12 +33,13 @@ std::int64_t draw_deviation(sim::ChoiceStream& stream, std::int64_t most) {
 
 void UserClient::start(std::size_t node) {
   if (is_raging()) maybe_set_clock_wrong();
+  world_.network().host(name()).before_write = std::bind_front(&UserClient::before_write, this);
   machine_.start([this, node](Env& env) {
     Storm& storm = *ground_.storm;
     ClusterClient client(env, machine_, storm.context().report, storm.cluster().size(), this);
     client.use_node(node);
     has_news_ = false;
-    if (machine_.incarnation() == 1) maybe_begin_late();
+    if (machine_.incarnation() == 1 && ground_.has_rules_of_0_11) maybe_begin_late();
     // A killed client forgets what the script has captured by value.
     const Script fresh = script_;  // NOLINT(performance-unnecessary-copy-initialization)
     fresh(client);
@@ -55,8 +48,11 @@ void UserClient::start(std::size_t node) {
 
 void UserClient::await_operation(sim::TrueTime faults_began, Duration at) {
   // A long pause of another client may put the operation off meanwhile.
-  for (std::optional<Duration> delay; delay != ground_.stood_still;) {
-    delay = ground_.stood_still;
+  const auto put_off_by = [&] {
+    return faults_began + at >= ground_.put_off_from ? ground_.put_off_by : Duration::zero();
+  };
+  for (std::optional<Duration> delay; delay != put_off_by();) {
+    delay = put_off_by();
     const Duration left = std::max(faults_began + at + *delay - world_.now(), Duration::zero());
     CallRecorder::before_sleep(left);
     machine_.scheduler().sleep_for(left);
@@ -73,16 +69,16 @@ void UserClient::renew_time_limit() {
 
 bool UserClient::can_suffer(FaultKind kind) {
   using enum FaultKind;
-  constexpr FaultKind kKinds[] = {pause,       kill,         crash,       isolate,
-                                  cut_sends,   cut_receives, cut_clients, step_wall_clock,
-                                  freeze_clock};
+  constexpr FaultKind kKinds[] = {
+      pause,        kill,        crash,           isolate,      cut_sends,
+      cut_receives, cut_clients, step_wall_clock, freeze_clock, hold_and_release};
   return std::ranges::count(kKinds, kind) > 0;
 }
 
 void UserClient::strike(const FaultAction& action) {
   announce(action, "");
   if (action.kind != FaultKind::step_wall_clock) put_off_healing(action.duration);
-  if (End end = begin_fault(action)) world_.at(world_.now() + action.duration, std::move(end));
+  if (End end = begin_fault(action)) end_after(action.duration, std::move(end));
 }
 
 UserClient::End UserClient::strike_until(const FaultAction& action, const std::string& until) {
@@ -99,10 +95,17 @@ void UserClient::end_open_faults() {
   }
 }
 
+void UserClient::end_all_faults() {
+  end_open_faults();
+  for (End& timed : timed_faults_) {
+    if (const End end = std::exchange(timed, nullptr)) end();
+  }
+}
+
 void UserClient::announce(const FaultAction& action, const std::string& until) {
   CHECK(is_busy() && can_suffer(action.kind));
   FaultEvent event = event_of(action, {});
-  event.machines = {name()};
+  event.machines.front() = name();
   if (!until.empty() || action.kind == FaultKind::step_wall_clock) event.length.reset();
   event.remark = until;
   ++world_.ledger().plans().begun[name_of(action.kind)];
@@ -113,6 +116,7 @@ void UserClient::announce(const FaultAction& action, const std::string& until) {
 UserClient::End UserClient::begin_fault(const FaultAction& action) {
   using enum FaultKind;
   if (action.kind == pause) return begin_pause();
+  if (action.kind == hold_and_release) return begin_hold(action);
   if (action.kind == kill || action.kind == crash) {
     action.kind == kill ? machine_.kill() : machine_.crash();
     return keep_down();
@@ -139,6 +143,16 @@ UserClient::End UserClient::begin_cut(FaultKind kind) {
   };
 }
 
+UserClient::End UserClient::begin_hold(const FaultAction& action) {
+  const auto hold = holds_.emplace(holds_.end());
+  if (action.targets.size() > 1)
+    hold->node = ground_.storm->cluster().machines()[action.targets[1]];
+  return [this, hold] {
+    if (hold->release) hold->release();
+    holds_.erase(hold);
+  };
+}
+
 // --- the moments at which random faults strike ---
 
 void UserClient::before_call(std::string_view operation, const std::string& arguments) {
@@ -146,7 +160,7 @@ void UserClient::before_call(std::string_view operation, const std::string& argu
   const std::string when = "before " + this->operation();
   // A pause just before a write finds the most, because the client has checked its lease by then.
   std::optional<LongPause> pause = std::exchange(pause_of_next_call_, std::nullopt);
-  if (!pause) pause = draw_long_pause(when, looks_like_read(this->operation()) ? 8 : 1);
+  if (!pause) pause = draw_long_pause(when, looks_like_read() ? 8 : 1);
   if (pause && is_raging()) pause_long(*pause, when);
   draw_fault();
   if (is_due(CallFault::pause_before)) pause_here(fault_length_, when);
@@ -193,6 +207,39 @@ void UserClient::before_sleep(Duration span) {
   if (const auto pause = draw_long_pause(when, 2)) pause_long(*pause, when);
 }
 
+// A late read could change nothing. The client gives up on a late write before it is released.
+void UserClient::before_write(sim::Pipe& out, const sim::Machine& node) {
+  if (out.is_held()) return;
+  const auto named = std::ranges::find_if(holds_, [&](const Hold& hold) {
+    return !hold.release && (hold.node == nullptr || hold.node == &node);
+  });
+  if (named != holds_.end()) {
+    named->release = hold_request(out, node);
+  } else if (is_due(CallFault::late_request) && !looks_like_read()) {
+    fault_.reset();
+    const Duration length = ClusterClient::kPatience + fault_length_;
+    record(name_of(FaultKind::hold_and_release), length, "the network holds its " + operation());
+    // A client that calls until the healing must not put that off for ever.
+    if (world_.now() < ground_.faults_end + ground_.put_off_by) put_off_healing(length);
+    end_after(length, hold_request(out, node));
+  }
+}
+
+// --- the client's probes count among those that meet a stale leader ---
+
+void UserClient::before_probe(std::size_t node, const std::string& target, int port) {
+  Cluster& cluster = ground_.storm->cluster();
+  probe_.node = cluster.id_of(1 + (node - 1) % cluster.first_nodes());
+  probe_.target = target;
+  probe_.start = world_.now();
+  ground_.storm->oracles().stale_probes().on_start(++probe_number_, machine_, "GET", probe_, port);
+}
+
+void UserClient::after_probe(int status) {
+  probe_.status = status;
+  (void)ground_.storm->oracles().stale_probes().on_end(probe_number_, probe_);
+}
+
 // --- the draws. They are in the order that the table of streams expects of an aimed fault ---
 
 bool UserClient::is_raging() const {
@@ -227,7 +274,7 @@ void UserClient::draw_fault() {
     next_clock_offset_ = Duration(draw_deviation(stream, ground_.clocks.skew_most.count()));
 }
 
-// Clients that begin at one instant may all have had their only try before one can pause for long.
+// Only stored runs up to 0.11.0 have this, where it lets stop_all_clients() catch a short client.
 void UserClient::maybe_begin_late() {
   if (!ground_.awaits_long_pause || !is_raging()) return;
   sim::ChoiceStream& stream =
@@ -243,7 +290,10 @@ std::optional<UserClient::LongPause> UserClient::draw_long_pause(const std::stri
   if (!stream.chance(ground_.long_pauses_per_million / rarity)) return std::nullopt;
   ground_.awaits_long_pause = false;
   const auto tenths = static_cast<std::int64_t>(10 - stream.choose(10));
-  return LongPause{ground_.storm->options().safety_span / 10 * tenths, draw_long_time(stream)};
+  LongPause pause{ground_.storm->options().safety_span / 10 * tenths, draw_long_time(stream), {}};
+  // A client that must see the lease both before and after its end needs an early operation, too.
+  if (!ground_.has_rules_of_0_11 && stream.chance(666'666)) pause.grace = pause.head_start / 4;
+  return pause;
 }
 
 void UserClient::maybe_set_clock_wrong() {
@@ -276,22 +326,30 @@ void UserClient::step_clock(Duration offset) {
 }
 
 // The call is only a remark, so a stored failure still has its fault when a fix reorders the calls.
-void UserClient::record(const char* fault, Duration length, const std::string& remark) {
+void UserClient::record(std::string_view fault, Duration length, const std::string& remark) {
   ++world_.ledger().plans().begun[fault];
-  record_fault(world_, {.name = fault, .machines = {name()}, .length = length, .remark = remark});
+  record_fault(
+      world_,
+      {.name = std::string(fault), .machines = {name()}, .length = length, .remark = remark});
 }
 
 // A machine pauses or ends as soon as its fiber suspends.
 void UserClient::pause_here(Duration length, const std::string& remark) {
   record(programs::kAimedPause, length, remark);
-  world_.at(world_.now() + length, begin_pause());
+  end_after(length, begin_pause());
   machine_.scheduler().sleep_for(std::chrono::microseconds(1));
 }
 
 void UserClient::pause_long(const LongPause& pause, const std::string& when) {
-  ground_.stood_still += pause.still;
-  ground_.still_until = world_.now() + pause.still;
+  ground_.put_off_by = pause.still;
   put_off_healing(pause.still + ground_.storm->options().safety_span);
+  if (ground_.has_rules_of_0_11) return stop_all_clients(pause, when);
+  ground_.put_off_from = world_.now() + pause.grace;
+  pause_here(pause.still + pause.head_start, when);
+}
+
+void UserClient::stop_all_clients(const LongPause& pause, const std::string& when) {
+  ground_.still_until = world_.now() + pause.still;
   for (UserClient* const other : ground_.under_faults) {
     if (other != this && other->is_busy()) world_.at(ground_.still_until, other->begin_pause());
   }
@@ -304,10 +362,23 @@ void UserClient::put_off_healing(Duration span) {
   ground_.healing_not_before = std::max(ground_.healing_not_before, world_.now() + span);
 }
 
+UserClient::End UserClient::hold_request(sim::Pipe& out, const sim::Machine& node) {
+  return out.hold_alone([&world = world_, client = name(), call = call(), node = node.name()] {
+    world.trace().note(0, LateRequestEvent{client, call, node});
+  });
+}
+
+void UserClient::end_after(Duration length, End end) {
+  timed_faults_.push_back(std::move(end));
+  world_.at(world_.now() + length, [this, position = timed_faults_.size() - 1] {
+    if (const End due = std::exchange(timed_faults_[position], nullptr)) due();
+  });
+}
+
 void UserClient::kill_here(Duration length, const std::string& remark) {
   record(programs::kAimedKill, length, remark);
   ++ground_.totals.counts[concat({kCountOfWantedFault, programs::kAimedKill})];
-  world_.at(world_.now() + length, keep_down());
+  end_after(length, keep_down());
   machine_.kill();
   machine_.scheduler().sleep_for(length);
 }

@@ -1,12 +1,13 @@
 // UserClient: the machine of one function of a test. Random faults strike it at its calls, because
 // that is where the bugs of an application are. A script can strike it by its name.
 //
-// A long pause outlasts real leases and visibility timeouts. It would find nothing if the other
-// clients used that time to finish their work. So they stand still too, and their operations and
-// the healing are put off. They wake shortly before the paused client, and meet what it has left.
+// A long pause outlasts real leases and visibility timeouts, and the other clients go on. It would
+// find little if they had no work left when the lease ends. So the healing and the later operations
+// of the workloads are put off until shortly before the paused client wakes.
 #pragma once
 
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,8 +15,13 @@
 #include <vector>
 
 #include "scenarios/base/own_calls.h"
+#include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/user/call_recorder.h"
 #include "scenarios/node/storms/user/cluster_options.h"
+
+namespace keelson::sim {
+class Pipe;
+}  // namespace keelson::sim
 
 namespace keelson::scenarios {
 
@@ -29,7 +35,8 @@ enum class CallFault : std::uint8_t {
   pause_before,
   kill_after,
   kill_before,
-  clock_step
+  clock_step,
+  late_request
 };
 
 // All clients of a run share this.
@@ -45,9 +52,14 @@ struct ClientGround {
 
   std::uint32_t long_pauses_per_million = 0;  // It is a share of the moments that may get one.
   bool awaits_long_pause = false;             // A run has at most one.
-  Duration stood_still = {};
-  sim::TrueTime still_until = {};
+  // The long pause has put off by this long all operations that were due from that time on.
+  Duration put_off_by = {};
+  sim::TrueTime put_off_from = {};
+  sim::TrueTime faults_end = {};          // The random faults of the nodes are planned until then.
   sim::TrueTime healing_not_before = {};  // The storm waits for long pauses and named faults.
+
+  bool has_rules_of_0_11 = false;  // See UserStorm::keep_rules_of_0_11().
+  sim::TrueTime still_until = {};  // By those rules, all clients stand still until then.
 };
 
 class UserClient : public CallRecorder {
@@ -77,16 +89,25 @@ class UserClient : public CallRecorder {
   void renew_time_limit();
   sim::TrueTime time_limit_begins() const { return time_limit_begins_; }
 
-  // These two ignore the action's targets. The second one's fault lasts until the result is called,
-  // or end_open_faults(). REQUIRES: is_busy(), and can_suffer(action.kind).
+  // The action's first target is ignored. A hold with a second one waits for a request to that
+  // node. The fault of strike_until() lasts until the result is called, or end_open_faults().
+  // REQUIRES: is_busy(), and can_suffer(action.kind).
   void strike(const FaultAction& action);
   End strike_until(const FaultAction& action, const std::string& until);
   void end_open_faults();
+  // Also ends those that have a length, apart from a frozen clock.
+  void end_all_faults();
 
  private:
   struct LongPause {
-    Duration head_start;  // The other clients wake this long before the paused one.
+    Duration head_start;  // The operations that were put off go on this long before it ends.
     Duration still;
+    Duration grace;  // Those that are due within this time are not put off.
+  };
+  // A named hold_and_release, which waits for the client's next request.
+  struct Hold {
+    const sim::Machine* node = nullptr;  // Null means any node.
+    End release = {};                    // It is set once a request is held.
   };
 
   void before_call(std::string_view operation, const std::string& arguments) override;
@@ -94,6 +115,9 @@ class UserClient : public CallRecorder {
   bool loses_answer() override;
   void after_call(Outcome outcome, const std::string& refusal, const std::string& value) override;
   void before_sleep(Duration span) override;
+  void before_probe(std::size_t node, const std::string& target, int port) override;
+  void after_probe(int status) override;
+  void before_write(sim::Pipe& out, const sim::Machine& node);
 
   bool is_raging() const;
   bool is_due(CallFault fault) const { return fault_ == fault && is_raging(); }
@@ -107,14 +131,18 @@ class UserClient : public CallRecorder {
   void maybe_set_clock_wrong();
   void step_clock(Duration offset);
 
-  void record(const char* fault, Duration length, const std::string& remark);
+  void record(std::string_view fault, Duration length, const std::string& remark);
   void pause_here(Duration length, const std::string& remark);
   void pause_long(const LongPause& pause, const std::string& when);
+  void stop_all_clients(const LongPause& pause, const std::string& when);
   void put_off_healing(Duration span);
+  End hold_request(sim::Pipe& out, const sim::Machine& node);
+  void end_after(Duration length, End end);
   void kill_here(Duration length, const std::string& remark);
   void announce(const FaultAction& action, const std::string& until);
   End begin_fault(const FaultAction& action);
   End begin_cut(FaultKind kind);
+  End begin_hold(const FaultAction& action);
   End begin_pause();
   End keep_down();
   void restart_if_free();
@@ -132,6 +160,8 @@ class UserClient : public CallRecorder {
   int kills_ = 0;
   int pauses_ = 0;
   std::vector<End> open_faults_;  // An entry is null once its fault has ended.
+  std::vector<End> timed_faults_;  // These end by themselves.
+  std::list<Hold> holds_;
   Duration clock_offset_{};
 
   // Its last call was done, and was no mere repeat of a poll. It may now hold a lock or a message.
@@ -144,6 +174,8 @@ class UserClient : public CallRecorder {
   std::optional<CallFault> fault_;
   Duration fault_length_{};
   Duration next_clock_offset_{};
+  ProbeObservation probe_;
+  std::uint64_t probe_number_ = std::uint64_t{machine_.index()} << 32;  // The trace's are lower.
 };
 
 }  // namespace keelson::scenarios

@@ -14,6 +14,7 @@
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
 #include "scenarios/node/storms/user/user_client.h"
+#include "sim/network/sim_network.h"
 #include "sim/stream_table.h"
 
 namespace keelson::scenarios {
@@ -85,8 +86,9 @@ PlanBounds bounds_within(PlanBounds bounds, std::size_t nodes, const FaultProfil
   return bounds;
 }
 
-// A client is paused or loses an answer only if the plan may do the like to a node.
-std::vector<CallFault> call_faults_of(const StormRecipe& recipe) {
+// A client is paused, loses an answer or has a late request only if the plan may do the like to a
+// node.
+std::vector<CallFault> call_faults_of(const StormRecipe& recipe, bool has_late_requests) {
   const ClusterOptions& options = recipe.options;
   const auto has = [&](FaultKind kind) {
     return options.client_faults != ClientFaults::none && !options.faults.one_victim &&
@@ -99,6 +101,8 @@ std::vector<CallFault> call_faults_of(const StormRecipe& recipe) {
   if (options.client_faults == ClientFaults::kills)
     faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
   if (options.client_clocks.skew_most > Duration::zero()) faults.push_back(CallFault::clock_step);
+  if (has_late_requests && has(FaultKind::hold_and_release))
+    faults.push_back(CallFault::late_request);
   return faults;
 }
 
@@ -141,7 +145,7 @@ struct UserStorm::State {
     for (UserClient& client : during) ground.under_faults.push_back(&client);
     ground.totals.awaits_long_polls = !has_rules_of_0_10;
     ground.clocks = recipe.options.client_clocks;
-    ground.faults = call_faults_of(recipe);
+    ground.faults = call_faults_of(recipe, !ground.has_rules_of_0_11);
     sim::ChoiceStream& rates = context.choices.stream(stream_name(sim::StreamKind::aimed_rate));
     ground.faults_per_million = pick<std::uint32_t>(rates, {10'000, 50'000, 100'000, 200'000});
     const bool has_pauses = std::ranges::count(ground.faults, CallFault::pause_before) > 0;
@@ -163,6 +167,8 @@ struct UserStorm::State {
     base.draws_refusals = base.clients.empty() && !has_verbs();
     const bool has_own_code = !base.draws_refusals || !invariants.empty();
     base.knows_all_orders = !has_own_code;
+    // Without code of its own, a test has the runs of the equal flags.
+    if (has_own_code && !ground.has_rules_of_0_11) context.world.network().tell_breaks_at_resume();
     const bool has_own_subject = !base.draws_refusals && !has_rules_of_0_10;
     if (has_own_subject && !recipe.options.draws_parts.is_set()) recipe.parts.draws_others = false;
     if (has_verbs() && !has_rules_of_0_10) fit_parts_to_verbs(recipe.parts, spare_nodes > 0);
@@ -181,6 +187,7 @@ struct UserStorm::State {
     if (has_own_code && !draft->has_rules_of_0_10) draft->options.leases = false;
     if (has_verbs() && draft->has_rules_of_0_10) draft->spare_durable_data();
     draft->options.joiners += spare_nodes;
+    if (!recipe.options.sends_probes) draft->options.probes = false;
     // The episodes of parts may need the storm's own clients.
     may_go_quiet = has_own_subject && draft->additions.empty();
     if (!has_rules_of_0_9) election_timeout = recipe.election_timeout();
@@ -194,6 +201,7 @@ struct UserStorm::State {
     if (!may_go_quiet || is_quiet == is_wanted) return;
     is_quiet = is_wanted;
     running().let_clients_rest(is_quiet);
+    if (!recipe.options.sends_probes) return;
     is_quiet ? running().probes().stop() : running().probes().start();
   }
 
@@ -235,6 +243,7 @@ class UserStorm::Scripts : public Episode {
   explicit Scripts(State& state) : state_(state), context_(state.context) {
     if (!state.draft->has_rules_of_0_10) verbs_.strike_through(*state.faults);
     verbs_.tell_calls_to(calls_of_verbs_);
+    verbs_.count_marks_in(state.counts());
   }
 
   void before_faults() override {
@@ -243,6 +252,7 @@ class UserStorm::Scripts : public Episode {
   }
   void play() override {
     state_.faults_began = context_.world.now();
+    state_.ground.faults_end = context_.world.now() + state_.recipe.options.faults.span;
     state_.faults->start();
     std::size_t node = state_.before.size();
     for (UserClient& client : state_.during) client.start(++node);
@@ -252,7 +262,7 @@ class UserStorm::Scripts : public Episode {
     state_.faults->set_script_running(false);
     if (state_.has_verbs() && !state_.has_rules_of_0_10 && !context_.report.failed())
       check_voters_of_parts(verbs_, state_.draft->parts);
-    // A script may wait for the clients, so they do not stand still while it runs.
+    // A script may wait for the clients, so none of them pauses for long while it runs.
     state_.ground.awaits_long_pause = state_.ground.long_pauses_per_million > 0;
   }
   void after_healing() override {
@@ -346,8 +356,8 @@ class UserStorm::Ending : public Episode {
   }
 
  private:
-  // An idle minute of the nodes costs as much as several seeds. So they stand still while all
-  // clients do, and wake in time to elect their leaders. A node that starts or stops has deadlines.
+  // In stored runs up to 0.11.0, the nodes stand still while all clients do, and wake in time to
+  // elect their leaders. A node that starts or stops has deadlines.
   void skip_idle_time() {
     Storm& storm = state_.running();
     const sim::TrueTime wake_at = state_.ground.still_until + -5 * storm.config().election_timeout;
@@ -442,6 +452,7 @@ void UserStorm::expect_refusal(const std::string& error) {
 bool UserStorm::run() {
   State& state = state_before_run();
   RunContext& context = state.context;
+  state.counts()[kStaleProbes] = 0;  // A pass also says that there were none.
   state.prepare_clients();
   state.make_draft();
   StormDraft& draft = *state.draft;
@@ -519,6 +530,15 @@ void UserStorm::keep_rules_of_0_9() {
 
 void UserStorm::keep_rules_of_0_10() {
   state_before_run().has_rules_of_0_10 = true;
+  keep_rules_of_0_11();
+}
+
+void UserStorm::keep_rules_of_0_11() {
+  state_before_run().ground.has_rules_of_0_11 = true;
+}
+
+std::size_t UserStorm::operations_most() const {
+  return state_->recipe.options.operations_most;
 }
 
 Duration UserStorm::length() const {

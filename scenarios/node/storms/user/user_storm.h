@@ -76,7 +76,10 @@ class UserStorm {
   void keep_rules_of_0_9();
   // For a stored run: parts are drawn by default, no pause is long, and each call has 1.5 s.
   void keep_rules_of_0_10();
+  // For a stored run: a long pause stops all clients, no request is late, and calm_down() lasts.
+  void keep_rules_of_0_11();
   Duration length() const;
+  std::size_t operations_most() const;
   std::vector<std::string> names_of_next_clients(std::size_t count) const;
   // REQUIRES: the operations are in the order of their times.
   void add_operations(const std::vector<OwnOperation>& operations, const PerformOperation& perform,
