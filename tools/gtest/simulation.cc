@@ -62,7 +62,7 @@ simulate::RunTimes times_to_repeat(const scenarios::Failure& failure) {
 
 bool has_evidence(const simulate::Summary& summary) {
   return !summary.reached.empty() || std::ranges::any_of(summary.counts, [](const auto& count) {
-    return count.first == simulate::kBegunFaults ||
+    return count.first == simulate::kBegunFaults || count.first == scenarios::kCountOfStaleProbes ||
            count.first.starts_with(scenarios::kCountOfCalls);
   });
 }

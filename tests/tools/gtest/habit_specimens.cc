@@ -48,8 +48,8 @@ using Numbers = testing::Types<std::uint32_t, std::uint8_t>;
 TYPED_TEST_SUITE(Sum, Numbers, );
 
 KEELSON_TYPED_PROPERTY(Sum, HasRoom, (std::uint8_t term), .seeds = 20) {
-  this->sum = static_cast<TypeParam>(200 + term);
-  EXPECT_GE(this->sum, 200U);
+  this->sum = static_cast<TypeParam>(255 + term);
+  EXPECT_GE(this->sum, 255U);
 }
 
 }  // namespace

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support.commands import run
 
-INSTANCES = [("Some/Limit.IsKept/0", "Some/Limit.IsKept/1", "10 vs 10"), ("Sum/0.HasRoom", "Sum/1.HasRoom", "vs 200")]
+INSTANCES = [("Some/Limit.IsKept/0", "Some/Limit.IsKept/1", "10 vs 10"), ("Sum/0.HasRoom", "Sum/1.HasRoom", "vs 255")]
 
 
 @pytest.mark.parametrize("good, bad, shrunk", INSTANCES)
@@ -27,7 +27,7 @@ def test_a_gate_runs_and_replays_each_instance(programs, tmp_path, good, bad, sh
     tester("run", f"{program}:{good}", "--seeds", "20", expect=0)
     log = tester("gate", f"{program}:{good}:{bad}", "--seeds", "20", "--shrink", "5", "--out", "out", expect=1)
     assert set(re.findall(r"BROKEN .* in \S+?:(\S+):", log)) == {bad}, log
-    [file] = tmp_path.glob("out/*.shrunk.repro")
+    [file] = tmp_path.glob("out/S*.shrunk.repro")
     assert shrunk in tester("replay", file, expect=1)
 
 

@@ -17,6 +17,9 @@ namespace keelson::scenarios {
 
 namespace {
 
+// The healing may kill a minority of the nodes, so it leaves them this time for a late request.
+constexpr Duration kTimeToLand = std::chrono::milliseconds(100);
+
 // Each range just outlasts a timeout that applications commonly have. Long ones make a run dear.
 Duration draw_long_time(sim::ChoiceStream& stream) {
   constexpr int kSeconds[] = {11, 31, 61, 121, 301};
@@ -78,6 +81,7 @@ bool UserClient::can_suffer(FaultKind kind) {
 void UserClient::strike(const FaultAction& action) {
   announce(action, "");
   if (action.kind != FaultKind::step_wall_clock) put_off_healing(action.duration);
+  if (action.kind == FaultKind::hold_and_release) put_off_healing(action.duration + kTimeToLand);
   if (End end = begin_fault(action)) end_after(action.duration, std::move(end));
 }
 
@@ -220,7 +224,8 @@ void UserClient::before_write(sim::Pipe& out, const sim::Machine& node) {
     const Duration length = ClusterClient::kPatience + fault_length_;
     record(name_of(FaultKind::hold_and_release), length, "the network holds its " + operation());
     // A client that calls until the healing must not put that off for ever.
-    if (world_.now() < ground_.faults_end + ground_.put_off_by) put_off_healing(length);
+    if (world_.now() < ground_.faults_end + ground_.put_off_by)
+      put_off_healing(length + kTimeToLand);
     end_after(length, hold_request(out, node));
   }
 }
