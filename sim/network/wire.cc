@@ -107,6 +107,11 @@ void Wire::lose_machine(std::size_t end, bool silently) {
     self.is_broken = true;
     into(end).lose_readable();
     if (out_of(end).is_stalled()) out_of(end).lose_all_under_way();
+  } else if (out_of(end).is_late()) {
+    // A reset right behind a late request would make the reader drop it.
+    self.is_known = false;
+    self.is_broken = true;
+    into(end).lose_readable();
   } else if (self.is_known) {
     abort(end);
   }

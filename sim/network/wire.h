@@ -80,6 +80,8 @@ class Pipe : public EventTarget {
   void reschedule_give_up();
   bool is_stalled() const { return is_stalled_; }
   bool is_held() const { return is_held_; }
+  // True until what hold_alone() has held arrives. It outlasts the writer's process.
+  bool is_late() const { return on_arrival_ != nullptr; }
   bool has_under_way() const { return first_ < segments_.size(); }
 
   void on_event(std::uint64_t argument) override;
