@@ -144,7 +144,7 @@ bool remove_parts_in_other_timings(WorkerTrials& trials) {
 // first parts, then faults, and then operations.
 // REQUIRES: the run has calls or values of a test.
 void thin_out_test(WorkerTrials& trials) {
-  constexpr std::pair<std::size_t, std::size_t> kReadable = {0, 2};
+  constexpr std::pair<std::size_t, std::size_t> kReadable = {0, 1};
   const auto is_of_storm = [](const sim::DrawnChoice& choice) {
     return sim::row_of_stream(choice.stream).kind == sim::StreamKind::node_storm;
   };

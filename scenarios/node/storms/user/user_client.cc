@@ -295,10 +295,7 @@ std::optional<UserClient::LongPause> UserClient::draw_long_pause(const std::stri
   if (!stream.chance(ground_.long_pauses_per_million / rarity)) return std::nullopt;
   ground_.awaits_long_pause = false;
   const auto tenths = static_cast<std::int64_t>(10 - stream.choose(10));
-  LongPause pause{ground_.storm->options().safety_span / 10 * tenths, draw_long_time(stream), {}};
-  // A client that must see the lease both before and after its end needs an early operation, too.
-  if (!ground_.has_rules_of_0_11 && stream.chance(666'666)) pause.grace = pause.head_start / 4;
-  return pause;
+  return LongPause{ground_.storm->options().safety_span / 10 * tenths, draw_long_time(stream)};
 }
 
 void UserClient::maybe_set_clock_wrong() {
@@ -349,7 +346,8 @@ void UserClient::pause_long(const LongPause& pause, const std::string& when) {
   ground_.put_off_by = pause.still;
   put_off_healing(pause.still + ground_.storm->options().safety_span);
   if (ground_.has_rules_of_0_11) return stop_all_clients(pause, when);
-  ground_.put_off_from = world_.now() + pause.grace;
+  // A client that must see the lease both before and after its end needs an early operation, too.
+  ground_.put_off_from = world_.now() + pause.head_start / 10;
   pause_here(pause.still + pause.head_start, when);
 }
 

@@ -102,7 +102,6 @@ class UserClient : public CallRecorder {
   struct LongPause {
     Duration head_start;  // The operations that were put off go on this long before it ends.
     Duration still;
-    Duration grace;  // Those that are due within this time are not put off.
   };
   // A named hold_and_release, which waits for the client's next request.
   struct Hold {
