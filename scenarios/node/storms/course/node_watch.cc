@@ -38,6 +38,8 @@ void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
   watched.stalled = context_.world.now();
   // A group without a leader does not count, and a node that starts first waits for one.
   watched.young_until = watched.stalled + 2 * config.election_timeout;
+  // The clock may thaw before the next look, which would then not know of it.
+  if (cluster_.machine(number).clock().is_frozen()) watched.young_until = watched.stalled;
   watched.highest_version = std::max(watched.highest_version, config.protocol_version_max);
   watched.reserve_bytes = config.disk_reserve_bytes;
   // A follower is silent after two heartbeats, and a connection ends after two election timeouts.

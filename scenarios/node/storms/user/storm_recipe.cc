@@ -600,7 +600,10 @@ void ChosenFaults::watch_roles() {
     const std::uint64_t starts = storm_.cluster().machine(node + 1).incarnation();
     if (std::exchange(starts_[node], starts) != starts) last_started_ = node;
   }
-  world_.at(world_.now() + std::chrono::milliseconds(5), [this] { watch_roles(); });
+  // Roles seldom change while the storm only waits for the long pause of a client.
+  const bool is_idle =
+      clients_.put_off_by > Duration::zero() && !clients_.has_rules_of_0_11 && are_over();
+  world_.at(world_.now() + std::chrono::milliseconds(is_idle ? 100 : 5), [this] { watch_roles(); });
 }
 
 std::vector<std::size_t> ChosenFaults::nodes_named(const std::string& word) const {
