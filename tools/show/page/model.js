@@ -105,7 +105,9 @@ class Model {
       this.operations.filter((o) => o.client === index), (o) => o.called, (o) => this.endOf(o))]));
     this.elections = Array.from({length: this.groups}, (_, group) => this.#electionsOf(group));
     this.eventIndex = new SpanIndex(this.events, (e) => e.at, (e) => e.at);
-    const items = [...this.messages, ...this.events, ...this.operations, ...this.steps, ...this.elections.flat()];
+    // While a test's own clients wait, time is idle, whatever the nodes tell each other.
+    const takesRoom = (item) => this.ownClients.size === 0 || item.isOfNemesis || this.ownClients.has(item.client ?? item.machine);
+    const items = [...this.messages, ...this.events, ...this.operations].filter(takesRoom).concat(this.steps, this.elections.flat());
     this.scale = new TimeScale([0, this.end].concat(items.flatMap((item) => [this.startOf(item), this.endOf(item)])));
   }
 
