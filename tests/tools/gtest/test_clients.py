@@ -109,7 +109,7 @@ def test_a_part_beside_a_change_of_members_holds_or_is_refused(specimen, name, p
 @pytest.mark.parametrize("name", TWINS)
 def test_a_program_that_trusts_a_timeout_of_30_seconds_fails(specimen, name):
     output = specimen(f"Trusting.{name}", 1, seeds=100)
-    assert "real_timeouts.cc" in output and re.search(r"aimed_pause user\d, paused for \d\d+(\.\d+)? s", output), output
+    assert "real_timeouts.cc" in output and re.search(r"failed at (3\d|[4-9]\d|\d{3})\.", output), output
 
 
 def test_a_long_pause_shrinks_to_the_only_fault(specimen):
