@@ -23,7 +23,8 @@ def test_a_correct_program_holds(storm, name):
 def test_a_named_hold_lets_a_request_land_after_its_successor(storm, targets):
     output = storm("Late.ByName", 1, targets)
     assert re.search(rf'nemesis: hold_and_release {targets} for 3 s\n'
-                     r'(.*\n)*.*"new" -> done\n.* n1 gets the late request of user2: put_object mine/cat "old"', output), output
+                     r'(.*\n)*.*"new" -> done\n'
+                     r'.* n1 gets the late request of user2: put_object mine/cat "old"', output), output
 
 
 @pytest.mark.parametrize("targets, expect, words", [
