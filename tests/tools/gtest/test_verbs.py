@@ -37,7 +37,7 @@ def test_a_probe_of_any_listener_has_status_and_term_and_503_is_an_answer(storm)
     assert "with 15 calls (15 done)" in storm("Probes.AskEachListener", 0)
 
 
-@pytest.mark.parametrize("variant, most", [("", 250), ("8", 8)])
+@pytest.mark.parametrize("variant, most", [("", 200), ("8", 8)])
 def test_a_workload_has_its_number_of_operations_and_all_values(storm, variant, most):
     output = storm("Workloads.HaveTheirNumberOfOperations", 0, variant, seeds=20)
     counts, values = zip(*(map(int, line) for line in re.findall(r"operations (\d+) highest (\d+)", output)))

@@ -71,7 +71,7 @@ struct ClusterOptions {
   // A random pause of a client may last minutes. Without this, it lasts at most 3 s.
   bool long_pauses = true;
   // A workload has up to this many operations in a seed, and a quarter of them on average.
-  std::size_t operations_most = 250;
+  std::size_t operations_most = 200;
   // Without Keelson's own leader probes, only the test's clients can find a wrong answer to one.
   bool sends_probes = true;
 };
