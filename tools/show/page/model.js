@@ -106,8 +106,10 @@ class Model {
     this.elections = Array.from({length: this.groups}, (_, group) => this.#electionsOf(group));
     this.eventIndex = new SpanIndex(this.events, (e) => e.at, (e) => e.at);
     // While a test's own clients wait, time is idle, whatever the nodes tell each other.
-    const takesRoom = (item) => this.ownClients.size === 0 || item.isOfNemesis || this.ownClients.has(item.client ?? item.machine);
-    const items = [...this.messages, ...this.events, ...this.operations].filter(takesRoom).concat(this.steps, this.elections.flat());
+    const takesRoom = (item) => this.ownClients.size === 0 || item.isOfNemesis ||
+      this.ownClients.has(item.client ?? item.machine);
+    const items = [...this.messages, ...this.events, ...this.operations].filter(takesRoom)
+      .concat(this.steps, this.elections.flat());
     this.scale = new TimeScale([0, this.end].concat(items.flatMap((item) => [this.startOf(item), this.endOf(item)])));
   }
 

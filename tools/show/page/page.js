@@ -18,10 +18,8 @@ class Page {
     this.shown = {
       group: this.#groupOfInterest(),
       // Who does nothing of its own needs no lane.
-      machines: new Set(model.machines.map((machine) => machine.index)
-                            .filter(
-                                (index) => model.machines[index].isNode ||
-                                    model.nodes.length === 0 || hasLane(index))),
+      machines: new Set(model.machines.map((machine) => machine.index).filter((index) =>
+        model.machines[index].isNode || model.nodes.length === 0 || hasLane(index))),
       kinds: new Set(model.messageKinds.filter(
           (kind) => !isOfTest && (!QUIET_KINDS.includes(kind) || hasOnlyQuiet))),
       events: new Set(model.eventKinds),
