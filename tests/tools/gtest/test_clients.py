@@ -107,9 +107,11 @@ def test_a_part_beside_a_change_of_members_holds_or_is_refused(specimen, name, p
 
 
 @pytest.mark.parametrize("name", TWINS)
-def test_a_program_that_trusts_a_timeout_of_30_seconds_fails(specimen, name):
+def test_a_program_that_trusts_a_timeout_of_30_seconds_fails(specimen, tmp_path, name):
     output = specimen(f"Trusting.{name}", 1, seeds=100)
-    assert "real_timeouts.cc" in output and re.search(r"failed at (3\d|[4-9]\d|\d{3})\.", output), output
+    # An unfenced write also breaks a lock if it arrives late, long before the lease ends.
+    was_late = "fault: hold_and_release user" in next(tmp_path.glob("keelson-failures/*.repro")).read_text()
+    assert "real_timeouts.cc" in output and (was_late or re.search(r"failed at ([3-9]\d|\d{3})\.", output)), output
 
 
 def test_a_long_pause_shrinks_to_the_only_fault(specimen):
