@@ -107,15 +107,21 @@ def test_a_part_beside_a_change_of_members_holds_or_is_refused(specimen, name, p
 
 
 @pytest.mark.parametrize("name", TWINS)
-def test_a_program_that_trusts_a_timeout_of_30_seconds_fails(specimen, name):
+def test_a_program_that_trusts_a_timeout_of_30_seconds_fails(specimen, tmp_path, name):
     output = specimen(f"Trusting.{name}", 1, seeds=100)
-    assert "real_timeouts.cc" in output and re.search(r"aimed_pause user\d, paused for .* stand still", output), output
+    # An unfenced write also breaks a lock if it arrives late, long before the lease ends.
+    was_late = "fault: hold_and_release user" in next(tmp_path.glob("keelson-failures/*.repro")).read_text()
+    assert "real_timeouts.cc" in output and (was_late or re.search(r"failed at ([3-9]\d|\d{3})\.", output)), output
 
 
 def test_a_long_pause_shrinks_to_the_only_fault(specimen):
     output = specimen("Trusting.LockThatIsTried", 1, seeds=100, shrink="20")
     assert re.search(r"\n  1 fault:\n.* aimed_pause user\d, paused for 3\d\b", output), output
     assert len(re.findall(r"\dm?s user\d: \d", output)) == 2, output
+
+
+def test_a_long_pause_stops_no_standby(specimen):
+    assert "a standby took over" in specimen("Standbys.TakeOver", 0, seeds=sized(20, 2000))
 
 
 def test_their_careful_twins_hold(specimen):

@@ -38,6 +38,8 @@ void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
   watched.stalled = context_.world.now();
   // A group without a leader does not count, and a node that starts first waits for one.
   watched.young_until = watched.stalled + 2 * config.election_timeout;
+  // The clock may thaw before the next look, which would then not know of it.
+  if (cluster_.machine(number).clock().is_frozen()) watched.young_until = watched.stalled;
   watched.highest_version = std::max(watched.highest_version, config.protocol_version_max);
   watched.reserve_bytes = config.disk_reserve_bytes;
   // A follower is silent after two heartbeats, and a connection ends after two election timeouts.
@@ -96,7 +98,8 @@ void NodeWatch::follow_machine(std::size_t number) {
   Node* const node = cluster_.node(number);
   const bool is_disturbed =
       disturbances_ != nullptr && disturbances_->touched(machine.name(), looked_, now);
-  if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen())
+  if (node == nullptr || is_disturbed || machine.is_paused() || machine.clock().is_frozen() ||
+      machine.slowness() > Duration())
     watched.stalled = now;
   // A clock that thaws may make up for the time before the start, too.
   if (machine.clock().is_frozen()) watched.young_until = std::min(watched.young_until, now);
