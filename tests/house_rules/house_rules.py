@@ -93,7 +93,7 @@ MAY_INCLUDE = {
     "sim/kernel/vdso": [],
     "sim/tripwire": RUNTIME,
     "net": RUNTIME,
-    "net/recorder": RUNTIME,
+    "net/recorder": RUNTIME + ["net/signals_held.h"],
     "net/tls": RUNTIME,
     "scenarios/base/checker": BASE,
     "scenarios/node/explore": RUNTIME + ["core/raft", "sim/explore"],

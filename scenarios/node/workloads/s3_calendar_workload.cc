@@ -213,6 +213,9 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
   if (ending_ != Ending::not_begun && is_last_rule_replaced(client)) ending_ = Ending::not_begun;
   if (ending_ == Ending::not_begun) {
     if (!set_rule(client, last_rule())) return false;
+    // A clock may have been wrong until just now. A leap within the node's doubt rightly ages
+    // nothing that was written in it.
+    client.env.scheduler.sleep_for(std::chrono::seconds(2));
     calendar_.pass_days(kDaysUntilDue);
     ending_ = Ending::objects_are_due;
   }
