@@ -208,15 +208,18 @@ void S3ExpiryWorkload::act(Client& client) {
 bool S3ExpiryWorkload::look_at_all(Client& client) {
   // This is more than a year, because a fast clock has dated some objects.
   constexpr std::int64_t kDaysUntilDue = 400;
+  // A clock may have just stepped. A leap within the node's doubt about that step rightly ages
+  // nothing that was written in it.
+  const auto pass_days = [&](std::int64_t days) {
+    client.env.scheduler.sleep_for(std::chrono::seconds(2));
+    calendar_.pass_days(days);
+  };
   if (calendar_.has_wrong_clock() || !list(client)) return false;
   if (!calendar_.days_pass()) return true;
   if (ending_ != Ending::not_begun && is_last_rule_replaced(client)) ending_ = Ending::not_begun;
   if (ending_ == Ending::not_begun) {
     if (!set_rule(client, last_rule())) return false;
-    // A clock may have been wrong until just now. A leap within the node's doubt rightly ages
-    // nothing that was written in it.
-    client.env.scheduler.sleep_for(std::chrono::seconds(2));
-    calendar_.pass_days(kDaysUntilDue);
+    pass_days(kDaysUntilDue);
     ending_ = Ending::objects_are_due;
   }
   client.env.scheduler.sleep_for(std::chrono::milliseconds(200));
@@ -227,7 +230,7 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
   }
   if (ending_ == Ending::everything_is_due) return true;
   // A clock that is still fast has added up to 30 days to the dates of the delete markers.
-  calendar_.pass_days(calendar_.expects_wrong_clocks() ? 32 : 2);
+  pass_days(calendar_.expects_wrong_clocks() ? 32 : 2);
   ending_ = Ending::everything_is_due;
   return false;
 }

@@ -66,15 +66,26 @@ KEELSON_TEST(Verbs, CalmDownAClient) {
   storm.run();
 }
 
+KEELSON_TEST(Verbs, CalmDownBesideFrozenClocks) {
+  ClusterStorm storm(context, without_random_faults(100ms));
+  storm.add_script_under_load([](ClusterScript& s) {
+    s.strike(FaultKind::freeze_clock, {NodeId(1), NodeId(2)}, 30s);
+    s.sleep(200ms);
+    s.calm_down();
+  });
+  storm.run();
+}
+
 KEELSON_TEST(Verbs, AreDropped) {
   ClusterStorm storm(context, without_random_faults(100ms));
   storm.add_client([](ClusterClient& client) { client.sleep_for(50ms); });
   storm.add_script_under_load([](ClusterScript& s) {
     const auto crash = [&s] { s.strike(FaultKind::crash, NodeId(1), 10ms); };
     s.sleep(10ms);
-    s.strike(FaultKind::crash, "user1", 10ms);
+    s.strike(FaultKind::crash, chosen_variant() == "skipped" ? "n2" : "user1", 10ms);
     s.sleep(200ms);
-    if (chosen_variant() == "skipped") s.strike(FaultKind::crash, "user1", 10ms);
+    if (chosen_variant() == "skipped" || chosen_variant() == "repeated")
+      s.strike(FaultKind::crash, "user1", 10ms);
     if (chosen_variant() == "healed") s.after(1s, crash);
     if (chosen_variant() == "calm") s.after(50ms, crash);
     s.calm_down();

@@ -18,14 +18,19 @@ def test_calm_down_ends_the_fault_of_a_client(storm, fault):
     assert "held in" in storm("Verbs.CalmDownAClient", 0, fault)
 
 
+def test_the_storm_waits_for_a_frozen_clock_after_calm_down(storm):
+    assert "held in" in storm("Verbs.CalmDownBesideFrozenClocks", 0)
+
+
 @pytest.mark.parametrize("variant, words", [
     ("", "held in"),
+    ("repeated", "held in"),
     ("healed", "strikes 'crash n1' after the healing"),
     ("calm", "strikes 'crash n1' while the storm is calm"),
     ("skipped", "vacuous: a line of the script with 'crash' never struck"),
 ])
 def test_a_verb_that_is_dropped_fails_the_test(storm, variant, words):
-    assert words in storm("Verbs.AreDropped", int(variant != ""), variant, seeds=5)
+    assert words in storm("Verbs.AreDropped", int(words != "held in"), variant, seeds=5)
 
 
 @pytest.mark.parametrize("fault", ["isolate", "cut", "hold", "clog", "conditions", "slowness", "pause"])

@@ -415,7 +415,7 @@ std::string marks_as_text(const Summary& summary) {
   std::ranges::stable_sort(marks, std::greater(), [](const auto& each) { return each.second; });
   std::string text = "  marks, and how often they were reached:\n";
   for (std::size_t i = 0; i < std::min(marks.size(), kMarksShown); ++i)
-    text += fmt::format("  {:>8}  {}\n", marks[i].second, marks[i].first);
+    text += fmt::format("  {:>8}  {:.200}\n", marks[i].second, marks[i].first);
   if (marks.size() <= kMarksShown) return text;
   return text + fmt::format("  ... and {}\n", counted(marks.size() - kMarksShown, "rarer mark"));
 }

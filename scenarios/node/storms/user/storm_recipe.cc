@@ -389,6 +389,8 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
   virtual void begin(const FaultAction& action) {
     if (!row_of(action.kind).has(FaultRow::instant))
       owner_.end_ = std::max(owner_.end_, owner_.world_.now() + action.duration);
+    if (action.kind == FaultKind::freeze_clock)
+      owner_.thaws_at_ = std::max(owner_.thaws_at_, owner_.world_.now() + action.duration);
     nemesis().strike(action);
   }
   virtual void begin_at(UserClient& client, const FaultAction& action) { client.strike(action); }
@@ -522,7 +524,7 @@ std::function<void()> ChosenFaults::strike_verb(const programs::ScriptStep& step
   VerbRunner runner(*this, context, steps, until);
   runner.play_now();
   if (!may_drop_verbs_)
-    have_verbs_struck_.try_emplace(line.fault, true).first->second &= !runner.has_skipped();
+    have_verbs_struck_[line.fault][fault_and_machines(line)] |= !runner.has_skipped();
   return runner.take_end();
 }
 
@@ -559,7 +561,7 @@ Result<void> ChosenFaults::check_verb(programs::ScriptStep step, bool has_no_len
 bool ChosenFaults::are_over() const {
   // A line cannot strike in a calm that an episode has left behind.
   return (script_->is_done() || !storm_.is_raging()) &&
-         world_.now() >= std::max(end_, last_strike_);
+         world_.now() >= std::max({end_, thaws_at_, last_strike_});
 }
 
 void ChosenFaults::count_evidence() const {
@@ -579,10 +581,13 @@ void ChosenFaults::count_evidence() const {
     // One verb that strikes must not hide another that every seed skips.
     const auto verbs = have_verbs_struck_.find(row.name);
     const bool has_verbs = verbs != have_verbs_struck_.end();
+    const bool has_skipped_verb =
+        has_verbs &&
+        std::ranges::any_of(verbs->second, [](const auto& each) { return !each.second; });
     storm_.context().report.count(
         count_of_fault(lines > 0 || has_verbs ? kCountOfScriptedFault : kCountOfWantedFault,
                        row.name),
-        has_struck && (!has_verbs || verbs->second) ? 1 : 0);
+        has_struck && !has_skipped_verb ? 1 : 0);
   }
 }
 

@@ -91,10 +91,12 @@ class ChosenFaults {
   std::unique_ptr<Runner> script_;
   bool is_script_running_ = false;
   bool may_drop_verbs_;  // Keelson's own scripts do, and so do stored runs up to 0.11.0.
-  std::map<std::string, bool, std::less<>> have_verbs_struck_;  // By fault: true if all have.
+  // By fault, and then by its targets: true if such a verb has struck once.
+  std::map<std::string, std::map<std::string, bool>, std::less<>> have_verbs_struck_;
   std::map<std::string, std::uint64_t, std::less<>> struck_;  // By the fault of each line so far.
   sim::TrueTime last_strike_;
   sim::TrueTime end_;
+  sim::TrueTime thaws_at_;  // Nothing ends a frozen clock early.
   std::optional<std::size_t> leader_;
   std::optional<std::size_t> former_leader_;
   std::optional<std::size_t> last_started_;
