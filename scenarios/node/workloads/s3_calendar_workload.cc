@@ -208,19 +208,21 @@ void S3ExpiryWorkload::act(Client& client) {
 bool S3ExpiryWorkload::look_at_all(Client& client) {
   // This is more than a year, because a fast clock has dated some objects.
   constexpr std::int64_t kDaysUntilDue = 400;
-  // A clock may have just stepped. A leap within the node's doubt about that step rightly ages
-  // nothing that was written in it.
-  const auto pass_days = [&](std::int64_t days) {
-    client.env.scheduler.sleep_for(std::chrono::seconds(2));
-    calendar_.pass_days(days);
-  };
+  constexpr auto kTimeForLeap = std::chrono::seconds(6);
   if (calendar_.has_wrong_clock() || !list(client)) return false;
   if (!calendar_.days_pass()) return true;
   if (ending_ != Ending::not_begun && is_last_rule_replaced(client)) ending_ = Ending::not_begun;
   if (ending_ == Ending::not_begun) {
     if (!set_rule(client, last_rule())) return false;
-    pass_days(kDaysUntilDue);
+    calendar_.pass_days(kDaysUntilDue);
     ending_ = Ending::objects_are_due;
+    second_leap_at_ = world_.now() + kTimeForLeap;
+  }
+  // While the clocks differ by a minute, the node is in doubt, and a leap rightly does not age what
+  // was written just before it. The next leap must.
+  if (second_leap_at_ && world_.now() >= *second_leap_at_) {
+    second_leap_at_.reset();
+    calendar_.pass_days(kDaysUntilDue);
   }
   client.env.scheduler.sleep_for(std::chrono::milliseconds(200));
   for (const auto& [name, key] : keys_) {
@@ -230,8 +232,9 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
   }
   if (ending_ == Ending::everything_is_due) return true;
   // A clock that is still fast has added up to 30 days to the dates of the delete markers.
-  pass_days(calendar_.expects_wrong_clocks() ? 32 : 2);
+  calendar_.pass_days(calendar_.expects_wrong_clocks() ? 32 : 2);
   ending_ = Ending::everything_is_due;
+  second_leap_at_ = world_.now() + kTimeForLeap;
   return false;
 }
 

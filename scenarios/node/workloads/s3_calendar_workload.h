@@ -194,6 +194,7 @@ class S3ExpiryWorkload : public S3CalendarWorkload {
   std::map<std::string, Key> keys_;
   std::size_t keys_begun_ = 0;
   enum class Ending { not_begun, objects_are_due, everything_is_due } ending_ = Ending::not_begun;
+  std::optional<sim::TrueTime> second_leap_at_;
 };
 
 // Root, a user, their sessions and strangers read and write one object, while one client changes
