@@ -134,11 +134,16 @@ def test_the_default_group_and_a_group_without_replicas(five):
         assert n1.request("s3", "PUT", "/" + bucket).status == 200
         assert put(n1, f"/{bucket}/again")
 
+    # They have the only copies of g2's objects, so they keep those, and the recovered side goes on without them.
     for node in (n3, n4, n5):
         five.start_node(node)
+    wait_until("the overview names the returned machines", lambda: {"n3", "n4", "n5"} <= {
+        reason.get("node") for reason in json.loads(n1.request("admin", "GET", "/admin/api/v1/overview").body)["reasons"]
+        if reason["code"] == "diverged"}, 60)
+    assert has_state(n4, 2)
     for bucket in gone:
-        assert [read(n4, f"/{bucket}/first"), read(n5, f"/{bucket}/again")] == [False, True]
-    five.wait_settled()
+        assert n4.request("s3", "GET", f"/{bucket}/first", timeout=15.0).status == 503
+        assert [read(n1, f"/{bucket}/first"), read(n2, f"/{bucket}/again")] == [False, True]
 
 
 def test_the_repair_after_a_recovery_from_a_stale_replica(five):
