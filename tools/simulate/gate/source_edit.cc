@@ -348,8 +348,9 @@ bool SourceEdit::is_new_test(const std::string& test) const {
   const std::string name = own_name_of(test);
   // A checkout may have only its programs.
   return !earlier_.empty() && !name.empty() && is_name(name) && has_words(present_, name) &&
-         std::ranges::none_of(possible_names(name),
-                              [&](const std::string& each) { return has_words(earlier_, each); });
+         std::ranges::none_of(possible_names(test), [&](const std::string& each) {
+           return has_words(earlier_, own_name_of(each));
+         });
 }
 
 }  // namespace keelson::simulate
