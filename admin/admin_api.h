@@ -58,9 +58,9 @@ struct AdminGround {
   const api::sqs::Context* queues = nullptr;
   // What clients ask of this node. Null: nobody counts.
   const KeyHeat* heat = nullptr;
-  placement::Placement* placement = nullptr;  // Without it there is no endpoint "growth".
-  recovery::Recovery* recovery = nullptr;     // Without it there is no endpoint "recovery".
-  const Clock* machine_clock = nullptr;       // Is set if `clock` is that of a majority.
+  placement::Placement* placement = nullptr;      // Without it there is no endpoint "growth".
+  recovery::Recovery* recovery = nullptr;         // Without it there is no endpoint "recovery".
+  const Clock* machine_clock = nullptr;           // Is set if `clock` is that of a majority.
   date::MajorityClock* majority_clock = nullptr;  // Without it there is no endpoint "date".
 };
 

@@ -60,9 +60,9 @@ struct NodeReport {
     bool is_leader = false;
     raft::LogIndex commit_index = {};
     raft::LogIndex applied_index = {};
-    std::vector<NodeId> voters = {};  // Empty: an earlier release, which does not tell.
-    bool is_joint = false;            // A change of members is under way.
-    bool awaits_admission = false;    // The node has no vote since its disk was rolled back.
+    std::vector<NodeId> voters = {};   // Empty: an earlier release, which does not tell.
+    bool is_joint = false;             // A change of members is under way.
+    bool awaits_admission = false;     // The node has no vote since its disk was rolled back.
     std::uint64_t snapshot_bytes = 0;  // As in GroupStatus.
   };
 

@@ -31,9 +31,9 @@ class MajorityClock final : public Clock {
   static constexpr std::int64_t kToleranceMs = 1000;
 
   struct Cluster {
-    std::size_t voters = 0;      // Is 0 while the node does not know them.
-    std::int64_t stored_ms = 0;  // The time of the log, for when the first readings disagree.
-    bool is_survivor = false;    // A recovery has left this node as the only voter.
+    std::size_t voters = 0;         // Is 0 while the node does not know them.
+    std::int64_t stored_ms = 0;     // The time of the log, for when the first readings disagree.
+    bool is_survivor = false;       // A recovery has left this node as the only voter.
     bool has_silent_peers = false;  // Most voters are of releases that do not tell their clocks.
   };
 
@@ -81,9 +81,9 @@ class MajorityClock final : public Clock {
   mutable std::int64_t offset_ = 0;
   mutable bool has_majority_agreed_ = false;
   mutable std::optional<std::int64_t> reached_;
-  mutable std::optional<std::int64_t> latest_;  // It is empty if nothing bounds the date.
+  mutable std::optional<std::int64_t> latest_;   // It is empty if nothing bounds the date.
   mutable std::optional<std::int64_t> refuted_;  // An operator has denied this latest date.
-  mutable std::optional<Reading> leapt_;        // The date, had it made the machine's last step.
+  mutable std::optional<Reading> leapt_;         // The date, had it made the machine's last step.
 };
 
 }  // namespace keelson::date

@@ -64,7 +64,7 @@ class Holds {
   const kv::StateStore& state_;
   recovery::Epochs& epochs_;
   std::map<GroupId, Hold> awaited_;  // It has the latest epoch that each group was told.
-  Instant wait_ends_;  // It is valid while that map has an entry.
+  Instant wait_ends_;                // It is valid while that map has an entry.
   bool is_stopped_ = false;
   TaskGroup fiber_;
 };

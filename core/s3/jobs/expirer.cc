@@ -167,18 +167,18 @@ Outcome<bool> Expirer::remove(Bucket& bucket, const std::string& key,
 
 Outcome<void> Expirer::expire_objects(Bucket& bucket) {
   const std::size_t root = object_record_prefix(bucket.name).size();
-  return go_on(
-      bucket, object_records(bucket.name), ObjectHead::kBytesMax,
-      [&](const kv::ScannedRow& row) -> Outcome<void> {
-        const std::string key = row.key.substr(root);
-        // What the head tells is enough for most: tags are in the rest of the record.
-        TRY(const ObjectHead head, decode_record<ObjectHead>(row.value.value));
-        const auto may_be_due = [&](const LifecycleRule& rule) {
-          return is_expired(bucket.ages, rule, head.modified_ms) && rule.may_match(key, head.size);
-        };
-        if (std::none_of(bucket.rules.begin(), bucket.rules.end(), may_be_due)) return {};
-        return expire_object(bucket, key, row.value.version);
-      });
+  return go_on(bucket, object_records(bucket.name), ObjectHead::kBytesMax,
+               [&](const kv::ScannedRow& row) -> Outcome<void> {
+                 const std::string key = row.key.substr(root);
+                 // What the head tells is enough for most: tags are in the rest of the record.
+                 TRY(const ObjectHead head, decode_record<ObjectHead>(row.value.value));
+                 const auto may_be_due = [&](const LifecycleRule& rule) {
+                   return is_expired(bucket.ages, rule, head.modified_ms) &&
+                          rule.may_match(key, head.size);
+                 };
+                 if (std::none_of(bucket.rules.begin(), bucket.rules.end(), may_be_due)) return {};
+                 return expire_object(bucket, key, row.value.version);
+               });
 }
 
 Outcome<void> Expirer::expire_object(Bucket& bucket, const std::string& key,

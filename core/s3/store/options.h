@@ -60,8 +60,8 @@ struct Options {
   const BlobSharing* sharing = nullptr;  // Null: all nodes are of this release.
   // The operator declares that all disks are encrypted, so SSE-S3 may be confirmed to clients.
   bool is_encrypted_at_rest = false;
-  RequestMemory* memory = nullptr;       // It bounds the bodies that arrive. Null: nothing does.
-  const Clock* machine_clock = nullptr;  // Is set if the context's clock is that of a majority.
+  RequestMemory* memory = nullptr;          // It bounds the bodies that arrive. Null: nothing does.
+  const Clock* machine_clock = nullptr;     // Is set if the context's clock is that of a majority.
   kv::BegunTransfers* transfers = nullptr;  // Null: the store ends no call early.
 };
 

@@ -106,8 +106,8 @@ struct EarlierResult {
   std::uint64_t runs = 0;  // So many runs were made there.
   sim::Rate then = {};     // These two count the same seeds on both builds.
   sim::Rate now = {};
-  bool is_divided = false;    // Some of those have run only a part of the suite.
-  bool is_undecided = false;  // These figures show neither that it is new, nor that it is old.
+  bool is_divided = false;      // Some of those have run only a part of the suite.
+  bool is_undecided = false;    // These figures show neither that it is new, nor that it is old.
   bool is_in_new_test = false;  // The earlier build lacks the test, so there are no figures.
 };
 

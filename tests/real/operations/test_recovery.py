@@ -138,8 +138,8 @@ def test_the_default_group_and_a_group_without_replicas(five):
     for node in (n3, n4, n5):
         five.start_node(node)
     wait_until("the overview names the returned machines", lambda: {"n3", "n4", "n5"} <= {
-        reason.get("node") for reason in json.loads(n1.request("admin", "GET", "/admin/api/v1/overview").body)["reasons"]
-        if reason["code"] == "diverged"}, 60)
+        each.get("node") for each in json.loads(n1.request("admin", "GET", "/admin/api/v1/overview").body)["reasons"]
+        if each["code"] == "diverged"}, 60)
     assert has_state(n4, 2)
     for bucket in gone:
         assert n4.request("s3", "GET", f"/{bucket}/first", timeout=15.0).status == 503

@@ -158,7 +158,7 @@ class UserClient : public CallRecorder {
   bool is_killed_ = false;
   int kills_ = 0;
   int pauses_ = 0;
-  std::vector<End> open_faults_;  // An entry is null once its fault has ended.
+  std::vector<End> open_faults_;   // An entry is null once its fault has ended.
   std::vector<End> timed_faults_;  // These end by themselves.
   std::list<Hold> holds_;
   Duration clock_offset_{};
