@@ -325,12 +325,12 @@ void Client::write_once(Request request, const Model& model) {
   if (!is_repeated_now && !do_shards_move()) return (void)write(request, model);
   const SdkHeaders& sdk = kSdkHeaders[++invocations_ % std::ssize(kSdkHeaders)];
   add(request.headers, {{sdk.id, name(decimal(invocations_))}});
-  const bool is_forked = sdk.is_forked && get(headers_of_caller_, "user-agent").empty();
-  if (is_forked) add(request.headers, {{"user-agent", "aws-sdk-cpp/1.11.833"}});
+  // The node knows the SDK for C++ by this header too. Its User-Agent would matter to policies.
+  if (sdk.is_forked) add(request.headers, {{"x-amz-api-version", "2012-11-05"}});
   Request first = request;
   add(first.headers, {{sdk.attempt, sdk.first}});
   if (!write(first, model)) return;
-  if (is_forked && is_calm_) {
+  if (sdk.is_forked && is_calm_) {
     report_.reached("requests: two calls had the same id");
     return (void)write(first, model);
   }
