@@ -57,7 +57,7 @@ WallBounds MajorityClock::wall_bounds() const {
 }
 
 bool MajorityClock::confirm(std::int64_t date_ms) {
-  constexpr std::int64_t kAgreesWithinMs = 10 * 60'000;  // The operator has typed it.
+  constexpr std::int64_t kAgreesWithinMs = 600'000;  // The operator has typed it.
   settle();
   const std::int64_t told = offset_at(now(), date_ms);
   const Heard clocks = heard(cluster_());

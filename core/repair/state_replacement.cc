@@ -135,7 +135,7 @@ void StateReplacement::hand_over(GroupId group) {
   // A peer that is damaged in another group hands this one back, so it is asked last from then on.
   std::vector<NodeId> peers;
   std::ranges::copy(members.nodes(), std::back_inserter(peers));
-  std::ranges::stable_partition(peers, [&](NodeId id) {
+  std::stable_partition(peers.begin(), peers.end(), [&](NodeId id) {
     return raft_.would_keep_lead(group, id) || !raft_.is_fit_to_lead(group, id);
   });
   if (!std::ranges::is_sorted(peers))
