@@ -338,6 +338,8 @@ class Monitor : public DrawnEpisode {
     if (std::ranges::any_of(seen.processes, is_down)) codes.insert({"unreachable", "placement"});
     if (std::ranges::any_of(seen.members, is_weak)) codes.insert({"redundancy", "placement"});
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
+    // No third clock decides between two that differ, if its machine is down.
+    if (span_of_clocks_ms(seen) > 50'000 && codes.contains("unreachable")) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.
     if (has("growth_orders")) codes.insert("placement");
