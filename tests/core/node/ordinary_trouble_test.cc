@@ -55,7 +55,7 @@ class OrdinaryTroubleTest : public testing::Test {
   const std::size_t follower_ = leader_ % 3 + 1;
 };
 
-TEST_F(OrdinaryTroubleTest, AnOutageEndsShortRequestsEarlyAndNoTransferThatHasBegun) {
+TEST_F(OrdinaryTroubleTest, AShortOutageEndsNoRequestAndNoTransfer) {
   const Bytes large(6 << 20, 'l');
   ASSERT_EQ(finish(begin(leader_, {"PUT", "/data/large", {}, large})).status, 200);
   const Manners sender{
@@ -72,8 +72,8 @@ TEST_F(OrdinaryTroubleTest, AnOutageEndsShortRequestsEarlyAndNoTransferThatHasBe
   for (const std::size_t number : {1, 2, 3}) nodes_.world().network().isolate(machine(number));
   const Call& not_begun = begin(leader_, {"GET", "/data/large"});
   nodes_.run_for(6500ms);
-  EXPECT_EQ(not_begun.status, 503);
   nodes_.world().network().heal_all();
+  EXPECT_EQ(finish(not_begun).status, 200);
   for (const Call* const transfer : transfers) {
     EXPECT_EQ(finish(*transfer).status, 200);
     EXPECT_GT(transfer->took, 7s);
