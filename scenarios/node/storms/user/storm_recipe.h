@@ -96,7 +96,7 @@ class ChosenFaults {
   std::map<std::string, std::uint64_t, std::less<>> struck_;  // By the fault of each line so far.
   sim::TrueTime last_strike_;
   sim::TrueTime end_;
-  sim::TrueTime thaws_at_;  // Nothing ends a frozen clock early.
+  sim::TrueTime thaws_at_;  // A frozen clock outlasts a calm.
   std::optional<std::size_t> leader_;
   std::optional<std::size_t> former_leader_;
   std::optional<std::size_t> last_started_;
