@@ -83,6 +83,7 @@ bool Experiment::Suspect::may_always_fail() const {
   const auto [now, then] = fair_tally().of_cause;
   if (now.failed < now.runs || (in_gate.failed > 0 && in_gate.failed < in_gate.runs)) return false;
   const bool fails_each_seed_before = then.runs > 0 && then.failed == then.runs;
+  if (fails_each_seed_before && !seen_.can_pass) return false;  // It was never a flake.
   return example_.fails_anyway || (in_gate.failed >= kManySeeds && !fails_each_seed_before);
 }
 
