@@ -195,6 +195,16 @@ std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeRep
   return missing;
 }
 
+// True if the planner has just created the group, and its voters have yet to read of that.
+bool is_being_created(const GroupStatus& group, const NodeReports& reports,
+                      const kv::ShardMap& map) {
+  const GroupId id = group.group_id;
+  const auto answers = [&](NodeId voter) { return reports.contains(voter) && reports.at(voter); };
+  return id != GroupId(0) && latest_commits(reports)[id] == raft::LogIndex() &&
+         std::ranges::count(map.shards(), id, &kv::Shard::group) == 0 &&
+         std::ranges::all_of(voters_of(group), answers);
+}
+
 // Returns nothing unless the snapshots that are on their way will give the group a majority.
 std::optional<Reason> wait_for_snapshots(const GroupStatus& group, const NodeReports& reports) {
   const GroupId id = group.group_id;
@@ -441,6 +451,8 @@ void Overview::judge_majorities(const NodeReports& reports, std::vector<Reason>&
       reasons.push_back(*std::move(reason));
       continue;
     }
+    const bool may_elect = clock_.now() < leader_seen_.at(group.group_id) + kElection;
+    if (may_elect && is_being_created(group, reports, view_.shards().map)) continue;
     Lost lost{.missing = missing_for_majority(group, reports, false)};
     if (lost.missing.empty()) {
       lost = {.missing = missing_for_majority(group, reports, true), .only_writes = true};

@@ -158,6 +158,18 @@ TEST_F(OverviewTest, AGroupIsJudgedByItsReplicasWhateverThisNodeRemembersOfIt) {
   }
 }
 
+TEST_F(OverviewTest, ANewGroupWithoutKeysGetsTheTimeOfAnElection) {
+  other.groups[GroupId(1)] = {.voters = {NodeId(1), NodeId(2)}};
+  const auto names_lost_majority = [this](Duration later) {
+    return reasons(look(later)).starts_with("no_leader");
+  };
+  cluster.map.map = kv::ShardMap::initial({GroupId(0), GroupId(1)});
+  EXPECT_TRUE(names_lost_majority(0s));
+  cluster.map.map = kv::ShardMap();
+  EXPECT_FALSE(names_lost_majority(1s));
+  EXPECT_TRUE(names_lost_majority(9s));
+}
+
 TEST_F(OverviewTest, ARecoveredGroupThatAwaitsASnapshotNeedsOnlyTime) {
   GroupStatus& group = cluster.now.groups[0];
   group.members = {voter(1), voter(2)};

@@ -215,7 +215,9 @@ class RunbooksWithPlacement(Runbooks):
         def has_moved():
             return " g1" in (shards := first.type("keelsonctl shards")[1]) and " g0" not in shards
         wait_until("g0 has given its keys away", has_moved, 60, pause=0.2)
-        self.follow([("", ["n1"], "keelsonctl growth on --groups-per-machine 0\nkeelsonctl overview --wait")])
+        self.follow([("", ["n1"], "keelsonctl growth on --groups-per-machine 0")])
+        wait_until("the planner rests", lambda: ", open: " not in first.type("keelsonctl growth")[1], 60, pause=0.2)
+        self.follow([("", ["n1"], "keelsonctl overview --wait")])
 
 
 def follow_all_at_once():
