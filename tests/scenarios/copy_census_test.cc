@@ -108,11 +108,12 @@ TEST_F(CopyCensusTest, DamageToASealedNodeCostsItsPeersOnlyIfItBeginsThatEpoch) 
     RaftChecks logs(report_);
     CopyCensus census({}, logs);
     census.on_applied(group_, write_);
-    EXPECT_TRUE(census.may_found(struck).empty());
+    EXPECT_TRUE(census.may_found(struck, /*is_running=*/true).empty());
     raft::HardState state;
     state.current_term = raft::first_term_of(sealed);
     logs.on_durable_state(struck, group_, state, {});
-    EXPECT_EQ(census.may_found(struck), std::set{group_});
+    EXPECT_EQ(census.may_found(struck, /*is_running=*/true), std::set{group_});
+    EXPECT_TRUE(census.may_found(struck, /*is_running=*/false).empty());
     census.note_while_sealed(struck, group_, vault_row_);
     census.follow_recoveries();
     EXPECT_EQ(census.rows_without_copy().size(), 0);
@@ -120,6 +121,7 @@ TEST_F(CopyCensusTest, DamageToASealedNodeCostsItsPeersOnlyIfItBeginsThatEpoch) 
     logs.on_durable_start(each.founder, group_, start, true, {});
     census.follow_recoveries();
     EXPECT_EQ(census.rows_without_copy().size(), each.rows_lost) << &each - std::data(cases);
+    EXPECT_EQ(census.may_found(struck, /*is_running=*/false).size(), each.rows_lost);
   }
 }
 

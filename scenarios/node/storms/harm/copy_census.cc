@@ -143,11 +143,12 @@ CopyCensus::Losses CopyCensus::with_void_copies(std::size_t machine, const Damag
   return losses;
 }
 
-std::set<GroupId> CopyCensus::may_found(NodeId node) const {
+std::set<GroupId> CopyCensus::may_found(NodeId node, bool is_running) const {
   std::set<GroupId> groups;
   for (const auto& [group, start] : epoch_starts_) {
     const raft::Epoch epoch = logs_.durable_epoch(node, group);
-    if (epoch > raft::epoch_of(start.term) && logs_.founder_of(group, epoch).value_or(node) == node)
+    const std::optional<NodeId> founder = logs_.founder_of(group, epoch);
+    if (epoch > raft::epoch_of(start.term) && (founder ? founder == node : is_running))
       groups.insert(group);
   }
   return groups;

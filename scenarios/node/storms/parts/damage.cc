@@ -242,9 +242,7 @@ class Damage : public DrawnEpisode {
     if (structure == Structure::value)
       return census_.can_afford(machine, injury.cost) && injury.inflict(disk_of(node));
     const NodeId id = cluster_.id_of(node + 1);
-    // A node that is down has yet to check its pages.
-    std::set<GroupId> sealed;
-    if (cluster_.machine(node + 1).is_running()) sealed = census_.may_found(id);
+    const std::set<GroupId> sealed = census_.may_found(id, cluster_.machine(node + 1).is_running());
     const auto losses = [&](const std::set<GroupId>& founded) {
       CopyCensus::Losses all = census_.with_void_copies(machine, injury.cost, founded);
       for (const std::size_t other : nodes_without_any_state()) {
