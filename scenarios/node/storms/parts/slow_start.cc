@@ -31,8 +31,7 @@ class SlowStart : public DrawnEpisode {
       set_up(client);
       while (!write_keepsakes(client, "old", old_)) client.sleep_for(kPause);
     });
-    pass_ms(Calendar::kMsPerDay / 12);
-    await_agreed_date();
+    pass_two_hours();
     const std::vector<NodeId> late = start_after_outage();
     write_for_a_while();
     end_doubt(late);
@@ -121,6 +120,15 @@ class SlowStart : public DrawnEpisode {
       const auto found = node.coordinator().get({date::doubts_key()}, end);
       return found && std::ranges::all_of(date::doubts_in(found->front()), has_ended);
     });
+  }
+
+  // In real hours, each node would save a later time. A doubt after a restart begins at that time.
+  void pass_two_hours() {
+    pass_ms(Calendar::kMsPerDay / 12);
+    await_agreed_date();
+    for (std::size_t number = 1; number <= cluster().size(); ++number) {
+      if (serving_node(id_of(number)) != nullptr) compact(number);
+    }
   }
 
   // Returns the nodes that are still off.
