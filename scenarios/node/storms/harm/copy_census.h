@@ -45,8 +45,8 @@ class CopyCensus {
   // its machine loses the same. The damaged one may begin an epoch of the groups `founded`.
   Losses with_void_copies(std::size_t machine, const DamageCost& cost,
                           const std::set<GroupId>& founded) const;
-  // Returns the groups of which the node may be beginning an epoch, since its disk is sealed. A node
-  // that is down checks its pages before it begins one, but it may have begun one already.
+  // Returns the groups of which the node may be beginning an epoch, since its disk is sealed. A
+  // node that is down checks its pages before it begins one, but it may have begun one already.
   std::set<GroupId> may_found(NodeId node, bool is_running) const;
   // Damage to such a node may come after its last read of the page. That costs its peers the same,
   // but only once follow_recoveries() finds that it has begun this very epoch.
