@@ -135,6 +135,10 @@ class Lint(unittest.TestCase):
             os.makedirs(os.path.join(self.folder, os.path.dirname(changed)))
             self.write(changed, "changed\n")
             self.assertEqual(lint.changed_since_release(console, rules["node"]), checked, changed)
+        self.git("add", ".")
+        self.git("commit", "-qm", "a later commit")
+        self.write("a.cc", "changed again\n")
+        self.assertEqual(lint.changed_since_release(files, rules["clang-tidy"], base="HEAD"), ["a.cc"])
 
     def test_clang_tidy_skips_code_that_has_only_moved_since_the_last_release(self):
         self.git("init", "-q")

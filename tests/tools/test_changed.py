@@ -1,4 +1,4 @@
-"""tools/test --changed, in a small project with the real scripts, presets and compiler."""
+"""tools/test --changed and --since, in a small project with the real scripts, presets and compiler."""
 
 import shutil
 
@@ -30,11 +30,17 @@ FILES = {
         foreach(name quick slow)
           add_test(NAME ${name} COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/real/${name}.py $<TARGET_FILE:server>)
         endforeach()
+        foreach(name tester tester_of_storm tester_of_aws)
+          add_test(NAME ${name} COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/scenarios/programs/${name}.py)
+        endforeach()
         set_tests_properties(slow low_test PROPERTIES COST 50)
         set_tests_properties(quick PROPERTIES COST 5)
         """,
-    ".gitignore": "/build/\n__pycache__/\n",
+    ".gitignore": "/build/\n/out/\n__pycache__/\n",
     "tools/lint": '#!/bin/sh\necho "linted $*"\n! grep -qs LINT "$2"\n',
+    "tools/setup": "#!/bin/sh\n",
+    "tools/build": "#!/bin/sh\ncmake --preset release && touch build/left_out.txt\n",  # It compiles nothing.
+    "tools/mutants": "#!/bin/sh\necho all killed\n",
     "lib/low/a.h": "int low();\n",
     "lib/low/a.cc": '#include "lib/low/a.h"\nint low() { return 0; }\n',
     "lib/high/a.cc": '#include "lib/low/a.h"\nint high() { return low(); }\n',
@@ -46,6 +52,9 @@ FILES = {
     "tests/real/quick.py": 'PAGE = "manual.md"\n',
     "tests/real/slow.py": "import helper\n",
     "tests/real/helper.py": "",
+    "tests/scenarios/programs/tester.py": "",
+    "tests/scenarios/programs/tester_of_storm.py": 'WORDS = "run", "storm"\n',
+    "tests/scenarios/programs/tester_of_aws.py": 'FLAG = "--aws"\n',
     "tests/mutants/A.patch": "# scenario: storm\n+++ b/lib/high/a.cc\n",
     "manual.md": "",
     "other.md": "",
@@ -69,7 +78,8 @@ def committed(tmp_path_factory):
     for path, text in FILES.items():
         (tree / path).parent.mkdir(parents=True, exist_ok=True)
         (tree / path).write_text(text)
-    (tree / "tools/lint").chmod(0o755)
+    for name in "lint", "setup", "build", "mutants":
+        (tree / "tools" / name).chmod(0o755)
     for command in ("init", "add .", "commit -m first", "tag first"):
         git(tree, *command.split())
     return tree
@@ -133,3 +143,44 @@ def test_commits_count_from_the_revision(tree):
     assert "No file differs from HEAD" in check_changes(tree)
     assert "tests: apart_test\n" in check_changes(tree, "first", "--list")
     assert "no-such" in check_changes(tree, "no-such", expect=2)
+
+
+def commit_each(tree, paths):
+    for path in paths:
+        (tree / path).parent.mkdir(parents=True, exist_ok=True)
+        (tree / path).write_text("\n")
+        git(tree, "add", ".")
+        git(tree, "commit", "-m", path)
+
+
+@pytest.mark.parametrize("paths, spared", [
+    ("docs/a.md", "apart_test high_test low_test slow tester tester_of_aws tester_of_storm tools/mutants"),
+    ("core/raft/a.cc", "tester"),
+    ("core/raft/a.cc docs/a.md", "tester"),
+    ("sim/a.cc docs/a.md", ""),
+    ("core/base/a.h", ""),
+    ("core/raft/CMakeLists.txt", ""),
+    ("", ""),
+])
+def test_only_changes_of_pages_and_of_the_node_spare_tests(tree, paths, spared):
+    commit_each(tree, paths.split())
+    assert run("python3", "-B", "-m", "tools.changed.spared", "first", cwd=tree).stdout.split() == spared.split()
+
+
+def run_all_since(tree, revision, expect):
+    return run(tree / "tools/test", "--all", "--since", revision, "--gate-time", "0", expect=expect).output
+
+
+def test_the_summary_says_what_was_spared(tree):
+    commit_each(tree, ["docs/a.md"])
+    said, _, summary = run_all_since(tree, "first", expect=0).partition("== summary")
+    assert "linted --since=" in said and "0 tests failed out of 1\n" in summary
+    assert "since first reaches them: 7 tests" in summary and "planted bugs: not run, because" in summary
+
+
+@pytest.mark.parametrize("revision", ["", "no-such"])
+def test_without_a_base_everything_runs(tree, revision):
+    """It fails, because apart_test is not built."""
+    commit_each(tree, ["docs/a.md"])
+    said = run_all_since(tree, revision, expect=1)
+    assert "failed out of 8\n" in said and "planted bugs: all killed" in said and "linted --since-release" in said

@@ -8,18 +8,10 @@ import sys
 
 from tools.changed.project import Project
 from tools.changed.selection import Selection, select
+from tools.changed.sources import changed_files
 
 GATE_TIME = "10s"
 VACUOUS = 4  # A gate this short need not reach every path that its scenarios demand.
-
-
-def changed_files(revision: str) -> set[str]:
-    git = ["git", "-c", "safe.directory=*"]
-    commands = (["diff", "-z", "--name-only", "--no-renames", revision, "--"],
-                ["ls-files", "-z", "--others", "--exclude-standard"])
-    listed = "".join(subprocess.run([*git, *command], check=True, stdout=subprocess.PIPE, text=True).stdout
-                     for command in commands)
-    return set(listed.split("\0")) - {""}
 
 
 def build_targets(project: Project, selection: Selection, changed: set[str]) -> list[str]:

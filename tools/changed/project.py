@@ -24,6 +24,7 @@ class Test(NamedTuple):
     folders: set[str]  # That code is in these folders. Shared helpers do not count.
     targets: set[str]  # The targets that it runs or reads.
     outputs: set[str]  # Other things that must be built for it.
+    script: str = ""  # The Python file that has its tests.
 
 
 def read_json(path: str) -> Any:
@@ -78,13 +79,14 @@ class Project:
         files, folders = self.sources.closure(scripts), {os.path.dirname(script) for script in scripts[-1:]}
         targets = {name for name, target in self.targets.items() if target.artifact in built}
         outputs = {os.path.relpath(path, self.build) for path in built - {self.targets[n].artifact for n in targets}}
+        script = "".join(scripts[-1:])
         if "." in outputs:  # A test that gets the whole build folder installs or packages it.
-            return Test(False, seconds, files, folders, set(), {"all"})
+            return Test(False, seconds, files, folders, set(), {"all"}, script)
         if scripts[:1] == ["tools/pytest"]:
             files |= self.sources.closure(["tests/support/fixtures.py"])
         if built:
             targets |= self._programs_named_in(files)
-        return Test(False, seconds, files, folders, targets, outputs - {"bin"})
+        return Test(False, seconds, files, folders, targets, outputs - {"bin"}, script)
 
     def _programs_named_in(self, files: set[str]) -> set[str]:
         """A script finds further programs beside the one that it is given."""

@@ -10,6 +10,7 @@ from tools.changed.project import Project, Test
 # These tests read the whole tree.
 ALWAYS = {"house_rules", "mutants_apply"}
 SCENARIOS_TARGET = "keelson_scenarios"
+SCENARIO_NAME = re.compile(r'\.name = "(\w+)",\s*\.promise')
 
 
 class Selection(NamedTuple):
@@ -106,8 +107,8 @@ def scenarios_of(project: Project, changed: set[str]) -> list[str]:
     folders = {os.path.dirname(path) for path in changed}
     found = set()
     for path in changed:
-        if os.path.dirname(path) == "scenarios":
-            found.update(re.findall(r'\.name = "(\w+)",\s*\.promise', project.sources.text(path)))
+        if path.startswith("scenarios/node/"):
+            found.update(SCENARIO_NAME.findall(project.sources.text(path)))
     for patch in glob.glob("tests/mutants/*.patch", root_dir=project.root):
         text = project.sources.text(patch)
         if folders.intersection(map(os.path.dirname, re.findall(r"^\+\+\+ b/(\S+)", text, re.MULTILINE))):

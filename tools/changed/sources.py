@@ -1,10 +1,20 @@
-"""This module finds the files of the tree that a C++ or Python file uses, from its #include and import lines."""
+"""This module finds the files that have changed, and those that a C++ or Python file includes or imports."""
 
 import os
 import re
+import subprocess
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+(?:"|<(?=keelson/))([^">]+)', re.MULTILINE)
 IMPORT = re.compile(r"^\s*(?:from ([\w.]+) import (\([^)]*\)|.*)|import ([\w.]+))", re.MULTILINE)
+
+
+def changed_files(revision: str) -> set[str]:
+    git = ["git", "-c", "safe.directory=*"]
+    commands = (["diff", "-z", "--name-only", "--no-renames", revision, "--"],
+                ["ls-files", "-z", "--others", "--exclude-standard"])
+    listed = "".join(subprocess.run([*git, *command], check=True, stdout=subprocess.PIPE, text=True).stdout
+                     for command in commands)
+    return set(listed.split("\0")) - {""}
 
 
 class Sources:
