@@ -170,7 +170,7 @@ Outcome<void> Expirer::expire_objects(Bucket& bucket) {
   return go_on(bucket, object_records(bucket.name), ObjectHead::kBytesMax,
                [&](const kv::ScannedRow& row) -> Outcome<void> {
                  const std::string key = row.key.substr(root);
-                 // What the head tells is enough for most: tags are in the rest of the record.
+                 // The head rules most objects out. Tags are in the rest of the record.
                  TRY(const ObjectHead head, decode_record<ObjectHead>(row.value.value));
                  const auto may_be_due = [&](const LifecycleRule& rule) {
                    return is_expired(bucket.ages, rule, head.modified_ms) &&

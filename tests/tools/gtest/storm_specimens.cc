@@ -1,5 +1,5 @@
-// What a test's verbs and late requests do to a storm. test_verbs.py and test_late_requests.py
-// check what these print.
+// These tests show how verbs and late requests act on a storm. test_verbs.py and
+// test_late_requests.py check their output.
 #include <keelson/cluster.h>
 
 #include <cstdlib>

@@ -75,7 +75,7 @@ void ClusterOracles::watch_nodes() {
   context_.world.at(context_.world.now() + milliseconds(50), [this] { watch_nodes(); });
 }
 
-// What a slow link has taken is still under way when the link is well again.
+// A message that has entered a slow link is still under way when the link is fast again.
 void ClusterOracles::watch_way_of_probes(std::size_t node) {
   const sim::Machine* const client =
       context_.world.find_machine(ProbeWorkload::client_of(node + 1));
