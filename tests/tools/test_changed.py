@@ -156,7 +156,8 @@ def commit_each(tree, paths):
 @pytest.mark.parametrize("paths, spared", [
     ("docs/a.md", "apart_test high_test low_test slow tester tester_of_aws tester_of_storm tools/mutants"),
     ("core/raft/a.cc", "tester"),
-    ("core/raft/a.cc docs/a.md", "tester"),
+    ("core/raft/a.cc docs/a.md .ci/passed", "tester"),
+    ("core/raft/a.cc .ci/run", ""),
     ("sim/a.cc docs/a.md", ""),
     ("core/base/a.h", ""),
     ("core/raft/CMakeLists.txt", ""),

@@ -14,6 +14,7 @@ from tools.changed.selection import ALWAYS, SCENARIO_NAME
 from tools.changed.sources import changed_files
 
 PLANTED_BUGS = "tools/mutants"  # This line is printed if the planted bugs are spared too.
+NAME_OF_BASE = ".ci/passed"  # This file names the revision, so it always differs from that.
 
 PAGE = re.compile(r"docs/.*|(.*/)?README\.md")
 NAMES_PAGE = re.compile(r"\.md\b|\bdocs\b|README")
@@ -59,6 +60,7 @@ def tests_without_node(project: Project) -> set[str]:
 
 def spared_tests(project: Project, changed: set[str]) -> list[str]:
     """Spares nothing if nothing has changed, because a second run of one commit is meant to test it again."""
+    changed = changed - {NAME_OF_BASE}
     pages = set(filter(PAGE.fullmatch, changed))
     of_node = {path for path in changed - pages if NODE.fullmatch(path) and not BUILD_FILE.fullmatch(path)}
     if not changed or changed != pages | of_node:
