@@ -120,14 +120,16 @@ class Cluster:
 def upgrade() -> None:
     """Upgrades some or all of the nodes, takes some or all of those back, and then upgrades all."""
     cluster = Cluster(3)
+
+    def install(machines: list[str], release: str) -> None:
+        for machine in machines:
+            cluster.install(machine, release)
+            time.sleep(random.uniform(0, 1.5))  # Each mixture must last long enough to meet clients and faults.
+
     upgraded = cluster.machines[:random.randint(1, 3)]
-    for machine in upgraded:
-        cluster.install(machine, "new")
-    for machine in random.sample(upgraded, random.randint(1, len(upgraded))):
-        cluster.install(machine, "old")
-    for machine in cluster.machines:
-        if cluster.releases[machine] == "old":
-            cluster.install(machine, "new")
+    install(upgraded, "new")
+    install(random.sample(upgraded, random.randint(1, len(upgraded))), "old")
+    install([machine for machine in cluster.machines if cluster.releases[machine] == "old"], "new")
 
 
 class Recovery:
