@@ -46,6 +46,7 @@ keelson_lane(background 1
   scenarios_aws_referee:8 scenarios_aws_verdict:10 scenarios_aws_reaching_it:6
   scenarios_programs_tactics:14 scenarios_programs_scripts:9 scenarios_programs_roles:2 scenarios_programs_etcd_grpc:1
   described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:40 release_check:3
+  scenarios_programs_upgrade_examples:15
   scenarios_programs_generated_workloads:40 scenarios_programs_zookeeper:24 house_rules_self_test:2 hermetic:2)
 
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
