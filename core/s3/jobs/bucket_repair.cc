@@ -36,6 +36,7 @@ class BucketRows {
   BucketRows(RepairPass& pass, std::string name) : pass_(pass), name_(std::move(name)) {}
 
   Result<void> repair() {
+    TRY(drop_lost_list_of_mirrors());
     TRY(read());
     const bool is_live = wanted_[kRecord] || has_objects_;
     if (is_live) {
@@ -61,6 +62,16 @@ class BucketRows {
     kEventsInUse,
     kRows
   };
+
+  // No setting can be written while its list of mirrors cannot be read. The pass has removed all
+  // mirrors, and none can have been added to a lost list since.
+  Result<void> drop_lost_list_of_mirrors() {
+    const Bytes key = mirror_list_of(bucket_record_key(name_));
+    TRY(const auto list, pass_.get_around_lost({key}));
+    if (!list.front() || !is_lost_row(*list.front())) return {};
+    return pass_.commit(
+        {.conditions = {is_unchanged(key, list.front())}, .mutations = {{key, std::nullopt}}});
+  }
 
   // The rows are read twice, so that they belong with what was found between them.
   Result<void> read() {

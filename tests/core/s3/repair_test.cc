@@ -206,6 +206,17 @@ TEST_F(S3RepairTest, ACopyOfAnEarlierReleaseGetsItsOwnBytesWhenItIsCopiedOntoIts
   EXPECT_EQ(read("/other/key"), text_);
 }
 
+// A reader gets a lost value as an empty one.
+TEST_F(S3RepairTest, OnlyALostListOfMirrorsIsDropped) {
+  const Bytes lost = mirror_list_of(bucket_record_key("bucket"));
+  const Bytes whole = mirror_list_of(bucket_record_key("other"));
+  store_.values[lost] = {"", ++store_.version};
+  store_.values[whole] = {"mirrors", ++store_.version};
+  repair();
+  EXPECT_FALSE(store_.values.contains(lost));
+  EXPECT_TRUE(store_.values.contains(whole));
+}
+
 TEST_F(S3RepairTest, ADenyBindsAgainWhenItsMarkWasLost) {
   ASSERT_EQ(ask("PUT", "/bucket?policy", {},
                 quoted("{'Statement':[{'Effect':'Deny','Principal':'*','Action':'s3:PutObject',"
