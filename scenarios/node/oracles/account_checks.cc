@@ -25,11 +25,23 @@ std::map<NodeId, std::string> roles_in(const raft::Configuration& members) {
   return roles;
 }
 
+// The only voter leads before its disk has the term, and may tell that to nodes outside the group.
+bool may_lead_unrecorded(NodeId node, const ReplicaAccount& said, const RaftChecks& raft) {
+  const auto votes_alone = [node](const raft::Configuration& members) {
+    return members.is_voter(node) && members.voters_count() == 1;
+  };
+  const RaftChecks::Replica named = raft.replica(node, said.group);
+  return named.durable_term < said.term &&
+         std::ranges::any_of(
+             raft.configurations_since(said.group, raft.highest_applied(said.group)), votes_alone);
+}
+
 std::string check_leader(const ReplicaAccount& said, const RaftChecks& raft) {
   if (said.is_leader && said.leader != said.node) return "it leads, but names another leader";
   const std::optional<NodeId> leader = raft.leader_of(said.group, said.term);
   // A leader knows of its election before anybody else can.
   if (!said.leader || said.leader == leader || (!leader && said.is_leader)) return {};
+  if (!leader && may_lead_unrecorded(*said.leader, said, raft)) return {};
   return fmt::format("it names {} as the leader of term {}, but {} has led that term",
                      to_string(*said.leader), said.term.value,
                      leader ? to_string(*leader) : "no node");

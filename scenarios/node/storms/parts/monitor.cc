@@ -96,8 +96,12 @@ class Monitor : public DrawnEpisode {
     }
     for (const GroupId group : groups()) {
       seen.members[group] = oracles_.members_of(group);
-      if (const std::optional<NodeId> leader = leader_of(group))
-        seen.leaders[group] = {*leader, serving_node(*leader)->raft().core(group).current_term()};
+      if (const std::optional<NodeId> leader = leader_of(group)) {
+        // A change of members is in force at the leader before a disk or a peer has it.
+        const raft::Raft& core = serving_node(*leader)->raft().core(group);
+        if (core.configuration().index == seen.members[group].index)
+          seen.leaders[group] = {*leader, core.current_term()};
+      }
       seen.committed[group] = oracles_.raft().highest_applied(group);
     }
     seen.shard_maps = oracles_.shard_maps().size();
@@ -338,8 +342,9 @@ class Monitor : public DrawnEpisode {
     if (std::ranges::any_of(seen.processes, is_down)) codes.insert({"unreachable", "placement"});
     if (std::ranges::any_of(seen.members, is_weak)) codes.insert({"redundancy", "placement"});
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
-    // No third clock decides between two that differ, if its machine is down.
-    if (span_of_clocks_ms(seen) > 50'000 && codes.contains("unreachable")) codes.insert("date");
+    // No third clock decides between two that differ, if its machine is down or too old to tell it.
+    const bool lacks_clock = codes.contains("unreachable") || has("old_versions");
+    if (span_of_clocks_ms(seen) > 50'000 && lacks_clock) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.
     if (has("growth_orders")) codes.insert("placement");

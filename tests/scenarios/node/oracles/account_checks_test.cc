@@ -69,6 +69,20 @@ TEST_F(AccountChecksTest, EachFalseFieldOfAStatusIsFound) {
   }
 }
 
+TEST(AccountOfLeaderTest, OnlyASingleVoterMayLeadATermThatNoDiskHas) {
+  for (const bool is_alone : {true, false}) {
+    Report report;
+    RaftChecks raft(report);
+    raft::Configuration founders;
+    founders.members[NodeId(1)].is_voter = true;
+    founders.members[NodeId(2)].is_voter = !is_alone;
+    raft.set_founders(founders);
+    const ReplicaAccount said = account_in_status(
+        NodeId(3), JsonText(R"({"group_id":"g0", "leader_id":"n1", "term":2, "members":[]})"));
+    EXPECT_EQ(find_false_account(said, {}, raft).empty(), is_alone);
+  }
+}
+
 TEST_F(AccountChecksTest, MetricsAreHeldAgainstTheSameFacts) {
   const auto verdict_with = [this](const std::string& first_line) {
     const Series series = series_of(first_line + R"(
