@@ -26,6 +26,12 @@ inline std::int64_t of_machine(const Clock& clock) {
   return clock.wall_bounds().machine_ms;
 }
 
+// Returns a date that the true one has not passed. It may be late, also without a bound.
+inline std::int64_t at_the_latest(const Clock& clock) {
+  const WallBounds bounds = clock.wall_bounds();
+  return std::max(bounds.latest_ms, bounds.leapt_ms);
+}
+
 // Returns the date by which a right begins and ends, such as a session. A slow clock must not keep
 // that alive, so the log's time counts, unless the clocks show that it is ahead.
 inline std::int64_t of_rights(const Clock& clock, kv::Timestamp log) {

@@ -26,11 +26,6 @@ std::int64_t bounded(std::int64_t ms) {
   return std::min(ms, WallBounds::kUnbounded);
 }
 
-std::int64_t latest_date(const Clock& clock) {
-  const WallBounds bounds = clock.wall_bounds();
-  return std::max(bounds.latest_ms, bounds.leapt_ms);
-}
-
 // The result covers both, and the stamps between them.
 void join_nearest(std::vector<Doubt>& doubts) {
   auto nearest = doubts.begin();
@@ -56,7 +51,7 @@ std::string span_text(std::int64_t ms) {
 
 std::optional<Doubt> present_doubt(const Clock& clock, kv::Timestamp log) {
   const std::int64_t log_ms = kv::ms_of(log);
-  const std::int64_t latest_ms = latest_date(clock);
+  const std::int64_t latest_ms = at_the_latest(clock);
   // A new cluster's log has no time yet. Its first stamp will have the date.
   const std::int64_t next_stamp_ms = log_ms < kNoTimeMs ? for_log(clock) : log_ms;
   if (latest_ms <= next_stamp_ms + kLeapMs) return std::nullopt;
@@ -115,7 +110,7 @@ Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
   if (written == batch.mutations.end()) return {};
   // The group of the row may be down, which must not stop the others while the date itself is
   // known. A lone survivor's log makes no leap before a peer or an operator comes.
-  const std::int64_t latest_ms = latest_date(env_.clock);
+  const std::int64_t latest_ms = at_the_latest(env_.clock);
   if (latest_ms >= WallBounds::kUnbounded || latest_ms < to_show(env_.clock) + kSmallMs) {
     if (env_.clock.now() < next_attempt_.at) return {};
     const Deadline soon = Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 4);
@@ -154,7 +149,7 @@ void Doubts::tend(const std::function<Result<Row>()>& own_row, Deadline deadline
 }
 
 void Doubts::settle(std::vector<Doubt>& doubts) {
-  if (!present_doubt(env_.clock, store_.now())) settle_doubts(doubts, latest_date(env_.clock));
+  if (!present_doubt(env_.clock, store_.now())) settle_doubts(doubts, at_the_latest(env_.clock));
 }
 
 // This node may have heard nothing for a while, or a new leader may have stamped nothing yet. An

@@ -111,7 +111,9 @@ void MajorityClock::settle() const {
   const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard;
   const std::int64_t known = std::max(reached_.value_or(stored), stored);
   reached_ = has_witness || offset_ <= known + kLeapMs ? offset_ : known;
-  latest_ = clocks.is_majority || !has_majority_agreed_ ? clocks.latest : offset_;
+  // A step that no majority can judge moves no date, but all clocks may have made it.
+  const bool is_unjudged = has_majority_agreed_ && !clocks.is_majority;
+  latest_ = is_unjudged ? std::max(offset_, clocks.latest) : clocks.latest;
   if (refuted_ && std::abs(*latest_ - *refuted_) > kLeapMs) refuted_.reset();
   if (refuted_) latest_ = offset_;
   if (is_lone_survivor && !refuted_) latest_.reset();

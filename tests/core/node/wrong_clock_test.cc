@@ -152,6 +152,26 @@ TEST(WrongClockTest, AStartBetweenAFastAndASlowClockGoesByTheLog) {
   EXPECT_EQ(clock.wall_ms(), right);
 }
 
+// The peers may take a write before their first pings tell of the leap.
+TEST(WrongClockTest, AStepThatNoMajorityHasJudgedLeavesTheDateInDoubt) {
+  struct : ManualClock {
+    std::int64_t wall_ms() const override { return ManualClock::wall_ms() + step_ms; }
+    std::int64_t step_ms = 0;
+  } machine;
+  date::MajorityClock clock(machine, NodeId(1), 4s, [] { return date::MajorityClock::Cluster{3}; });
+  clock.note_reading(NodeId(2), 0);
+  machine.advance_to(machine.now() + 10s);
+  machine.step_ms = kWrongByMs;
+  for (const std::int64_t date_ms : {10'000, 20'000}) {
+    EXPECT_EQ(clock.wall_ms(), date_ms);
+    EXPECT_EQ(date::at_the_latest(clock), date_ms + kWrongByMs);
+    machine.advance_to(machine.now() + 10s);
+  }
+  clock.note_reading(NodeId(2), 30'000);
+  clock.note_reading(NodeId(3), 30'000);
+  EXPECT_EQ(date::at_the_latest(clock), 30'000);
+}
+
 TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
   const NodeId n2(2), n3(3), n4(4);
   const struct {
