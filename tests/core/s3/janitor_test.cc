@@ -277,6 +277,20 @@ TEST_F(S3CollectorTest, WhatWasOverwrittenGoesWhenItsReadersAreDone) {
   EXPECT_EQ(rows_with("s3/blob/"), 0u);
 }
 
+TEST_F(S3CollectorTest, WhatAFastClockHasCondemnedGoesOnceTheDateIsRight) {
+  put(text_);
+  ask("DELETE", "/bucket/key");
+  collect();
+  Bytes& stored = store_.values.lower_bound(blob_records("bucket").from)->second.value;
+  for (const auto& [ahead_ms, left] : {std::pair(600'000, 4U), std::pair(3'600'000, 0U)}) {
+    BlobRecord record = *BlobRecord::decode(stored);
+    record.touched_ms = clock_.wall_ms() + ahead_ms;
+    stored = record.encode();
+    collect();
+    EXPECT_EQ(chunks(), left);
+  }
+}
+
 TEST_F(S3CollectorTest, AWriterThatIsGoneIsGivenUpAndOneThatComesBackTooLateIsRefused) {
   int writes = 0;
   store_.before_execute = [&] {
