@@ -189,7 +189,11 @@ void NodeWatch::check_disk(std::size_t number, Node& node) {
   const bool says_full = node.raft().disk_is_full();
   const bool is_wrong =
       says_full ? watched.short_of_room != now : disk.free_bytes() < watched.reserve_bytes / 4;
-  if (!is_wrong || disk.is_slow()) watched.may_be_right_about_room = now;
+  // An operation that a slow disk has begun keeps its latency after the healing.
+  const sim::DiskConditions& conditions = disk.conditions();
+  const Duration tail = conditions.tail_per_million > 0 ? conditions.tail_most : Duration();
+  if (!is_wrong || disk.is_slow())
+    watched.may_be_right_about_room = std::max(watched.may_be_right_about_room, now + tail);
   if (now - std::max(watched.stalled, watched.may_be_right_about_room) < kUntilRoomIsKnown) return;
   fail(number, "room",
        says_full ? "says that its disk is full, although it has long had room"
