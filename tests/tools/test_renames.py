@@ -61,6 +61,14 @@ def test_a_renamed_test_of_a_divided_suite_is_compared_with_itself(sim, was_racy
     assert words in sim(*GATE, "./suite", expect=code).stdout
 
 
+def test_the_flake_of_a_deleted_test_excuses_no_test_that_was_there_before(sim):
+    build_suite(sim.folder / "old", is_racy=True)
+    build_suite(sim.folder, is_racy=True)
+    edit_suite(sim.folder, '"S.follows", "S.adds"', '"S.follows", "S.plain8", NULL')
+    edit_suite(sim.folder, "S.adds", "S.idles")
+    assert "with it: command/test S.idles" in sim(*GATE, "./suite", expect=1).stdout
+
+
 def test_a_failure_of_a_new_test_is_said_to_be_that(sim):
     (sim.folder / "old").mkdir()
     (sim.folder / "old" / "test_hall.py").write_text(SEATS.replace("range(3)", "range(1)").replace(", 3)", ", 1)"))

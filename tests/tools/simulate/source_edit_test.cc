@@ -106,6 +106,17 @@ TEST(SourceEditTest, ANameThatStaysIsOnlyAPossibleOne) {
   EXPECT_THAT(edit.earlier_names("TestTill/count"), ElementsAre("TestTill/count"));
 }
 
+TEST(SourceEditTest, ATestDoesNotInheritTheNameOfADeletedOne) {
+  Sources earlier = shop();
+  earlier["run.py"] = "run(test_two)\n";
+  Sources present = shop();
+  present["run.py"] = "run(test_sum)\n";
+  boost::replace_all(present.at("tests/test_till.py"), "    def test_two(self):\n", "");
+  const SourceEdit edit(earlier, present);
+  EXPECT_THAT(edit.possible_names("test_sum"), Contains("test_two"));
+  EXPECT_THAT(edit.earlier_names("test_sum"), ElementsAre("test_sum"));
+}
+
 TEST(SourceEditTest, ACopyOfATestIsNew) {
   const std::string copy =
       "    def test_three(self):\n        till = Till()\n        race(till.add)\n";

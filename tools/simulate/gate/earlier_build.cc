@@ -202,15 +202,18 @@ std::vector<Experiment::Jobs> EarlierBuild::searches_for(const Finding& finding)
 }
 
 // A word may be gone from one test and stay in others. Only a list of the tests shows that.
+// A test that both builds list was not renamed, whatever has become of another one.
 std::vector<std::string> EarlierBuild::earlier_fingerprints(const Finding& finding) const {
   if (finding.facts.test.empty()) return edit_->earlier_causes(finding.fingerprint);
-  const auto is_listed = [this](const std::string& fingerprint) {
-    return std::ranges::any_of(present_parts_, [&](const scenarios::SuitePart& part) {
+  const auto is_in = [](const std::vector<scenarios::SuitePart>& parts,
+                        const std::string& fingerprint) {
+    return std::ranges::any_of(parts, [&](const scenarios::SuitePart& part) {
       return std::ranges::any_of(part.tests, std::bind_front(names_test, fingerprint));
     });
   };
+  const auto is_listed = [&](const std::string& each) { return is_in(present_parts_, each); };
   std::vector<std::string> all = edit_->earlier_names(finding.fingerprint);
-  if (is_listed(finding.fingerprint)) {
+  if (is_listed(finding.fingerprint) && !is_in(parts_, finding.fingerprint)) {
     std::ranges::remove_copy_if(edit_->possible_names(finding.fingerprint), std::back_inserter(all),
                                 is_listed);
   }

@@ -62,11 +62,15 @@ bool stands_at(std::string_view text, std::size_t at, std::string_view words) {
          (end == text.size() || !is_in_word(text[end]));
 }
 
+std::size_t count_words(std::string_view text, std::string_view words) {
+  std::size_t count = 0;
+  for (std::size_t at = text.find(words); at != text.npos; at = text.find(words, at + 1))
+    count += stands_at(text, at, words) ? 1 : 0;
+  return count;
+}
+
 bool has_words(std::string_view text, std::string_view words) {
-  for (std::size_t at = text.find(words); at != text.npos; at = text.find(words, at + 1)) {
-    if (stands_at(text, at, words)) return true;
-  }
-  return false;
+  return count_words(text, words) > 0;
 }
 
 bool has_words(const Sources& sources, std::string_view words) {
@@ -268,7 +272,7 @@ std::vector<std::pair<SourceEdit::Place, SourceEdit::Place>> SourceEdit::pair_li
 void SourceEdit::find_renames() {
   constexpr int kLinesOfMovedTest = 3;
   std::map<Rename, int> moved_lines;
-  std::map<Rename, std::set<std::string>> tokens_before;
+  std::map<Rename, std::multiset<std::string>> tokens_before;
   for (const auto& [now, then] : pair_lines()) {
     if (++moved_lines[{now.file->first, then.file->first}] == kLinesOfMovedTest) {
       add_renamed_file(now.file->first, then.file->first, moves_);
@@ -289,12 +293,13 @@ void SourceEdit::find_renames() {
     };
     const Rename rename(inside(tokens.first), inside(tokens.second));
     renames_.insert(rename);
+    replaced_uses_[rename] += before.size();
     // Go's runner prints a name without its blanks.
     if (is_quoted(tokens.first) && rename.first != with_letter(rename.first, ' ', '_') &&
         !has_words(present_, rename.second))
       renames_.emplace(with_letter(rename.first, ' ', '_'), with_letter(rename.second, ' ', '_'));
     // A definition and a call follow different tokens.
-    if (before.size() > 1) redefined_.insert(rename);
+    if (*before.begin() != *before.rbegin()) redefined_.insert(rename);
   }
 }
 
@@ -328,12 +333,22 @@ Renames SourceEdit::sure_renames_in(const std::string& text, const Renames& sure
   return found;
 }
 
+// A change may delete a test, and put the name of another in its place in a comment or a list.
+bool SourceEdit::may_join_two_names(const Rename& rename) const {
+  if (!replaced_uses_.contains(rename) || of_gone_files_.contains(rename)) return false;
+  std::size_t uses = 0;
+  for (const auto& [path, text] : earlier_) uses += count_words(text, rename.second);
+  return replaced_uses_.at(rename) < uses && has_words(earlier_, rename.first);
+}
+
 std::vector<std::string> SourceEdit::possible_names(const std::string& test) const {
   return earlier_forms(test, renames_);
 }
 
 std::vector<std::string> SourceEdit::earlier_names(const std::string& test) const {
-  return earlier_forms(test, sure_renames_in(test, of_gone_files_));
+  Renames sure = sure_renames_in(test, of_gone_files_);
+  std::erase_if(sure, [this](const Rename& each) { return may_join_two_names(each); });
+  return earlier_forms(test, sure);
 }
 
 std::vector<std::string> SourceEdit::earlier_causes(const std::string& cause) const {

@@ -69,6 +69,7 @@ class SourceEdit {
   void find_renames();
   // Returns those that the text has, and whose earlier words are gone or which are among `sure`.
   std::set<Rename> sure_renames_in(const std::string& text, const std::set<Rename>& sure) const;
+  bool may_join_two_names(const Rename& rename) const;
 
   const Sources earlier_;
   const Sources present_;
@@ -80,6 +81,7 @@ class SourceEdit {
   std::set<Rename> moves_;  // These three are also in `renames_`.
   std::set<Rename> of_gone_files_;
   std::set<Rename> redefined_;  // Each was made in a definition and in a use.
+  std::map<Rename, std::size_t> replaced_uses_;
 };
 
 }  // namespace keelson::simulate
