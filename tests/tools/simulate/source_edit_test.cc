@@ -89,6 +89,16 @@ TEST(SourceEditTest, ARenamedTestHasItsEarlierName) {
   }
 }
 
+TEST(SourceEditTest, ATestOfGoFollowsThePathOfItsModule) {
+  for (const char* const line :
+       {"module a.org/till/v2\n", "// x\r\nmodule \"a.org/till/v2\"\r\n"}) {
+    const SourceEdit edit({{"go.mod", "module a.org/till\n"}}, {{"go.mod", line}});
+    EXPECT_THAT(edit.earlier_names("a.org/till/v2/sum.TestTwo"),
+                Contains("a.org/till/sum.TestTwo"));
+    EXPECT_THAT(edit.earlier_names("a.org/hall.TestTwo"), ElementsAre("a.org/hall.TestTwo"));
+  }
+}
+
 TEST(SourceEditTest, OnlyARenameKeepsTheCauseOfAnEditedStatement) {
   EXPECT_THAT(edit_of({{"total(", "sum("}}).earlier_causes("`sum == till.sum()`"),
               Contains("`sum == till.total()`"));

@@ -58,8 +58,25 @@ const Experiment::Suspect::Tally& Experiment::Suspect::fair_tally() const {
   return had_same_need_ ? of_unaimed_turns_ : of_all_turns_;
 }
 
+// A focus also takes in some unrelated places, which differ between the builds. That alone can
+// change the rate of an old failure several times over.
+bool Experiment::Suspect::has_risen_only_in_focus() const {
+  if (!had_same_need_ || age_of(result_of(of_unaimed_turns_)) != Age::newer) return false;
+  scenarios::EarlierResult plain = result_of(of_plain_turns_);
+  plain.is_found = false;  // Any significant rise confirms the other one.
+  return age_of(plain) != Age::newer;
+}
+
 scenarios::EarlierResult Experiment::Suspect::result() const {
-  const auto& [of_cause, of_same_need] = fair_tally();
+  if (!has_risen_only_in_focus()) return result_of(fair_tally());
+  scenarios::EarlierResult result = result_of(of_plain_turns_);
+  result.is_found = false;
+  result.is_undecided = true;
+  return result;
+}
+
+scenarios::EarlierResult Experiment::Suspect::result_of(const Tally& tally) const {
+  const auto& [of_cause, of_same_need] = tally;
   const Counts counts = std::min(of_cause, of_same_need, [](const Counts& a, const Counts& b) {
     return scenarios::chance_of_rise(a.now, a.then) < scenarios::chance_of_rise(b.now, b.then);
   });
@@ -206,7 +223,9 @@ bool Experiment::run(const std::function<std::optional<Aim>(Suspect&)>& aim_of) 
     std::vector<std::string> names;
     for (const Suspect* const each : open) {
       std::ranges::copy_if(each->searches_, std::back_inserter(names), [&](const auto& name) {
-        return !each->had_same_need_ || searches_.at(name).jobs.now.aim.empty();
+        const Search& search = searches_.at(name);
+        if (!search.foci_now.empty() && each->has_risen_only_in_focus()) return false;
+        return !each->had_same_need_ || search.jobs.now.aim.empty();
       });
     }
     const std::string next = std::ranges::min(names, {}, cost_of);
@@ -301,6 +320,8 @@ void Experiment::take_turns(Search& search, const std::vector<Suspect*>& suspect
     for (Suspect* const each : suspects) {
       search.failures += each->count(now[i].bugs, then[i].bugs, each->of_all_turns_);
       if (job.aim.empty()) (void)each->count(now[i].bugs, then[i].bugs, each->of_unaimed_turns_);
+      if (job.aim.empty() && search.foci_now.empty())
+        (void)each->count(now[i].bugs, then[i].bugs, each->of_plain_turns_);
       each->spent_ns_ += last_turn_ns_;
       each->seen_.is_divided |= scenarios::names_part(job.seed) || !job.only_tests.empty();
     }

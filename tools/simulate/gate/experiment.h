@@ -71,6 +71,8 @@ class Experiment {
     std::uint64_t count(const std::vector<Finding>& now, const std::vector<Finding>& then,
                         Tally& tally) const;
     const Tally& fair_tally() const;
+    scenarios::EarlierResult result_of(const Tally& tally) const;
+    bool has_risen_only_in_focus() const;
     bool is_open(std::int64_t budget_ms) const;
     bool may_always_fail() const;
     bool wants_aim() const;
@@ -80,6 +82,7 @@ class Experiment {
     scenarios::EarlierResult seen_;  // It lacks the rates.
     Tally of_all_turns_;
     Tally of_unaimed_turns_;
+    Tally of_plain_turns_;  // They have neither an aim nor a focus.
     bool had_same_need_ = false;
     std::int64_t spent_ns_ = 0;
     std::vector<std::string> searches_;

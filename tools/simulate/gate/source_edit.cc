@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
+#include <iomanip>
 #include <sstream>
 #include <string_view>
 
@@ -148,11 +149,45 @@ std::string path_among(const Sources& sources, const std::filesystem::path& know
   return longest.empty() && deeper.size() == 1 ? deeper.front() : longest;
 }
 
+constexpr std::string_view kGoModuleFile = "go.mod";
+
+std::string module_named_in(const std::string& go_mod) {
+  std::istringstream lines(go_mod);
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string first;
+    std::string path;
+    if (words >> first >> std::quoted(path) && first == "module") return path;
+  }
+  return {};
+}
+
+// Go's runner puts the module's path before the name of each test.
+Renames renamed_modules(const Sources& earlier, const Sources& present) {
+  Renames renames;
+  for (const auto& [path, text] : present) {
+    if (std::filesystem::path(path).filename() != kGoModuleFile || !earlier.contains(path))
+      continue;
+    const std::string now = module_named_in(text);
+    const std::string then = module_named_in(earlier.at(path));
+    if (now != then && !now.empty() && !then.empty()) renames.emplace(now, then);
+  }
+  return renames;
+}
+
 }  // namespace
 
 Sources sources_in(const std::string& folder, const std::string& other) {
+  std::set<std::string> paths;
+  for (const std::filesystem::path path : list_sources(folder)) {
+    paths.insert(path);
+    for (auto above = path; path.extension() == ".go" && !above.empty();) {
+      above = above.parent_path();
+      paths.insert(above / kGoModuleFile);
+    }
+  }
   Sources sources;
-  for (const std::string& path : list_sources(folder)) {
+  for (const std::string& path : paths) {
     const std::string whole = std::filesystem::path(folder) / path;
     if (other.starts_with(folder) && whole.starts_with(other + "/")) continue;
     if (Result<std::string> text = files::read(whole)) sources[path] = *std::move(text);
@@ -285,6 +320,10 @@ void SourceEdit::find_renames() {
       if (tokens[at] != earlier)
         tokens_before[{tokens[at], earlier}].insert(at == 0 ? "" : tokens[at - 1]);
     }
+  }
+  for (const Rename& module : renamed_modules(earlier_, present_)) {
+    moves_.insert(module);
+    of_gone_files_.insert(module);
   }
   renames_ = moves_;
   for (const auto& [tokens, before] : tokens_before) {
