@@ -53,7 +53,7 @@ WallBounds MajorityClock::wall_bounds() const {
           .reached_ms = *reached_ == offset_ ? date_ms : origin_ms + *reached_,
           .latest_ms = latest_ ? not_before_date(*latest_) : WallBounds::kUnbounded,
           .leapt_ms = has_just_stepped ? not_before_date(leapt_->offset) : date_ms,
-          .is_agreed = has_majority_agreed_};
+          .is_agreed = has_majority_agreed_ && !has_silent_peers_};
 }
 
 bool MajorityClock::confirm(std::int64_t date_ms) {
@@ -90,6 +90,7 @@ void MajorityClock::settle() const {
       own_when_settled_ && std::abs(offset_ - own_when_settled_->offset) > kToleranceMs;
   const bool is_still_outvoted = !look_at_machine() && was_outvoted;
   const Cluster cluster = cluster_();
+  has_silent_peers_ = cluster.has_silent_peers;
   const Heard clocks = heard(cluster);
   const std::int64_t stored = offset_at(now(), cluster.stored_ms);
   const bool is_alone = clocks.offsets.size() == 1;

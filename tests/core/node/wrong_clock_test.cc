@@ -1,6 +1,7 @@
 // The date of nodes and the time of their log, while machines' clocks are wrong.
 #include <gtest/gtest.h>
 
+#include "core/date/dates.h"
 #include "core/raft/protocol_version.h"
 #include "core/recovery/recovery.h"
 #include "core/sqs/store/call.h"
@@ -170,6 +171,15 @@ TEST(WrongClockTest, AStepThatNoMajorityHasJudgedLeavesTheDateInDoubt) {
   clock.note_reading(NodeId(2), 30'000);
   clock.note_reading(NodeId(3), 30'000);
   EXPECT_EQ(date::at_the_latest(clock), 30'000);
+}
+
+TEST(WrongClockTest, ASlowClockBesideSilentPeersDatesNothingBeforeTheLog) {
+  const ManualClock slow{};
+  const date::MajorityClock clock(slow, NodeId(1), 4s, [] {
+    return date::MajorityClock::Cluster{
+        .voters = 1, .stored_ms = kWrongByMs, .has_silent_peers = true};
+  });
+  EXPECT_EQ(date::to_stamp(clock, kv::timestamp_of(kWrongByMs)), kWrongByMs);
 }
 
 TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
