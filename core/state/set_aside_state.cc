@@ -250,6 +250,7 @@ Result<void> StateStore::SetAside::write(const std::function<Result<void>()>& wo
 // The rows go into a store that is listed as garbage until the last transaction, so that a crash
 // leaves nothing behind. Large values stay where they are.
 Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
+  const raft::LogIndex replaced = parts_.group(group).label.index;
   TRY(const auto expected, oldest(group));
   DamagedDatabase old(parts_.env, parts_.pacer, UINT64_MAX);
   TRY(const std::string suffix, suffix_of(group));
@@ -271,6 +272,9 @@ Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
   GroupClock clock;
   const auto ranges = copy_rows(old, group, row.store, unsure, clock);
   const auto finish = [&]() -> Result<void> {
+    // Raft goes on from a snapshot that has come meanwhile, so older rows must not replace it.
+    if (parts_.group(group).label.index != replaced)
+      return Error{ErrorCode::conflict, "a snapshot has replaced " + to_string(group)};
     for (const auto& [number, token, outcome] : tokens) {
       TRY(writer.put_token(row.store, number, token, outcome));
     }
