@@ -334,6 +334,13 @@ class Monitor : public DrawnEpisode {
     return codes;
   }
 
+  std::ptrdiff_t count_wrong_clocks(const Moment& seen) const {
+    return std::ranges::count_if(seen.processes, [this](const auto& each) {
+      return core_of(each.first) == 0 &&
+             std::abs(each.second.wall_ms - client_.clock().wall_ms()) > 10'000;
+    });
+  }
+
   // Returns the reasons whose cause outlasts the healing.
   std::set<std::string> codes_at_rest(const Moment& seen) const {
     std::set<std::string> codes;
@@ -342,9 +349,10 @@ class Monitor : public DrawnEpisode {
     if (std::ranges::any_of(seen.processes, is_down)) codes.insert({"unreachable", "placement"});
     if (std::ranges::any_of(seen.members, is_weak)) codes.insert({"redundancy", "placement"});
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
-    // No third clock decides between two that differ, if its machine is down or too old to tell it.
-    const bool lacks_clock = codes.contains("unreachable") || has("old_versions");
-    if (span_of_clocks_ms(seen) > 50'000 && lacks_clock) codes.insert("date");
+    // The others surely outvote a wrong clock only if all of them are right, and tell their clocks.
+    const bool may_lack_majority =
+        codes.contains("unreachable") || has("old_versions") || count_wrong_clocks(seen) > 1;
+    if (span_of_clocks_ms(seen) > 50'000 && may_lack_majority) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.
     if (has("growth_orders")) codes.insert("placement");
