@@ -351,7 +351,7 @@ class Monitor : public DrawnEpisode {
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
     // The others surely outvote a wrong clock only if all of them are right, and tell their clocks.
     const bool may_lack_majority =
-        codes.contains("unreachable") || has("old_versions") || count_wrong_clocks(seen) > 1;
+        codes.contains("unreachable") || has("mixed_versions") || count_wrong_clocks(seen) > 1;
     if (span_of_clocks_ms(seen) > 50'000 && may_lack_majority) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.

@@ -81,7 +81,8 @@ class PassingDays : public Episode {
   void before_faults() override {
     // Nodes before 0.9.0 do not tell their clocks. If one of them stands in for a dead node, the
     // third cannot tell a leap of all clocks from an error of its own.
-    if (draft_.has("old_versions")) draft_.made_storm->keep_all_nodes();
+    if (draft_.has("mixed_versions") && !draft_.needs(kToldMarks))
+      draft_.made_storm->keep_all_nodes();
     const std::int64_t noon = world_.machine("n1").clock().wall_ms();
     for (const auto& machine : world_.machines()) {
       const std::int64_t error = machine->clock().wall_ms() - noon;
