@@ -214,7 +214,11 @@ Outcome<std::size_t> Janitor::execute(IndependentChanges& changes) {
 // A date in the future is from a clock that was wrong, and must not keep garbage until then.
 bool Janitor::is_over(std::int64_t since_ms, Duration span) const {
   constexpr std::int64_t kFarAheadMs = 900'000;
-  if (since_ms > date::at_the_latest(context_.clock) + kFarAheadMs) return true;
+  // If no peer tells its clock, only the log's time shows that this node's own is slow.
+  const std::int64_t latest_ms =
+      std::max(date::at_the_latest(context_.clock),
+               date::of_rights(context_.clock, context_.store.log_now()));
+  if (since_ms > latest_ms + kFarAheadMs) return true;
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
   return date::to_show(context_.clock) - since_ms >= ms;
 }
