@@ -121,13 +121,15 @@ Result<void> RaftNode::compact(bool everything) {
     const auto found = groups_.find(id);
     if (found == groups_.end() || found->second->core.needs_snapshot()) continue;
     Group& group = *found->second;
-    const bool holds_oldest = std::find(oldest.begin(), oldest.end(), id) != oldest.end();
+    const bool pins_wal = wal_is_long && std::ranges::count(oldest, id) > 0;
     const bool is_long = group.core.log_bytes() > options_.log_bytes_max;
-    if (!everything && !outweighs && !is_long && !(wal_is_long && holds_oldest)) continue;
+    if (!everything && !outweighs && !is_long && !pins_wal) continue;
     // A snapshot that is being installed is in the state before the core knows of it.
     const LogIndex durable_index = std::min(start.index, group.last_applied);
-    const LogIndex wanted =
-        cut_index(group.core, durable_index, everything || (wal_is_long && holds_oldest));
+    LogIndex wanted = cut_index(group.core, durable_index, everything || pins_wal);
+    // If this state proves damaged, a merge takes a peer's rows only at an entry of this log.
+    if (group.committed_before_seal >= group.core.log_start().index && !pins_wal && !disk_is_full_)
+      wanted = std::min(wanted, *group.committed_before_seal);
     const LogIndex last = CatchUp::keep_for_followers(*this, group, wanted, everything);
     if (last <= group.core.log_start().index) continue;
     SOMETIMES(env_.marks, "raft: log compacted");

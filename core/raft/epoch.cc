@@ -151,6 +151,8 @@ bool RaftNode::extend_sealed_log(GroupId id, const AppendEntries& tail) {
 // The applier does this, so that a snapshot of the old leader is installed before, or never.
 void RaftNode::commit_log(Group& group) {
   if (!group.core.is_sealed()) return;
+  if (group.committed_before_seal < group.core.log_start().index)
+    group.committed_before_seal = group.core.commit_index();
   group.core.commit_whole_log(env_.clock.now());
   wake(group);
 }

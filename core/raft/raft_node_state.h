@@ -79,6 +79,8 @@ struct RaftNode::Group {
   std::unique_ptr<ReplicaObserver> observer;  // Is null outside tests.
   bool is_awake = false;
   std::size_t chunks_queued = 0;  // Chunks of snapshots that the applier has not finished with.
+  // A seal commits the entries after this one, although no majority may have them.
+  std::optional<LogIndex> committed_before_seal;
   Instant deadline = Deadline::never().at;  // Its place in RaftNode::deadlines_.
 
   // Callers that wait, each on its own stack.

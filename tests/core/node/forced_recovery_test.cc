@@ -129,6 +129,21 @@ TEST_F(ForcedRecoveryTest, ASealWaitsUntilTheWholeLogIsApplied) {
   }));
 }
 
+TEST_F(ForcedRecoveryTest, ASealedLogKeepsTheEntriesThatNoMajorityHas) {
+  lose_the_others(0s);
+  EXPECT_TRUE(nodes_.on(1, [&](Node& at) {
+    raft::RaftNode& raft = at.raft();
+    EXPECT_FALSE(raft.change_configuration(kSecond, raft::Demote{NodeId(2)}, {}, soon()));
+    const raft::LogIndex committed = raft.core(kSecond).commit_index();
+    raft.enter_epoch(kSecond, kEpoch);
+    for (int attempt = 0; attempt < 2; ++attempt) {
+      EXPECT_TRUE(raft.seal(kSecond, soon()) && raft.compact_now());
+      EXPECT_EQ(raft.core(kSecond).log_start().index, committed);
+    }
+    return raft.last_applied(kSecond) > committed;
+  }));
+}
+
 TEST_F(ForcedRecoveryTest, AReplicaOutsideTheEpochIsNeitherSealedNorBegunAnew) {
   EXPECT_FALSE(nodes_.on(1, [&](Node& at) {
     (void)at.raft().seal(kSecond, soon());
