@@ -51,6 +51,11 @@ bool may_be_member(const raft::RaftNode& raft, GroupId id) {
   return !core.is_removed() || (raft.last_applied(id).value > 0 && !core.needs_snapshot());
 }
 
+std::optional<NodeId> heard_leader(const raft::RaftNode& raft, GroupId id, Instant now) {
+  if (!raft.has_group(id) || !raft.core(id).leader_is_alive(now)) return std::nullopt;
+  return raft.core(id).leader();
+}
+
 // The first leader of an epoch serves only when a majority has its state.
 bool awaits_first_majority(const raft::RaftNode& raft, GroupId id) {
   if (!raft.has_group(id) || raft.core(id).role() != raft::Role::leader) return false;
@@ -172,8 +177,9 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
   }
   for (auto& [id, group] : groups_) {
     const bool is_member = !coordinator_.client().is_outside(id);
-    const auto leader = reachable_leader(id);
     // A node that awaits its first snapshot knows no members, but it hears the leader.
+    const auto heard = is_member ? std::nullopt : heard_leader(raft_, id, env_.clock.now());
+    const auto leader = heard ? heard : reachable_leader(id);
     if (leader && (is_member || (raft_.has_group(id) && raft_.core(id).leader() == leader)))
       group.led_at = env_.clock.now();
     if (leader && (may_be_member(raft_, id) || !group.is_confirmed)) asked[*leader].push_back(id);
