@@ -138,8 +138,9 @@ Result<void> check_all_can_merge(const Survey& survey, GroupId group) {
 Result<void> check_none_is_kept(const Survey& survey, const Order& order, GroupId group) {
   const Replica* const best = survey.best_replica(group);
   for (const Replica* const one : survey.replicas_of(group)) {
+    // A replica that has entered the epoch is on its side, even if it still lacks its state.
     const bool is_overruled =
-        best != nullptr && raft::epoch_of(best->last_term) > raft::epoch_of(one->last_term);
+        best != nullptr && raft::epoch_of(best->last_term) > raft::epoch_of(one->term);
     if (!one->is_frozen || (!is_overruled && !order.is_unasked)) continue;
     return obstacle_at(one->node, "keeps " + to_string(group) +
                                       " as it was before an earlier recovery: first stop the side "

@@ -352,6 +352,29 @@ TEST(PlanTest, OnlyAnOperatorMayLeaveOneCopyAndNoneMayOverruleARunningSuccessor)
   }
 }
 
+TEST(PlanTest, AFrozenReplicaIsInTheWayOnlyOfAnEpochThatItHasNotEntered) {
+  const raft::Epoch epoch(1026);
+  const Machine machine{whole, {1, 2}};
+  const Survey before = Situation(3, {machine, machine, machine}).survey();
+  for (const bool has_entered : {false, true}) {
+    Survey survey;
+    for (auto [id, report] : before.reports()) {
+      Replica& replica = report.replicas.front();
+      replica.is_frozen = true;
+      replica.may_stand = false;
+      if (id == NodeId(1) || has_entered) replica.term = raft::first_term_of(epoch);
+      if (id == NodeId(1)) {
+        replica.last_term = replica.term;
+        replica.applied = replica.last_index = raft::first_index_of(epoch);
+      }
+      survey.add(report);
+    }
+    const Plan planned = plan(survey);
+    EXPECT_EQ(planned.ids(), std::set{GroupId(0)});
+    EXPECT_EQ(planned.obstacle.has_value(), !has_entered);
+  }
+}
+
 TEST(ReplicaStateTest, TheStepsOfARecoveryLetEveryStateBeginAnEpoch) {
   for (const auto& row : kTransitions) {
     ReplicaState state = row.from;

@@ -53,12 +53,14 @@ Result<std::vector<recovery::Recovered>> AnnouncedLoss::order_noted(recovery::Re
                                                                     const std::set<NodeId>& lost,
                                                                     Deadline deadline) {
   const recovery::Plan announced = *noted_;
-  TRY(auto recovered,
-      recovery.run(
-          {.groups = announced.ids(), .lost_machines = lost, .consents = consents_of(announced)},
-          deadline));
+  auto recovered = recovery.run(
+      {.groups = announced.ids(), .lost_machines = lost, .consents = consents_of(announced)},
+      deadline);
+  context_.world.trace().remark(recovered ? "a recovery has ended"
+                                          : "a recovery fails: " + recovered.error().message);
+  if (!recovered) return recovered;
   noted_.reset();
-  for (const recovery::Recovered& group : recovered) check(announced, group);
+  for (const recovery::Recovered& group : *recovered) check(announced, group);
   return recovered;
 }
 
