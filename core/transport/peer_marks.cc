@@ -78,7 +78,13 @@ Result<PeerMarks::ByDirectory> PeerMarks::read(Disk& disk, Deadline deadline) {
 
 Result<void> PeerMarks::load(Deadline deadline) {
   TRY(file_, env_.disk.open(kPath, OpenMode::create, deadline));
-  TRY(peers_, read(env_.disk, deadline));
+  auto stored = read(env_.disk, deadline);
+  if (!stored) {
+    // A write of part of a block leaves it unreadable, so each later start would forget its peers.
+    (void)file_->truncate(0, deadline);
+    return stored.error();
+  }
+  peers_ = *std::move(stored);
   return {};
 }
 

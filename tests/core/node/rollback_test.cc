@@ -140,5 +140,26 @@ TEST(PeerMarksTest, NeitherALateMarkNorDamageChangesAStoredOne) {
   }
 }
 
+TEST(PeerMarksTest, AnUnreadableSectorCostsTheMarksOnlyOnce) {
+  OneMachine machine;
+  const auto recall_and_note = [&](std::uint64_t synced) {
+    std::uint64_t recalled = 0;
+    machine.run([&](Env& env) {
+      raft::PeerMarks marks(env, 0);
+      marks.start(1s, Deadline::never());
+      recalled = marks.recall(Incarnation(1)).synced;
+      marks.note_peer(Incarnation(1), {{}, synced});
+      marks.stop(Deadline::never());
+      EXPECT_TRUE(env.disk.sync_directory("", Deadline::never()));
+    });
+    return recalled;
+  };
+  recall_and_note(5);
+  ASSERT_TRUE(
+      machine.disk().harm_at(sim::HarmKind::unreadable_sector, raft::PeerMarks::kPath, 0, 64));
+  EXPECT_EQ(recall_and_note(6), 0U);
+  EXPECT_EQ(recall_and_note(7), 6U);
+}
+
 }  // namespace
 }  // namespace keelson
