@@ -1,11 +1,13 @@
 """tools/test --changed and --since, in a small project with the real scripts, presets and compiler."""
 
 import shutil
+from types import SimpleNamespace
 
 import pytest
 
 from tests.support import ROOT
 from tests.support.commands import run
+from tools.changed import spared as rules
 
 # The library `high` uses `low`; `apart` uses neither. Each has a test program in the folder that mirrors it.
 FILES = {
@@ -155,17 +157,33 @@ def commit_each(tree, paths):
 
 @pytest.mark.parametrize("paths, spared", [
     ("docs/a.md", "apart_test high_test low_test slow tester tester_of_aws tester_of_storm tools/mutants"),
-    ("core/raft/a.cc", "tester"),
-    ("core/raft/a.cc docs/a.md .ci/passed", "tester"),
-    ("core/raft/a.cc .ci/run", ""),
-    ("sim/a.cc docs/a.md", ""),
-    ("core/base/a.h", ""),
-    ("core/raft/CMakeLists.txt", ""),
+    ("core/raft/a.cc", "tester tools/mutants"),
+    ("core/raft/a.cc docs/a.md .ci/passed", "tester tools/mutants"),
+    ("core/raft/a.cc tests/mutants/B.patch", "tester"),
+    ("core/raft/a.cc .ci/run", "tools/mutants"),
+    ("sim/a.cc docs/a.md", "tools/mutants"),
+    ("core/base/a.h", "tools/mutants"),
+    ("core/raft/CMakeLists.txt", "tools/mutants"),
     ("", ""),
 ])
-def test_only_changes_of_pages_and_of_the_node_spare_tests(tree, paths, spared):
+def test_a_change_of_only_pages_or_the_node_spares_what_it_cannot_reach(tree, paths, spared):
     commit_each(tree, paths.split())
     assert run("python3", "-B", "-m", "tools.changed.spared", "first", cwd=tree).stdout.split() == spared.split()
+
+
+@pytest.mark.parametrize("path, runs", [
+    ("net/a.cc", ""),
+    ("admin/web/src/a.ts", "real_console_data"),
+    ("tests/real_console_data.py", "real_console_data"),
+    ("tools/package/postinst", "package_debian package_tutorial"),
+    ("sim/CMakeLists.txt", "package_debian package_tutorial planted_bugs"),
+    ("docs/testing/library.md", "package_tutorial"),
+])
+def test_a_long_test_runs_if_its_subject_or_its_code_has_changed(path, runs):
+    long = {"package_debian", "package_tutorial", "planted_bugs", "real_console_data"}
+    tests = {name: SimpleNamespace(files={f"tests/{name}.py"}) for name in (*long, "real_console", "package_library")}
+    spared = rules.tests_of_other_subjects(SimpleNamespace(tests=tests), {path})
+    assert set(spared) == {*long, "tools/mutants"} - set(runs.split())
 
 
 def run_all_since(tree, revision, expect):
@@ -176,7 +194,7 @@ def test_the_summary_says_what_was_spared(tree):
     commit_each(tree, ["docs/a.md"])
     said, _, summary = run_all_since(tree, "first", expect=0).partition("== summary")
     assert "linted --since=" in said and "0 tests failed out of 1\n" in summary
-    assert "since first reaches them: 7 tests" in summary and "planted bugs: not run, because" in summary
+    assert "since first do not call for them: 7 tests" in summary and "planted bugs: not run, because" in summary
 
 
 @pytest.mark.parametrize("revision", ["", "no-such"])

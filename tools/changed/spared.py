@@ -1,7 +1,8 @@
-"""Prints the tests that no change since a revision can reach, one on each line. tools/test --all --since runs this.
+"""Prints the tests that CI leaves out after the changes since a revision, one on each line.
 
-selection.py guesses which tests matter most, and may miss some. CI must miss none. So this module knows only two kinds
-of files that some tests do not use: pages, and the node. A change of any other file spares no test.
+tools/test --all --since runs this. selection.py guesses which tests matter most, and may miss many. This module has
+only two rules. Some tests do not use pages or the node, so a change of nothing else cannot reach them. And a few long
+tests run only when their subject has changed. A release runs all.
 """
 
 import glob
@@ -31,6 +32,16 @@ NAMES_NODE = (r'(?i)(?<![a-z])aws|localstack|minio|"keelson"|keelson(\.toml|ctl|
               r"|\b(run|gate|replay|shrink|show|scenario)\W{{1,6}}({})\b")
 TEST_FUNCTION = re.compile(r"^(@pytest\.mark|def test_).*\n(([ \t].*)?\n)*", re.MULTILINE)
 
+# A change of another file can break these tests too, but quicker ones run the same code.
+PACKAGING = rf"tools/package/.*|tools/(setup|production)|CMakePresets\.json|{BUILD_FILE.pattern}"
+SUBJECTS = {
+    "package_(archive|debian|image)": rf"{PACKAGING}|docs/testing/install\.md|docs/node/(run|first-requests)\.md",
+    "package_tutorial": rf"{PACKAGING}|README\.md|docs/testing/(cluster|library.*)\.md|scenarios/(base|examples)/.*",
+    "real_console_.*": r"admin/.*",
+    "planted_bugs": r"sim/.*",
+    PLANTED_BUGS: r"tools/mutants|tests/mutants/.*",
+}
+
 
 def may_read_pages(project: Project, name: str) -> bool:
     """The packages contain the manual."""
@@ -58,17 +69,30 @@ def tests_without_node(project: Project) -> set[str]:
             if is_of_tester(test.script) and not names_node.search(own_code(project, test))}
 
 
-def spared_tests(project: Project, changed: set[str]) -> list[str]:
-    """Spares nothing if nothing has changed, because a second run of one commit is meant to test it again."""
-    changed = changed - {NAME_OF_BASE}
+def tests_out_of_reach(project: Project, changed: set[str]) -> list[str]:
     pages = set(filter(PAGE.fullmatch, changed))
     of_node = {path for path in changed - pages if NODE.fullmatch(path) and not BUILD_FILE.fullmatch(path)}
-    if not changed or changed != pages | of_node:
+    if changed != pages | of_node:
         return []
     spared = [name for name in sorted(tests_without_node(project) if of_node else project.tests)
               if (files := project.tests[name].files) and not files & changed and name not in ALWAYS
               and not (pages and may_read_pages(project, name))]
     return spared if of_node else [*spared, PLANTED_BUGS]
+
+
+def tests_of_other_subjects(project: Project, changed: set[str]) -> list[str]:
+    own_files = {PLANTED_BUGS: set[str](), **{name: test.files for name, test in project.tests.items()}}
+    return [name for tests, subject in SUBJECTS.items() for name, files in own_files.items()
+            if re.fullmatch(tests, name) and not files & changed
+            and not any(re.fullmatch(subject, path) for path in changed)]
+
+
+def spared_tests(project: Project, changed: set[str]) -> list[str]:
+    """Spares nothing if nothing has changed, because a second run of one commit is meant to test it again."""
+    changed = changed - {NAME_OF_BASE}
+    if not changed:
+        return []
+    return sorted({*tests_out_of_reach(project, changed), *tests_of_other_subjects(project, changed)})
 
 
 if __name__ == "__main__":
