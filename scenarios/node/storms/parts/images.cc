@@ -250,11 +250,14 @@ class ClusterImages : public Restoring {
   // its majority has no disk to spare until the images have rejoined.
   void wipe_after_first_writes(std::size_t newest) {
     const auto have_all_written = [this, before = applied_] {
-      return applied_.size() == storm_.group_count() &&
-             std::ranges::all_of(before, [this](const auto& last) {
-               return raft::epoch_of(applied_.at(last.first).term) >
-                      raft::epoch_of(last.second.term);
-             });
+      const auto has_written = [&](const auto& last) {
+        const raft::Epoch epoch = raft::epoch_of(last.second.term);
+        const auto earlier = before.find(last.first);
+        if (earlier != before.end()) return epoch > raft::epoch_of(earlier->second.term);
+        // A new group may have needed no recovery. It then still lacks the vote of an older image.
+        return epoch != raft::Epoch() || !find_missing_voter(storm_);
+      };
+      return applied_.size() == storm_.group_count() && std::ranges::all_of(applied_, has_written);
     };
     if (!holds_by(now() + 20 * timeout_, have_all_written)) return;
     const std::size_t victim = extras_.chance(500'000) ? extras_.choose(size()) : newest;
