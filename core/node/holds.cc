@@ -77,6 +77,18 @@ void Holds::end_wait() {
   }
 }
 
+// A crash may have kept the new term, and lost the end of the holds. No message would end them.
+void Holds::end_outdated_holds() {
+  const auto is_entered = [this](const Hold& hold) {
+    return std::ranges::all_of(hold.groups, [&](GroupId group) {
+      const auto known = epochs_.known().find(group);
+      return known != epochs_.known().end() && known->second >= hold.epoch;
+    });
+  };
+  if (timeline_.keeps_writes() || !std::ranges::all_of(timeline_.holds(), is_entered)) return;
+  if (timeline_.end_holds()) refresh();
+}
+
 bool Holds::has_more_than_forks() const {
   const std::vector<recovery::Fork> forks = timeline_.known_forks();
   if (forks.empty()) return false;
@@ -105,6 +117,7 @@ void Holds::refresh() {
       hand_over_default_group(Deadline::in(env_.clock, 2 * config_.election_timeout));
       env_.scheduler.sleep_for(config_.heartbeat_interval);
       end_wait();
+      end_outdated_holds();
     }
   });
 }

@@ -53,6 +53,7 @@ class Holds {
   bool must_wait(NodeId from, GroupId group) const;
   void wait(const Hold& told);
   void end_wait();
+  void end_outdated_holds();
   bool has_more_than_forks() const;
   void hand_over_default_group(Deadline deadline);
 

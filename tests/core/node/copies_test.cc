@@ -604,6 +604,30 @@ TEST(HoldsTest, AnEarlierReleaseThatTellsTheEpochFirstOverwritesNothing) {
   }
 }
 
+TEST(HoldsTest, AHoldThatACrashHasKeptEndsIfTheNodeHasEnteredItsEpoch) {
+  Site site(5);
+  recover_behind(site, {2, 3, 4, 5}, access::MajorityTime::key());
+  NodeConfig old = site.flags(2);
+  old.protocol_version_max = raft::kVersionOfMarks - 1;
+  site.start(2, old);
+  ASSERT_TRUE(site.are_ready({1, 2}));
+  site.stop({1});
+  site.start({3});
+  site.run_for(old.election_timeout);
+  ASSERT_FALSE(site.is_recovered(3));
+  sim::SimDisk& disk = site.machine(3).disk();
+  const Bytes while_held = disk.read_visible("TIMELINE").value();
+  site.start({1});
+  ASSERT_TRUE(site.are_ready({1, 3}));
+  site.stop({3});
+  sim::DiskContent content = disk.visible_content();
+  content.files.at("TIMELINE") = while_held;
+  disk.fill(content);
+  site.start({3});
+  EXPECT_TRUE(site.are_ready({3}));
+  EXPECT_TRUE(site.node(3).successors().empty());
+}
+
 TEST(HoldsTest, ASupersededMachineDoesNotKeepTheLeadOfAHealthyDefaultGroup) {
   Site site(5);
   const Ids all{1, 2, 3, 4, 5};
