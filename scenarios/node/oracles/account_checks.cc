@@ -90,7 +90,8 @@ std::string check_followers(const ReplicaAccount& said, const RaftChecks& raft) 
   return {};
 }
 
-std::string check_members(const ReplicaAccount& said, const RaftChecks& raft) {
+std::string check_members(const ReplicaAccount& said, const RaftChecks::Replica& asked,
+                          const RaftChecks& raft) {
   const RaftChecks::Replica own = raft.replica(said.node, said.group);
   // A snapshot gets into the state before Raft hears of its members.
   if (said.applied_index > said.commit_index) return {};
@@ -103,7 +104,9 @@ std::string check_members(const ReplicaAccount& said, const RaftChecks& raft) {
     return members.voters_count() == said.voters &&
            members.members.size() == said.voters + said.learners;
   };
-  const auto known = raft.configurations_since(said.group, said.applied_index);
+  // A log that has outlived its state may already have committed the entries of that snapshot.
+  const raft::LogIndex applied = asked.applied.value_or(raft::LogIndex());
+  const auto known = raft.configurations_since(said.group, std::min(applied, said.applied_index));
   if (std::ranges::any_of(known, fits)) return {};
   return fmt::format(
       "it has {} voters and {} learners, or their roles, as no configuration since "
@@ -223,7 +226,7 @@ std::string find_false_account(const ReplicaAccount& said, const RaftChecks::Rep
   if (is_sealed || !has_replica) return wrong;
   if (wrong.empty()) wrong = check_indexes(said, asked, raft);
   if (wrong.empty()) wrong = check_followers(said, raft);
-  if (wrong.empty()) wrong = check_members(said, raft);
+  if (wrong.empty()) wrong = check_members(said, asked, raft);
   return wrong;
 }
 
