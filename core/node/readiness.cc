@@ -122,8 +122,12 @@ bool Readiness::is_machine_ready() const {
 
 bool Readiness::is_whole() const {
   return std::ranges::none_of(groups_, [this](const auto& entry) {
-    const bool is_led = env_.clock.now() < entry.second.led_at + patience_;
-    return is_led && lacks_something(entry.first, entry.second);
+    const auto& [id, group] = entry;
+    const Instant now = env_.clock.now();
+    // The questions after a start may miss a leader whose connection comes and goes.
+    const bool is_led =
+        now < group.led_at + patience_ || (!group.is_confirmed && heard_leader(raft_, id, now));
+    return is_led && lacks_something(id, group);
   });
 }
 
@@ -178,10 +182,10 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
   for (auto& [id, group] : groups_) {
     const bool is_member = !coordinator_.client().is_outside(id);
     // A node that awaits its first snapshot knows no members, but it hears the leader.
-    const auto heard = is_member ? std::nullopt : heard_leader(raft_, id, env_.clock.now());
-    const auto leader = heard ? heard : reachable_leader(id);
-    if (leader && (is_member || (raft_.has_group(id) && raft_.core(id).leader() == leader)))
-      group.led_at = env_.clock.now();
+    const auto heard = heard_leader(raft_, id, env_.clock.now());
+    const auto leader = heard && !is_member ? heard : reachable_leader(id);
+    const bool is_followed = raft_.has_group(id) && raft_.core(id).leader() == leader;
+    if (heard || (leader && (is_member || is_followed))) group.led_at = env_.clock.now();
     if (leader && (may_be_member(raft_, id) || !group.is_confirmed)) asked[*leader].push_back(id);
     // Nobody tells a node that was removed while it was away. One that cannot stand for election
     // does not even notice that its leader is gone. So the other nodes are asked in turn.
