@@ -48,11 +48,19 @@ std::vector<Fork> forks_of(const Plan& planned, const Survey& survey, raft::Epoc
   return forks;
 }
 
-// Returns the other nodes that may have rows or entries of the group.
+// Returns the other nodes that may have rows or entries of the group. A former member counts only
+// if it is connected, because two siblings that share no group may never dial each other.
 std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node) {
+  const Replica* const best = survey.best_replica(group);
+  const auto is_out_of_reach = [&](NodeId other) {
+    return core_of(node) > 0 && core_of(other) > 0 && best != nullptr &&
+           best->configuration.find(other) == nullptr &&
+           std::ranges::count(survey.reports().at(node).connected, other) == 0;
+  };
   std::vector<NodeId> donors;
   for (const Replica* const replica : survey.replicas_of(group)) {
-    if (replica->node != node && replica->last_index.value > 0) donors.push_back(replica->node);
+    if (replica->node != node && replica->last_index.value > 0 && !is_out_of_reach(replica->node))
+      donors.push_back(replica->node);
   }
   return donors;
 }
