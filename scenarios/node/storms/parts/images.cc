@@ -254,8 +254,10 @@ class ClusterImages : public Restoring {
         const raft::Epoch epoch = raft::epoch_of(last.second.term);
         const auto earlier = before.find(last.first);
         if (earlier != before.end()) return epoch > raft::epoch_of(earlier->second.term);
-        // A new group may have needed no recovery. It then still lacks the vote of an older image.
-        return epoch != raft::Epoch() || !find_missing_voter(storm_);
+        // A new group may have needed no recovery, and still lack the vote of an older image. Or no
+        // founder's image had it, and another node has begun it alone.
+        if (epoch == raft::Epoch()) return !find_missing_voter(storm_);
+        return storm_.oracles().members_of(last.first).voters_count() > 2;
       };
       return applied_.size() == storm_.group_count() && std::ranges::all_of(applied_, has_written);
     };
