@@ -350,8 +350,10 @@ class Monitor : public DrawnEpisode {
     if (std::ranges::any_of(seen.members, is_weak)) codes.insert({"redundancy", "placement"});
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
     // The others surely outvote a wrong clock only if all of them are right, and tell their clocks.
-    const bool may_lack_majority =
-        codes.contains("unreachable") || has("mixed_versions") || count_wrong_clocks(seen) > 1;
+    const auto is_machine = [](const auto& each) { return core_of(each.first) == 0; };
+    const bool may_lack_majority = codes.contains("unreachable") || has("mixed_versions") ||
+                                   count_wrong_clocks(seen) > 1 ||
+                                   std::ranges::count_if(seen.processes, is_machine) < 3;
     if (span_of_clocks_ms(seen) > 50'000 && may_lack_majority) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.

@@ -42,8 +42,11 @@ class SlowStart : public DrawnEpisode {
     // The old ones show that the leap has aged data at once, and that the jobs have had a turn.
     await_expiry(old_, "data did not expire after an outage");
     check_fresh();
-    pass_ms(40 * Calendar::kMsPerDay);
-    await_agreed_date();
+    // A fast clock dates an object up to 30 days ahead, where a longer leap puts it in doubt again.
+    for (const int days : {40, 5}) {
+      pass_ms(days * Calendar::kMsPerDay);
+      await_agreed_date();
+    }
     await_expiry(fresh_, "data that was written in doubt never expired");
     reached("clocks: data outlived a wrong clock at a start");
   }
