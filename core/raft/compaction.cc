@@ -163,9 +163,9 @@ Result<void> RaftNode::rewrite_stuck_logs() {
     std::uint64_t needed = 0;
     for (const auto& [other, group] : groups_) needed += bytes_on_disk(group->core.log());
     // Otherwise the same entries could be written again and again, to gain little.
-    const std::uint64_t allowed = disk_is_full_
-                                      ? std::min(options_.wal_bytes_max, options_.disk_reserve_bytes)
-                                      : options_.wal_bytes_max;
+    const std::uint64_t allowed =
+        disk_is_full_ ? std::min(options_.wal_bytes_max, options_.disk_reserve_bytes)
+                      : options_.wal_bytes_max;
     if (persistence_.bytes() <= std::max(allowed, 2 * needed)) break;
     const auto found = groups_.find(id);
     if (found == groups_.end() || !is_stuck(found->second->core, found->second->last_applied)) {

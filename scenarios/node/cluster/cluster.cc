@@ -184,7 +184,7 @@ NodeConfig Cluster::config_of(std::size_t number) const {
   NodeConfig config = config_;
   config.node_id = machine_of(id_of(number));
   config.peers.try_emplace(config.node_id, address(config.node_id.value, kRaftPort));
-  config.protocol_version_max = protocol_versions_[number - 1];
+  config.protocol_version_max = protocol_versions_[(number - 1) % first_nodes()];
   config.raft_listen = address(number, kRaftPort);
   config.s3_listen = address(number, kS3Port);
   config.dynamodb_listen = address(number, kDynamodbPort);

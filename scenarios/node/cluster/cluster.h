@@ -117,7 +117,8 @@ class Cluster {
   }
 
   // The highest version of the peer protocol that the node offers from its next start on: less than
-  // the present one makes it a node that was not upgraded yet.
+  // the present one makes it a node that was not upgraded yet. Siblings are one program, so they
+  // all offer the version of the first.
   void set_protocol_version(std::size_t number, std::uint32_t version) {
     protocol_versions_.at(number - 1) = version;
   }

@@ -213,7 +213,11 @@ class VaultRoutine : public Routine {
     }
     std::size_t next = 0;
     for (const ClusterClient::Message& message : client().receive_messages(kFifo).value) {
-      const std::string name = fmt::format("{}f{:02}", kVaultMark, next++);
+      const auto name_of = [](std::size_t at) { return fmt::format("{}f{:02}", kVaultMark, at); };
+      // The retention of the first messages may be over.
+      const bool may_skip = ground_.do_days_pass && next == 0;
+      while (may_skip && name_of(next + 1) <= message.body) ++next;
+      const std::string name = name_of(next++);
       if (!message.body.starts_with(name)) blame_gap("a FIFO group passed over " + name);
       unreceived_.erase(name);
       (void)client().delete_message(kFifo, message.receipt);

@@ -178,6 +178,9 @@ NemesisTargets Storm::nemesis_targets() {
   };
   targets.before_restart = [this](std::size_t node) {
     if (!options_.versions_change) return;
+    for (std::size_t each = node; each < cluster_.size(); each += cluster_.first_nodes()) {
+      if (cluster_.machine(each + 1).is_running()) return;  // A sibling still runs its release.
+    }
     cluster_.set_protocol_version(node + 1, draw_version(context_.choices, options_, node));
   };
   targets.on_ended = [this](std::size_t node, sim::EndReason reason, const std::string& why) {

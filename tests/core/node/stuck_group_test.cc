@@ -43,42 +43,62 @@ class StuckGroupTest : public testing::Test {
     return sum;
   }
 
+  const raft::Raft& stuck() { return node(leader_).raft().core(kStuck); }
+
+  // The leader is left with an entry that its only partner does not get.
+  void get_stuck() {
+    nodes_.elect(kBusy);
+    nodes_.elect(kStuck);
+    nodes_.run_for(1s);
+    leader_ = nodes_.leader(kStuck);
+    partner_ = leader_ % 3 + 1;
+    ASSERT_TRUE(nodes_.on(leader_, [&](Node& at) {
+      return at.raft().change_configuration(kStuck, raft::Remove{NodeId(partner_ % 3 + 1)},
+                                            stuck().configuration().index, soon(leader_));
+    }));
+    busy_key_ = key_in(kBusy);
+    const Bytes stuck_key = key_in(kStuck);
+    machine(partner_).crash();
+    ASSERT_FALSE(put(leader_, stuck_key, "not committed"));
+  }
+
   WorldOfNodes nodes_{config()};
+  std::size_t leader_ = 0;
+  std::size_t partner_ = 0;
+  Bytes busy_key_;
 };
 
 TEST_F(StuckGroupTest, ItsEntriesKeepNoWritesOfOtherGroupsOnTheDiskAndSurviveALossOfPower) {
-  nodes_.elect(kBusy);
-  nodes_.elect(kStuck);
-  nodes_.run_for(1s);
-  const std::size_t leader = nodes_.leader(kStuck);
-  const std::size_t partner = leader % 3 + 1;
-  const auto stuck = [&]() -> const raft::Raft& { return node(leader).raft().core(kStuck); };
-  ASSERT_TRUE(nodes_.on(leader, [&](Node& at) {
-    return at.raft().change_configuration(kStuck, raft::Remove{NodeId(partner % 3 + 1)},
-                                          stuck().configuration().index, soon(leader));
-  }));
-  const Bytes busy_key = key_in(kBusy);
-  const Bytes stuck_key = key_in(kStuck);
-  machine(partner).crash();
-  ASSERT_FALSE(put(leader, stuck_key, "not committed"));
+  get_stuck();
   const raft::Entry last = stuck().log_entry(stuck().last_log_index());
   ASSERT_LT(stuck().commit_index(), last.index);
 
   nodes_.run_for(3s);
   for (int i = 0; i < 200; ++i) {
-    ASSERT_TRUE(put(leader, busy_key, Bytes(kSegment / 4, 'x')));
+    ASSERT_TRUE(put(leader_, busy_key_, Bytes(kSegment / 4, 'x')));
     nodes_.run_for(100ms);
   }
-  EXPECT_LT(log_bytes(leader), 2 * config().wal_bytes_max);
+  EXPECT_LT(log_bytes(leader_), 2 * config().wal_bytes_max);
 
-  machine(leader).crash();
-  machine(leader).restart();
+  machine(leader_).crash();
+  machine(leader_).restart();
   nodes_.run_for(3s);
   ASSERT_EQ(stuck().last_log_index(), last.index);
   EXPECT_EQ(stuck().log_entry(last.index), last);
-  machine(partner).restart();
+  machine(partner_).restart();
   nodes_.run_for(5s);
-  EXPECT_GE(node(partner).raft().last_applied(kStuck), last.index);
+  EXPECT_GE(node(partner_).raft().last_applied(kStuck), last.index);
+}
+
+TEST_F(StuckGroupTest, AFullDiskGetsBackEvenAShortLog) {
+  get_stuck();
+  nodes_.run_for(3s);
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(put(leader_, busy_key_, Bytes(kSegment / 4, 'x')));
+  ASSERT_GT(log_bytes(leader_), 2 * kSegment);
+  machine(leader_).disk().leave_free(config().disk_reserve_bytes / 2);
+  nodes_.run_for(5s);
+  EXPECT_FALSE(node(leader_).raft().disk_is_full());
+  EXPECT_LT(log_bytes(leader_), kSegment);
 }
 
 }  // namespace
