@@ -40,6 +40,17 @@ void join_nearest(std::vector<Doubt>& doubts) {
   doubts.erase(nearest + 1);
 }
 
+// Returns what covers the dates that were given in a doubt, but no stamp.
+std::optional<Doubt> doubt_of_dates(std::optional<Doubt> doubt) {
+  if (!doubt || doubt->dates_from_ms == Doubt::kNoDates) return std::nullopt;
+  doubt->from_ms = WallBounds::kUnbounded;
+  return doubt;
+}
+
+bool covers_dates(const std::optional<Doubt>& doubt, const std::optional<Doubt>& dated) {
+  return !dated || (doubt && doubt->dates_from_ms <= dated->dates_from_ms + kDatedBeforeMs / 2);
+}
+
 std::string span_text(std::int64_t ms) {
   const std::int64_t minutes = ms / 60'000;
   if (minutes < 120) return fmt::format("{} min", minutes);
@@ -108,6 +119,8 @@ Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
   const auto has_age = [this](const kv::Mutation& each) { return each.value && each.key != key_; };
   const auto written = std::ranges::find_if(batch.mutations, has_age);
   if (written == batch.mutations.end()) return {};
+  // The batch has its dates already. They stay early if the doubt ends while this waits.
+  const auto dated = doubt_of_dates(present_doubt(env_.clock, store_.now()));
   // The group of the row may be down, which must not stop the others while the date itself is
   // known. A lone survivor's log makes no leap before a peer or an operator comes.
   const std::int64_t latest_ms = at_the_latest(env_.clock);
@@ -115,12 +128,12 @@ Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
     if (env_.clock.now() < next_attempt_.at) return {};
     const Deadline soon = Deadline::in(env_.clock, (deadline.at - env_.clock.now()) / 4);
     learn_time(written->key, soon);
-    if (!record(kRenewalMs, soon) && present_doubt(env_.clock, store_.now()))
+    if (!record(kRenewalMs, soon, dated) && present_doubt(env_.clock, store_.now()))
       next_attempt_ = Deadline::in(env_.clock, std::chrono::milliseconds(kRenewalMs));
     return {};
   }
   learn_time(written->key, deadline);
-  const Result<void> recorded = record(kRenewalMs, deadline);
+  const Result<void> recorded = record(kRenewalMs, deadline, dated);
   if (recorded) return {};
   return Error{ErrorCode::unavailable,
                "the clocks disagree, and that could not be recorded: " + recorded.error().message};
@@ -168,11 +181,12 @@ bool Doubts::is_covered(std::int64_t for_ms) {
          present->end_ms - Doubt::kCoversMs <= recorded_->end_ms;
 }
 
-Result<void> Doubts::record(std::int64_t for_ms, Deadline deadline) {
+Result<void> Doubts::record(std::int64_t for_ms, Deadline deadline,
+                            const std::optional<Doubt>& dated) {
   while (is_recording_) {
     if (!turn_.wait(deadline)) return Error{ErrorCode::timed_out, "the store did not answer"};
   }
-  if (is_covered(for_ms)) return {};
+  if (is_covered(for_ms) && covers_dates(recorded_, dated)) return {};
   is_recording_ = true;
   struct Turn {
     ~Turn() {
@@ -184,6 +198,10 @@ Result<void> Doubts::record(std::int64_t for_ms, Deadline deadline) {
   std::optional<Doubt> present;
   const auto add = [&](std::vector<Doubt>& doubts) {
     present = present_doubt(env_.clock, store_.now());
+    if (!covers_dates(present, dated)) {
+      SOMETIMES(env_.marks, "date: a doubt ended before it was recorded");
+      add_doubt(doubts, *dated);
+    }
     if (present) add_doubt(doubts, *present);
   };
   TRY(change(add, deadline));

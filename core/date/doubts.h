@@ -49,7 +49,8 @@ class Doubts {
  private:
   void learn_time(const Bytes& key, Deadline deadline);
   bool is_covered(std::int64_t for_ms);
-  Result<void> record(std::int64_t for_ms, Deadline deadline);
+  Result<void> record(std::int64_t for_ms, Deadline deadline,
+                      const std::optional<Doubt>& dated = {});
   Result<void> change(const std::function<void(std::vector<Doubt>&)>& edit, Deadline deadline);
   void settle(std::vector<Doubt>& doubts);
 
