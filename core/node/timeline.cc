@@ -147,7 +147,8 @@ bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const
   if (!peer.outlook) return false;
   const raft::Outlook& theirs = *peer.outlook;
   if (is_witness && theirs.epoch < own.outlook.epoch) return true;
-  // Such a peer stays connected, so it also recalls marks from after the seal.
+  // Such a peer stays connected while it keeps its writes, or waits to find out whether it has any.
+  // So it also recalls marks from after the seal.
   if (theirs.keeps_writes) return false;
   // Releases before 0.11.0 would go on serving after a refusal.
   const bool can_only_stop = !theirs.knows_forks && peer.version >= kVersionOfSuccessors;
