@@ -380,9 +380,10 @@ class Disaster : public DrawnEpisode {
     auto applied_before = applied_;
     const auto lives_before = lives();
     HttpResponse answer;
-    while (answer.status != 200) {
+    for (int broken_off = 0, refused = 0; answer.status != 200;) {
       const bool is_late = wait.is_over();
-      if (is_late && is_partial && answer.status == 0 && has("damage")) return {};
+      // A change of leaders may refuse any single request.
+      if (is_late && is_partial && broken_off > refused && has("damage")) return {};
       if (is_late && is_partial && does_move_wait_for_lost_machine()) {
         require(!JsonText(answer.body).text("/move/obstacle").empty(), "backup", "no reason",
                 "the refusal does not say what the move waits for: " + answer.body);
@@ -393,6 +394,7 @@ class Disaster : public DrawnEpisode {
       sleep(milliseconds(100));
       if (!is_partial) copied_until_ = now();
       answer = ask_admin(any_survivor(), request);
+      ++(answer.status == 0 ? broken_off : refused);
     }
     sleep(milliseconds(chance_.choose(300)));
     for (const auto& [group, members] : groups_) {
