@@ -226,12 +226,15 @@ void Cluster::start() {
       };
       const auto on_stopping = [&] {
         registration.clients_place = nullptr;
+        drained_.erase(number);
         (void)clients.fibers.join(Deadline::never());
       };
-      const auto ended = run_node(env, config, {.on_started = on_started,
-                                                .on_stopping = on_stopping,
-                                                .observer = observers_[number - 1].get(),
-                                                .console = &console_});
+      const auto ended = run_node(env, config,
+                                  {.on_started = on_started,
+                                   .on_stopping = on_stopping,
+                                   .on_drained = [&] { drained_.insert(number); },
+                                   .observer = observers_[number - 1].get(),
+                                   .console = &console_});
       if (ended) return;
       start_failures_[number - 1] = ended.error().message;
       env.log.event("node", "did not start: " + ended.error().message);

@@ -365,7 +365,14 @@ void HealedCore::stop_orderly() {
       config_.drain_timeout / (1'000'000 - options_.profile.drift_ppm_most) * 1'000'000 +
       milliseconds(500);
   const auto limit = context_.world.now() + bound;
-  const bool stopped = context_.run_until([&] { return running == 0; }, limit);
+  const auto has_ended = [&] { return running == 0; };
+  bool stopped = context_.run_until(has_ended, limit);
+  // A node that has used up its time still gets two seconds to save its state.
+  const auto is_saving = [this](std::size_t position) {
+    return !cluster_.machine(position + 1).is_running() || cluster_.is_drained(position + 1);
+  };
+  if (!stopped && std::ranges::all_of(stopping, is_saving))
+    stopped = context_.run_until(has_ended, limit + std::chrono::seconds(2));
   for (const std::size_t position : stopping) cluster_.machine(position + 1).set_on_ended({});
   if (!stopped) {
     context_.fail(
