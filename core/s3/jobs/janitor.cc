@@ -218,9 +218,11 @@ bool Janitor::is_over(std::int64_t since_ms, Duration span) const {
   const std::int64_t latest_ms =
       std::max(date::at_the_latest(context_.clock),
                date::of_rights(context_.clock, context_.store.log_now()));
-  if (since_ms > latest_ms + kFarAheadMs) return true;
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
-  return date::to_show(context_.clock) - since_ms >= ms;
+  if (since_ms <= latest_ms + kFarAheadMs) return date::to_show(context_.clock) - since_ms >= ms;
+  // If the cluster's date has stepped back, the log's time goes on from where that was.
+  const std::int64_t log_ms = kv::ms_of(context_.store.log_now());
+  return since_ms > log_ms + kFarAheadMs || log_ms - since_ms >= ms;
 }
 
 // --- blobs ---

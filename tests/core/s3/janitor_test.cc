@@ -291,6 +291,22 @@ TEST_F(S3CollectorTest, WhatAFastClockHasCondemnedGoesOnceTheDateIsRight) {
   }
 }
 
+TEST_F(S3CollectorTest, AGraceGoesByTheLogsTimeAfterTheDateHasSteppedBack) {
+  put(text_);
+  ask("DELETE", "/bucket/key");
+  collect();
+  Bytes& stored = store_.values.lower_bound(blob_records("bucket").from)->second.value;
+  BlobRecord record = *BlobRecord::decode(stored);
+  record.touched_ms = clock_.wall_ms() + 7'200'000;
+  stored = record.encode();
+  const std::int64_t grace_ms = kReaderGrace / std::chrono::milliseconds(1);
+  for (const auto& [passed_ms, left] : {std::pair(grace_ms / 2, 4U), std::pair(grace_ms, 0U)}) {
+    store_.version = kv::timestamp_of(record.touched_ms + passed_ms).value;
+    collect();
+    EXPECT_EQ(chunks(), left);
+  }
+}
+
 TEST_F(S3CollectorTest, AWriterThatIsGoneIsGivenUpAndOneThatComesBackTooLateIsRefused) {
   int writes = 0;
   store_.before_execute = [&] {
