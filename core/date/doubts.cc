@@ -48,7 +48,9 @@ std::optional<Doubt> doubt_of_dates(std::optional<Doubt> doubt) {
 }
 
 bool covers_dates(const std::optional<Doubt>& doubt, const std::optional<Doubt>& dated) {
-  return !dated || (doubt && doubt->dates_from_ms <= dated->dates_from_ms + kDatedBeforeMs / 2);
+  if (!dated) return true;
+  return doubt && doubt->dates_from_ms <= dated->dates_from_ms + kDatedBeforeMs / 2 &&
+         dated->seen_ms <= doubt->seen_ms + Doubt::kCoversMs;
 }
 
 std::string span_text(std::int64_t ms) {
