@@ -163,14 +163,15 @@ Result<void> RaftNode::rewrite_stuck_logs() {
     std::uint64_t needed = 0;
     for (const auto& [other, group] : groups_) needed += bytes_on_disk(group->core.log());
     // Otherwise the same entries could be written again and again, to gain little.
-    const std::uint64_t allowed =
-        disk_is_full_ ? std::min(options_.wal_bytes_max, options_.disk_reserve_bytes)
-                      : options_.wal_bytes_max;
-    if (persistence_.bytes() <= std::max(allowed, 2 * needed)) break;
+    const bool is_long = persistence_.bytes() > options_.wal_bytes_max;
+    const bool needs_room = disk_is_full_ && persistence_.bytes() > options_.disk_reserve_bytes;
+    if (persistence_.bytes() <= 2 * needed || !(is_long || needs_room)) break;
     const auto found = groups_.find(id);
     if (found == groups_.end() || !is_stuck(found->second->core, found->second->last_applied)) {
       continue;
     }
+    // A full disk may not be able to begin a new part, and then gains nothing.
+    if (!is_long && std::exchange(found->second->was_rewritten_for_room, true)) continue;
     const Log& log = found->second->core.log();
     // A batch that finds no space blocks the log of all groups.
     const auto free = env_.disk.free_bytes();
@@ -216,6 +217,7 @@ void RaftNode::space_loop() {
       if (auto done = compact(true); !done) reserved_.give_back();
     } else {
       reserved_.reserve();
+      for (const auto& [id, group] : groups_) group->was_rewritten_for_room = false;
       if (idle.is_save_due(state_machine_.unsaved_changes(), env_.clock.now())) {
         SOMETIMES(env_.marks, "raft: an idle node saved its state");
         if (auto done = compact(false); !done) look_for_space(true);

@@ -134,6 +134,11 @@ Result<void> RaftNode::seal(GroupId id, Deadline deadline) {
   while (!core.promises_are_durable()) {
     if (!group.stable_changed.wait(deadline)) return late;
   }
+  // A snapshot is in the state before the core knows of it, and a salvage would replace it.
+  while (core.needs_snapshot() && group.chunks_queued > 0) {
+    if (env_.clock.now() >= deadline.at) return late;
+    env_.scheduler.sleep_for(std::chrono::milliseconds(1));
+  }
   to_apply_.push_back({&group, CommitLog{}});
   to_apply_changed_.notify_one();
   while (!core.needs_snapshot() && group.last_applied < core.last_applicable()) {

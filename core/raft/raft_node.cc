@@ -45,6 +45,8 @@ void RaftNode::add_group(GroupId group, const Options& options, Recovered recove
   CHECK(is_new);
   const Raft& core = find(group).core;
   observe(find(group));
+  // A restart forgets which entries only a seal has committed.
+  if (core.is_replaced()) find(group).committed_before_seal = core.log_start().index;
   if (core.needs_snapshot()) {
     SOMETIMES(env_.marks, "raft: state lost, asks for a snapshot");
     env_.log.event("raft",

@@ -81,6 +81,7 @@ struct RaftNode::Group {
   std::size_t chunks_queued = 0;  // Chunks of snapshots that the applier has not finished with.
   // A seal commits the entries after this one, although no majority may have them.
   std::optional<LogIndex> committed_before_seal;
+  bool was_rewritten_for_room = false;      // It is cleared once the disk has room again.
   Instant deadline = Deadline::never().at;  // Its place in RaftNode::deadlines_.
 
   // Callers that wait, each on its own stack.

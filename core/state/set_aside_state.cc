@@ -271,10 +271,13 @@ Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
   TRY(write([&] { return run_for_store(writer, sql::kAddGarbage, row.store); }));
   GroupClock clock;
   const auto ranges = copy_rows(old, group, row.store, unsure, clock);
+  // Raft goes on from a snapshot that has come meanwhile, so older rows must not replace it.
+  const auto check_state = [&]() -> Result<void> {
+    if (parts_.group(group).label.index == replaced) return {};
+    return Error{ErrorCode::conflict, "a snapshot has replaced " + to_string(group)};
+  };
   const auto finish = [&]() -> Result<void> {
-    // Raft goes on from a snapshot that has come meanwhile, so older rows must not replace it.
-    if (parts_.group(group).label.index != replaced)
-      return Error{ErrorCode::conflict, "a snapshot has replaced " + to_string(group)};
+    TRY(check_state());
     for (const auto& [number, token, outcome] : tokens) {
       TRY(writer.put_token(row.store, number, token, outcome));
     }
@@ -282,8 +285,11 @@ Result<void> StateStore::SetAside::salvage(GroupId group, UnsureRows* unsure) {
     TRY(writer.put(row.store, kMissingRangesRow, 0, packed(*ranges)));
     return run_for_store(writer, sql::kDropGarbage, row.store);
   };
-  Result<void> done = ranges ? note_write(install(group, row, finish)) : ranges.error();
-  if (done || done.error().code != ErrorCode::no_space) return done;
+  Result<void> done = ranges ? check_state() : ranges.error();
+  if (done) done = note_write(install(group, row, finish));
+  if (done ||
+      (done.error().code != ErrorCode::no_space && done.error().code != ErrorCode::conflict))
+    return done;
   // The rows so far would keep their pages and their large values until the next start.
   const FiberLock::Hold writing(writer.lock);
   const auto saved = writer.committed().find(group);
