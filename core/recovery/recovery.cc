@@ -48,18 +48,20 @@ std::vector<Fork> forks_of(const Plan& planned, const Survey& survey, raft::Epoc
   return forks;
 }
 
-// Returns the other nodes that may have rows or entries of the group. A former member counts only
-// if it is connected, because two siblings that share no group may never dial each other.
+// Returns the other nodes that may have rows or entries of the group. An outdated former member
+// counts only if it is connected, because two siblings that share no group may never dial each
+// other.
 std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node) {
   const Replica* const best = survey.best_replica(group);
-  const auto is_out_of_reach = [&](NodeId other) {
-    return core_of(node) > 0 && core_of(other) > 0 && best != nullptr &&
-           best->configuration.find(other) == nullptr &&
-           std::ranges::count(survey.reports().at(node).connected, other) == 0;
+  const auto is_out_of_reach = [&](const Replica& other) {
+    return core_of(node) > 0 && core_of(other.node) > 0 && best != nullptr &&
+           survey.is_outdated(other) && !best->configuration.members.empty() &&
+           best->configuration.find(other.node) == nullptr &&
+           std::ranges::count(survey.reports().at(node).connected, other.node) == 0;
   };
   std::vector<NodeId> donors;
   for (const Replica* const replica : survey.replicas_of(group)) {
-    if (replica->node != node && replica->last_index.value > 0 && !is_out_of_reach(replica->node))
+    if (replica->node != node && replica->last_index.value > 0 && !is_out_of_reach(*replica))
       donors.push_back(replica->node);
   }
   return donors;
