@@ -13,6 +13,7 @@
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/dynamodb/values/item_record.h"
 #include "core/kv/group_machine.h"
+#include "core/kv/tokens.h"
 #include "core/raft/epoch.h"
 #include "scenarios/node/oracles/map_rows.h"
 
@@ -36,8 +37,10 @@ class ItemLog::Replica : public kv::MapRows {
     auto* const batch = std::get_if<kv::Batch>(&stamped.command);
     if (batch == nullptr) {
       CHECK(machine_.apply(stamped.stamp, stamped.command).has_value());
-    } else if (batch->token.empty() || !tokens_.contains(batch->token)) {
-      if (machine_.apply(stamped.stamp, *batch)->outcome) tokens_.insert(batch->token);
+    } else if (!remembers(batch->token)) {
+      const Bytes token = batch->token;
+      if (machine_.apply(stamped.stamp, *batch)->outcome && !token.empty())
+        tokens_[token] = tokens_taken_++;
     }
   }
 
@@ -45,10 +48,17 @@ class ItemLog::Replica : public kv::MapRows {
   std::vector<Bytes> written;  // By the last command.
 
  private:
+  // A client's retry acts again once the ring has lost its token.
+  bool remembers(const Bytes& token) const {
+    const auto found = tokens_.find(token);
+    return found != tokens_.end() && tokens_taken_ - found->second <= kv::kTokensRemembered();
+  }
+
   Marks marks_;
   kv::GroupMemory memory_;
   kv::GroupMachine machine_{*this, memory_, marks_};
-  std::set<Bytes> tokens_;
+  std::map<Bytes, std::uint64_t> tokens_;  // Each has its number.
+  std::uint64_t tokens_taken_ = 0;
 };
 
 ItemLog::ItemLog() = default;

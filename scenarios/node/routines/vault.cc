@@ -31,8 +31,10 @@ class VaultRoutine : public Routine {
   static constexpr const char* kDeadLetters = "vault_dead";
   static constexpr const char* kListings[] = {"list-type=2", "versions"};
   static constexpr std::size_t kRewritten = 4;  // Every fourth record is overwritten.
+  static constexpr std::int64_t kKeptSeconds = 95 * 3600;  // This is just below the default.
 
   bool set_up() override {
+    begun_s_ = wall_s();
     const std::string policy = fmt::format(
         R"(,"RedrivePolicy":"{{\"deadLetterTargetArn\":\"{}\",\"maxReceiveCount\":2}}")",
         queue_arn(kDeadLetters));
@@ -215,8 +217,11 @@ class VaultRoutine : public Routine {
     for (const ClusterClient::Message& message : client().receive_messages(kFifo).value) {
       const auto name_of = [](std::size_t at) { return fmt::format("{}f{:02}", kVaultMark, at); };
       // The retention of the first messages may be over.
-      const bool may_skip = ground_.do_days_pass && next == 0;
-      while (may_skip && name_of(next + 1) <= message.body) ++next;
+      const bool may_skip =
+          next == 0 && ground_.do_days_pass && wall_s() - begun_s_ >= kKeptSeconds;
+      for (std::size_t at = 1; may_skip && at < 100; ++at) {
+        if (message.body.starts_with(name_of(at))) next = at;
+      }
       const std::string name = name_of(next++);
       if (!message.body.starts_with(name)) blame_gap("a FIFO group passed over " + name);
       unreceived_.erase(name);
@@ -322,6 +327,7 @@ class VaultRoutine : public Routine {
   std::vector<std::string> registers_;  // The names of objects and items.
   std::map<std::string, RegisterHistory> histories_;
   std::set<std::string> unreceived_;
+  std::int64_t begun_s_ = 0;
   std::set<std::string> absent_;
   std::map<std::string, std::string> good_copies_;  // By the name of the record.
 };

@@ -219,9 +219,9 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
     second_leap_at_ = world_.now() + kTimeForLeap;
   }
   // While the clocks differ by a minute, the node is in doubt, and a leap rightly does not age what
-  // was written just before it. The next leap must.
+  // was written just before it. A doubt of a recovery's only voter may outlast several leaps.
   if (second_leap_at_ && world_.now() >= *second_leap_at_) {
-    second_leap_at_.reset();
+    second_leap_at_ = world_.now() + kTimeForLeap;
     calendar_.pass_days(kDaysUntilDue);
   }
   client.env.scheduler.sleep_for(std::chrono::milliseconds(200));

@@ -41,7 +41,9 @@ struct Moment {
 
 class Monitor : public DrawnEpisode {
  public:
-  explicit Monitor(StormDraft& draft) : DrawnEpisode(draft, "monitor") {}
+  explicit Monitor(StormDraft& draft)
+      : DrawnEpisode(draft, "monitor"),
+        may_hide_clocks_(draft.has("mixed_versions") && !draft.needs(kToldMarks)) {}
 
   void before_faults() override {
     client_.start([this](Env& env) {
@@ -349,11 +351,12 @@ class Monitor : public DrawnEpisode {
     if (std::ranges::any_of(seen.processes, is_down)) codes.insert({"unreachable", "placement"});
     if (std::ranges::any_of(seen.members, is_weak)) codes.insert({"redundancy", "placement"});
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
-    // The others surely outvote a wrong clock only if all of them are right, and tell their clocks.
-    const auto is_machine = [](const auto& each) { return core_of(each.first) == 0; };
-    const bool may_lack_majority = codes.contains("unreachable") || has("mixed_versions") ||
-                                   count_wrong_clocks(seen) > 1 ||
-                                   std::ranges::count_if(seen.processes, is_machine) < 3;
+    // The right clocks surely outvote the wrong ones only if they are a majority, and are told.
+    const auto is_machine = [](NodeId id) { return core_of(id) == 0; };
+    const std::ptrdiff_t machines =
+        std::ranges::count_if(seen.members.at(GroupId(0)).nodes(), is_machine);
+    const bool may_lack_majority = codes.contains("unreachable") || may_hide_clocks_ ||
+                                   machines < 3 || 2 * count_wrong_clocks(seen) >= machines;
     if (span_of_clocks_ms(seen) > 50'000 && may_lack_majority) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.
@@ -363,6 +366,7 @@ class Monitor : public DrawnEpisode {
     return codes;
   }
 
+  const bool may_hide_clocks_;
   const ClusterOracles& oracles_ = storm_.oracles();
   sim::TrueTime members_changed_;
   std::int64_t widest_clocks_ms_ = 0;
