@@ -48,21 +48,11 @@ std::vector<Fork> forks_of(const Plan& planned, const Survey& survey, raft::Epoc
   return forks;
 }
 
-// Returns the other nodes that may have rows or entries of the group. An outdated former member
-// counts only if it is connected, because two siblings that share no group may never dial each
-// other.
+// Returns the other nodes that may have rows or entries of the group.
 std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node) {
-  const Replica* const best = survey.best_replica(group);
-  const auto is_out_of_reach = [&](const Replica& other) {
-    return core_of(node) > 0 && core_of(other.node) > 0 && best != nullptr &&
-           survey.is_outdated(other) && !best->configuration.members.empty() &&
-           best->configuration.find(other.node) == nullptr &&
-           std::ranges::count(survey.reports().at(node).connected, other.node) == 0;
-  };
   std::vector<NodeId> donors;
   for (const Replica* const replica : survey.replicas_of(group)) {
-    if (replica->node != node && replica->last_index.value > 0 && !is_out_of_reach(*replica))
-      donors.push_back(replica->node);
+    if (replica->node != node && replica->last_index.value > 0) donors.push_back(replica->node);
   }
   return donors;
 }
