@@ -31,7 +31,8 @@ class VaultRoutine : public Routine {
   static constexpr const char* kDeadLetters = "vault_dead";
   static constexpr const char* kListings[] = {"list-type=2", "versions"};
   static constexpr std::size_t kRewritten = 4;  // Every fourth record is overwritten.
-  static constexpr std::int64_t kKeptSeconds = 95 * 3600;  // This is just below the default.
+  // This is 95 hours, just below the default retention.
+  static constexpr std::int64_t kKeptSeconds = 342'000;
 
   bool set_up() override {
     begun_s_ = wall_s();
