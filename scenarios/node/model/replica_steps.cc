@@ -158,6 +158,14 @@ void ReplicaSteps::restart() {
                .replica = self_,
                .node = vote_of(replica_.recovered),
                .term = replica_.recovered.current_term.value});
+  // A node that has stored no term does not wait. That is right if it has answered no round.
+  std::erase_if(directory_.heard_at, [this](const auto& heard) {
+    const raft::Term term = heard.first;
+    const bool is_void = replica_.recovered.current_term == raft::Term() &&
+                         group_.model_of(term).term(term.value).parts[self_].echoed == 0;
+    if (is_void) take(Kind::wait, term);
+    return is_void;
+  });
   // A process cannot know how long it was down, so its waits begin again.
   for (auto& [term, at] : directory_.heard_at) at = replica_.clock.now();
 }
