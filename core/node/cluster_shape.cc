@@ -337,7 +337,8 @@ void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateS
     if (raft.core(group).is_removed()) continue;
     for (const NodeId id : raft.core(group).configuration().nodes()) members.insert(id);
   }
-  // Nobody else can find such a node. But a former member must ask it, or give it rows in a merge.
+  // No other sibling can find one that the default group lacks, so that one dials them all. A
+  // former member of its groups must ask it about the removal, or give it rows in a merge.
   const bool is_listed = raft.core(GroupId(0)).configuration().find(config_.node_id) != nullptr;
   if (!is_listed && !members.empty() && core_of(config_.node_id) > 0) {
     for (std::size_t core = 1; core < config_.cores; ++core) {

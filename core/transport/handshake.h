@@ -81,7 +81,7 @@ struct Outlook {
   Term last_term = {};
   // Releases up to 0.11.0 do not tell these (core/node/holds.h).
   bool knows_forks = false;
-  bool keeps_writes = false;  // It enters no later epoch.
+  bool keeps_writes = false;  // It enters no later epoch before it has found that safe.
 };
 
 // Two nodes that have come to terms.
