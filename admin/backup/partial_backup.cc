@@ -62,8 +62,11 @@ Result<Source> try_to_open(const BackupGround& ground, const recovery::Survey& s
     leaders[group] = *leader;
   }
   TRY(auto moment, ground.parts.gather(leaders, gaps.at, deadline, gaps.absent));
-  TRY(const kv::ShardMap after,
-      ground.recovery.shard_map(ground.recovery.survey(deadline), deadline));
+  const recovery::Survey later = ground.recovery.survey(deadline);
+  for (const GroupId group : gaps.absent) {
+    if (!later.is_lost(group)) return Error{ErrorCode::conflict, to_string(group) + " is back"};
+  }
+  TRY(const kv::ShardMap after, ground.recovery.shard_map(later, deadline));
   if (after != map) return Error{ErrorCode::conflict, "a shard has moved"};
   ground.env.log.event("admin", "a backup is being taken without " + backup::names_of(gaps.absent));
   const kv::Timestamp at = gaps.at;
