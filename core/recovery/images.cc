@@ -150,10 +150,23 @@ Result<void> check_shards_agree(const Survey& sealed, const kv::ShardMap& map, c
   return {};
 }
 
-ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch) {
-  ResumePoint point{.epoch = epoch};
-  for (const auto& [node, report] : sealed.reports()) {
-    point.last_stamp = std::max(point.last_stamp, last_stamp_of(report));
+ResumePoint unfinished_point(const Survey& before, const std::set<GroupId>& lost,
+                             const ResumePoint& stored) {
+  const auto is_only_sealed = [&](GroupId group) {
+    const Replica* const best = before.best_replica(group);
+    return before.epoch_of(group) >= stored.epoch &&
+           (best == nullptr || raft::epoch_of(best->last_term) < stored.epoch);
+  };
+  return std::ranges::all_of(lost, is_only_sealed) ? stored : ResumePoint();
+}
+
+ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
+                         const ResumePoint& unfinished) {
+  ResumePoint point = unfinished;
+  point.epoch = epoch;
+  for (const GroupId group : unfinished.epoch == raft::Epoch() ? sealed.groups() : lost) {
+    for (const Replica* const replica : sealed.replicas_of(group))
+      point.last_stamp = std::max(point.last_stamp, replica->last_command.stamp);
   }
   for (const GroupId group : lost) {
     const Replica* const best = sealed.best_replica(group);

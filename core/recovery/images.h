@@ -42,6 +42,13 @@ Result<void> check_logs_agree(const Survey& survey, const std::set<GroupId>& los
 // between the images. Errors: corrupt, those of `ask`.
 Result<void> check_shards_agree(const Survey& sealed, const kv::ShardMap& map, const AskNode& ask);
 
-ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch);
+// Returns `stored` if its recovery has broken off before the lost groups, and else an empty point.
+ResumePoint unfinished_point(const Survey& before, const std::set<GroupId>& lost,
+                             const ResumePoint& stored);
+
+// The groups that an unfinished recovery has begun may have served since. Their writes are of the
+// new timeline, and so they do not move its point.
+ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
+                         const ResumePoint& unfinished);
 
 }  // namespace keelson::recovery

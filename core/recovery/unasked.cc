@@ -44,6 +44,25 @@ Result<std::set<NodeId>> rolled_back_voters(const Survey& survey,
   return rolled_back;
 }
 
+// A recovery from images also seals a group that is younger than those. If it breaks off just
+// before that group, no rollback explains what is left. Returns the nodes that have run from
+// images.
+std::set<NodeId> images_behind_empty_groups(const Survey& survey, const Plan& planned) {
+  const auto& move = survey.newest_map().move();
+  const auto is_left_over = [&](const GroupPlan& one) {
+    const bool is_in_move = move && (move->source == one.group || move->target == one.group);
+    return survey.best_replica(one.group) == nullptr && one.loss == Loss::nothing && !is_in_move &&
+           survey.epoch_of(one.group) != raft::Epoch();
+  };
+  if (!planned.rooms.empty() || !std::ranges::all_of(planned.groups, is_left_over)) return {};
+  std::set<NodeId> images;
+  for (const auto& [id, report] : survey.reports()) {
+    if (!report.can_resume) return {};
+    if (report.is_of_image) images.insert(id);
+  }
+  return images;
+}
+
 Result<void> plan_merge(const Survey& survey, Plan& planned) {
   CHECK(!planned.rooms.empty());
   if (!planned.silent.empty()) return obstacle_at(*planned.silent.begin(), "does not answer");
@@ -76,6 +95,7 @@ Result<void> plan_unasked(const Survey& survey, Plan& planned) {
       return Error{ErrorCode::conflict, "no node has all the data of " + to_string(one.group)};
     if (voters) rolled_back.merge(*voters);
   }
+  if (rolled_back.empty()) rolled_back = images_behind_empty_groups(survey, planned);
   planned.is_of_images = !rolled_back.empty();
   const auto begins_empty = [](const GroupPlan& one) { return one.last_index.value == 0; };
   if (!planned.is_of_images &&

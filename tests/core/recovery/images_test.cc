@@ -83,6 +83,51 @@ TEST(ResumePlanTest, AnEmptyGroupThatStillNamesTheOldDirectoriesBeginsAnew) {
   EXPECT_EQ(planned.groups[0].members.voters_count(), 3U);
 }
 
+// g0 has gone on from the images. g1 is younger than they are, so it names today's directories.
+TEST(ResumePlanTest, ARecoveryThatBrokeOffBeforeAnEmptyGroupIsFinished) {
+  const std::pair<bool, void (*)(NodeReport&)> rows[] = {
+      {true, [](NodeReport&) {}},
+      {false, [](NodeReport& one) { one.is_of_image = false; }},
+      {false, [](NodeReport& one) { one.can_resume = false; }},
+      {false, [](NodeReport& one) { one.replicas[1].term = raft::Term(); }},
+      {false, [](NodeReport& one) {
+         one.shards = kv::ShardMap::of(5, {{"", GroupId(0)}, {"m", GroupId(1)}}, {});
+       }}};
+  for (const auto& [is_finished, change] : rows) {
+    Reports reports = three_images();
+    for (NodeReport& report : reports) {
+      for (const NodeReport& each : reports)
+        report.replicas[0].configuration.members[each.id].incarnation = each.incarnation;
+      report.replicas.push_back({.group = GroupId(1),
+                                 .term = raft::first_term_of(raft::Epoch(1025)),
+                                 .configuration = report.replicas[0].configuration});
+      change(report);
+    }
+    const Plan planned = plan_unasked_for(reports);
+    ASSERT_EQ(planned.ids(), std::set{GroupId(1)});
+    EXPECT_EQ(!planned.obstacle && planned.runner == NodeId(1), is_finished);
+  }
+}
+
+// A machine that comes too late is refused only if its last write is after the point.
+TEST(ResumePlanTest, WritesBetweenTwoAttemptsDoNotMoveThePoint) {
+  const ResumePoint first{raft::Epoch(1025), kv::Timestamp(35), kv::Timestamp(40)};
+  for (const bool is_sealed : {true, false}) {
+    Reports reports = three_images();
+    for (NodeReport& report : reports) {
+      report.replicas.push_back(report.replicas[0]);
+      report.replicas[1].group = GroupId(1);
+      if (is_sealed) report.replicas[1].term = raft::first_term_of(first.epoch);
+      report.replicas[0].last_command.stamp = kv::Timestamp(900);
+    }
+    const Survey survey = survey_of(reports);
+    const ResumePoint point = resume_point(survey, {GroupId(1)}, raft::Epoch(2049),
+                                           unfinished_point(survey, {GroupId(1)}, first));
+    EXPECT_EQ(point.last_stamp, kv::Timestamp(is_sealed ? 40 : 900));
+    EXPECT_EQ(point.last_write, kv::Timestamp(is_sealed ? 35 : 30));
+  }
+}
+
 TEST(ResumePlanTest, TheBestLogMustContinueTheOthers) {
   struct Row {
     const char* what;
