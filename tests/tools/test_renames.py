@@ -9,7 +9,9 @@ from tests.tools.suite_support import build_suite, gate_flags
 pytestmark = NEEDS_X86
 GATE = (*gate_flags(30), "--explain", "0", "--before", "old", "--search", "2s", "--")
 
+# The calls in `sell` make half of the seeds fail. With a rare race, the verdict would depend on the machine's speed.
 SEATS = """
+import os
 import threading
 import unittest
 
@@ -19,6 +21,8 @@ class Hall:
 
     def sell(self):
         seat = self.sold
+        for _ in range(12):
+            os.getppid()
         self.sold = seat + 1
 
     def taken(self):
