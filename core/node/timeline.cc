@@ -33,7 +33,9 @@ constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
                     field(8, &StoredTimeline::sealed_at, &raft::LogMark::synced),
                     field(9, &StoredTimeline::refused_by_any),
                     field(10, &StoredTimeline::successors), field(11, &StoredTimeline::forks),
-                    field(12, &StoredTimeline::holds), field(13, &StoredTimeline::ended_holds));
+                    field(12, &StoredTimeline::holds), field(13, &StoredTimeline::ended_holds),
+                    field(14, &StoredTimeline::resumed, &Point::earlier_epoch),
+                    field(15, &StoredTimeline::resumed, &Point::earlier_stamp));
 }
 
 namespace {
@@ -180,7 +182,7 @@ bool Timeline::is_beyond_forks(const raft::Outlook& theirs) const {
 
 // True if the peer has no write that the recovery from images lacked, and serves no other cluster.
 bool Timeline::is_within_point(const raft::Outlook& theirs, const Own& own) const {
-  return theirs.last_stamp <= stored_.resumed.last_stamp.value &&
+  return theirs.last_stamp <= last_stamp_for(stored_.resumed, theirs.epoch).value &&
          (theirs.leader == raft::RunId() || theirs.leader == own.outlook.leader);
 }
 
@@ -391,8 +393,9 @@ Result<void> Timeline::store_image(Incarnation renewed) {
   return store();
 }
 
-Result<void> Timeline::store_point(const recovery::ResumePoint& point) {
-  stored_.resumed = point;
+Result<void> Timeline::store_point(const recovery::ResumePoint& point,
+                                   const std::set<raft::Epoch>& begun) {
+  stored_.resumed = point_after(stored_.resumed, begun.contains(stored_.resumed.epoch), point);
   return store();
 }
 

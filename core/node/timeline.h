@@ -142,7 +142,8 @@ class Timeline {
 
   // Errors of both: io_error, no_space.
   Result<void> store_image(Incarnation renewed);
-  Result<void> store_point(const recovery::ResumePoint& point);
+  // `begun` has the epochs in which this node's logs end.
+  Result<void> store_point(const recovery::ResumePoint& point, const std::set<raft::Epoch>& begun);
   // True if the directory has this incarnation because of a rollback, and not of a damaged log.
   bool is_of_image(Incarnation directory) const { return stored_.of_image == directory; }
   const recovery::ResumePoint& resumed() const { return stored_.resumed; }

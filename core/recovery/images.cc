@@ -150,29 +150,30 @@ Result<void> check_shards_agree(const Survey& sealed, const kv::ShardMap& map, c
   return {};
 }
 
-ResumePoint unfinished_point(const Survey& before, const std::set<GroupId>& lost,
-                             const ResumePoint& stored) {
-  const auto is_only_sealed = [&](GroupId group) {
-    const Replica* const best = before.best_replica(group);
-    return before.epoch_of(group) >= stored.epoch &&
-           (best == nullptr || raft::epoch_of(best->last_term) < stored.epoch);
-  };
-  return std::ranges::all_of(lost, is_only_sealed) ? stored : ResumePoint();
-}
-
-ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
-                         const ResumePoint& unfinished) {
-  ResumePoint point = unfinished;
-  point.epoch = epoch;
-  for (const GroupId group : unfinished.epoch == raft::Epoch() ? sealed.groups() : lost) {
-    for (const Replica* const replica : sealed.replicas_of(group))
-      point.last_stamp = std::max(point.last_stamp, replica->last_command.stamp);
+ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch) {
+  ResumePoint point{.epoch = epoch};
+  for (const auto& [node, report] : sealed.reports()) {
+    point.last_stamp = std::max(point.last_stamp, last_stamp_of(report));
   }
   for (const GroupId group : lost) {
     const Replica* const best = sealed.best_replica(group);
     if (best != nullptr) point.last_write = std::max(point.last_write, best->last_command.stamp);
   }
   return point;
+}
+
+ResumePoint point_after(const ResumePoint& stored, bool has_begun_a_group, ResumePoint next) {
+  const bool is_kept = has_begun_a_group && stored.epoch < next.epoch;
+  next.earlier_epoch = is_kept ? stored.epoch : stored.earlier_epoch;
+  next.earlier_stamp = is_kept ? stored.last_stamp : stored.earlier_stamp;
+  // Only empty groups were left.
+  if (is_kept && next.last_write == kv::Timestamp()) next.last_write = stored.last_write;
+  return next;
+}
+
+kv::Timestamp last_stamp_for(const ResumePoint& point, raft::Epoch its_epoch) {
+  if (its_epoch >= point.earlier_epoch) return point.last_stamp;
+  return std::min(point.earlier_stamp, point.last_stamp);
 }
 
 }  // namespace keelson::recovery

@@ -25,7 +25,17 @@ struct ResumePoint {
   raft::Epoch epoch = {};
   kv::Timestamp last_write = {};  // The newest command of the recovered groups.
   kv::Timestamp last_stamp = {};  // The newest command of any group, on any node that took part.
+  // The same for the last earlier recovery that has begun a group. Each node sets these by itself.
+  raft::Epoch earlier_epoch = {};
+  kv::Timestamp earlier_stamp = {};
 };
+
+// Returns what a node stores in place of `stored`. A second attempt's point includes the writes of
+// the groups that the first has begun. So it says nothing about a machine that has missed both.
+ResumePoint point_after(const ResumePoint& stored, bool has_begun_a_group, ResumePoint next);
+
+// A machine whose latest epoch is this one has lost nothing if it has no write after the result.
+kv::Timestamp last_stamp_for(const ResumePoint& point, raft::Epoch its_epoch);
 
 LastCommand last_command_of(const raft::Raft& core, const kv::GroupMemory& memory);
 
@@ -42,13 +52,6 @@ Result<void> check_logs_agree(const Survey& survey, const std::set<GroupId>& los
 // between the images. Errors: corrupt, those of `ask`.
 Result<void> check_shards_agree(const Survey& sealed, const kv::ShardMap& map, const AskNode& ask);
 
-// Returns `stored` if its recovery has broken off before the lost groups, and else an empty point.
-ResumePoint unfinished_point(const Survey& before, const std::set<GroupId>& lost,
-                             const ResumePoint& stored);
-
-// The groups that an unfinished recovery has begun may have served since. Their writes are of the
-// new timeline, and so they do not move its point.
-ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
-                         const ResumePoint& unfinished);
+ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch);
 
 }  // namespace keelson::recovery

@@ -131,12 +131,12 @@ Result<std::vector<Recovered>> Recovery::run(const Order& order, Deadline deadli
   if (!order.is_unasked) request.forks = forks_of(planned, before, epoch);
   TRY(const Survey sealed, seal_and_merge(before, request, deadline));
   TRY(check_loss_is_planned(planned, order, sealed));
-  return begin_epoch(planned, order, before, sealed, epoch, deadline);
+  return begin_epoch(planned, order, sealed, epoch, deadline);
 }
 
 Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const Order& order,
-                                                     const Survey& before, const Survey& sealed,
-                                                     raft::Epoch epoch, Deadline deadline) {
+                                                     const Survey& sealed, raft::Epoch epoch,
+                                                     Deadline deadline) {
   CHECK(is_recovering_ && !planned.obstacle);
   const std::set<GroupId> lost = planned.ids();
   TRY(kv::ShardMap map, shard_map(sealed, deadline));
@@ -147,7 +147,7 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     beginnings.push_back(std::move(beginning));
   }
   TRY(check_founders(sealed, order, beginnings, deadline));
-  if (planned.is_of_images) TRY(store_point(before, sealed, lost, epoch, deadline));
+  if (planned.is_of_images) TRY(store_point(sealed, lost, epoch, deadline));
   if (lost.contains(kGroupOfMap)) {
     // Nodes keep the map with the highest version, and one that returns may have seen later ones.
     map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
@@ -260,12 +260,9 @@ Result<void> Recovery::check_founders(const Survey& sealed, const Order& order,
 
 // From now on each node refuses a latecomer that has more. One that has got in before must take
 // part, or it would be overwritten.
-Result<void> Recovery::store_point(const Survey& before, const Survey& sealed,
-                                   const std::set<GroupId>& lost, raft::Epoch epoch,
-                                   Deadline deadline) {
-  const ResumePoint point =
-      resume_point(sealed, lost, epoch, unfinished_point(before, lost, options_.stored_point()));
-  TRY(const Survey stored, seal(sealed, {.point = point}, deadline));
+Result<void> Recovery::store_point(const Survey& sealed, const std::set<GroupId>& lost,
+                                   raft::Epoch epoch, Deadline deadline) {
+  TRY(const Survey stored, seal(sealed, {.point = resume_point(sealed, lost, epoch)}, deadline));
   for (const auto& [node, report] : stored.reports()) {
     for (const NodeId peer : report.connected) {
       if (sealed.reports().contains(peer)) continue;

@@ -48,12 +48,11 @@ struct Options {
   Duration election_timeout;
   // A doubtful row gets a lost value if this is true. See Merge::finish().
   std::function<bool(BytesView key)> holds_data = {};
-  // These five are answered by core/node/timeline.h. The last may suspend.
+  // These four are answered by core/node/timeline.h. The last may suspend.
   std::function<bool(Incarnation)> is_of_image = [](Incarnation) { return false; };
   std::function<bool()> has_namesake = [] { return false; };
   std::function<void(raft::Epoch)> note_seal = [](raft::Epoch) {};
-  std::function<ResumePoint()> stored_point = [] { return ResumePoint(); };
-  std::function<Result<void>(const ResumePoint&)> store_point = {};
+  std::function<Result<void>(const ResumePoint&, const std::set<raft::Epoch>&)> store_point = {};
   RemainsOf remains_of = {};
   std::uint64_t disk_reserve_bytes = 0;
   std::function<bool()> has_successor = [] { return false; };  // See core/node/timeline.h.
@@ -141,14 +140,14 @@ class Recovery {
 
   // recovery.cc: the node that runs the recovery.
   Result<std::vector<Recovered>> begin_epoch(const Plan& planned, const Order& order,
-                                             const Survey& before, const Survey& sealed,
-                                             raft::Epoch epoch, Deadline deadline);
+                                             const Survey& sealed, raft::Epoch epoch,
+                                             Deadline deadline);
   Result<Beginning> catch_up(const Survey& sealed, GroupId group, Deadline deadline);
   Result<Reply> refound(const Beginning& beginning, const RefoundRequest& request,
                         Deadline deadline);
   AskNode asker(Deadline deadline);
-  Result<void> store_point(const Survey& before, const Survey& sealed,
-                           const std::set<GroupId>& lost, raft::Epoch epoch, Deadline deadline);
+  Result<void> store_point(const Survey& sealed, const std::set<GroupId>& lost, raft::Epoch epoch,
+                           Deadline deadline);
   Result<void> check_founders(const Survey& sealed, const Order& order,
                               const std::vector<Beginning>& beginnings, Deadline deadline);
   Result<Survey> seal_and_merge(const Survey& before, const ReportRequest& request,

@@ -31,7 +31,6 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
   options.disk_reserve_bytes = config.disk_reserve_bytes;
   Timeline& timeline = directory.timeline();
   options.is_of_image = std::bind_front(&Timeline::is_of_image, &timeline);
-  options.stored_point = std::bind_front(&Timeline::resumed, &timeline);
   options.store_point = std::bind_front(&Timeline::store_point, &timeline);
   options.note_seal = [&directory](raft::Epoch epoch) {
     directory.timeline().note_seal(epoch, directory.marks().own());

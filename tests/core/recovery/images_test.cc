@@ -110,21 +110,25 @@ TEST(ResumePlanTest, ARecoveryThatBrokeOffBeforeAnEmptyGroupIsFinished) {
 }
 
 // A machine that comes too late is refused only if its last write is after the point.
-TEST(ResumePlanTest, WritesBetweenTwoAttemptsDoNotMoveThePoint) {
+TEST(ResumePlanTest, WritesBetweenTwoAttemptsExcuseNoMachineThatMissedBoth) {
   const ResumePoint first{raft::Epoch(1025), kv::Timestamp(35), kv::Timestamp(40)};
-  for (const bool is_sealed : {true, false}) {
-    Reports reports = three_images();
-    for (NodeReport& report : reports) {
-      report.replicas.push_back(report.replicas[0]);
-      report.replicas[1].group = GroupId(1);
-      if (is_sealed) report.replicas[1].term = raft::first_term_of(first.epoch);
-      report.replicas[0].last_command.stamp = kv::Timestamp(900);
-    }
-    const Survey survey = survey_of(reports);
-    const ResumePoint point = resume_point(survey, {GroupId(1)}, raft::Epoch(2049),
-                                           unfinished_point(survey, {GroupId(1)}, first));
-    EXPECT_EQ(point.last_stamp, kv::Timestamp(is_sealed ? 40 : 900));
-    EXPECT_EQ(point.last_write, kv::Timestamp(is_sealed ? 35 : 30));
+  struct Row {
+    const char* what;
+    bool has_begun_a_group;
+    std::uint64_t second_stamp;
+    raft::Epoch epoch_of_machine;
+    std::uint64_t limit;
+  };
+  for (const Row& row : {Row{"it has missed both", true, 900, raft::Epoch(), 40},
+                         {"it took part in the first", true, 900, first.epoch, 900},
+                         {"a newer image has joined the second", false, 50, raft::Epoch(), 50},
+                         {"the newest image has dropped out", true, 30, raft::Epoch(), 30}}) {
+    const ResumePoint second{raft::Epoch(2049), {}, kv::Timestamp(row.second_stamp)};
+    const ResumePoint point = point_after(first, row.has_begun_a_group, second);
+    EXPECT_EQ(last_stamp_for(point, row.epoch_of_machine).value, row.limit) << row.what;
+    // A request may be repeated.
+    EXPECT_EQ(last_stamp_for(point_after(point, false, second), row.epoch_of_machine).value,
+              row.limit);
   }
 }
 
