@@ -348,7 +348,7 @@ void ClusterShape::dial_unlisted_siblings(const raft::RaftNode& raft, kv::StateS
   }
   std::set<NodeId> unlisted;
   for (const NodeId id : members) {
-    if (core_of(id) == 0 || share_machine(id, config_.node_id)) continue;
+    if (core_of(id) == 0 || id == config_.node_id) continue;
     if (raft.core(GroupId(0)).configuration().find(id) != nullptr) continue;
     const auto& known = configured_.contains(machine_of(id)) ? configured_ : shape_.addresses;
     if (!known.contains(machine_of(id))) continue;

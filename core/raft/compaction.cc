@@ -170,13 +170,13 @@ Result<void> RaftNode::rewrite_stuck_logs() {
     if (found == groups_.end() || !is_stuck(found->second->core, found->second->last_applied)) {
       continue;
     }
-    // A full disk may not be able to begin a new part, and then gains nothing.
-    if (!is_long && std::exchange(found->second->was_rewritten_for_room, true)) continue;
     const Log& log = found->second->core.log();
     // A batch that finds no space blocks the log of all groups.
     const auto free = env_.disk.free_bytes();
     const std::uint64_t room = std::min(kRewriteBytesMax, free ? *free / 2 : kRewriteBytesMax);
     if (bytes_on_disk(log) > room) continue;
+    // A full disk may not be able to begin a new part, and then gains nothing.
+    if (!is_long && std::exchange(found->second->was_rewritten_for_room, true)) continue;
     SOMETIMES(env_.marks, "raft: a stuck log was written again");
     // All go into one batch, because the first of them replaces the others.
     persistence_.append_views(id, std::nullopt,
@@ -203,6 +203,7 @@ void RaftNode::begin_new_part() {
   const auto free = env_.disk.free_bytes();
   if (free && *free < options_.disk_reserve_bytes / kShortLog) return;
   persistence_.begin_new_part();
+  for (const auto& [id, group] : groups_) group->was_rewritten_for_room = false;
 }
 
 // --- the space on the disk ---
