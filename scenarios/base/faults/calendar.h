@@ -29,6 +29,10 @@ class Calendar {
     may_any_be_wrong_ = true;
   }
 
+  // Says that a recovery may leave a group with one voter.
+  void expect_only_voter() { expects_only_voter_ = true; }
+  bool expects_only_voter() const { return expects_only_voter_; }
+
   bool days_pass() const { return days_pass_; }
 
   // Days count from 1970.
@@ -66,6 +70,7 @@ class Calendar {
   std::int64_t error_ms_ = 0;
   bool is_wrong_ = false;
   bool may_any_be_wrong_ = false;
+  bool expects_only_voter_ = false;
 };
 
 }  // namespace keelson::scenarios

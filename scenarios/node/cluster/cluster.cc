@@ -232,7 +232,7 @@ void Cluster::start() {
       const auto ended = run_node(env, config,
                                   {.on_started = on_started,
                                    .on_stopping = on_stopping,
-                                   .on_drained = [&] { drained_.insert(number); },
+                                   .on_drained = [&] { drained_[number] = world_.now(); },
                                    .observer = observers_[number - 1].get(),
                                    .console = &console_});
       if (ended) return;

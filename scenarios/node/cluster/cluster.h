@@ -110,9 +110,10 @@ class Cluster {
   bool is_stopping(std::size_t number) const {
     return node(number) != nullptr && clients_.at(number - 1) == nullptr;
   }
-  // True if the stopping node has answered its last client.
-  bool is_drained(std::size_t number) const {
-    return is_stopping(number) && drained_.contains(number);
+  // Returns when the stopping node has answered its last client, if it has.
+  std::optional<sim::TrueTime> drained_at(std::size_t number) const {
+    if (!is_stopping(number) || !drained_.contains(number)) return std::nullopt;
+    return drained_.at(number);
   }
   // Returns the number of the node that leads the group in the highest term, by its own word.
   std::optional<std::size_t> leader_of(GroupId group) const;
@@ -193,7 +194,7 @@ class Cluster {
   std::vector<Node*> nodes_;
   std::vector<Clients*> clients_;
   std::vector<std::unique_ptr<Observer>> observers_;
-  std::set<std::size_t> drained_;
+  std::map<std::size_t, sim::TrueTime> drained_;
   std::vector<std::string> start_failures_;
   std::vector<std::uint32_t> protocol_versions_;
   std::vector<AdminKeys> admin_keys_;

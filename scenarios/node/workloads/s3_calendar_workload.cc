@@ -221,7 +221,8 @@ bool S3ExpiryWorkload::look_at_all(Client& client) {
   // While the clocks differ by a minute, the node is in doubt, and a leap rightly does not age what
   // was written just before it. A doubt of a recovery's only voter may outlast several leaps.
   if (second_leap_at_ && world_.now() >= *second_leap_at_) {
-    second_leap_at_ = world_.now() + kTimeForLeap;
+    second_leap_at_.reset();
+    if (calendar_.expects_only_voter()) second_leap_at_ = world_.now() + kTimeForLeap;
     calendar_.pass_days(kDaysUntilDue);
   }
   client.env.scheduler.sleep_for(std::chrono::milliseconds(200));

@@ -368,11 +368,13 @@ void HealedCore::stop_orderly() {
   const auto has_ended = [&] { return running == 0; };
   bool stopped = context_.run_until(has_ended, limit);
   // A node that has used up its time still gets two seconds to save its state.
-  const auto is_saving = [this](std::size_t position) {
-    return !cluster_.machine(position + 1).is_running() || cluster_.is_drained(position + 1);
+  const auto is_late = [this](std::size_t position) {
+    const auto drained = cluster_.drained_at(position + 1);
+    return cluster_.machine(position + 1).is_running() &&
+           (!drained || context_.world.now() > *drained + milliseconds(2500));
   };
-  if (!stopped && std::ranges::all_of(stopping, is_saving))
-    stopped = context_.run_until(has_ended, limit + std::chrono::seconds(2));
+  while (!stopped && std::ranges::none_of(stopping, is_late))
+    stopped = context_.run_until(has_ended, context_.world.now() + milliseconds(100));
   for (const std::size_t position : stopping) cluster_.machine(position + 1).set_on_ended({});
   if (!stopped) {
     context_.fail(

@@ -184,6 +184,9 @@ std::unique_ptr<Clients> make_calendar_clients(StormDraft& draft, const Argument
   const auto has_few_voters = [](const StormPart* part) { return part->weakens & kThreeVoters; };
   if (std::ranges::any_of(draft.parts, has_few_voters)) clients->calendar().keep_clocks_right();
   if (draft.has("wrong_clocks")) clients->calendar().expect_wrong_clocks();
+  if (draft.has("recovery") || draft.has("partial_restore") ||
+      std::ranges::any_of(draft.parts, has_few_voters))
+    clients->calendar().expect_only_voter();
   return clients;
 }
 
