@@ -122,7 +122,8 @@ void RaftNode::set_frozen(GroupId id, bool frozen) {
   Group& group = find(id);
   if (group.core.is_frozen() == frozen) return;
   group.core.set_frozen(frozen, env_.clock.now());
-  observe(group);
+  // An observer begins with what is stored. The present one stays if a write is still due.
+  if (group.core.promises_are_durable()) observe(group);
   wake(group);
 }
 

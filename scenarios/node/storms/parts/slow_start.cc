@@ -129,6 +129,15 @@ class SlowStart : public DrawnEpisode {
   void pass_two_hours() {
     pass_ms(Calendar::kMsPerDay / 12);
     await_agreed_date();
+    // A node may hear the log's time from a peer before its own state has it.
+    const auto has_time = [this](NodeId id) {
+      Node* const node = serving_node(id);
+      return node != nullptr && kv::ms_of(node->state().memory(GroupId(0)).clock.ceiling) >
+                                    client_.clock().wall_ms() - date::kLeapMs;
+    };
+    achieve(kLeader, "the nodes did not apply the leap", [&](Node& node, Deadline) {
+      return std::ranges::all_of(node.raft().core(GroupId(0)).configuration().nodes(), has_time);
+    });
     for (std::size_t number = 1; number <= cluster().size(); ++number) {
       if (serving_node(id_of(number)) != nullptr) compact(number);
     }
