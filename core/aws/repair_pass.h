@@ -56,7 +56,7 @@ class RepairPass {
 
   // True if some key of the range is in a group that may have lost writes.
   bool is_in_doubt(const kv::KeyRange& range) const;
-  // True if the range is in doubt and lies in several shards, so its own rows may disagree.
+  // True if the range is in doubt and the cluster has several shards, so its own rows may disagree.
   bool is_torn(const kv::KeyRange& range) const;
   bool has_gaps(const kv::KeyRange& range) const {
     return ground_.has_gaps && ground_.has_gaps(range) && is_in_doubt(range);

@@ -108,6 +108,15 @@ TEST_P(QueueRepairTest, ALostCatalogueCostsNoMessageAndNoSetting) {
   }
 }
 
+// A move had copied the bodies of the shard, and not yet the states.
+TEST_P(QueueRepairTest, AQueueInOneShardMayBeTornToo) {
+  const kv::KeyRange states = state_rows(queue());
+  recoveries_.lose(ContentKeys::of(queue()).all(), first_);
+  std::erase_if(store_.values, [&](const auto& row) { return states.contains(row.first); });
+  EXPECT_EQ(repair(), Findings{"messages_visible_again " + name_});
+  EXPECT_EQ(drain(name_), Bodies{"one"});
+}
+
 TEST_P(QueueRepairTest, APurgeThatEitherSideKnowsOfStands) {
   const kv::KeyRange purged = ContentKeys::of(queue()).all();
   ask("PurgeQueue", "{'QueueUrl':'" + name_ + "'}");
