@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/kv/spread.h"
+#include "core/raft/protocol_version.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/disk_spots.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
@@ -138,9 +139,15 @@ class FullDamage : public FullDisks {
       leave_room(node, percent + chance_.choose(50));
     }
     const std::uint64_t before = lives();
+    const auto takes_no_turn = [this](NodeId id) {
+      Node* const node = serving_node(id);
+      return node != nullptr && node->config().protocol_version_max < raft::kVersionOfTurns;
+    };
+    const bool may_go_at_once = std::ranges::any_of(place_.voters, takes_no_turn);
     for (const NodeId node : place_.voters) scrub(node);
     sleep(8 * timeout_);
     if (lives() == before) reached("full disks: damaged nodes went on serving");
+    if (may_go_at_once && lives() >= before + 2) enlarge_disks();
     achieve(kAnyNode, "a repair on full disks has stopped a cluster that was serving",
             [this](Node& node, Deadline end) {
               return node.coordinator().get({key_of(0)}, end) &&

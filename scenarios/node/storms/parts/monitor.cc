@@ -271,7 +271,14 @@ class Monitor : public DrawnEpisode {
 
   bool has_settled_members(NodeId node, GroupId group, const Moment& asked) const {
     const raft::Configuration& members = asked.members.at(group);
+    // A leader that removes its last peer has neither sent nor stored that while its disk is slow.
+    const auto has_later_members = [&](const auto& each) {
+      Node* const its = serving_node(each.first);
+      return its != nullptr && its->raft().has_group(group) &&
+             its->raft().core(group).configuration().index > members.index;
+    };
     return members.find(node) != nullptr &&
+           std::ranges::none_of(asked.processes, has_later_members) &&
            asked.replicas.at({node, group}).applied >= std::max(members.index, raft::LogIndex(1)) &&
            oracles_.raft().configurations_since(group, members.index).size() == 1;
   }
