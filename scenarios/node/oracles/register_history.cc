@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/check.h"
 #include "scenarios/base/words.h"
@@ -20,15 +21,22 @@ void RegisterHistory::end_write(std::size_t write, Outcome outcome, sim::TrueTim
   if (outcome == Outcome::ok) writes_[write].span.end = now;
 }
 
-std::optional<std::string> RegisterHistory::check(const MayUndo& may_undo) const {
+std::optional<std::string> RegisterHistory::check(const MayUndo& may_undo,
+                                                  bool has_torn_versions) const {
   const auto name = [](const std::string& value) { return value.empty() ? "nothing" : value; };
   for (const Read& read : reads_) {
     const auto is_doubtful = [&](const Write& write) {
       return may_undo && may_undo(write.span, read.span.end);
     };
     const Write* certain = &writes_.front();  // The latest write that the read cannot miss.
+    const Write* previous = certain;
     for (const Write& write : writes_) {
-      if (write.span.end <= read.span.begin && !is_doubtful(write)) certain = &write;
+      if (write.outcome == Outcome::fail) continue;
+      if (is_doubtful(write)) {
+        if (has_torn_versions) certain = previous;
+      } else if (write.span.end <= read.span.begin) {
+        previous = std::exchange(certain, &write);
+      }
     }
     const auto explains = [&](const Write& write) {
       if (write.outcome == Outcome::fail || write.span.begin > read.span.end) return false;

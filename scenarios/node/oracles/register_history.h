@@ -32,8 +32,9 @@ class RegisterHistory {
   void note_read(std::string value, TimeSpan span) { reads_.push_back({std::move(value), span}); }
 
   // Describes the first wrong read, if any. A write that may be undone may also leave the key
-  // absent. `may_undo` may be empty.
-  std::optional<std::string> check(const MayUndo& may_undo) const;
+  // absent. `may_undo` may be empty. With `has_torn_versions`, such a write may also take the
+  // version before it along, which it was moving to another shard.
+  std::optional<std::string> check(const MayUndo& may_undo, bool has_torn_versions = false) const;
 
  private:
   struct Write {

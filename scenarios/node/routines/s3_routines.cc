@@ -154,7 +154,10 @@ class ObjectRoutine : public Routine {
                read(object) == (std::ranges::count(keys.value, std::to_string(object)) > 0);
       };
       if (!await("an object was not read as it is listed", is_as_listed)) return false;
-      const auto wrong = objects_[object].check(ground_.loss.among(keys_of(bucket_of(object))));
+      const kv::KeyRange rows = keys_of(bucket_of(object));
+      const bool has_versions = keeps_versions_ && bucket_of(object) == bucket_of(0);
+      const auto wrong = objects_[object].check(ground_.loss.among(rows),
+                                                has_versions && ground_.loss.is_cut(rows));
       if (wrong) fail("object", path_of(object) + ": " + *wrong);
     }
     return !ground_.report.failed();

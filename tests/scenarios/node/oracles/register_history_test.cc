@@ -23,6 +23,23 @@ bool is_explained(const RegisterCase& one, const RegisterHistory::MayUndo& may_u
   return !history.check(may_undo);
 }
 
+TEST(RegisterHistoryTest, ATornWriteCostsAtMostTheVersionBeforeIt) {
+  for (const std::string found : {"first", "second", "third"}) {
+    RegisterHistory history;
+    std::int64_t at = 0;
+    for (const char* const value : {"first", "second", "third", "lost", "lost too"}) {
+      at += 10;
+      history.end_write(history.begin_write(value, {at}), Outcome::ok, {at + 1});
+    }
+    history.note_read(found, {{90}, {91}});
+    const auto may_undo = [](TimeSpan write, sim::TrueTime) {
+      return write.begin >= sim::TrueTime{40};
+    };
+    EXPECT_EQ(!history.check(may_undo), found == "third");
+    EXPECT_EQ(!history.check(may_undo, /*has_torn_versions=*/true), found != "first");
+  }
+}
+
 DataLoss loss_of_writes_since(std::int64_t since) {
   DataLoss loss;
   loss.strike({30});
