@@ -20,9 +20,11 @@ bool RepairPass::is_in_doubt(const kv::KeyRange& range) const {
 }
 
 bool RepairPass::is_torn(const kv::KeyRange& range) const {
-  // Even one shard may be of two moments. A move copies its rows bit by bit, and either end of the
-  // move may have gone back to an earlier step.
-  return ground_.shards.size() > 1 && is_in_doubt(range);
+  // Two shards of one group count too: one of them may have moved there in the entries that are
+  // lost, and so be of another moment.
+  const auto has_part = [&](const RepairedShard& shard) { return shard.range.intersects(range); };
+  const bool is_cut = std::ranges::count_if(ground_.shards, has_part) > 1;
+  return (is_cut || ground_.may_have_torn_shard) && is_in_doubt(range);
 }
 
 Result<void> RepairPass::attempt(std::string_view kind, std::string_view name,

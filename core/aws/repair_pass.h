@@ -43,6 +43,9 @@ struct RepairGround {
   // True if a recovery could not save some rows of the range. It is empty if there are none.
   std::function<bool(const kv::KeyRange&)> has_gaps = {};
   std::string discarded = {};  // An operator gives up the table or queue with this id.
+  // A move copies a shard bit by bit. If a recovery takes either end of it back to an earlier step,
+  // the rows of that one shard are of two moments.
+  bool may_have_torn_shard = false;
 };
 
 // All functions that return a Result suspend, and fail with the errors of the store.
@@ -56,7 +59,8 @@ class RepairPass {
 
   // True if some key of the range is in a group that may have lost writes.
   bool is_in_doubt(const kv::KeyRange& range) const;
-  // True if the range is in doubt and the cluster has several shards, so its own rows may disagree.
+  // True if the range is in doubt, and lies in several shards or a torn one. Then its own rows may
+  // disagree.
   bool is_torn(const kv::KeyRange& range) const;
   bool has_gaps(const kv::KeyRange& range) const {
     return ground_.has_gaps && ground_.has_gaps(range) && is_in_doubt(range);

@@ -167,7 +167,7 @@ ResumePoint point_after(const ResumePoint& stored, bool has_begun_a_group, Resum
   next.earlier_epoch = is_kept ? stored.epoch : stored.earlier_epoch;
   next.earlier_stamp = is_kept ? stored.last_stamp : stored.earlier_stamp;
   // Only empty groups were left.
-  if (is_kept && next.last_write == kv::Timestamp()) next.last_write = stored.last_write;
+  if (next.last_write == kv::Timestamp()) next.last_write = stored.last_write;
   return next;
 }
 

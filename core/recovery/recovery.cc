@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/kv/spread.h"
@@ -55,6 +56,14 @@ std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node)
     if (replica->node != node && replica->last_index.value > 0) donors.push_back(replica->node);
   }
   return donors;
+}
+
+// The new epoch may serve such a shard as it is, and then keeps no sign of the move.
+bool has_arriving_shard(const Survey& sealed, GroupId group) {
+  const Replica* const best = sealed.best_replica(group);
+  return best != nullptr &&
+         std::ranges::count(best->ownership.parts(), kv::Ownership::State::arriving,
+                            &kv::Ownership::Part::state) > 0;
 }
 
 // Adds the keys that this prepared transaction locks, if one of the lost groups decides it.
@@ -176,6 +185,11 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
   }
   // Their locks can be decided now. The repair removes those for which this time is too short.
   const Deadline soon = std::min(deadline, Deadline::in(env_.clock, 3 * options_.election_timeout));
+  // A pass that is also asked for expects torn shards (RepairJob::may_have_moved()).
+  if (std::ranges::any_of(lost, std::bind_front(has_arriving_shard, std::cref(sealed)))) {
+    SOMETIMES(env_.marks, "recovery: a shard was still arriving");
+    (void)repairs_.request(soon);
+  }
   for (auto& [group, removal] : locked_mirrors)
     (void)coordinator_.client().execute(group, std::move(removal), soon);
   return recovered;

@@ -107,7 +107,8 @@ Result<void> RepairJob::run_pass(const recovery::RepairOrder& order) {
                         .next_step = [&] { return next_step(order); },
                         .report = note,
                         .has_gaps = has_gaps,
-                        .discarded = order.discarded});
+                        .discarded = order.discarded,
+                        .may_have_torn_shard = has_moved && !order.recovered.empty()});
   // A full disk gets space only from the collectors. So what they wait for may use the reserve.
   // Indexes may need more than that, so they come last, and wait for the collectors instead.
   if (!repairs_.are_collectors_released(order)) {

@@ -218,7 +218,15 @@ Result<void> remove_older_state(RepairPass& pass, kv::Condition& known, kv::Cond
   return {};
 }
 
-Result<void> match_states(RepairPass& pass, const Queue& queue, Unmatched& unmatched) {
+// Nothing has torn a message that was sent during the repair. One read for each would also keep the
+// scan from ever catching up with busy senders.
+bool is_sent_since(const Queue& queue, const kv::ScannedRow& state, kv::Timestamp begun) {
+  return !queue.is_fifo() && state.value.version > begun.value &&
+         place_of_state_row(queue, state.key) > encode_due(begun);
+}
+
+Result<void> match_states(RepairPass& pass, const Queue& queue, kv::Timestamp begun,
+                          Unmatched& unmatched) {
   Bytes reminded;
   std::map<Bytes, kv::Condition> states;
   return pass.for_each_row(state_rows(queue), [&](const kv::ScannedRow& row) -> Result<void> {
@@ -232,7 +240,7 @@ Result<void> match_states(RepairPass& pass, const Queue& queue, Unmatched& unmat
     if (const auto [known, is_first] = states.try_emplace(place, state); !is_first) {
       TRY(remove_older_state(pass, known->second, state));
     }
-    if (unmatched.erase(place) > 0) return {};
+    if (unmatched.erase(place) > 0 || is_sent_since(queue, row, begun)) return {};
     return remove_if_bodiless(pass, queue, row.key);
   });
 }
@@ -253,6 +261,7 @@ Result<void> make_visible(RepairPass& pass, const Queue& queue, const Bytes& pla
 Result<void> repair_messages_of(RepairPass& pass, const kv::ScannedRow& record) {
   TRY(const Queue queue, Queue::decode(record.value.value, record.value.version));
   if (!pass.may_disagree(ContentKeys::of(queue).all())) return {};
+  const kv::Timestamp begun = pass.store().now();
   Unmatched unmatched;
   const auto note = [&](const std::vector<kv::ScannedRow>& rows) -> Result<void> {
     for (const kv::ScannedRow& row : rows) {
@@ -263,9 +272,9 @@ Result<void> repair_messages_of(RepairPass& pass, const kv::ScannedRow& record) 
     return {};
   };
   TRY(pass.for_each_page(messages(queue), note, /*with_lost=*/true));
-  TRY(match_states(pass, queue, unmatched));
+  TRY(match_states(pass, queue, begun, unmatched));
   // A client that shortens a visibility timeout moves a state to where the scan has been.
-  if (!unmatched.empty()) TRY(match_states(pass, queue, unmatched));
+  if (!unmatched.empty()) TRY(match_states(pass, queue, begun, unmatched));
   for (const auto& [place, state] : unmatched) TRY(make_visible(pass, queue, place, state));
   return {};
 }

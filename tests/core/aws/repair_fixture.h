@@ -58,13 +58,16 @@ class Recoveries {
                      .random = random_,
                      .shards = {{{"\1", lost_.from}}, {lost_, true}, {{lost_.to, ""}}},
                      .next_step = [] { return Result<Deadline>(Deadline::never()); },
-                     .report = report});
+                     .report = report,
+                     .may_have_torn_shard = was_moving});
     const Result<void> done = steps(pass);
     EXPECT_TRUE(done.has_value()) << done.error().message;
     return findings;
   }
 
   static kv::KeyRange everything() { return {"\1", "\xff\xff\xff"}; }
+
+  bool was_moving = false;
 
  private:
   FakeStore& store_;

@@ -111,6 +111,7 @@ TEST_P(QueueRepairTest, ALostCatalogueCostsNoMessageAndNoSetting) {
 // A move had copied the bodies of the shard, and not yet the states.
 TEST_P(QueueRepairTest, AQueueInOneShardMayBeTornToo) {
   const kv::KeyRange states = state_rows(queue());
+  recoveries_.was_moving = true;
   recoveries_.lose(ContentKeys::of(queue()).all(), first_);
   std::erase_if(store_.values, [&](const auto& row) { return states.contains(row.first); });
   EXPECT_EQ(repair(), Findings{"messages_visible_again " + name_});
