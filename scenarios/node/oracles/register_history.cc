@@ -29,13 +29,15 @@ std::optional<std::string> RegisterHistory::check(const MayUndo& may_undo,
       return may_undo && may_undo(write.span, read.span.end);
     };
     const Write* certain = &writes_.front();  // The latest write that the read cannot miss.
+    const Write* last = certain;
     const Write* previous = certain;
     for (const Write& write : writes_) {
       if (write.outcome == Outcome::fail) continue;
       if (is_doubtful(write)) {
-        if (has_torn_versions) certain = previous;
+        if (has_torn_versions && write.span.begin <= read.span.end) certain = previous;
       } else if (write.span.end <= read.span.begin) {
-        previous = std::exchange(certain, &write);
+        previous = std::exchange(last, &write);
+        certain = last;
       }
     }
     const auto explains = [&](const Write& write) {

@@ -217,6 +217,15 @@ class Disaster : public DrawnEpisode {
     return std::ranges::any_of(groups_, [this](const auto& each) { return survives(each.second); });
   }
 
+  // A change of members may begin at the very moment of the loss, and is then never applied.
+  bool may_all_groups_be_lost() const {
+    return std::ranges::none_of(groups_, [this](const auto& each) {
+      return std::ranges::all_of(
+          storm_.oracles().raft().configurations_since(each.first, each.second.index),
+          [this](const raft::Configuration& members) { return survives(members); });
+    });
+  }
+
   bool has_surviving_voter(GroupId group) const {
     const raft::Configuration& before = groups_before_.at(group);
     return std::ranges::any_of(before.nodes(), [&](NodeId id) {
@@ -384,6 +393,7 @@ class Disaster : public DrawnEpisode {
       const bool is_late = wait.is_over();
       // A change of leaders may refuse any single request.
       if (is_late && is_partial && broken_off > refused && has("damage")) return {};
+      if (is_late && is_partial && may_all_groups_be_lost()) return {};
       if (is_late && is_partial && does_move_wait_for_lost_machine()) {
         require(!JsonText(answer.body).text("/move/obstacle").empty(), "backup", "no reason",
                 "the refusal does not say what the move waits for: " + answer.body);

@@ -144,10 +144,15 @@ class FullDamage : public FullDisks {
       return node != nullptr && node->config().protocol_version_max < raft::kVersionOfTurns;
     };
     const bool may_go_at_once = std::ranges::any_of(place_.voters, takes_no_turn);
+    std::map<NodeId, std::uint64_t> starts;
+    for (const NodeId node : place_.voters) starts[node] = machine(node).incarnation();
     for (const NodeId node : place_.voters) scrub(node);
     sleep(8 * timeout_);
     if (lives() == before) reached("full disks: damaged nodes went on serving");
-    if (may_go_at_once && lives() >= before + 2) enlarge_disks();
+    const auto has_ended = [&](NodeId node) {
+      return !machine(node).is_running() || machine(node).incarnation() != starts.at(node);
+    };
+    if (may_go_at_once && std::ranges::count_if(place_.voters, has_ended) > 1) enlarge_disks();
     achieve(kAnyNode, "a repair on full disks has stopped a cluster that was serving",
             [this](Node& node, Deadline end) {
               return node.coordinator().get({key_of(0)}, end) &&

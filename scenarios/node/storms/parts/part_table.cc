@@ -184,7 +184,9 @@ std::unique_ptr<Clients> make_calendar_clients(StormDraft& draft, const Argument
   const auto has_few_voters = [](const StormPart* part) { return part->weakens & kThreeVoters; };
   if (std::ranges::any_of(draft.parts, has_few_voters)) clients->calendar().keep_clocks_right();
   if (draft.has("wrong_clocks")) clients->calendar().expect_wrong_clocks();
+  // A recovery by an earlier release begins with one voter.
   if (draft.has("recovery") || draft.has("partial_restore") ||
+      (draft.has("damage") && draft.has("mixed_versions")) ||
       std::ranges::any_of(draft.parts, has_few_voters))
     clients->calendar().expect_only_voter();
   return clients;
