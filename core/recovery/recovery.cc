@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "core/kv/spread.h"
@@ -59,11 +58,12 @@ std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node)
 }
 
 // The new epoch may serve such a shard as it is, and then keeps no sign of the move.
-bool has_arriving_shard(const Survey& sealed, GroupId group) {
+bool has_partial_shard(const Survey& sealed, GroupId group) {
   const Replica* const best = sealed.best_replica(group);
-  return best != nullptr &&
-         std::ranges::count(best->ownership.parts(), kv::Ownership::State::arriving,
-                            &kv::Ownership::Part::state) > 0;
+  return best != nullptr && std::ranges::any_of(best->ownership.parts(), [](const auto& part) {
+           return part.state == kv::Ownership::State::arriving ||
+                  part.state == kv::Ownership::State::dropping;
+         });
 }
 
 // Adds the keys that this prepared transaction locks, if one of the lost groups decides it.
@@ -162,6 +162,9 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
   }
   TRY(auto locked_mirrors, remove_mirrors(sealed, map, lost, deadline));
+  const auto soon = [&] {
+    return std::min(deadline, Deadline::in(env_.clock, 3 * options_.election_timeout));
+  };
   std::vector<Recovered> recovered;
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {
@@ -182,16 +185,17 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     }
     TRY(Reply founded, refound(beginning, request, deadline));
     recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
+    // A pass that is also asked for expects torn shards (RepairJob::may_have_moved()). This cannot
+    // wait for the other groups: if one of them fails, the next attempt leaves this one out.
+    if (has_partial_shard(sealed, one.group)) {
+      SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
+      (void)repairs_.request(soon());
+    }
   }
   // Their locks can be decided now. The repair removes those for which this time is too short.
-  const Deadline soon = std::min(deadline, Deadline::in(env_.clock, 3 * options_.election_timeout));
-  // A pass that is also asked for expects torn shards (RepairJob::may_have_moved()).
-  if (std::ranges::any_of(lost, std::bind_front(has_arriving_shard, std::cref(sealed)))) {
-    SOMETIMES(env_.marks, "recovery: a shard was still arriving");
-    (void)repairs_.request(soon);
-  }
+  const Deadline last = soon();
   for (auto& [group, removal] : locked_mirrors)
-    (void)coordinator_.client().execute(group, std::move(removal), soon);
+    (void)coordinator_.client().execute(group, std::move(removal), last);
   return recovered;
 }
 

@@ -219,9 +219,10 @@ class Disaster : public DrawnEpisode {
 
   // A change of members may begin at the very moment of the loss, and is then never applied.
   bool may_all_groups_be_lost() const {
-    return std::ranges::none_of(groups_, [this](const auto& each) {
+    const RaftChecks& checks = storm_.oracles().raft();
+    return std::ranges::none_of(groups_, [&](const auto& each) {
       return std::ranges::all_of(
-          storm_.oracles().raft().configurations_since(each.first, each.second.index),
+          checks.configurations_since(each.first, checks.highest_applied(each.first)),
           [this](const raft::Configuration& members) { return survives(members); });
     });
   }
