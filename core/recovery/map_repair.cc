@@ -240,4 +240,13 @@ Result<kv::ShardMap> repair_map(const kv::ShardMap& known,
   return MapRepair(known, groups, has_rows).run();
 }
 
+bool gets_partial_shard(const kv::ShardMap& map, GroupId group, const kv::Ownership& ownership) {
+  using State = kv::Ownership::State;
+  return std::ranges::any_of(ownership.parts(), [&](const kv::Ownership::Part& part) {
+    if (part.state != State::arriving && part.state != State::dropping) return false;
+    return std::ranges::any_of(map.parts_of(part.range),
+                               [&](const auto& shard) { return shard.first == group; });
+  });
+}
+
 }  // namespace keelson::recovery

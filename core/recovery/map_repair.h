@@ -25,4 +25,7 @@ Result<kv::ShardMap> repair_map(const kv::ShardMap& known,
                                 const std::map<GroupId, GroupEvidence>& groups,
                                 const HasRows& has_rows);
 
+// True if the map gives the group a range of which a move has left it only some rows.
+bool gets_partial_shard(const kv::ShardMap& map, GroupId group, const kv::Ownership& ownership);
+
 }  // namespace keelson::recovery

@@ -57,15 +57,6 @@ std::vector<NodeId> donors_for(const Survey& survey, GroupId group, NodeId node)
   return donors;
 }
 
-// The new epoch may serve such a shard as it is, and then keeps no sign of the move.
-bool has_partial_shard(const Survey& sealed, GroupId group) {
-  const Replica* const best = sealed.best_replica(group);
-  return best != nullptr && std::ranges::any_of(best->ownership.parts(), [](const auto& part) {
-           return part.state == kv::Ownership::State::arriving ||
-                  part.state == kv::Ownership::State::dropping;
-         });
-}
-
 // Adds the keys that this prepared transaction locks, if one of the lost groups decides it.
 void add_undecided_keys(const kv::Row& row, const std::set<GroupId>& lost, std::set<Bytes>& keys) {
   const auto stamped = kv::decode_command(row.value.value);
@@ -183,14 +174,18 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
       request.greatest_loss =
           std::ranges::find(planned.groups, one.group, &GroupPlan::group)->greatest_loss;
     }
-    TRY(Reply founded, refound(beginning, request, deadline));
-    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
-    // A pass that is also asked for expects torn shards (RepairJob::may_have_moved()). This cannot
-    // wait for the other groups: if one of them fails, the next attempt leaves this one out.
-    if (has_partial_shard(sealed, one.group)) {
-      SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
-      (void)repairs_.request(soon());
-    }
+    // The new epoch keeps no sign of a torn shard, but a pass that is asked for expects one
+    // (RepairJob::may_have_moved()). That pass waits for the group, so it is asked for first: an
+    // attempt that fails may still begin the epoch, and the next one then leaves the group out.
+    const Replica* const best = sealed.best_replica(one.group);
+    const bool is_torn = best != nullptr && gets_partial_shard(map, one.group, best->ownership);
+    if (is_torn) SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
+    if (is_torn && one.group != kGroupOfMap) TRY(repairs_.request(deadline));
+    auto founded = refound(beginning, request, deadline);
+    // The request is a row of this group.
+    if (is_torn && one.group == kGroupOfMap) (void)repairs_.request(soon());
+    if (!founded) return founded.error();
+    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded->missing)});
   }
   // Their locks can be decided now. The repair removes those for which this time is too short.
   const Deadline last = soon();

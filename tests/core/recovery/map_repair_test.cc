@@ -166,5 +166,29 @@ TEST(MapRepairTest, AResetGroupServesExactlyItsShardsWhateverItMissed) {
   }
 }
 
+TEST(MapRepairTest, AShardIsPartialOnlyInTheGroupThatGetsIt) {
+  // The shard goes from g1 to g2, and comes back. A group's record is of the step `kept`.
+  const std::vector<Moment> moments = history({2, 1});
+  struct Row {
+    std::uint64_t group;
+    std::size_t kept;
+    std::size_t step_of_map;
+    bool is_partial;
+  };
+  for (const Row& row : {Row{2, 2, 2, false},   // It arrives, and the move can go on.
+                         Row{2, 2, 8, true},    // The move has ended without this replica.
+                         Row{2, 4, 8, false},   // All rows have arrived.
+                         Row{2, 2, 16, false},  // The shard has left again.
+                         Row{1, 3, 16, false},  // It is fenced, and whole.
+                         Row{1, 6, 8, false},   // The reset drops the rest.
+                         Row{1, 6, 16, true}}) {
+    const GroupId group(row.group);
+    EXPECT_EQ(gets_partial_shard(moments[row.step_of_map].map, group,
+                                 moments[row.kept].groups.at(group).ownership),
+              row.is_partial)
+        << row.group << " " << row.kept << " " << row.step_of_map;
+  }
+}
+
 }  // namespace
 }  // namespace keelson::recovery
