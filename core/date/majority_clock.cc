@@ -90,6 +90,8 @@ void MajorityClock::settle() const {
       own_when_settled_ && std::abs(offset_ - own_when_settled_->offset) > kToleranceMs;
   const bool is_still_outvoted = !look_at_machine() && was_outvoted;
   const Cluster cluster = cluster_();
+  // What the few that told have agreed on is no date of a majority, once the others tell too.
+  if (has_silent_peers_ && !cluster.has_silent_peers) has_majority_agreed_ = false;
   has_silent_peers_ = cluster.has_silent_peers;
   const Heard clocks = heard(cluster);
   const std::int64_t stored = offset_at(now(), cluster.stored_ms);

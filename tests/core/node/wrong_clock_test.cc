@@ -174,11 +174,15 @@ TEST(WrongClockTest, AStepThatNoMajorityHasJudgedLeavesTheDateInDoubt) {
 }
 
 TEST(WrongClockTest, ASlowClockBesideSilentPeersDatesNothingBeforeTheLog) {
-  const ManualClock slow{};
-  const date::MajorityClock clock(slow, NodeId(1), 4s, [] {
-    return date::MajorityClock::Cluster{
-        .voters = 1, .stored_ms = kWrongByMs, .has_silent_peers = true};
-  });
+  ManualClock slow{};
+  date::MajorityClock::Cluster cluster{
+      .voters = 1, .stored_ms = kWrongByMs, .has_silent_peers = true};
+  const date::MajorityClock clock(slow, NodeId(1), 4s, [&] { return cluster; });
+  EXPECT_EQ(date::to_stamp(clock, kv::timestamp_of(kWrongByMs)), kWrongByMs);
+
+  // A peer is upgraded, but has not told its clock yet.
+  cluster = {.voters = 3, .stored_ms = kWrongByMs};
+  slow.advance_to(slow.now() + 2s);
   EXPECT_EQ(date::to_stamp(clock, kv::timestamp_of(kWrongByMs)), kWrongByMs);
 }
 
