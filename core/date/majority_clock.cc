@@ -53,7 +53,7 @@ WallBounds MajorityClock::wall_bounds() const {
           .reached_ms = *reached_ == offset_ ? date_ms : origin_ms + *reached_,
           .latest_ms = latest_ ? not_before_date(*latest_) : WallBounds::kUnbounded,
           .leapt_ms = has_just_stepped ? not_before_date(leapt_->offset) : date_ms,
-          .is_agreed = has_majority_agreed_ && !has_silent_peers_};
+          .is_agreed = has_majority_agreed_ && !is_agreed_by_few_};
 }
 
 bool MajorityClock::confirm(std::int64_t date_ms) {
@@ -90,17 +90,15 @@ void MajorityClock::settle() const {
       own_when_settled_ && std::abs(offset_ - own_when_settled_->offset) > kToleranceMs;
   const bool is_still_outvoted = !look_at_machine() && was_outvoted;
   const Cluster cluster = cluster_();
-  // What the few that told have agreed on is no date of a majority, once the others tell too.
-  if (has_silent_peers_ && !cluster.has_silent_peers) has_majority_agreed_ = false;
-  has_silent_peers_ = cluster.has_silent_peers;
   const Heard clocks = heard(cluster);
+  const bool do_agree = clocks.is_majority && clocks.latest - clocks.earliest <= kToleranceMs;
+  is_agreed_by_few_ = cluster.has_silent_peers || (is_agreed_by_few_ && !do_agree);
   const std::int64_t stored = offset_at(now(), cluster.stored_ms);
   const bool is_alone = clocks.offsets.size() == 1;
   const bool is_lone_survivor = is_alone && cluster.is_survivor;
   if (!has_majority_agreed_) {
     choose_first_date(clocks, stored);
-    has_majority_agreed_ =
-        clocks.is_majority && !is_lone_survivor && clocks.latest - clocks.earliest <= kToleranceMs;
+    has_majority_agreed_ = do_agree && !is_lone_survivor;
   } else if (is_lone_survivor) {
     // A clock does not become right because its peers are lost. Its next step counts again.
     has_majority_agreed_ = is_still_outvoted;

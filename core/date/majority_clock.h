@@ -80,7 +80,8 @@ class MajorityClock final : public Clock {
   mutable std::optional<Reading> own_when_settled_;
   mutable std::int64_t offset_ = 0;
   mutable bool has_majority_agreed_ = false;
-  mutable bool has_silent_peers_ = false;  // That majority is then only one of those that tell.
+  // That majority was only one of those that told. This outlasts the silence of the others.
+  mutable bool is_agreed_by_few_ = false;
   mutable std::optional<std::int64_t> reached_;
   mutable std::optional<std::int64_t> latest_;   // It is empty if nothing bounds the date.
   mutable std::optional<std::int64_t> refuted_;  // An operator has denied this latest date.

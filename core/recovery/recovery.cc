@@ -157,6 +157,7 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     return std::min(deadline, Deadline::in(env_.clock, 3 * options_.election_timeout));
   };
   std::vector<Recovered> recovered;
+  bool must_ask = false;
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {
     const GroupPlan& one = beginning.plan;
@@ -178,15 +179,16 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     // (RepairJob::may_have_moved()). That pass waits for the group, so it is asked for first: an
     // attempt that fails may still begin the epoch, and the next one then leaves the group out.
     const Replica* const best = sealed.best_replica(one.group);
-    const bool is_torn = best != nullptr && gets_partial_shard(map, one.group, best->ownership);
-    if (is_torn) SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
-    if (is_torn && one.group != kGroupOfMap) TRY(repairs_.request(deadline));
-    auto founded = refound(beginning, request, deadline);
-    // The request is a row of this group.
-    if (is_torn && one.group == kGroupOfMap) (void)repairs_.request(soon());
-    if (!founded) return founded.error();
-    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded->missing)});
+    if (best != nullptr && gets_partial_shard(map, one.group, best->ownership)) {
+      SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
+      must_ask = true;
+    }
+    // The request is a row of the default group. No other group waits long for that one.
+    if (must_ask && one.group != kGroupOfMap) must_ask = !repairs_.request(soon());
+    TRY(Reply founded, refound(beginning, request, deadline));
+    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
   }
+  if (must_ask) (void)repairs_.request(soon());
   // Their locks can be decided now. The repair removes those for which this time is too short.
   const Deadline last = soon();
   for (auto& [group, removal] : locked_mirrors)
