@@ -382,6 +382,7 @@ std::string Client::check(const Request& request, const Model& model, const Answ
   seen_ = leaves_of(request, answer);
   const auto objection_of = [&](Account& account) {
     Prediction must(account, caller_, request, &seen_);
+    must.may_lack_cors_rules = !is_calm_;
     if (!must.is_refused()) model(must);
     // The model always knows whether a request is refused. A slow copy says that in its body.
     const bool is_refusal = answer.status >= 400 || answer.body.find("<Error>") != Bytes::npos;

@@ -185,7 +185,7 @@ std::string Prediction::objection_to(const tours::Answer& answer) const {
   if (!unmet_.empty()) return unmet_;
   if (is_refused() && body.empty()) {
     for (const auto& [name, value] : headers) {
-      const bool is_on_errors = name.starts_with("access-control-") ||
+      const bool is_on_errors = (name.starts_with("access-control-") && !may_lack_cors_rules) ||
                                 (name == "x-amz-delete-marker" && errors_.size() == 1);
       if (is_on_errors && get(*seen_, name) != value)
         return concat({name, " should be '", value, "'"});

@@ -56,6 +56,8 @@ class Prediction {
   Fields headers;
   std::string body;      // An error's body is compared only if this is set.
   bool is_lost = false;  // The model cannot know what has become of the account.
+  // A node that cannot read a bucket's CORS rules refuses with the headers of the last that it saw.
+  bool may_lack_cors_rules = false;
 
  private:
   void authenticate();

@@ -1,4 +1,7 @@
 // The parts in which an operator does the daily work.
+#include <algorithm>
+#include <memory>
+
 #include "core/placement/placement.h"
 #include "scenarios/node/storms/parts/adders.h"
 
@@ -77,6 +80,21 @@ class PinnedGroups : public DrawnEpisode {
   explicit PinnedGroups(StormDraft& draft) : DrawnEpisode(draft, "pinner") {}
 
   void before_faults() override { pin_groups(*this, true); }
+
+  // A pin ends no open task. Such a task and the operator could undo each other's steps for ever.
+  void after_healing() override {
+    const auto is_idle = std::make_shared<bool>(false);
+    const auto look = [is_idle](Env& env, Node& node) {
+      const auto status = node.placement().status(Deadline::in(env.clock, milliseconds(500)));
+      *is_idle |= status && std::ranges::none_of(status->directory.tasks, [](const auto& task) {
+                    return task.state == placement::Task::State::open && task.moves_replica();
+                  });
+    };
+    for (const sim::TrueTime limit = now() + std::chrono::seconds(5); !*is_idle && now() < limit;) {
+      if (const auto leader = cluster_.leader_of(GroupId(0))) cluster_.spawn_client(*leader, look);
+      sleep(milliseconds(100));
+    }
+  }
 };
 
 // The operator asks a node to stop, which it refuses if a group needs its machine.

@@ -31,5 +31,19 @@ TEST(Requests, ASessionThatHasEndedMustGetItsOwnError) {
   EXPECT_EQ(must.objection_to({.status = 200}), "the answer should be 400 ExpiredToken");
 }
 
+TEST(Requests, ARefusalNeedsItsCorsHeadersOnlyIfTheNodeCanReadTheRules) {
+  Account account;
+  const Caller root;
+  const Request request;
+  const Fields seen;
+  Prediction must(account, root, request, &seen);
+  must.headers["access-control-allow-origin"] = "*";
+  must.refuse_if(true, "400 BadDigest");
+  EXPECT_NE(must.objection_to({.status = 400, .code = "BadDigest"}), "");
+  must.may_lack_cors_rules = true;
+  EXPECT_EQ(must.objection_to({.status = 400, .code = "BadDigest"}), "");
+  EXPECT_NE(must.objection_to({.status = 200}), "");
+}
+
 }  // namespace
 }  // namespace keelson::scenarios::requests
