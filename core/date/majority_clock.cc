@@ -68,6 +68,7 @@ bool MajorityClock::confirm(std::int64_t date_ms) {
   if (distance(nearest) > kAgreesWithinMs) return false;
   reached_ = offset_ = nearest;
   has_majority_agreed_ = true;
+  is_agreed_by_few_ = false;
   refuted_ = clocks.latest;
   settle();
   return std::abs(offset_ - nearest) <= kToleranceMs;  // A majority may outvote the operator.
@@ -109,7 +110,8 @@ void MajorityClock::settle() const {
 
   // A new cluster has no earlier time to go on from.
   const bool is_unheard = is_alone && cluster.has_silent_peers && cluster.stored_ms > 0;
-  const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard;
+  const bool is_disputed = is_agreed_by_few_ && !do_agree;
+  const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard && !is_disputed;
   const std::int64_t known = std::max(reached_.value_or(stored), stored);
   reached_ = has_witness || offset_ <= known + kLeapMs ? offset_ : known;
   // A step that no majority can judge moves no date, but all clocks may have made it.

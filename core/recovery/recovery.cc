@@ -158,6 +158,8 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
   };
   std::vector<Recovered> recovered;
   bool must_ask = false;
+  // The request is a row of the default group. No other group waits long for that one.
+  const auto ask_for_repair = [&] { must_ask = must_ask && !repairs_.request(soon()); };
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {
     const GroupPlan& one = beginning.plan;
@@ -179,16 +181,17 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     // (RepairJob::may_have_moved()). That pass waits for the group, so it is asked for first: an
     // attempt that fails may still begin the epoch, and the next one then leaves the group out.
     const Replica* const best = sealed.best_replica(one.group);
-    if (best != nullptr && gets_partial_shard(map, one.group, best->ownership)) {
-      SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
-      must_ask = true;
-    }
-    // The request is a row of the default group. No other group waits long for that one.
-    if (must_ask && one.group != kGroupOfMap) must_ask = !repairs_.request(soon());
-    TRY(Reply founded, refound(beginning, request, deadline));
-    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded.missing)});
+    const bool is_torn = best != nullptr && gets_partial_shard(map, one.group, best->ownership);
+    if (is_torn) SOMETIMES(env_.marks, "recovery: a shard was partly copied or dropped");
+    must_ask = must_ask || is_torn;
+    if (is_torn && one.group != kGroupOfMap) ask_for_repair();
+    auto founded = refound(beginning, request, deadline);
+    if (!founded || one.group == kGroupOfMap) ask_for_repair();
+    if (!founded) return founded.error();
+    recovered.push_back({one.group, one.founder, one.last_index, std::move(founded->missing)});
   }
-  if (must_ask) (void)repairs_.request(soon());
+  ask_for_repair();
+  if (must_ask) env_.log.event("recovery", "the repair may miss a shard that was partly moved");
   // Their locks can be decided now. The repair removes those for which this time is too short.
   const Deadline last = soon();
   for (auto& [group, removal] : locked_mirrors)

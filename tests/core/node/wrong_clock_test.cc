@@ -186,6 +186,24 @@ TEST(WrongClockTest, ASlowClockBesideSilentPeersDatesNothingBeforeTheLog) {
   EXPECT_EQ(date::to_stamp(clock, kv::timestamp_of(kWrongByMs)), kWrongByMs);
 }
 
+TEST(WrongClockTest, AnUpgradedPeerIsNoWitnessForAFastClockThatItContradicts) {
+  ManualClock fast{};
+  fast.advance_to(fast.now() + std::chrono::milliseconds(kWrongByMs));
+  const std::int64_t true_ms = 1000;
+  date::MajorityClock::Cluster cluster{.voters = 1, .stored_ms = true_ms, .has_silent_peers = true};
+  date::MajorityClock clock(fast, NodeId(1), 4s, [&] { return cluster; });
+  EXPECT_EQ(clock.wall_bounds().reached_ms, true_ms);
+
+  cluster = {.voters = 3, .stored_ms = true_ms};
+  clock.note_reading(NodeId(2), true_ms);
+  EXPECT_EQ(clock.wall_bounds().reached_ms, true_ms);
+  EXPECT_FALSE(clock.wall_bounds().is_agreed);
+
+  EXPECT_TRUE(clock.confirm(true_ms));
+  EXPECT_EQ(clock.wall_ms(), true_ms);
+  EXPECT_TRUE(clock.wall_bounds().is_agreed);
+}
+
 TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
   const NodeId n2(2), n3(3), n4(4);
   const struct {
