@@ -110,7 +110,7 @@ void MajorityClock::settle() const {
 
   // A new cluster has no earlier time to go on from.
   const bool is_unheard = is_alone && cluster.has_silent_peers && cluster.stored_ms > 0;
-  const bool is_disputed = is_agreed_by_few_ && !do_agree;
+  const bool is_disputed = is_agreed_by_few_ && offset_ > clocks.earliest + kLeapMs;
   const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard && !is_disputed;
   const std::int64_t known = std::max(reached_.value_or(stored), stored);
   reached_ = has_witness || offset_ <= known + kLeapMs ? offset_ : known;

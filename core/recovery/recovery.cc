@@ -153,13 +153,17 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     map = kv::ShardMap::of(raft::first_index_of(epoch).value, map.shards(), map.move());
   }
   TRY(auto locked_mirrors, remove_mirrors(sealed, map, lost, deadline));
-  const auto soon = [&] {
-    return std::min(deadline, Deadline::in(env_.clock, 3 * options_.election_timeout));
-  };
+  const Duration short_wait = 3 * options_.election_timeout;
+  const auto soon = [&] { return std::min(deadline, Deadline::in(env_.clock, short_wait)); };
   std::vector<Recovered> recovered;
   bool must_ask = false;
-  // The request is a row of the default group. No other group waits long for that one.
-  const auto ask_for_repair = [&] { must_ask = must_ask && !repairs_.request(soon()); };
+  // The request is a row of the default group. No other group waits long for that one. It has a
+  // time of its own, because an attempt that fails has often used up the order's.
+  const auto ask_for_repair = [&] {
+    must_ask = must_ask && !repairs_.request(Deadline::in(env_.clock, short_wait));
+    if (must_ask)
+      env_.log.event("recovery", "could not ask for the repair of a partly moved shard");
+  };
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {
     const GroupPlan& one = beginning.plan;
@@ -191,7 +195,6 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     recovered.push_back({one.group, one.founder, one.last_index, std::move(founded->missing)});
   }
   ask_for_repair();
-  if (must_ask) env_.log.event("recovery", "the repair may miss a shard that was partly moved");
   // Their locks can be decided now. The repair removes those for which this time is too short.
   const Deadline last = soon();
   for (auto& [group, removal] : locked_mirrors)
