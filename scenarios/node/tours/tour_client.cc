@@ -190,7 +190,8 @@ TourClient::TourClient(sim::World& world, Report& report, const TourOptions& opt
       env_(env),
       machine_(machine),
       end_(end),
-      chance_(world.choices().stream(fmt::format("tours/{}/op", machine.name()))) {}
+      chance_(world.choices().stream(fmt::format("tours/{}/op", machine.name()))),
+      earliest_wall_ms_(env.clock.wall_ms()) {}
 
 bool TourClient::run(const Tour& tour, const Conduct& conduct) {
   conduct_ = conduct;
@@ -347,7 +348,7 @@ void TourClient::wait_for_users() {
 
 void TourClient::watch_clocks_anew() {
   // The nodes and their logs may follow an earlier leap only now.
-  if (!options_.do_days_pass || earliest_wall_ms_ == 0) earliest_wall_ms_ = env_.clock.wall_ms();
+  if (!options_.do_days_pass) earliest_wall_ms_ = env_.clock.wall_ms();
   watch_clocks();
 }
 

@@ -103,7 +103,7 @@ class TourClient {
   Conduct conduct_;
   Variables variables_;
   bool knows_state_ = true;
-  std::int64_t earliest_wall_ms_ = 0;
+  std::int64_t earliest_wall_ms_;
 };
 
 }  // namespace keelson::scenarios::tours

@@ -71,6 +71,9 @@ void TourWorkload::run_tours(Env& env, sim::Machine& machine) {
 }
 
 void TourWorkload::run_last_tour(Env& env, sim::Machine& machine) {
+  // The client must know the date from before any leap, which the nodes may not have followed yet.
+  const sim::TrueTime never = sim::TrueTime::end();
+  tours::TourClient client(world_, report_, options_, env, machine, never);
   while (!is_stopping_) env.scheduler.sleep_for(kPollInterval);
   end_ = world_.now() + std::chrono::seconds(2);
   while (!is_settling_) env.scheduler.sleep_for(kPollInterval);
@@ -83,8 +86,6 @@ void TourWorkload::run_last_tour(Env& env, sim::Machine& machine) {
   });
   sim::ChoiceStream& chance = world_.choices().stream("tours/last");
   const Tour& tour = *fitting[chance.choose(fitting.size())];
-  const sim::TrueTime never = sim::TrueTime::end();
-  tours::TourClient client(world_, report_, options_, env, machine, never);
   std::size_t node = chance.choose(options_.nodes);
   last_failure_ = "no node has listed the buckets";
   for (Duration patience = milliseconds(200); !is_settled_; patience += milliseconds(100)) {

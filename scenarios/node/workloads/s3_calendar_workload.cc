@@ -63,7 +63,9 @@ bool S3LocksWorkload::look_at_all(Client& client) {
   for (; read_at_last_ < versions_.size(); ++read_at_last_) {
     if (!read(client, versions_[read_at_last_])) return false;
   }
-  return true;
+  // The episodes at rest set clocks themselves, so the calendar must have no step left to take
+  // back.
+  return !calendar_.has_wrong_clock();
 }
 
 void S3LocksWorkload::upload(Client& client) {
