@@ -11,6 +11,7 @@ namespace keelson {
 struct StandingRequest {
   Incarnation incarnation = {};
   std::vector<GroupId> groups = {};
+  bool may_lack_groups = false;  // The node has started, and does not know yet how many there are.
 };
 struct StandingReply {
   std::vector<Standing> standings = {};  // Has those of the groups that the node leads.
@@ -27,7 +28,8 @@ constexpr auto wire_form(protobuf::Of<Standing>) {
 }
 constexpr auto wire_form(protobuf::Of<StandingRequest>) {
   using protobuf::field;
-  return std::tuple(field(1, &StandingRequest::incarnation), field(2, &StandingRequest::groups));
+  return std::tuple(field(1, &StandingRequest::incarnation), field(2, &StandingRequest::groups),
+                    field(3, &StandingRequest::may_lack_groups));
 }
 constexpr auto wire_form(protobuf::Of<StandingReply>) {
   using protobuf::field;
@@ -198,7 +200,8 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
 }
 
 void Readiness::ask(NodeId node, const std::vector<GroupId>& groups) {
-  const Bytes request = protobuf::encode_record(StandingRequest{incarnation_, groups});
+  const Bytes request =
+      protobuf::encode_record(StandingRequest{incarnation_, groups, !knows_all_groups_});
   const Deadline deadline = Deadline::in(env_.clock, config_.election_timeout);
   const auto bytes = node == config_.node_id ? Result<Bytes>(serve(node, request))
                                              : peers_.call(node, request, deadline);
@@ -257,9 +260,14 @@ void Readiness::take(const Standing& standing) {
 // --- answering ---
 
 Bytes Readiness::serve(NodeId from, BytesView request) const {
-  StandingReply reply{.groups = groups_.size(),
+  const auto asked = protobuf::decode_record<StandingRequest>(request, "standing");
+  // A new leader of g0 may not have added a group yet that has long run on other nodes.
+  const bool must_count = asked && asked->may_lack_groups && count_planned_groups_ &&
+                          coordinator_.client().leads(kFirstGroup);
+  const std::size_t planned = must_count ? count_planned_groups_() : 0;
+  StandingReply reply{.groups = std::max(groups_.size(), planned),
                       .is_whole = share_machine(from, config_.node_id) && is_whole()};
-  if (const auto asked = protobuf::decode_record<StandingRequest>(request, "standing")) {
+  if (asked) {
     for (const GroupId id : asked->groups) {
       if (!coordinator_.client().leads(id)) continue;
       reply.standings.push_back(standing_of(from, asked->incarnation, id));

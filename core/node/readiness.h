@@ -8,9 +8,11 @@
 // decision, as long as some group with keys has one.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "core/coordinator/coordinator.h"
@@ -40,11 +42,16 @@ class Readiness {
   void start();
   void stop() { fibers_.stop(); }
   void renew_incarnation(Incarnation incarnation) { incarnation_ = incarnation; }
+  // `count` returns the number of groups by the planner's records. It may suspend.
+  void count_planned_groups_with(std::function<std::size_t()> count) {
+    count_planned_groups_ = std::move(count);
+  }
 
   // Both are local. A machine is ready if this node is, and no sibling lacks data or a vote.
   bool is_node_ready() const;
   bool is_machine_ready() const;
 
+  // Suspends.
   Bytes serve(NodeId from, BytesView request) const;
 
  private:
@@ -75,6 +82,7 @@ class Readiness {
   kv::PeerCaller& peers_;
   const Duration patience_;  // A longer lag is no hiccup, and a longer silence is no election.
 
+  std::function<std::size_t()> count_planned_groups_;
   std::map<GroupId, Group> groups_;
   bool knows_all_groups_ = false;
   std::map<NodeId, bool> is_sibling_whole_;

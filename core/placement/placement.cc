@@ -61,6 +61,11 @@ Directory Placement::local_directory() {
   return directory ? *std::move(directory) : Directory();
 }
 
+std::size_t Placement::count_groups() {
+  const std::vector<NewGroup> created = local_directory().new_groups;
+  return created.empty() ? raft_.groups().size() : created.back().id.value + 1;
+}
+
 void Placement::adopt_groups(const Directory& directory) {
   for (const NewGroup& group : directory.new_groups) {
     if (raft_.has_group(group.id) || !raft_.has_group(GroupId(group.id.value - 1))) continue;

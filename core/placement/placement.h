@@ -36,6 +36,9 @@ class Placement {
   // Errors: those of after_order(), unavailable, timed_out (it may have happened).
   Result<void> change(const Order& order, Deadline deadline);
 
+  // Goes by this node's state, and includes groups that the node has not added yet. Suspends.
+  std::size_t count_groups();
+
   // Answers a peer's call. Suspends.
   Bytes serve(BytesView request);
 

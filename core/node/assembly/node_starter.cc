@@ -292,6 +292,7 @@ void Node::start_placement() {
       std::make_unique<placement::Placement>(env_, options, *raft_, directory_->state(),
                                              *coordinator_, calls_->caller(CallKind::placement));
   calls_->route_to(CallKind::placement, *placement_);
+  readiness_->count_planned_groups_with([this] { return placement_->count_groups(); });
   placement_->start();
 }
 

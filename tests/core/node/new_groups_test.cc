@@ -33,6 +33,12 @@ class NewGroupsTest : public testing::Test {
     ASSERT_TRUE(nodes_.on(
         leader, [&](Node& node) { return node.placement().change(order, soon(leader)); }));
   }
+  void block_adding(std::size_t number, bool is_blocked) {
+    nodes_.cluster().machine(number).spawn("test", [is_blocked](Env& env) {
+      CHECK(is_blocked ? env.disk.create_directory("GROUPS.tmp", Deadline::never())
+                       : env.disk.remove("GROUPS.tmp", Deadline::never()));
+    });
+  }
   void grow() {
     order(placement::Configure{.is_on = true, .groups_per_machine = 1});
     nodes_.run_for(20s);
@@ -68,13 +74,7 @@ TEST_F(NewGroupsTest, EveryNodeIsReadyWhileTheyAreCreated) {
 
 TEST_F(NewGroupsTest, ANodeThatCannotAddThemServesTheirKeys) {
   const std::size_t late = nodes_.elect() % 3 + 1;
-  const auto block = [&](bool is_blocked) {
-    nodes_.cluster().machine(late).spawn("test", [is_blocked](Env& env) {
-      CHECK(is_blocked ? env.disk.create_directory("GROUPS.tmp", Deadline::never())
-                       : env.disk.remove("GROUPS.tmp", Deadline::never()));
-    });
-  };
-  block(true);
+  block_adding(late, true);
   order(placement::Configure{.is_on = true, .groups_per_machine = 1});
   nodes_.run_for(10s);
   Node& node = *nodes_.cluster().node(late);
@@ -82,9 +82,22 @@ TEST_F(NewGroupsTest, ANodeThatCannotAddThemServesTheirKeys) {
   ASSERT_FALSE(node.raft().has_group(GroupId(1)));
   EXPECT_TRUE(put(late, "key"));
   EXPECT_TRUE(has(late, "key"));
-  block(false);
+  block_adding(late, false);
   nodes_.run_for(10s);
   EXPECT_TRUE(node.raft().has_group(GroupId(3)));
+}
+
+TEST_F(NewGroupsTest, ANodeThatStartsWaitsForAGroupThatTheLeaderHasNotAdded) {
+  const std::size_t follower = nodes_.elect() % 3 + 1;
+  for (std::size_t number = 1; number <= 3; ++number) block_adding(number, true);
+  order(placement::Configure{.is_on = true, .groups_per_machine = 1});
+  nodes_.run_for(5s);
+  nodes_.cluster().machine(follower).kill();
+  nodes_.cluster().start();
+  nodes_.run_for(2 * nodes_.cluster().node(follower % 3 + 1)->config().election_timeout);
+  EXPECT_FALSE(nodes_.cluster().node(follower)->siblings().is_ready());
+  nodes_.run_for(5s);  // A group that has no leader for so long is left out.
+  EXPECT_TRUE(nodes_.cluster().node(follower)->siblings().is_ready());
 }
 
 TEST_F(NewGroupsTest, ADamagedFileIsRestoredOrNamed) {

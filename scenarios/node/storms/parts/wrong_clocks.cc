@@ -19,9 +19,11 @@ namespace {
 class WrongClocks : public DrawnEpisode {
  public:
   explicit WrongClocks(StormDraft& draft) : DrawnEpisode(draft, "watchmaker") {
-    // Two of three machines may never learn the date, and then refuse signatures and sessions.
+    // Two of three machines may never learn the date. They then refuse signatures and sessions, and
+    // let no item expire.
     const bool needs_date = draft.access.keys || has("admin") || has("passing_days") ||
-                            has("tours") || has("requests") || count_calendars(draft) > 0;
+                            has("tours") || has("requests") || has("dynamodb_expiry") ||
+                            has("table_jobs") || count_calendars(draft) > 0;
     if (needs_date && !has_rules_of_0_10()) storm_.keep_all_nodes();
   }
 
