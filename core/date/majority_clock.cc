@@ -42,7 +42,7 @@ std::int64_t MajorityClock::wall_ms() const {
 WallBounds MajorityClock::wall_bounds() const {
   (void)wall_ms();
   // A leap is held back no longer than it must be, so this looks at the members again.
-  if (*reached_ != offset_) settle();
+  if (*reached_ != offset_ || (lacks_log_time_ && is_agreed_by_few_)) settle();
   const std::int64_t date_ms = wall_ms();
   const std::int64_t origin_ms = -offset_at(now(), 0);
   const auto not_before_date = [&](std::int64_t offset) {
@@ -108,7 +108,9 @@ void MajorityClock::settle() const {
     offset_ = std::clamp(offset_, clocks.earliest, clocks.latest);
   }
 
-  // A new cluster has no earlier time to go on from.
+  // A new cluster has no earlier time to go on from. An empty disk has none until it gets the
+  // log's.
+  if (std::exchange(lacks_log_time_, cluster.stored_ms <= 0) && !lacks_log_time_) reached_.reset();
   const bool is_unheard = is_alone && cluster.has_silent_peers && cluster.stored_ms > 0;
   const bool is_disputed = is_agreed_by_few_ && offset_ > clocks.earliest + kLeapMs;
   const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard && !is_disputed;

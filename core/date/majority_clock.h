@@ -82,6 +82,7 @@ class MajorityClock final : public Clock {
   mutable bool has_majority_agreed_ = false;
   // That majority was only one of those that told. This outlasts the silence of the others.
   mutable bool is_agreed_by_few_ = false;
+  mutable bool lacks_log_time_ = false;
   mutable std::optional<std::int64_t> reached_;
   mutable std::optional<std::int64_t> latest_;   // It is empty if nothing bounds the date.
   mutable std::optional<std::int64_t> refuted_;  // An operator has denied this latest date.

@@ -204,6 +204,16 @@ TEST(WrongClockTest, AnUpgradedPeerIsNoWitnessForAFastClockThatItContradicts) {
   EXPECT_TRUE(clock.wall_bounds().is_agreed);
 }
 
+TEST(WrongClockTest, AnEmptyDiskBesideSilentPeersGoesOnFromTheTimeOfTheLog) {
+  ManualClock fast{};
+  fast.advance_to(fast.now() + std::chrono::milliseconds(kWrongByMs));
+  date::MajorityClock::Cluster cluster{.voters = 1, .has_silent_peers = true};
+  const date::MajorityClock clock(fast, NodeId(1), 4s, [&] { return cluster; });
+  EXPECT_EQ(date::for_log(clock), kWrongByMs);
+  cluster.stored_ms = 1000;
+  EXPECT_EQ(date::for_log(clock), 1000);
+}
+
 TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {
   const NodeId n2(2), n3(3), n4(4);
   const struct {
