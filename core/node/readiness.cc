@@ -188,6 +188,10 @@ std::map<NodeId, std::vector<GroupId>> Readiness::questions() {
     const auto leader = heard && !is_member ? heard : reachable_leader(id);
     const bool is_followed = raft_.has_group(id) && raft_.core(id).leader() == leader;
     if (heard || (leader && (is_member || is_followed))) group.led_at = env_.clock.now();
+    // The node adds the planner's groups only when it has g0's state, and hears no leader before.
+    const Group& first = groups_.at(kFirstGroup);
+    if (!raft_.has_group(id) && lacks_something(kFirstGroup, first))
+      group.led_at = std::max(group.led_at, first.led_at);
     if (leader && (may_be_member(raft_, id) || !group.is_confirmed)) asked[*leader].push_back(id);
     // Nobody tells a node that was removed while it was away. One that cannot stand for election
     // does not even notice that its leader is gone. So the other nodes are asked in turn.
