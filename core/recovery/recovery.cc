@@ -157,11 +157,11 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
   const auto soon = [&] { return std::min(deadline, Deadline::in(env_.clock, short_wait)); };
   std::vector<Recovered> recovered;
   bool must_ask = false;
-  // The request is a row of the default group. No other group waits long for that one. It has a
-  // time of its own, because an attempt that fails has often used up the order's.
-  const auto ask_for_repair = [&] {
-    must_ask = must_ask && !repairs_.request(Deadline::in(env_.clock, short_wait));
-    if (must_ask)
+  // The request is a row of the default group. No other group waits long for that one.
+  const auto ask_for_repair = [&] { must_ask = must_ask && !repairs_.request(soon()); };
+  // This has a time of its own, because an attempt that fails has often used up the order's.
+  const auto ask_a_last_time = [&] {
+    if (must_ask && !repairs_.request(Deadline::in(env_.clock, short_wait)))
       env_.log.event("recovery", "could not ask for the repair of a partly moved shard");
   };
   // The default group comes first, so that a second attempt finds the same map.
@@ -190,11 +190,14 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
     must_ask = must_ask || is_torn;
     if (is_torn && one.group != kGroupOfMap) ask_for_repair();
     auto founded = refound(beginning, request, deadline);
-    if (!founded || one.group == kGroupOfMap) ask_for_repair();
-    if (!founded) return founded.error();
+    if (!founded) {
+      ask_a_last_time();
+      return founded.error();
+    }
+    if (one.group == kGroupOfMap) ask_for_repair();
     recovered.push_back({one.group, one.founder, one.last_index, std::move(founded->missing)});
   }
-  ask_for_repair();
+  ask_a_last_time();
   // Their locks can be decided now. The repair removes those for which this time is too short.
   const Deadline last = soon();
   for (auto& [group, removal] : locked_mirrors)
