@@ -265,8 +265,13 @@ void HealedCore::demand_undisturbed_leader(Nemesis& nemesis) {
   const std::size_t others = cluster_.size() - 1;
   nemesis.part(leader, (leader + 1 + chance_.choose(others)) % cluster_.size());
   const std::size_t reigns = oracles_.claim().reigns().size();
-  if (!context_.run_for(8 * config_.election_timeout)) return;
-  const bool is_judged = lives() == lives_before;
+  bool was_full = false;  // Such a leader hands over by itself.
+  for (int look = 0; look < 80; ++look) {
+    if (!context_.run_for(config_.election_timeout / 10)) return;
+    Node* const node = cluster_.node(leader + 1);
+    was_full = was_full || (node != nullptr && node->raft().disk_is_full());
+  }
+  const bool is_judged = lives() == lives_before && !was_full;
   if (is_judged) {
     context_.report.reached("storm: the leader stayed although a follower did not hear it");
   }
