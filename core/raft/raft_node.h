@@ -283,6 +283,8 @@ class RaftNode {
     std::uint64_t installed = 0;
   };
   SnapshotCounts snapshot_counts() const { return snapshot_counts_; }
+  // `call` runs after each snapshot that this node has installed. It must not suspend.
+  void call_after_installs(std::function<void()> call) { after_install_ = std::move(call); }
 
   // Of one group, since this object was made.
   struct GroupCounts {
@@ -437,6 +439,7 @@ class RaftNode {
 
   std::optional<Instant> balance_paused_until_;
   SnapshotCounts snapshot_counts_;
+  std::function<void()> after_install_;
   std::size_t snapshots_under_way_ = 0;
   TaskGroup catching_up_;
   TaskGroup fibers_;

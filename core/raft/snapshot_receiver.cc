@@ -167,6 +167,7 @@ void RaftNode::SnapshotReceiver::finish() {
   group_.last_applied = label.index;
   ++node_.snapshot_counts_.installed;
   group_.core.snapshot_installed(received_, label);
+  if (node_.after_install_) node_.after_install_();
   if (node_.observer_ != nullptr) {
     node_.observer_->on_installed(group_.id, label);
     node_.observer_->on_state_changed(group_.id);

@@ -254,6 +254,8 @@ void Node::start_groups() {
   repairs_ = std::make_unique<NodeRepairs>(env_, config_, *directory_, *raft_, *transport_,
                                            *coordinator_, *calls_);
   repairs_->start(config_, *transport_);
+  // A snapshot may bring gaps, and the replica that has reported them so far may leave its group.
+  raft_->call_after_installs([this] { repairs_->groups.losses().watch(); });
   coordinator_->start();
   shape_->start(*raft_, &state());
   if (shape_->versions().lowest() == 0 &&

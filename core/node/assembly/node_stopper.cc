@@ -91,6 +91,7 @@ void Node::Stopper::stop_parts() {
   if (node_.wakeups_ != nullptr) node_.wakeups_->stop();
   node_.services_->stop_jobs();
   node_.scrub_->stop();
+  node_.raft_->call_after_installs({});
   node_.repairs_->stop();
   node_.placement_->stop();
   node_.repairs_->groups.epochs().stop();

@@ -676,6 +676,25 @@ TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   EXPECT_THAT(bench.overview(), testing::Not(HasSubstr("gaps")));
 }
 
+TEST(DamageMergeTest, AReplicaReportsTheGapsThatASnapshotHasBrought) {
+  DamageBench bench(3);
+  bench.put_many("small", 200, 400);
+  bench.settle();
+  bench.stop();
+  for (const std::size_t node : {1, 2, 3}) {
+    erase_page_with(bench, node, "small-150");
+    bench.erase(node, kStateFile, bench.page_with(node, "small-150", 10), DamageBench::kPage);
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  EXPECT_FALSE(bench.heals());
+  ASSERT_TRUE(bench.heals_by_recovery());
+  bench.cluster.nodes().machine(3).kill();
+  bench.cluster.disk(3).wipe();
+  ASSERT_TRUE(bench.heals());
+  EXPECT_THAT(bench.cluster.nodes().node(3)->recovery().losses().problem(),
+              HasSubstr("gaps in g0"));
+}
+
 // Erases every leaf of the table that has these bytes, and follows the advice.
 void recover_without(DamageBench& bench, BytesView bytes) {
   bench.settle();
