@@ -1,12 +1,13 @@
 # Keelson. Presets are in CMakePresets.json; `cmake --preset release && cmake --build --preset release`
 # puts the programs into build/bin. tools/setup installs everything that is asked for here.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS core/base/version.h version REGEX "#define KEELSON_VERSION")
 string(REGEX MATCH "[0-9.]+" version "${version}")
 if(CMAKE_SOURCE_DIR STREQUAL CMAKE_CURRENT_SOURCE_DIR)
   include(tools/compile/defaults.cmake)
 endif()
 project(keelson VERSION ${version} LANGUAGES CXX)
+include(tools/compile/compilers.cmake)
 
 # The libraries get the levels of tools/compile/levels.cmake, unless the user's flags name one.
 string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
@@ -28,14 +29,15 @@ option(KEELSON_COVERAGE "Count the lines of core that run, which wants GCC; see 
 # Another compiler or level has other warnings, and they must not stop a user's build.
 set(is_our_build OFF)
 if(PROJECT_IS_TOP_LEVEL AND NOT KEELSON_LEVEL_OF_USER
-   AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+   AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
   set(is_our_build ON)
 endif()
 option(KEELSON_WERROR "Treat warnings as errors" ${is_our_build})
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Keelson has no modules, and CMake puts no scanned file into a unity file.
 
 # A project that takes this one by add_subdirectory or FetchContent sets these for itself.
 if(PROJECT_IS_TOP_LEVEL)
@@ -106,7 +108,8 @@ function(keelson_options name)
   target_include_directories(${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
                                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>
                                             $<INSTALL_INTERFACE:${KEELSON_HEADERS}>)
-  target_compile_features(${name} PUBLIC cxx_std_20)
+  # Users' tests that were written in C++20 include the installed headers.
+  target_compile_features(${name} PRIVATE cxx_std_23 INTERFACE cxx_std_20)
   target_compile_options(${name} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
                          $<$<BOOL:${KEELSON_WERROR}>:-Werror>)
   keelson_use_level(${name} ${level})

@@ -7,7 +7,3 @@ foreach(folder base digest runtime storage raft kv date transport state coordina
                repair node aws_faults)
   add_subdirectory(${folder})
 endforeach()
-
-if(KEELSON_COVERAGE)
-  target_compile_options(keelson_kv PRIVATE -Wno-dangling-pointer)  # The counters mislead GCC 12.
-endif()

@@ -123,7 +123,7 @@ bool is_host_name(const std::string& text) {
            (letter >= '0' && letter <= '9') || letter == '-' || letter == '.' || letter == '_';
   });
   const std::string last = text.substr(text.rfind('.') + 1);
-  const bool has_gap = text.find("..") != std::string::npos || text.starts_with('.');
+  const bool has_gap = text.contains("..") || text.starts_with('.');
   const bool ends_in_number =
       !last.empty() && last.find_first_not_of("0123456789") == std::string::npos;
   return is_plain && !text.empty() && !text.starts_with('-') && !has_gap && !ends_in_number;

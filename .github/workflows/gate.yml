@@ -17,13 +17,14 @@ env:
 jobs:
   build:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: {image: "mambaorg/micromamba:2-debian12", options: --user root}
     steps:
       - name: git  # Without it, the checkout is no repository.
         run: apt-get update && apt-get install -y git
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      - {name: toolchain, run: tools/compile/toolchain}
       - uses: actions/cache@v5
         with:
           path: ${{ env.CCACHE_DIR }}
@@ -58,7 +59,7 @@ jobs:
           path: build/bin/keelson-sim*
   shard:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: {image: "mambaorg/micromamba:2-debian12", options: --user root}
     needs: build
     strategy:
       fail-fast: false
@@ -69,6 +70,7 @@ jobs:
       SHARDS: 4
     steps:
       - uses: actions/checkout@v5
+      - {name: toolchain, run: tools/compile/toolchain}
       - uses: actions/download-artifact@v7
         with:
           name: program
@@ -101,12 +103,13 @@ jobs:
             out/shard-*/
   planted:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: {image: "mambaorg/micromamba:2-debian12", options: --user root}
     needs: build
     steps:
       - name: git  # Without it, the checkout is no repository, and tools/mutants cannot list its files.
         run: apt-get update && apt-get install -y git
       - uses: actions/checkout@v5
+      - {name: toolchain, run: tools/compile/toolchain}
       - uses: actions/cache/restore@v5
         with:
           path: ${{ env.CCACHE_DIR }}
@@ -117,11 +120,12 @@ jobs:
           tools/mutants --quick
   verdict:
     runs-on: ubuntu-latest
-    container: debian:12
+    container: {image: "mambaorg/micromamba:2-debian12", options: --user root}
     needs: shard
     if: always()
     steps:
       - uses: actions/checkout@v5
+      - {name: toolchain, run: tools/compile/toolchain}
       - uses: actions/download-artifact@v7
         with:
           name: program

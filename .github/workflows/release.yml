@@ -7,9 +7,9 @@ jobs:
   pack:
     runs-on: ubuntu-latest
     container:
-      image: debian:12
+      image: mambaorg/micromamba:2-debian12
       # The archive's test mounts /proc in a root of its own.
-      options: --privileged
+      options: --privileged --user root
     steps:
       - name: git  # Without it, the checkout has no history, and so no time for the archive's files.
         run: apt-get update && apt-get install -y git ca-certificates
@@ -17,6 +17,7 @@ jobs:
       - name: build
         run: |
           git config --global --add safe.directory "$PWD"
+          tools/compile/toolchain
           tools/setup --all
           tools/production
           test "$(build-production/bin/keelson-sim --version)" = "keelson-sim ${GITHUB_REF_NAME#v}"

@@ -91,8 +91,8 @@ std::string AuditApi::select(std::string_view query) const {
     const std::string at = api::iso_date(record->at_ms);
     const std::string done = record->method + ' ' + record->path;
     if (!who.empty() && record->who != who) continue;
-    if (done.find(operation) == std::string::npos) continue;
-    if (api::to_lower(record->target).find(name) == std::string::npos) continue;
+    if (!done.contains(operation)) continue;
+    if (!api::to_lower(record->target).contains(name)) continue;
     if (at <= after || (!before.empty() && at >= before)) continue;
     found.push_back(record_entry(*record, node));
   }

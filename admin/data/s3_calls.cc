@@ -69,7 +69,7 @@ OrRefusal<S3Answer> ask_s3(api::S3Adapter& s3, const api::HttpRequest& origin, S
 
 std::string with_version(const std::string& target, std::string_view version) {
   if (version.empty()) return target;
-  const char separator = target.find('?') == std::string::npos ? '?' : '&';
+  const char separator = target.contains('?') ? '&' : '?';
   return target + separator + "versionId=" + api::percent_encode(version);
 }
 

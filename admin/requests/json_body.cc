@@ -61,7 +61,7 @@ OrRefusal<std::string> JsonBody::text(std::string_view name) const {
   if (!value->is_string()) return bad_field(name, "must be a string");
   std::string text(value->get_string());
   if (text.empty()) return bad_field(name, "is empty");
-  if (text.find('\0') != std::string::npos) return bad_field(name, "has a NUL in it");
+  if (text.contains('\0')) return bad_field(name, "has a NUL in it");
   return text;
 }
 

@@ -1,5 +1,5 @@
-# The console's files, as a library for the server. Node.js and its packages make them; tools/setup installs both.
-option(KEELSON_CONSOLE "Build the console into the server, if Node.js 18 or newer and its packages are there" ON)
+# The console's files, as a library for the server. Node.js and its packages make them; tools/setup installs the packages.
+option(KEELSON_CONSOLE "Build the console into the server, if Node.js 26 or newer and its packages are there" ON)
 set(sources ${PROJECT_BINARY_DIR}/generated/admin/no_console.cc)
 file(CONFIGURE OUTPUT ${sources} @ONLY CONTENT [[#include "admin/static_bundle.h"
 
@@ -11,8 +11,8 @@ if(KEELSON_CONSOLE)
   if(NODE_JS)
     execute_process(COMMAND ${NODE_JS} --version OUTPUT_VARIABLE node_version OUTPUT_STRIP_TRAILING_WHITESPACE)
     string(REGEX REPLACE "^v" "" node_version "${node_version}")
-    if(node_version VERSION_LESS 18)
-      set(why "Node.js ${node_version} is too old: 18 is the least")
+    if(node_version VERSION_LESS 26)
+      set(why "Node.js ${node_version} is too old: 26 is the least")
     elseif(NOT EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/node_modules/esbuild)
       set(why "its packages are not installed: tools/setup --console")
     else()

@@ -4,14 +4,13 @@
 //   node build.js OUTPUT.cc
 import { createHash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
 import { build } from "esbuild";
 
 const COMPRESSED_BYTES_MAX = 100 * 1024;
-const here = dirname(fileURLToPath(import.meta.url));
+const here = import.meta.dirname;
 
 // "app-0123ABCD.js": browsers may keep a file of such a name for ever.
 function hashedName(name, content) {

@@ -2,13 +2,13 @@
 //
 //   node check.js FILE...      paths as the caller sees them
 import { spawnSync } from "node:child_process";
-import { dirname, join, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join, resolve } from "node:path";
 
 import { ESLint } from "eslint";
 
-const here = dirname(fileURLToPath(import.meta.url));
-const types = spawnSync(process.execPath, [join(here, "node_modules/typescript/bin/tsc")], {
+const here = import.meta.dirname;
+// The package `typescript` is version 6, because eslint's plugin cannot use a later one.
+const types = spawnSync(process.execPath, [join(here, "node_modules/typescript-7/bin/tsc")], {
   cwd: here,
   stdio: "inherit",
 });

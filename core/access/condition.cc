@@ -46,7 +46,7 @@ std::optional<std::int64_t> parse_date(std::string_view text) {
   for (const char c : text.substr(0, text.find('.'))) {
     if (c != '-' && c != ':') plain += c;
   }
-  if (plain.find('T') == plain.npos) plain += "T000000";
+  if (!plain.contains('T')) plain += "T000000";
   if (!plain.ends_with('Z')) plain += 'Z';
   return api::parse_amz_date(plain);
 }

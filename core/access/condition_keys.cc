@@ -143,7 +143,7 @@ std::optional<std::string> value_for_caller(std::string_view name, const Caller&
 
 std::string_view region_of_arn(std::string_view arn) {
   for (int field = 0; field < 3; ++field) {
-    if (arn.find(':') == arn.npos) return {};
+    if (!arn.contains(':')) return {};
     arn.remove_prefix(arn.find(':') + 1);
   }
   return arn.substr(0, arn.find(':'));

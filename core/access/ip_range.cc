@@ -31,7 +31,7 @@ std::optional<std::vector<std::uint8_t>> parse_groups(std::string_view text) {
   while (!text.empty()) {
     const std::size_t end = std::min(text.find(':'), text.size());
     const std::string_view group = text.substr(0, end);
-    if (end == text.size() && group.find('.') != group.npos) {
+    if (end == text.size() && group.contains('.')) {
       const auto v4 = parse_v4(group);
       if (!v4) return std::nullopt;
       octets.insert(octets.end(), v4->begin(), v4->end());
@@ -78,7 +78,7 @@ std::optional<IpRange> IpRange::parse(std::string_view text) {
   if (!first) return std::nullopt;
   IpRange range;
   range.first_ = *first;
-  range.is_v4_ = address.find(':') == address.npos;
+  range.is_v4_ = !address.contains(':');
   if (slash == text.npos) return range;
   const int bits_max = range.is_v4_ ? 32 : 128;
   const auto bits = parse_number<int>(text.substr(slash + 1));

@@ -23,7 +23,7 @@ constexpr std::string_view kVariablesWithValue[] = {"aws:principalaccount", "aws
 
 bool is_valueless_variable(std::string_view key) {
   return key == "aws:principalorgid" || key == "aws:resourceorgid" ||
-         (key.starts_with("aws:principaltag/") && key.find(',') == key.npos);
+         (key.starts_with("aws:principaltag/") && !key.contains(','));
 }
 
 // Behind the first character of the text, which may be several octets of UTF-8.
@@ -69,7 +69,7 @@ bool match(std::string_view pattern, std::string_view text) {
 // The six parts of an ARN; fewer if the text is none.
 std::vector<std::string_view> parts_of_arn(std::string_view text) {
   std::vector<std::string_view> parts;
-  while (parts.size() < 5 && text.find(':') != text.npos) {
+  while (parts.size() < 5 && text.contains(':')) {
     const std::size_t end = text.find(':');
     parts.push_back(text.substr(0, end));
     text.remove_prefix(end + 1);
@@ -86,11 +86,10 @@ bool is_shape_class(char c) {
 bool fits_shape(char c, char place) {
   if (c == kOne || place == '~') return true;
   if (!is_shape_class(place)) return c == place;
-  if (place == '^') return std::string_view("0123456789-T:.").find(c) != kMarks.npos;
+  if (place == '^') return std::string_view("0123456789-T:.").contains(c);
   const bool is_plain = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '-';
   if (is_plain || c == kUsername) return true;
-  return place == '#' &&
-         ((c >= 'A' && c <= 'Z') || std::string_view("_+=,@").find(c) != kMarks.npos);
+  return place == '#' && ((c >= 'A' && c <= 'Z') || std::string_view("_+=,@").contains(c));
 }
 
 // True for "eu-west-1" and "eu-*".
@@ -103,15 +102,15 @@ bool looks_like_region(std::string_view field) {
 
 Result<Pattern> Pattern::parse(std::string_view text, Wildcards wildcards, Variables variables) {
   Pattern pattern;
-  pattern.has_unresolved_variable_ = variables == Variables::no && text.find("${") != text.npos;
+  pattern.has_unresolved_variable_ = variables == Variables::no && text.contains("${");
   while (!text.empty()) {
     const char c = text.front();
-    if (kMarks.find(c) != kMarks.npos) {
+    if (kMarks.contains(c)) {
       return Error{ErrorCode::invalid_argument, "a control character"};
     }
     if (variables == Variables::yes && text.starts_with("${")) {
       const std::string_view name = text.substr(2, text.find('}') - 2);
-      if (text.find('}') == text.npos) {
+      if (!text.contains('}')) {
         return Error{ErrorCode::invalid_argument, "a variable without its closing brace"};
       }
       if (name == "*" || name == "?" || name == "$") {
@@ -154,7 +153,7 @@ bool Pattern::has_valueless_variable() const {
 
 bool Pattern::matches(std::string_view text, std::string_view username) const {
   if (needs_values()) return false;
-  if (marked_.find(kUsername) == marked_.npos) return match(marked_, text);
+  if (!marked_.contains(kUsername)) return match(marked_, text);
   if (username.empty()) return false;
   std::string named;
   for (const char c : marked_) {

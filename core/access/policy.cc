@@ -259,7 +259,7 @@ class Policy::Reader {
       principals.is_everyone = true;
     } else if (name == kAccount || name == root) {
       principals.is_account = true;
-    } else if (is_account(name) || (name.starts_with("arn:") && name.find('*') == name.npos)) {
+    } else if (is_account(name) || (name.starts_with("arn:") && !name.contains('*'))) {
       principals.names.push_back(name);
     } else {
       return malformed("Invalid principal in policy: " + name);
@@ -275,7 +275,7 @@ class Policy::Reader {
     for (const std::string& text : texts) {
       const std::size_t colon = text.find(':');
       const bool is_good = text == "*" || (colon != text.npos && colon > 0 &&
-                                           colon + 1 < text.size() && text.find(' ') == text.npos);
+                                           colon + 1 < text.size() && !text.contains(' '));
       if (!is_good) return malformed("the action " + text + " is not of the form service:Action");
       TRY(Pattern pattern,
           Pattern::parse(api::to_lower(text), Pattern::Wildcards::yes, Pattern::Variables::no));

@@ -56,7 +56,7 @@ ResourceTypes types_matched(const Pattern& pattern, const PolicyOwner& owner) {
 
 bool is_arn_of_known_service(std::string_view text) {
   for (int field = 0; field < 2; ++field) {
-    if (text.find(':') == text.npos) return false;
+    if (!text.contains(':')) return false;
     text.remove_prefix(text.find(':') + 1);
   }
   return is_known_service(api::to_lower(text.substr(0, text.find(':'))));

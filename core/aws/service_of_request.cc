@@ -38,7 +38,7 @@ struct SigningScope {
 };
 
 std::string query_value(std::string_view query, std::string_view name) {
-  if (query.find(name) == std::string_view::npos) return {};
+  if (!query.contains(name)) return {};
   for (auto& parameter : parse_query(query, false).value_or(std::vector<QueryParameter>())) {
     if (parameter.name == name) return std::move(parameter.value);
   }
@@ -145,7 +145,7 @@ constexpr std::string_view kDeletedCollections =
     "workflowstep workflowstepgroup workloads workspaces zonalshifts ";
 
 bool is_deleted_collection(std::string_view segment) {
-  return kDeletedCollections.find(" " + std::string(segment) + " ") != std::string_view::npos;
+  return kDeletedCollections.contains(" " + std::string(segment) + " ");
 }
 
 // botocore's S3 client sends one of these with every PUT to a key that has no query.
@@ -232,7 +232,7 @@ bool may_be_write_of_other_service(const HttpRequest& head) {
   if (head.headers.find("Authorization") != nullptr || !head.raw_path.starts_with('/'))
     return false;
   const std::string_view agent = head.headers.get("User-Agent");
-  const bool is_botocore = agent.find("otocore/") != std::string_view::npos;
+  const bool is_botocore = agent.contains("otocore/");
   if (!is_botocore && !agent.starts_with("aws-sdk-")) return false;
   if (head.headers.find("x-amz-glacier-version") != nullptr) return true;
   const std::string_view path = std::string_view(head.raw_path).substr(1);
@@ -241,7 +241,7 @@ bool may_be_write_of_other_service(const HttpRequest& head) {
   // S3 refuses a write with a parameter that it does not know.
   if (!is_botocore || !head.query.empty()) return false;
   if (path.size() <= first.size() + 1) {
-    return head.headers.get("Content-Type").find("json") != std::string_view::npos;
+    return head.headers.get("Content-Type").contains("json");
   }
   return std::ranges::none_of(head.headers,
                               [](const auto& field) { return marks_upload(field.name); });

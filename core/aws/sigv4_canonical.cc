@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kUsualHeadersBytes = 400;
 
 void append_with_single_blanks(std::string_view value, std::string& out) {
-  if (value.find(' ') == value.npos && value.find('\t') == value.npos) {
+  if (!value.contains(' ') && !value.contains('\t')) {
     out += value;
     return;
   }

@@ -224,8 +224,7 @@ FaultLayer::Reply FaultLayer::disturb(Exchange& exchange, Region& region) {
   auto dice = call.is_write ? exchange.draw(Fault::unconfirmed) : std::nullopt;
   if (dice) exchange.spare();
   api::HttpResponse reply = perform(exchange, region, pending);
-  const bool is_done =
-      reply.status < 300 && (!is_receive || reply.body.find("ReceiptHandle") != std::string::npos);
+  const bool is_done = reply.status < 300 && (!is_receive || reply.body.contains("ReceiptHandle"));
   if (dice && is_done) return leave_unconfirmed(exchange, *dice);
   return reply;
 }
@@ -334,8 +333,7 @@ bool RegionMap::links_two_nodes(const Call& call) const {
   const std::string_view arns = subscribes ? call.parameter("Endpoint") : call.http.body;
   const std::string& own = subscribes && !call.region.empty() ? call.region : first_with_queues_;
   const auto is_linked = [&](const std::string& region) {
-    return region != own && !region.empty() &&
-           arns.find(":" + region + ":") != std::string_view::npos;
+    return region != own && !region.empty() && arns.contains(":" + region + ":");
   };
   return is_linked(first_with_queues_) || std::ranges::any_of(others_with_queues_, is_linked);
 }

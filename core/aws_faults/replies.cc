@@ -127,7 +127,7 @@ bool says_unsupported(const api::HttpResponse& reply) {
   constexpr std::string_view kMarks[] = {"UnsupportedService", "UnknownOperationException",
                                          "InvalidAction", "NotImplemented"};
   return reply.status >= 400 && std::ranges::any_of(kMarks, [&](std::string_view mark) {
-           return reply.body.find(mark) != std::string::npos;
+           return reply.body.contains(mark);
          });
 }
 

@@ -1,5 +1,5 @@
-// Result<T>: a value, or the reason there is none. The spelling is that of std::expected, so that
-// it can become an alias once both compilers have it.
+// Result<T>: a value, or the reason there is none. The spelling is that of std::expected. It is no
+// alias, because users include this header from C++20.
 //
 // Three kinds of trouble are never mixed: a bug is a CHECK; an expected failure is a Result; the
 // death of a node is no value at all: its fibers unwind.

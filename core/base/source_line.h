@@ -1,4 +1,4 @@
-// SourceLine: a line of the source. Clang 14 lacks std::source_location.
+// SourceLine: a line of the source.
 #pragma once
 
 namespace keelson {

@@ -27,7 +27,7 @@ Outcome<void> check_names_in(const Members& part) {
     const std::string_view text(string->data(), string->size());
     if (name.ends_with("TableName") || name.ends_with("Arn") || name == "ShardIterator") {
       TRY(check_account_of(text));
-    } else if (name == "Statement" && text.find("arn:") != std::string_view::npos) {
+    } else if (name == "Statement" && text.contains("arn:")) {
       if (const auto parsed = read_statement(part)) TRY(check_account_of(parsed->table_as_written));
     }
   }

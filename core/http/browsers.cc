@@ -54,7 +54,7 @@ bool is_from_browser(const HttpRequest& request) {
   if (has("Sec-Fetch-Site")) return true;
   const std::string_view agent = request.headers.get("User-Agent");
   if (!agent.starts_with("Mozilla/")) return has("Origin");
-  const auto is_named = [&](std::string_view name) { return agent.find(name) != agent.npos; };
+  const auto is_named = [&](std::string_view name) { return agent.contains(name); };
   const bool imitates_browser = is_named(" jsdom/") || is_named(" HappyDOM/");
   // Firefox lets a page choose such a name, but it sends Sec-Fetch-Site to loopback.
   if (has("Origin")) return !(imitates_browser && is_to_loopback(request));
@@ -118,7 +118,7 @@ bool is_passive_type(std::string_view content_type) {
 bool has_only_passive_types(std::string_view list) {
   for (std::size_t comma = list.rfind(','); comma != list.npos; comma = list.rfind(',')) {
     const std::string_view item = list.substr(comma + 1);
-    if (item.find('/') != item.npos && !is_passive_type(item)) return false;
+    if (item.contains('/') && !is_passive_type(item)) return false;
     list = list.substr(0, comma);
   }
   return is_passive_type(list);

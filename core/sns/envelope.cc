@@ -66,7 +66,7 @@ Outcome<void> check_attribute_name(const std::string& name) {
         fmt::format("Invalid message attribute name {} with character '.' was found.",
                     name.starts_with('.') ? "starting" : "ending"));
   }
-  if (name.find("..") != std::string::npos) {
+  if (name.contains("..")) {
     return bad_attribute("Message attribute name can not have successive '.' character.");
   }
   // Senders of SMS and push messages use the names that AWS has defined.

@@ -103,7 +103,7 @@ bool is_in_range(const json::array& range, std::int64_t number) {
     const std::string_view sign = range[at].get_string();
     const std::int64_t bound = scaled_number(range[at + 1]);
     const char holds = number < bound ? '<' : number > bound ? '>' : '=';
-    if (sign.find(holds) == std::string_view::npos) return false;
+    if (!sign.contains(holds)) return false;
   }
   return true;
 }

@@ -175,7 +175,7 @@ Answer publish(const Context& context, const Call& call) {
   if (!target && !call.request.has("TopicArn")) {
     return invalid("TopicArn or TargetArn Reason: no value for required parameter");
   }
-  if (target && target->find(":endpoint/") != std::string::npos) {
+  if (target && target->contains(":endpoint/")) {
     return invalid("TargetArn Reason: No endpoint found for the target arn specified");
   }
   TRY(const std::string name, topic_name_of(call, target ? "TargetArn" : "TopicArn"));

@@ -44,10 +44,10 @@ std::size_t count_needed_states(const FileNames& names) {
 Result<void> remove_states(Disk& disk, const std::string& folder, FileNames& names,
                            std::string_view suffix, Deadline deadline) {
   for (const std::string& name : std::vector(names.rbegin(), names.rend())) {
-    if (name.find(suffix) == std::string::npos) continue;
+    if (!name.contains(suffix)) continue;
     TRY(disk.remove(fmt::format("{}/{}", folder, name), deadline));
     names.erase(name);
-    if (name.find(".damaged-") != std::string::npos) TRY(disk.sync_directory(folder, deadline));
+    if (name.contains(".damaged-")) TRY(disk.sync_directory(folder, deadline));
   }
   return {};
 }

@@ -34,7 +34,7 @@ FingerprintWords words_of_fingerprint(std::string_view fingerprint) {
 
 FingerprintWords without_places(FingerprintWords words) {
   for (std::string& word : words) {
-    if (looks_like_path(word) && word.find('.') != word.npos) word.erase(0, word.rfind('/') + 1);
+    if (looks_like_path(word) && word.contains('.')) word.erase(0, word.rfind('/') + 1);
     word = word.substr(0, std::min(word.find("+0x"), word.find(":*")));
   }
   return words;
@@ -42,7 +42,7 @@ FingerprintWords without_places(FingerprintWords words) {
 
 // A word such as "n1" or "test_2" is a name, and still stands in a fingerprint.
 bool is_no_longer_kept(const std::string& word) {
-  const bool is_place = word.find("+0x") != word.npos || gist_of(word).ends_with(":*");
+  const bool is_place = word.contains("+0x") || gist_of(word).ends_with(":*");
   const bool has_digit = word.find_first_of("0123456789") != word.npos;
   return is_place || (!has_digit && gist_of(word) != word);
 }

@@ -17,7 +17,7 @@ namespace {
 std::vector<std::string> names_with(std::string_view piece, std::vector<std::string> names) {
   constexpr std::size_t kShortestPiece = 2;
   std::erase_if(names, [&](const std::string& name) {
-    return piece.size() < kShortestPiece || name.find(piece) == name.npos;
+    return piece.size() < kShortestPiece || !name.contains(piece);
   });
   return names;
 }

@@ -26,7 +26,7 @@ bool looks_secret(std::string_view name, std::string_view value) {
   std::string words = "_";
   for (const unsigned char each : name) words += static_cast<char>(std::toupper(each));
   words += '_';
-  const auto is_in_name = [&](std::string_view mark) { return words.find(mark) != words.npos; };
+  const auto is_in_name = [&](std::string_view mark) { return words.contains(mark); };
   return value.size() >= kShortestSecret &&
          (std::ranges::any_of(kMarks, is_in_name) || has_password_in_url(value));
 }

@@ -204,7 +204,7 @@ void DiskTree::add(const DiskContent& content) {
 
 void DiskTree::save_names(std::string_view path) {
   for (bool is_root = false; !is_root;) {
-    is_root = path.find('/') == std::string_view::npos;
+    is_root = !path.contains('/');
     path = split(path).directory;
     const auto directory = find_directory(path);
     directory->make_durable(directory->change_count());

@@ -387,8 +387,7 @@ void* Image::address_for(const Object& object, const ElfW(Sym) & symbol, void* p
   const bool is_known = dladdr(present, &about) != 0 && about.dli_fname != nullptr;
   const std::string_view from = is_known ? about.dli_fname : "";
   // Programs use only variables of the dynamic linker here. Its functions are answered above.
-  const bool is_shared =
-      from.find("/libgcc_s.so") != from.npos || from.find("/ld-linux") != from.npos;
+  const bool is_shared = from.contains("/libgcc_s.so") || from.contains("/ld-linux");
   return is_shared ? present : refuse(object, name);
 }
 

@@ -185,7 +185,7 @@ struct CodeRange {
 
 CodeRange code_of_c_library() {
   const auto look_at = [](dl_phdr_info* object, std::size_t, void* range) {
-    if (std::string_view(object->dlpi_name).find("/libc.so") == std::string_view::npos) return 0;
+    if (!std::string_view(object->dlpi_name).contains("/libc.so")) return 0;
     for (int i = 0; i < object->dlpi_phnum; ++i) {
       const auto& segment = object->dlpi_phdr[i];
       if (segment.p_type != PT_LOAD || (segment.p_flags & PF_X) == 0) continue;

@@ -15,7 +15,7 @@ from unittest import mock
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools", "lint")
 OFFENDERS = {
     "clang-format": ("a.h", "int   f( );\n"),
-    "clang-tidy": ("a.cc", "int f() {\n  int* a = nullptr;\n  return *a;\n}\n"),
+    "clang-tidy-22": ("a.cc", "int f() {\n  int* a = nullptr;\n  return *a;\n}\n"),
     "shellcheck": ("a", "#!/bin/sh\nrm $1\n"),
     "flake8": ("a.py", "import os\n"),
     "mypy": ("b.py", "def f(a):\n    return a\n"),
@@ -66,13 +66,13 @@ class Lint(unittest.TestCase):
         lint.ROOT = self.folder
         names = ["a.cc", "b.cc", "old.cc"]
         for name in names:
-            self.write(name, OFFENDERS["clang-tidy"][1].replace("f()", f"{name[0]}()").replace("nullptr", "OF_BUILD"))
+            self.write(name, OFFENDERS["clang-tidy-22"][1].replace("f()", f"{name[0]}()").replace("nullptr", "OF_BUILD"))
         os.makedirs(os.path.join(self.folder, "build", "Unity"))
         self.write("build/Unity/unity_0_cxx.cxx",
                    "".join(f'#include "{os.path.join(self.folder, name)}"\n' for name in names))
         self.write(".clang-tidy", "Checks: '-*,clang-analyzer-core.*'\n")
         self.configure("build/Unity/unity_0_cxx.cxx", "-DOF_BUILD=nullptr -include missing.hxx --param=only-gcc")
-        check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
+        check = next(one for one in lint.CHECKS if one.command[0] == lint.CLANG_TIDY)
         passed, told = check.run(["a.cc", "b.cc"])
         self.assertFalse(passed)
         for name in names:
@@ -85,10 +85,10 @@ class Lint(unittest.TestCase):
         os.mkdir(os.path.join(self.folder, "sub"))
         files = ["sub/a.cc", "sub/b.cc"]
         lint.units_of_build = lambda: [lint.Unit([path], ["-I."]) for path in files]
-        check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
+        check = next(one for one in lint.CHECKS if one.command[0] == lint.CLANG_TIDY)
         self.write(files[1], "static int b;\n")
         for text, expected in (("static int a;\n", (True, 1)), ("static int b;\n", (True, 3)),
-                               (OFFENDERS["clang-tidy"][1], (False, 2))):  # b.cc has passed before.
+                               (OFFENDERS["clang-tidy-22"][1], (False, 2))):  # b.cc has passed before.
             self.write(files[0], text)
             with mock.patch.object(lint.ClangTidy, "call", wraps=check.call) as call:
                 self.assertEqual((check.run(files)[0], call.call_count), expected, text)
@@ -104,7 +104,7 @@ class Lint(unittest.TestCase):
             for name, text in {**files, **changes}.items():
                 self.write(name, text)
             self.configure("a.cc", f"-I{self.folder} " + changes.get("flags", ""))
-            check = next(one for one in lint.CHECKS if one.command[0] == "clang-tidy")
+            check = next(one for one in lint.CHECKS if one.command[0] == lint.CLANG_TIDY)
             with mock.patch.object(lint.ClangTidy, "call", wraps=check.call) as call:
                 return check.run(["a.cc"])[0], call.called
 
@@ -128,7 +128,7 @@ class Lint(unittest.TestCase):
         rules = {check.command[0]: check.rules for check in lint.CHECKS}
         for count, changed in enumerate(["README", "new.cc", "a.cc", "sub/.clang-tidy", ".clang-tidy"]):
             self.write(changed, "changed\n")
-            self.assertEqual(lint.changed_since_release(files, rules["clang-tidy"]), files[:count], changed)
+            self.assertEqual(lint.changed_since_release(files, rules[lint.CLANG_TIDY]), files[:count], changed)
         self.assertEqual(lint.changed_since_release(files, rules["clang-format"]), files[:2])
         console = ["admin/web/build.js"]
         for changed, checked in (("admin/web/CMakeLists.txt", []), ("admin/web/src/action.ts", console)):
@@ -138,7 +138,7 @@ class Lint(unittest.TestCase):
         self.git("add", ".")
         self.git("commit", "-qm", "a later commit")
         self.write("a.cc", "changed again\n")
-        self.assertEqual(lint.changed_since_release(files, rules["clang-tidy"], base="HEAD"), ["a.cc"])
+        self.assertEqual(lint.changed_since_release(files, rules[lint.CLANG_TIDY], base="HEAD"), ["a.cc"])
 
     def test_clang_tidy_skips_code_that_has_only_moved_since_the_last_release(self):
         self.git("init", "-q")

@@ -45,7 +45,8 @@ def test_without_apt_cmake_decides_what_is_missing(host):
     ("awscli", False, 0, "left out awscli"), ("awscli", True, 1, "missing: awscli"),
     ("libfmt-dev", False, 1, "missing: libfmt-dev")])
 def test_only_an_optional_package_that_is_not_offered_is_left_out(host, package, is_offered, code, words):
-    host.stand_in("bin/npm", 'for each; do case $each in *@*) mkdir -p "$3/node_modules/${each%@*}";; esac; done')
+    host.stand_in("bin/npm", r'''for each; do case $each in *@*) folder=$3/node_modules/${each%@*}; mkdir -p "$folder"
+        echo "\"version\": \"${each##*@}\"" >"$folder/package.json";; esac; done''')
     wanted = host.run("setup", "--all").splitlines()[0].split("are: ")[1].split()
     host.stand_in("bin/dpkg-query", "\n".join(f"echo ii {each}" for each in wanted if each != package))
     host.stand_in("bin/apt-cache", f'case $2 in cmake|{package if is_offered else "cmake"}) echo "$2 | 1";; esac')

@@ -7,7 +7,7 @@ add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3 -D_GLIBCXX_ASSERTIONS 
                     -fstack-protector-strong -fstack-clash-protection -fno-delete-null-pointer-checks
                     -fno-strict-overflow -fno-strict-aliasing)
 include(CheckCXXCompilerFlag)
-foreach(flag -ftrivial-auto-var-init=zero -fstrict-flex-arrays=3 -fzero-init-padding-bits=all)  # GCC 12, 13 and 15.
+foreach(flag -ftrivial-auto-var-init=zero -fstrict-flex-arrays=3 -fzero-init-padding-bits=all)  # Clang lacks the last.
   string(MAKE_C_IDENTIFIER KEELSON_HAS${flag} has_flag)
   check_cxx_compiler_flag(${flag} ${has_flag})
   if(${has_flag})

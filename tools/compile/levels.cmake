@@ -58,11 +58,9 @@ if(NOT KEELSON_LEVEL_OF_USER)
   set(hot_options $<$<CONFIG:Release>:-O2>)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # GCC 12 gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
+  # GCC gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
   set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    list(APPEND quiet -Wno-dangling-pointer)  # It overlooks that a destructor takes a local out of an intrusive list.
-  endif()
+  list(APPEND quiet -Wno-dangling-pointer)  # It overlooks that a destructor takes a local out of an intrusive list.
   foreach(level cold usual hot)
     list(APPEND ${level}_options -fno-plt ${quiet})
   endforeach()

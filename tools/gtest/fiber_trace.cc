@@ -35,7 +35,7 @@ std::string FiberTrace::added_to(std::string message) {
   constexpr std::string_view kHeading = "\nGoogle Test trace:";
   for (const OpenTrace& each : open_traces()) {
     if (each.fiber != Fiber::current()) continue;
-    if (message.find(kHeading) == message.npos) message += kHeading;
+    if (!message.contains(kHeading)) message += kHeading;
     message.insert(message.find(kHeading) + kHeading.size(), each.line);  // The innermost is first.
   }
   return message;

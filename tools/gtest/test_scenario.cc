@@ -81,8 +81,7 @@ std::string text_of(const std::string& name, const Any& value,
   }
   std::string text = fmt::format("  {}:\n", name);
   for (std::string line; std::getline(shown, line);) text += fmt::format("    {}\n", line);
-  if (text.find("<?\?\?>") != text.npos)
-    text += "    (define operator<< for this type to see its values)\n";
+  if (text.contains("<?\?\?>")) text += "    (define operator<< for this type to see its values)\n";
   return scenarios::printable_text(text);
 }
 

@@ -1,5 +1,6 @@
 # What `cmake --install` puts where, and the Debian packages that CPack makes of it. docs/node/packages.md has the commands.
 include(GNUInstallDirs)
+include(${CMAKE_CURRENT_LIST_DIR}/runtime.cmake)
 set(KEELSON_HEADERS ${CMAKE_INSTALL_INCLUDEDIR}/keelson)
 set(KEELSON_PACKAGE ${CMAKE_INSTALL_LIBDIR}/cmake/keelson)
 
@@ -14,6 +15,7 @@ endfunction()
 # keelson_install_program(NAME COMPONENT): with a manual page made of its --help.
 function(keelson_install_program name component)
   install(TARGETS ${name} COMPONENT ${component})
+  keelson_bring_runtime(${name} ${component})
   set(page ${PROJECT_BINARY_DIR}/man/${name}.1)
   add_custom_command(
     OUTPUT ${page}
@@ -69,6 +71,7 @@ install(FILES tools/package/optional_archives.cmake RENAME keelson-targets-zz-op
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/keelson-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES tools/package/keelson-config.cmake ${PROJECT_BINARY_DIR}/keelson-config-version.cmake
+              tools/compile/compilers.cmake
         DESTINATION ${KEELSON_PACKAGE} COMPONENT development)
 
 if(PROJECT_IS_TOP_LEVEL)

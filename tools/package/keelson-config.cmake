@@ -1,4 +1,5 @@
 # find_package(keelson): the libraries of Keelson as keelson::NAME. docs/testing/library-reference.md lists them.
+include(${CMAKE_CURRENT_LIST_DIR}/compilers.cmake)
 include(CMakeFindDependencyMacro)
 find_dependency(fmt)
 find_dependency(Threads)

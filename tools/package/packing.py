@@ -30,13 +30,20 @@ def needed_by(path: str) -> list[str]:
     return re.findall(r"\(NEEDED\)\s+Shared library: \[(.+)\]", run("readelf", "-dW", path))
 
 
+def own_folders(program: str) -> list[str]:
+    """Returns the folders of the libraries that the program brings along."""
+    paths = re.findall(r"\$ORIGIN/([^:\]]+)", run("readelf", "-dW", program))
+    return [os.path.normpath(os.path.join(os.path.dirname(os.path.realpath(program)), path)) for path in paths]
+
+
 def libraries(program: str, sysroot: str = "") -> dict[str, str]:
-    """Maps the image's path of each library that the program loads to its file below `sysroot`."""
+    """Maps the image's path of each library that the program loads to its file, beside it or below `sysroot`."""
     loader = re.search(r"program interpreter: /([^]]+)", run("readelf", "-lW", program))
     if not loader:
         raise SystemExit(f"{program} is no dynamic program")
     triplet = "aarch64-linux-gnu" if "AArch64" in run("readelf", "-hW", program) else "x86_64-linux-gnu"
     found: dict[str, str] = {}
+    folders = [*own_folders(program), f"{sysroot}/usr/lib/{triplet}", f"{sysroot}/lib/{triplet}"]
     loader_name = os.path.basename(loader[1])
     names = [loader_name, *needed_by(program)]
     while names:
@@ -44,9 +51,9 @@ def libraries(program: str, sysroot: str = "") -> dict[str, str]:
         path = loader[1] if name == loader_name else f"usr/lib/{triplet}/{name}"
         if path in found:
             continue
-        files = [f"{sysroot}/{folder}/{triplet}/{name}" for folder in ("usr/lib", "lib")]
+        files = [f"{folder}/{name}" for folder in folders]
         if not any(map(os.path.exists, files)):
-            raise SystemExit(f"{files[0]} is missing; a package of another architecture needs --sysroot")
+            raise SystemExit(f"{files[-2]} is missing; a package of another architecture needs --sysroot")
         found[path] = next(filter(os.path.exists, files))
         names += needed_by(found[path])
     return found

@@ -118,7 +118,7 @@ Result<void> read_token(const AdminOptions& options, NodeConfig& config) {
   const std::string& flag = options.token_file.flag;
   TRY(const auto tokens, read_secrets(options.token_file));
   for (const std::string& token : tokens) {
-    if (token.find('\n') != token.npos) {
+    if (token.contains('\n')) {
       return wrong_flag(flag, "a token must be one line: put a line --- between two tokens");
     }
     if (token.size() >= kTokenSizeMin) continue;

@@ -67,7 +67,7 @@ bool names_other_machines(const std::vector<std::string>& arguments) {
     const bool is_apart = flag == arguments[i] && i + 1 < arguments.size();
     const std::string& value = arguments[is_apart ? i + 1 : i];
     const auto address = split_address(value.substr(value.rfind('=') + 1));
-    if (value.find(',') != value.npos || !address || !is_loopback(*address)) return true;
+    if (value.contains(',') || !address || !is_loopback(*address)) return true;
   }
   return false;
 }
@@ -85,7 +85,7 @@ std::string in_capitals(std::string name) {
 }
 
 bool has_part(std::string_view name, std::initializer_list<std::string_view> parts) {
-  return std::ranges::any_of(parts, [name](auto part) { return name.find(part) != name.npos; });
+  return std::ranges::any_of(parts, [name](auto part) { return name.contains(part); });
 }
 
 // Kubernetes and Docker's links make these for a service whose name begins with "keelson".

@@ -120,7 +120,7 @@ function Modal(props: {
 export function Confirm(props: { deed: Deed; onEnd: (wasTried: boolean) => void }): JSX.Element {
   const { deed, onEnd } = props;
   const isDeleted = useRef(false);
-  const stop = useRef<AbortController>();
+  const stop = useRef<AbortController | undefined>(undefined);
   useEffect(() => () => stop.current?.abort(), []);
   const action = useAction();
   const [progress, setProgress] = useState<{ text: string; part?: number }>();

@@ -258,7 +258,7 @@ bool is_reserved_word(std::string_view word) {
   std::string wanted = " ";
   for (const char c : word) wanted += c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
   wanted += ' ';
-  return kReservedWords.find(wanted) != std::string_view::npos;
+  return kReservedWords.contains(wanted);
 }
 
 }  // namespace keelson::api::dynamodb

@@ -96,7 +96,7 @@ class Policy {
   static bool holds(const Condition& wanted, std::string_view given) {
     if (wanted.kind == Kind::equal) return given == wanted.value;
     // Browsers use the last type of a list such as "image/png, text/html", so each type counts.
-    while (wanted.name == "content-type" && given.find(',') != given.npos) {
+    while (wanted.name == "content-type" && given.contains(',')) {
       if (!given.starts_with(wanted.value)) return false;
       given = trim(given.substr(given.find(',') + 1));
     }
@@ -241,7 +241,7 @@ HttpResponse answer(const Call& call, const Form& form, const std::string& key,
   std::string redirect = field(form, "success_action_redirect");
   if (redirect.empty()) redirect = field(form, "redirect");
   if (redirect.starts_with("http://") || redirect.starts_with("https://")) {
-    const char joint = redirect.find('?') == std::string::npos ? '?' : '&';
+    const char joint = redirect.contains('?') ? '&' : '?';
     return {.status = 303,
             .headers = {{"Location", redirect + joint + "bucket=" + percent_encode(bucket) +
                                          "&key=" + percent_encode(key) +

@@ -54,7 +54,7 @@ std::optional<std::uint64_t> read_place(BytesView octets) {
 
 // spread kind bucket "/" rest
 Bytes key_with(std::string_view kind, std::string_view bucket, BytesView rest) {
-  CHECK(bucket.find('/') == std::string_view::npos);
+  CHECK(!bucket.contains('/'));
   return kv::spread_key(bucket, kind, bucket, BytesView("/"), rest);
 }
 
@@ -162,7 +162,7 @@ kv::KeyRange all_chunks(std::string_view bucket) {
 }
 
 Bytes upload_record_key(std::string_view bucket, std::string_view object, BytesView id) {
-  CHECK(id.size() == kIdBytes && object.find('\0') == std::string_view::npos);
+  CHECK(id.size() == kIdBytes && !object.contains('\0'));
   return key_of(kUploads, bucket) + Bytes(object) + '\0' + Bytes(id);
 }
 

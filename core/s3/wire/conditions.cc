@@ -48,7 +48,7 @@ std::optional<ByteRange> parse_range(std::string_view text, std::uint64_t size) 
   if (!text.starts_with(kUnit)) return std::nullopt;
   text.remove_prefix(kUnit.size());
   const std::size_t dash = text.find('-');
-  if (dash == std::string_view::npos || text.find(',') != std::string_view::npos) return {};
+  if (dash == std::string_view::npos || text.contains(',')) return {};
   const std::string_view from = trim(text.substr(0, dash));
   const std::string_view to = trim(text.substr(dash + 1));
   const auto last = parse_count(to);

@@ -28,8 +28,7 @@ bool is_attribute_name(std::string_view name) {
   const std::string lower = to_lower(name.substr(0, 7));
   return !name.empty() && name.size() <= kNameOctetsMax &&
          has_only_letters_digits_and("_-.", name) && name.front() != '.' && name.back() != '.' &&
-         name.find("..") == name.npos && !lower.starts_with("aws.") &&
-         !lower.starts_with("amazon.");
+         !name.contains("..") && !lower.starts_with("aws.") && !lower.starts_with("amazon.");
 }
 
 Refusal invalid_message_attribute(std::string_view name, std::string_view reason) {
@@ -100,7 +99,7 @@ bool is_attribute_number(std::string_view text) {
     return digits;
   };
   const auto take_one_of = [&](std::string_view signs) {
-    if (text.empty() || signs.find(text.front()) == signs.npos) return false;
+    if (text.empty() || !signs.contains(text.front())) return false;
     text.remove_prefix(1);
     return true;
   };

@@ -182,7 +182,7 @@ std::string draw_other_site(const ScriptStep& step, std::uint64_t turn, sim::Cho
     return fmt::format("{}:{}", place->file,
                        std::max(1, place->line + kShifts[turn % std::size(kShifts)]));
   }
-  const bool keeps_folder = step.site.find('/') != std::string::npos && stream.chance(500'000);
+  const bool keeps_folder = step.site.contains('/') && stream.chance(500'000);
   const std::size_t end = keeps_folder ? step.site.rfind('/') : step.site.find(' ');
   return end == std::string::npos ? step.site : step.site.substr(0, end + 1) + "*";
 }

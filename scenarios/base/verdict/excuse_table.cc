@@ -164,11 +164,11 @@ class Hearing {
 
   // The text may be from a release that named tests without their files.
   bool quotes_message(std::string text) const {
-    if (finding_.message.find(text) != text.npos) return true;
+    if (finding_.message.contains(text)) return true;
     const std::size_t quote = text.find("'" + finding_.short_name);
     if (finding_.short_name.empty() || quote == text.npos) return false;
     text.replace(quote + 1, finding_.short_name.size(), finding_.facts.test);
-    return finding_.message.find(text) != text.npos;
+    return finding_.message.contains(text);
   }
 
   const Finding& finding_;

@@ -93,7 +93,7 @@ HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::stri
     encoded.headers.push_back({"Content-Type", std::string(service_.content_type)});
   }
   // An operation of another API on the same listener brings its own prefix.
-  const bool has_prefix = request.operation.find('.') != std::string_view::npos;
+  const bool has_prefix = request.operation.contains('.');
   const std::string_view prefix = has_prefix ? "" : service_.target_prefix;
   encoded.headers.push_back({"X-Amz-Target", fmt::format("{}{}", prefix, request.operation)});
   encoded.headers.push_back({"amz-sdk-invocation-id", invocation});

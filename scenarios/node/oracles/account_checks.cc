@@ -206,7 +206,7 @@ std::string find_counter_that_fell(const Series& earlier, const Series& later) {
   for (const auto& [name, value] : later) {
     const bool is_counter = std::string_view(name).substr(0, name.find('{')).ends_with("_total");
     // A sibling has a process of its own in the simulator.
-    if (!is_counter || name.find("core=") != std::string::npos) continue;
+    if (!is_counter || name.contains("core=")) continue;
     const auto before = earlier.find(name);
     if (before != earlier.end() && before->second > value)
       return fmt::format("the counter {} fell from {} to {}", name, before->second, value);

@@ -16,8 +16,7 @@ namespace {
 constexpr Duration kSessionBound = std::chrono::milliseconds(1200);
 
 bool is_about_data(const AdminSending& sending) {
-  return sending.what.find(" s3/") != std::string::npos ||
-         sending.what.find(" dynamo/") != std::string::npos;
+  return sending.what.contains(" s3/") || sending.what.contains(" dynamo/");
 }
 
 }  // namespace

@@ -240,7 +240,7 @@ class ShardJudge {
     const auto has_image = [&](const char* member, const char* view,
                                const api::dynamodb::Item& item) {
       const auto* const image = record.at("dynamodb").as_object().if_contains(member);
-      if (item.empty() || shard_.view.find(view) == std::string::npos) return image == nullptr;
+      if (item.empty() || !shard_.view.contains(view)) return image == nullptr;
       return image != nullptr && *image == to_json(item);
     };
     const char* name = change.before.empty() ? "INSERT" : "MODIFY";

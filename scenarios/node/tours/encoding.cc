@@ -367,7 +367,7 @@ void vary(Request& request, sim::ChoiceStream& chance) {
       break;
     default:
       // Only a path with the tour's name is sure to remain the tour's own.
-      if (request.path.find(kTourPrefix) == std::string::npos) break;
+      if (!request.path.contains(kTourPrefix)) break;
       request.path += pick<std::string>(chance, {"x", "_", "\xff", std::string(1100, 'x')});
   }
 }

@@ -42,7 +42,7 @@ std::vector<std::string> lines_before_logs(const std::string& output) {
 // The words of an assertion only add its values, unless it quotes an error.
 std::string cause_from(const std::string& error, const std::string& statement) {
   const bool says_all = (statement.starts_with("assert") || statement.starts_with("self.assert")) &&
-                        error.find("ssert") != error.npos;
+                        error.contains("ssert");
   return (says_all ? "" : scenarios::gist_of(error)) +
          (statement.empty() ? "" : " `" + statement + "`");
 }
@@ -76,7 +76,7 @@ std::string likeliest_error(const std::vector<std::string>& lines) {
 // A type is named like an error, or its value is in a list, as in "[Empty(), Overdrawn(3)]".
 // Runners shorten long values, and a name that has lost its start does not count.
 void add_types_of_errors(const std::string& line, std::set<std::string>& types) {
-  if (line.find(" ['") != line.npos) types.insert("text");
+  if (line.contains(" ['")) types.insert("text");
   for (std::size_t begin = 0, end = 0; begin < line.size(); begin = ++end) {
     while (end < line.size() && (std::isalnum(line[end] & 0xff) != 0 || line[end] == '_')) ++end;
     const std::string name = line.substr(begin, end - begin);
@@ -106,8 +106,7 @@ std::vector<std::string> with_types_of_errors(const std::string& cause,
   }
   std::vector<std::string> causes;
   for (const std::string& type : types) {
-    if (cause.find(type) == cause.npos)
-      causes.push_back(cause + scenarios::kBeforeTypeOfError + type);
+    if (!cause.contains(type)) causes.push_back(cause + scenarios::kBeforeTypeOfError + type);
   }
   return causes.empty() ? std::vector{cause} : causes;
 }
@@ -216,7 +215,7 @@ std::string CauseReader::find_source(const std::string& name, const std::string&
   if (found.size() > 1) {
     std::erase_if(found, [&](const std::string& each) {
       const std::string package = each == name ? "" : each.substr(0, each.rfind('/')) + ".";
-      return context.find(each) == context.npos && context.find(package) == context.npos;
+      return !context.contains(each) && !context.contains(package);
     });
   }
   return found.empty() ? "" : folder_ + "/" + std::ranges::max(found, {}, &std::string::size);

@@ -191,8 +191,7 @@ Experiment with_place_delays(sim::ChoicesByStream choices, const PlaceDelays& de
   }
   // A breakpoint without delays only costs time. An agent would ask differently without its place.
   std::erase_if(choices, [](const auto& each) {
-    return is_of_place(each.first) && each.second.size() == 1 &&
-           each.first.find("+0x") != std::string::npos;
+    return is_of_place(each.first) && each.second.size() == 1 && each.first.contains("+0x");
   });
   return {.choices = std::move(choices), .race_trial = std::move(trial)};
 }

@@ -76,8 +76,7 @@ void stop_buffering(packaged::Program& command, packaged::Program& machine) {
 
 bool adapt_to_tools(const CommandProcesses& processes, packaged::Program& command) {
   bool has_changed = false;
-  if (processes.has_run("go") &&
-      command.environment["GOFLAGS"].find("-count") == std::string::npos) {
+  if (processes.has_run("go") && !command.environment["GOFLAGS"].contains("-count")) {
     add_option(command.environment["GOFLAGS"], "-count=1");
     has_changed = true;
   }

@@ -53,7 +53,7 @@ std::string without_folder(const std::string& site) {
 std::string with_real_name(const packaged::FileCall& call) {
   const std::string& path = call.old_path.empty() ? call.path : call.old_path;
   std::string site = without_folder(call.site);
-  if (path.empty() || site.find('#') == std::string::npos) return site;
+  if (path.empty() || !site.contains('#')) return site;
   return call.name + " " + plain_file_name(path);
 }
 
@@ -82,7 +82,7 @@ void PowerLoss::on_file_call(const packaged::FileCall& call, bool is_after,
                              const CommandProcesses::Known& process) {
   using Effect = packaged::FileCall::Effect;
   if (is_after && is_planned_) history_.after(call, process.name);
-  const bool is_cache = process.is_tool || call.path.find("/__pycache__") != std::string::npos;
+  const bool is_cache = process.is_tool || call.path.contains("/__pycache__");
   // Before a call, the disk is as it was after the last one, unless it was written through memory.
   const bool is_point = is_after ? call.effect != Effect::other : call.name == "msync";
   const std::string when = is_after ? "after " : "before ";

@@ -30,9 +30,7 @@ std::string_view first_argument_of(std::string_view command_line) {
 
 bool runs_jobs_at_once(const std::string& name, std::string_view command_line) {
   using namespace std::string_view_literals;
-  const auto has = [&](std::string_view part) {
-    return command_line.find(part) != command_line.npos;
-  };
+  const auto has = [&](std::string_view part) { return command_line.contains(part); };
   return name == "ninja" || has("\0-j"sv) || has("\0--jobs"sv) || has("\0--parallel"sv);
 }
 
@@ -63,7 +61,7 @@ const CommandProcesses::Known& CommandProcesses::meet(const packaged::CallingPro
 
 bool CommandProcesses::is_tool(std::string_view executable, std::string_view command_line) const {
   const auto names_tool = [&](std::string_view path) {
-    const bool is_of_go = path.find("/pkg/tool/") != path.npos;
+    const bool is_of_go = path.contains("/pkg/tool/");
     return !is_own(path) && (is_of_go || matches_any(plain_file_name(path), kToolNames));
   };
   return names_tool(executable) || (matches_any(plain_file_name(executable), kInterpreterNames) &&
@@ -85,7 +83,7 @@ bool CommandProcesses::is_started_by_launchers(const packaged::CallingProcess& p
 bool CommandProcesses::is_own(std::string_view path) const {
   if (!path.starts_with(folder_ + "/")) return false;
   path.remove_prefix(folder_.size());
-  return path.find("/.") == path.npos && path.find("/node_modules/") == path.npos;
+  return !path.contains("/.") && !path.contains("/node_modules/");
 }
 
 std::uint64_t CommandProcesses::tools() const {

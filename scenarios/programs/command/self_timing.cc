@@ -73,7 +73,7 @@ void SelfTiming::count_call(int process) {
 }
 
 bool SelfTiming::watches_file(const std::string& path) const {
-  const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
+  const auto has = [&](const char* part) { return path.contains(part); };
   return !has(".so") || has("/libc.so") || has("/ld-musl");
 }
 

@@ -42,7 +42,7 @@ constexpr std::string_view kStartsOfAppendices[] = {
 
 // A sentence that only mentions such a class, as in "short after TimeoutError", is another error.
 bool is_error_of_timeout(std::string_view line, bool was_waiting) {
-  if (line.find("AssertionError") != line.npos) return false;
+  if (line.contains("AssertionError")) return false;
   for (const std::string_view name : kClassesOfTimeouts) {
     const std::size_t at = line.find(name);
     if (at == line.npos) continue;

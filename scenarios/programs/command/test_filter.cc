@@ -99,7 +99,7 @@ bool has_finer_filter(const packaged::Program& command, std::string_view format)
   std::string flag;
   for (const std::string& each : command.arguments) {
     if (each.starts_with('-')) flag = each.substr(0, each.find('='));
-    if (flag == "-test.run" && each.find('/') != each.npos) return true;
+    if (flag == "-test.run" && each.contains('/')) return true;
   }
   return false;
 }
@@ -224,7 +224,7 @@ void skip_by_variables(packaged::Program& command, const std::vector<SkippedTest
       command.environment["PYTEST_ADDOPTS"] += " '--deselect=" + test.name + "'";
     if (test.format != "GoogleTest") continue;
     std::string& filter = command.environment["GTEST_FILTER"];
-    filter += (filter.find('-') == filter.npos ? "-" : ":") + test.short_name;
+    filter += (filter.contains('-') ? ":" : "-") + test.short_name;
   }
 }
 
@@ -275,7 +275,7 @@ std::optional<packaged::Program> with_only_tests(packaged::Program command, std:
     std::string& options = command.environment["PYTEST_ADDOPTS"];
     options += fmt::format(" -k '{}'", fmt::join(names, " or "));
     for (const std::string& file : other_files) {
-      if (file.find('\'') == file.npos) options += " '--ignore=" + file + "'";
+      if (!file.contains('\'')) options += " '--ignore=" + file + "'";
     }
   } else if (format == "Go" && command.environment.contains("GOFLAGS") &&
              !program.ends_with(".test")) {

@@ -35,7 +35,7 @@ std::string symptom_in(std::string_view output) {
   std::set<std::string> places;
   std::istringstream words(error + " " + scenarios::printable_text(output));
   for (std::string word; words >> word;) {
-    if (scenarios::gist_of(word).find(":*") == std::string::npos) continue;
+    if (!scenarios::gist_of(word).contains(":*")) continue;
     places.insert(word.substr(word.rfind('/') + 1));
   }
   std::uint64_t hash = hash64(scenarios::gist_of(error));
@@ -62,12 +62,11 @@ bool has_crashed(const Ending& ending) {
 
 // Go's test runner catches a panic and raises it again, so its own frames come first.
 std::string output_with_own_place(const TestResults::Test& test) {
-  if (test.format != "Go" || test.long_output.find("panic: ") == std::string::npos)
-    return test.output;
+  if (test.format != "Go" || !test.long_output.contains("panic: ")) return test.output;
   std::istringstream lines(test.long_output);
   std::string kept;
   for (std::string line; std::getline(lines, line);) {
-    if (line.find("testing/testing.go:") == line.npos) kept += line + "\n";
+    if (!line.contains("testing/testing.go:")) kept += line + "\n";
   }
   return kept;
 }
@@ -235,9 +234,7 @@ std::vector<Finding> failures_of_end(const Ending& ending, const Finding& whole,
   if (tests.unfinished.empty()) {
     for (const std::string& name : ending.hang.threads.tests) {
       // A test that panics by itself has been reported as failed.
-      const auto is_it = [&](const auto& each) {
-        return each.name.find(name) != std::string::npos;
-      };
+      const auto is_it = [&](const auto& each) { return each.name.contains(name); };
       if (std::ranges::none_of(tests.failed, is_it))
         tests.unfinished.push_back({.name = name, .format = "Go"});
     }

@@ -92,7 +92,7 @@ std::optional<std::string> HostFiles::read(const std::string& path, std::size_t 
 std::optional<std::string> HostFiles::read_program(const packaged::Program& program,
                                                    const std::string& word) const {
   if (auto text = read(absolute_for(program, word), kMaxScriptBytes)) return text;
-  if (word.find('/') != std::string::npos) return std::nullopt;
+  if (word.contains('/')) return std::nullopt;
   const auto given = program.environment.find("PATH");
   std::istringstream folders(given != program.environment.end() ? given->second
                                                                 : "/usr/local/bin:/usr/bin:/bin");
@@ -110,7 +110,7 @@ std::vector<std::string> HostFiles::scripts_of(const packaged::Program& program)
   for (const std::string& word : words) {
     if (word.empty() || word.starts_with('-')) continue;
     std::optional<std::string> text = read_program(program, word);
-    const bool is_text = text && text->find('\0') == std::string::npos;
+    const bool is_text = text && !text->contains('\0');
     if (is_text && (follows_interpreter || text->starts_with("#!"))) {
       scripts.push_back(*std::move(text));
     }

@@ -64,7 +64,7 @@ CoveredProgram::CoveredProgram(const packaged::MappedCode& code, scenarios::Line
       known[each.line] = std::max(known[each.line], scenarios::Reach::never);
     }
     const std::string symbol(function.symbol);
-    if (symbol.find(".cold") != std::string::npos) cold_parts_.push_back(function.begin);
+    if (symbol.contains(".cold")) cold_parts_.push_back(function.begin);
     if (lines.empty() || lines[0].offset != function.begin || !is_whole_function(symbol)) return;
     lines[0].source->add_function(lines[0].number,
                                   as_one_printable_line(packaged::readable_name(symbol)));

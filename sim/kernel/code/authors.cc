@@ -22,8 +22,7 @@ bool begins_with_any(std::string_view text, Parts parts) {
 }
 
 bool has_any(std::string_view text, Parts parts) {
-  return std::ranges::any_of(parts,
-                             [&](std::string_view part) { return text.find(part) != text.npos; });
+  return std::ranges::any_of(parts, [&](std::string_view part) { return text.contains(part); });
 }
 
 // The cryptographic libraries keep tables among their instructions, and some check their own code.

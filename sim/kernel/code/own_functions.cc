@@ -38,7 +38,7 @@ bool is_foreign_source(const std::string& path) {
       "sync/*.go",      "archive/*.go",     "database/sql/*.go", "debug/*.go",
       "embed/*.go"};
   return std::ranges::any_of(kPatterns, [&](const char* pattern) {
-    const bool is_for_name = std::string_view(pattern).find('/') == std::string_view::npos;
+    const bool is_for_name = !std::string_view(pattern).contains('/');
     return fnmatch(pattern, path.c_str() + (is_for_name ? path.rfind('/') + 1 : 0), 0) == 0;
   });
 }

@@ -58,7 +58,7 @@ void move_to_device(const Link& link, std::uint64_t device) {
 std::string escaped(std::string_view path) {
   std::string text;
   for (const char letter : path) {
-    const bool is_special = std::string_view(" \t\n\\").find(letter) != std::string_view::npos;
+    const bool is_special = std::string_view(" \t\n\\").contains(letter);
     text += is_special ? fmt::format("\\{:03o}", int{letter}) : std::string(1, letter);
   }
   return text;

@@ -152,7 +152,7 @@ std::vector<std::string> lines_of_files(const std::string& folder, std::string_v
 void add_runtime_path(std::string_view path, std::set<std::string>& paths) {
   if (path.starts_with("/var/run/")) path.remove_prefix(std::string_view("/var").size());
   for (; path.starts_with("/run/"); path = path.substr(0, path.rfind('/'))) {
-    if (!path.ends_with('/') && path.find('%') == std::string_view::npos) paths.emplace(path);
+    if (!path.ends_with('/') && !path.contains('%')) paths.emplace(path);
   }
 }
 

@@ -87,7 +87,7 @@ void VisiblePaths::add_paths_in(std::string_view text) {
       const auto is_above = [&](const std::string& own) { return lies_in(path, own); };
       if (std::ranges::none_of(own_, is_above)) add(path, false);
     }
-    if (end < text.size() && std::string_view(";&|\n").find(text[end]) != std::string_view::npos) {
+    if (end < text.size() && std::string_view(";&|\n").contains(text[end])) {
       is_own = false;
     }
     begin = end + 1;

@@ -38,7 +38,7 @@ bool provide_agent_file(Thread& thread, const std::string& path, BytesView conte
 
 // The script gets globals of its own, so the program's __main__ stays as it is.
 std::string python_statement(std::string_view script) {
-  CHECK(script.find("'''") == script.npos);
+  CHECK(!script.contains("'''"));
   return fmt::format(
       "__import__('builtins').exec(__import__('builtins').compile(r'''{}''', '<keelson>', 'exec'), "
       "{{}})",
@@ -68,8 +68,7 @@ void add_agent_option(Thread& thread, const std::string& executable,
   const std::string option = (is_java ? "-agentpath:" : "--require=") + path;
   // A program may pass the option on by itself. Only one agent of a JVM can set breakpoints.
   const auto is_in_the_way = [&](const std::string& each) {
-    return each == option || each.find("jdwp") != std::string::npos ||
-           each.ends_with("-permission");
+    return each == option || each.contains("jdwp") || each.ends_with("-permission");
   };
   const BytesView content =
       is_java ? BytesView(+_binary_java_places_so_start, +_binary_java_places_so_end)

@@ -85,8 +85,7 @@ std::optional<std::uint64_t> find_runtime_function(const Process& process,
                                                    const std::string& symbol) {
   CHECK(process.mappings != nullptr);
   for (const CodeArea& area : process.mappings->code_areas()) {
-    if (!area.path.starts_with(process.executable) &&
-        area.path.find("/libpython3") == std::string::npos) {
+    if (!area.path.starts_with(process.executable) && !area.path.contains("/libpython3")) {
       continue;
     }
     const std::shared_ptr<CodeFile> file = process.mappings->code_at(area.begin);

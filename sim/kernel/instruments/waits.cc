@@ -112,7 +112,7 @@ std::string say_futex(Thread& thread, const std::vector<SourceLine>& stack, cons
   for (const SourceLine& frame : stack) {
     if (frame.author == Author::user) break;
     for (const auto& [part, kind] : kByFunction) {
-      if (frame.function.find(part) == std::string::npos) continue;
+      if (!frame.function.contains(part)) continue;
       return fmt::format("waits for the {} at {}", kind, name);
     }
   }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <linux/rtnetlink.h>
 
+#include <bit>
 #include <utility>
 
 #include "core/base/check.h"
@@ -124,10 +125,9 @@ Outcome query_one(Kernel& kernel, int type, BytesView request, Bytes& body) {
     body = link_body(*link);
   } else if (type == RTM_GETROUTE) {
     const BytesView given = find_route_attribute(request, sizeof(rtmsg), RTA_DST);
-    const IpAddress to =
-        given.size() == sizeof(IpAddress)
-            ? unpacked_value<IpAddress>(given)
-            : IpAddress::v4(__builtin_bswap32(unpacked_value<std::uint32_t>(given)));
+    const IpAddress to = given.size() == sizeof(IpAddress)
+                             ? unpacked_value<IpAddress>(given)
+                             : IpAddress::v4(std::byteswap(unpacked_value<std::uint32_t>(given)));
     if (!interfaces.source_for(to)) return -ENETUNREACH;
     body = route_body(interfaces, to, to.is_v4() ? 32 : 128);
   } else if (type >= NLMSG_MIN_TYPE) {

@@ -44,7 +44,6 @@ class PortTable {
   void add(InetSocket& socket);
   void remove(const InetSocket& socket);
   const std::map<Key, InetSocket*>& sockets() const { return sockets_; }
-  // Clang 14 cannot compile GCC's std::ranges::subrange.
   struct Range {
     using Iterator = std::map<Key, InetSocket*>::const_iterator;
 

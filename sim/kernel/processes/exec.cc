@@ -144,8 +144,7 @@ void switch_off_leak_check(Thread& thread, const ElfFile& program, Command& comm
   constexpr std::string_view kOptions = "LSAN_OPTIONS=", kOff = "detect_leaks=0";
   std::vector<std::string>& environment = command.environment;
   const bool is_preloaded = std::ranges::any_of(environment, [](const std::string& entry) {
-    return entry.starts_with("LD_PRELOAD=") &&
-           (entry.find("asan") != std::string::npos || entry.find("lsan") != std::string::npos);
+    return entry.starts_with("LD_PRELOAD=") && (entry.contains("asan") || entry.contains("lsan"));
   });
   if (!is_preloaded && !program.checks_for_leaks(thread)) return;
   (void)thread.kernel.unsupported(std::string(kLeakCheck), -ENOSYS);

@@ -119,8 +119,7 @@ Command command_of(const Program& program, const User& user) {
 // Looks for a name without a slash in PATH, as execvp() does.
 Outcome execute_from_path(Thread& thread, const Program& program, Command command,
                           std::string& missing) {
-  if (program.path.find('/') != std::string::npos)
-    return execute(thread, std::move(command), missing);
+  if (program.path.contains('/')) return execute(thread, std::move(command), missing);
   const auto given = program.environment.find("PATH");
   const std::string folders = given != program.environment.end() ? given->second : kDefaultPath;
   Outcome outcome = -ENOENT;

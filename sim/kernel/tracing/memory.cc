@@ -67,7 +67,7 @@ std::optional<std::vector<std::string>> read_texts(const Tracee& tracee, std::ui
     if (*place == 0) return texts;
     const auto text = read_text(tracee, *place);
     if (!text) return std::nullopt;
-    CHECK(text->find('\0') == std::string::npos);
+    CHECK(!text->contains('\0'));
     texts.push_back(*text);
     address += sizeof *place;
   }

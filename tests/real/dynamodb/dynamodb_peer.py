@@ -17,7 +17,7 @@ dynalite({createTableMs: 0, deleteTableMs: 0, updateTableMs: 0}).listen(Number(p
 
 
 def is_installed():
-    return os.access(NODE, os.X_OK) and os.path.isdir(PACKAGE)
+    return NODE is not None and os.path.isdir(PACKAGE)
 
 
 class Dynalite:

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(election LANGUAGES CXX)
 
 # Seeds take twice as long without optimisation. These flags keep assert() on.

@@ -120,8 +120,7 @@ bool was_compiled_in_one(const std::string& path, const Checkouts& checkouts) {
   const Result<std::string> bytes = files::read(path);
   const auto names = [&](const std::string& folder) {
     const std::string alone = '\0' + folder.substr(0, folder.size() - 1);
-    return bytes->find(alone + '/') != std::string::npos ||
-           bytes->find(alone + '\0') != std::string::npos;
+    return bytes->contains(alone + '/') || bytes->contains(alone + '\0');
   };
   return bytes && names(checkouts.one) && !names(checkouts.other);
 }
@@ -129,9 +128,8 @@ bool was_compiled_in_one(const std::string& path, const Checkouts& checkouts) {
 // A scenario file names its programs, and a baseline finds the files of a command.
 std::set<std::string> code_used_by(const ScenarioSpec& scenario, std::set<std::string> files) {
   files.merge(programs_of(scenario));
-  std::erase_if(files, [](const std::string& path) {
-    return !is_code("", path) && path.find(".so.") == path.npos;
-  });
+  std::erase_if(
+      files, [](const std::string& path) { return !is_code("", path) && !path.contains(".so."); });
   return files;
 }
 
@@ -155,8 +153,7 @@ std::optional<std::string> installed_copy_among(const std::set<std::string>& use
       entry.disable_recursion_pending();
     for (auto [each, last] = by_name.equal_range(name); each != last; ++each) {
       const std::string& copy = each->second;
-      const bool is_installed =
-          checkouts.is_outside(copy) || copy.find("/site-packages/") != copy.npos;
+      const bool is_installed = checkouts.is_outside(copy) || copy.contains("/site-packages/");
       const std::uintmax_t size = entry->file_size(ignored);
       if (is_installed && was_made_after(copy, original) && size > 0 &&
           size == fs::file_size(copy, ignored) &&
@@ -191,7 +188,7 @@ std::optional<std::string> newer_program_among(const std::set<std::string>& used
     if (checkouts.is_in_one(path)) built = std::max(built, fs::last_write_time(path, ignored));
   }
   for (const std::string& path : used) {
-    if (!checkouts.is_outside(path) || path.find("-packages/") != path.npos ||
+    if (!checkouts.is_outside(path) || path.contains("-packages/") ||
         fs::last_write_time(path, ignored) <= built ||
         is_unchanged_since_birth_of(checkouts.one, path))
       continue;

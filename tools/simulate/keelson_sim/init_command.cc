@@ -249,12 +249,12 @@ Result<std::string> describe_command(const InitFlags& flags, CommandScenario com
                               .environment = command.environment,
                               .folder = command.folder,
                               .has_aws = command.has_aws};
-  const auto has_value = [](const std::string& each) { return each.find('=') != each.npos; };
+  const auto has_value = [](const std::string& each) { return each.contains('='); };
   if (plain != command || !std::ranges::all_of(plain.environment, has_value)) {
     return bad_input("with --port, a command takes only --folder and --env NAME=VALUE");
   }
   std::string& program = command.words.front();
-  if (program.find('/') != std::string::npos && !program.starts_with('/')) {
+  if (program.contains('/') && !program.starts_with('/')) {
     program = seen_from_file(flags, folder / program);
   }
   command.folder = folder;

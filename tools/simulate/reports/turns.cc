@@ -33,7 +33,7 @@ bool has_run_through(const scenarios::Turns& turns) {
 // file.
 bool names_test(const std::string& fingerprint, const std::string& test) {
   const auto goes_on_with = [&](const char* rest) {
-    return fingerprint.find(" " + test + rest) != test.npos;
+    return fingerprint.contains(" " + test + rest);
   };
   return fingerprint.ends_with(" " + test) ||
          std::ranges::any_of(std::array{"/", "[", " > ", " › "}, goes_on_with);

@@ -27,7 +27,7 @@ std::size_t rows_of_line(std::string_view line) {
 bool mentions_error(std::string_view line) {
   const std::string lower = scenarios::in_lower_case(std::string(line));
   constexpr std::string_view kMarks[] = {"error", "panic", "fatal", "assert", "expected"};
-  return std::ranges::any_of(kMarks, [&](auto mark) { return lower.find(mark) != lower.npos; });
+  return std::ranges::any_of(kMarks, [&](auto mark) { return lower.contains(mark); });
 }
 
 // The first error is often the cause of the others, and the last one has ended the program.

@@ -77,7 +77,7 @@ std::set<std::string> tests_in(const std::string& program) {
          {std::pair(kLabelOfTest, &names), std::pair(kLabelOfInstances, &stems)}) {
       if (!piece.starts_with(label.substr(1))) continue;
       const std::string name = &piece[label.size() - 1];  // It ends at the first null.
-      if (name.find('.') != name.npos) found->insert(name);
+      if (name.contains('.')) found->insert(name);
     }
   }
   if (!stems.empty()) names.merge(instances_in(program, stems));
@@ -179,8 +179,7 @@ Result<std::vector<ScenarioSpec>> tests_of_program(const std::string& program,
   }
   std::vector<ScenarioSpec> tests;
   for (const std::string& name : names) {
-    const bool is_disabled =
-        ("." + name).find(".DISABLED_") != name.npos || name.find("/DISABLED_") != name.npos;
+    const bool is_disabled = ("." + name).contains(".DISABLED_") || name.contains("/DISABLED_");
     if (name == pattern || (!is_disabled && passes_filter(pattern, name)))
       tests.push_back({.source = name, .program = usual_path_of(program)});
   }

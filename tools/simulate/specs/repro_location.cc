@@ -169,17 +169,16 @@ void record_scenario(sim::Repro& repro, const ScenarioSpec& scenario,
     const std::string program =
         fs::canonical(scenario.program.empty() ? kThisProgram : scenario.program, ignored)
             .lexically_relative(folder_of_file(repro_path));
-    if (program.find('\n') == program.npos) repro.program = program;
+    if (!program.contains('\n')) repro.program = program;
   }
   if (!scenario.is_described()) return;
   const fs::path place =
       scenario.is_command() ? folder_of_command(scenario.command) : whole_path(scenario.source);
   const std::string location = place.lexically_relative(folder_of_file(repro_path));
-  if (location.find('\n') == location.npos) repro.location = location;
+  if (!location.contains('\n')) repro.location = location;
   if (!scenario.is_command()) return;
   repro.landmarks = landmarks_in(place, folder_of_file(repro_path));
-  if (place.has_relative_path() && repro.scenario.find(place) != std::string::npos)
-    repro.folder = place;
+  if (place.has_relative_path() && repro.scenario.contains(place)) repro.folder = place;
 }
 
 ScenarioSpec scenario_of(const sim::Repro& repro) {

@@ -74,7 +74,7 @@ Arguments arguments_of(const CommandScenario& scenario) {
 // A name is one line, and never ends like the suffix of --faults.
 std::string encode_argument(const std::string& argument) {
   const auto is_plain = [](unsigned char each) {
-    return std::isalnum(each) != 0 || std::string_view("_-./=:,@%").find(each) != std::string::npos;
+    return std::isalnum(each) != 0 || std::string_view("_-./=:,@%").contains(each);
   };
   if (!argument.empty() && std::ranges::all_of(argument, is_plain)) return argument;
   std::string text = "'";

@@ -48,7 +48,7 @@ std::string entry_in(std::string line) {
       if (line.ends_with(blank)) line.resize(line.size() - blank.size());
     }
   }
-  while (line.find("  ") != std::string::npos) boost::replace_all(line, "  ", " ");
+  while (line.contains("  ")) boost::replace_all(line, "  ", " ");
   return boost::replace_all_copy(line, "\\#", "#");
 }
 
@@ -80,7 +80,7 @@ std::string add_entry(std::string text, scenarios::Policy& policy) {
   const std::optional<std::string> need = take_field(text, KnownCause::kBeforeNeed);
   const std::optional<std::string> cause = take_field(text, KnownCause::kBeforeCause);
   const KnownCause entry{text, cause.value_or(""), scenarios::in_lower_case(need.value_or(""))};
-  if (text != scenarios::kTimingAssumption && text.find('/') == std::string::npos)
+  if (text != scenarios::kTimingAssumption && !text.contains('/'))
     return "is no entry; write 'command/test NAME', another fingerprint, or 'timing assumption'";
   if (text.starts_with("simulator/"))
     return "is a limit of the simulator, which cannot be accepted";
@@ -120,7 +120,7 @@ Result<std::string> read_list_as_text(const std::string& path) {
   TRY(std::string bytes, files::read(path));
   Result<std::string> text = plain_text(std::move(bytes));
   if (!text) return refuse(text.error().message);
-  if (text->find('\0') != std::string::npos) return refuse("has zero bytes; save it as UTF-8");
+  if (text->contains('\0')) return refuse("has zero bytes; save it as UTF-8");
   if (utf_to_utf<char>(*text) != *text) {  // It is taken as Latin-1.
     std::u32string letters;
     for (const unsigned char each : *text) letters += each;

@@ -358,7 +358,7 @@ void TimeOrder::take(const boost::json::value& record, std::size_t line) {
 }
 
 std::string warning_about_times(std::string_view text) {
-  if (text.find("\"time\"") == std::string_view::npos) return "";
+  if (!text.contains("\"time\"")) return "";
   TimeOrder times;
   (void)read_records(text, "", [&](const boost::json::value& record, std::size_t line) {
     times.take(record, line);

@@ -45,7 +45,7 @@ class RecordCursor {
       : rest_(text),
         counted_to_(text.data()),
         is_edn_(begins_like_edn(text)),
-        is_one_line_(without_margins(text).find('\n') == std::string_view::npos) {}
+        is_one_line_(!without_margins(text).contains('\n')) {}
 
   // Returns nothing after the last record.
   Result<std::optional<json::value>> next() {
@@ -236,7 +236,7 @@ class EdnParser {
     const std::string_view with_quotes = text_.substr(0, end + 1);
     const std::string_view content = text_.substr(1, end - 1);
     text_.remove_prefix(end + 1);
-    if (content.find('\\') == std::string_view::npos) return string_value(content);
+    if (!content.contains('\\')) return string_value(content);
     // The escapes are those of JSON. A regular expression has others, and is kept as written.
     auto unescaped = parse_line(with_quotes);
     return unescaped ? *std::move(unescaped) : string_value(content);

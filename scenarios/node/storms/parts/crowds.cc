@@ -192,10 +192,10 @@ class Crowds : public DrawnEpisode {
     Node* const node = cluster_.node(1 + storm_.core().front());
     if (node == nullptr) return;
     const std::string metrics = node->metrics().render();
-    if (metrics.find("\nkeelson_http_memory_waits_total 0") == std::string::npos) {
+    if (!metrics.contains("\nkeelson_http_memory_waits_total 0")) {
       reached("crowds: a request waited for memory");
     }
-    if (metrics.find("\nkeelson_http_spooled_bytes_total 0") == std::string::npos) {
+    if (!metrics.contains("\nkeelson_http_spooled_bytes_total 0")) {
       reached("crowds: bytes waited on the disk");
     }
   }

@@ -51,7 +51,7 @@ constexpr Exclusion kExclusions[] = {
 };
 
 bool is_in_list(std::string_view part, std::string_view list) {
-  return fmt::format(" {} ", list).find(fmt::format(" {} ", part)) != std::string::npos;
+  return fmt::format(" {} ", list).contains(fmt::format(" {} ", part));
 }
 
 }  // namespace

@@ -48,7 +48,7 @@ class NewPeerSecret : public DrawnEpisode {
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {
       if (cluster_.node(number) == nullptr) continue;
       for (const auto& [node, text] : cluster_.node(number)->secret_watch().problems()) {
-        if (text.find("--peer-secret-file") != text.npos) return true;
+        if (text.contains("--peer-secret-file")) return true;
       }
     }
     return false;

@@ -48,8 +48,7 @@ void CallRecorder::prepare_call(std::string_view operation, const std::string& a
 bool CallRecorder::looks_like_read() const {
   const std::string name = in_lower_case(operation_);
   constexpr const char* kWords[] = {"get", "head", "list", "scan", "query", "receive", "probe"};
-  return std::ranges::any_of(kWords,
-                             [&](const char* word) { return name.find(word) != name.npos; });
+  return std::ranges::any_of(kWords, [&](const char* word) { return name.contains(word); });
 }
 
 void CallRecorder::show_call() const {

@@ -145,7 +145,7 @@ constexpr std::uint16_t kPopularPorts[] = {5000, 8000, 9000, 9090};
 
 bool is_checked_at(const Service& service, std::uint16_t port) {
   const auto names_port = [&](const std::string& word) {
-    return word.find(std::to_string(port)) != std::string::npos;
+    return word.contains(std::to_string(port));
   };
   return service.check && (service.check->port == port ||
                            std::ranges::any_of(service.check->command.arguments, names_port));
@@ -424,7 +424,7 @@ void introduce_aws(const AwsSettings& aws, const std::vector<std::string>& names
       std::make_shared<LocalPorts>(aws, host);
   program.on_open = [surroundings](const std::string& path) {
     for (const auto& [mock, part] : kMocks) {
-      if (path.find(part) != std::string::npos) surroundings->loaded_mocks.insert(mock);
+      if (path.contains(part)) surroundings->loaded_mocks.insert(mock);
     }
   };
 }

@@ -343,7 +343,7 @@ class TableModel final : public Model {
     const std::string left = json::serialize(result.at("UnprocessedKeys"));
     client_.observe(!std::ranges::is_sorted(items, {}, key_in), "BatchGetItem changes the order");
     for (int key = 0; key < kItems; ++key) {
-      if (client_.allow(left.find(keys[key]) != std::string::npos, "BatchGetItem leaves a key")) {
+      if (client_.allow(left.contains(keys[key]), "BatchGetItem leaves a key")) {
         client_.require(shown[key] == Register::kAbsent, "a batch answers for each entry once");
       } else {
         client_.allow(items_[key].read([&](int value) { return value == shown[key]; }, false),

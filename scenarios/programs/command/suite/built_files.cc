@@ -85,7 +85,7 @@ BuiltFiles BuildWatch::caches() {
     // The folders above a file come with it, and a test may insist on making its own.
     const bool is_cache =
         source ? !changed_.contains(*source) && !changed_.contains(folder_above(*source))
-               : path.starts_with("/tmp/jest_") && path.find("/jest-transform-cache-") != path.npos;
+               : path.starts_with("/tmp/jest_") && path.contains("/jest-transform-cache-");
     if (!is_cache || disk_.visible_file(name_on_disk(path)) == nullptr) continue;
     if (!content) content = disk_.visible_content();
     add(path, *content, files);

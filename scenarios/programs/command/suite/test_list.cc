@@ -96,9 +96,8 @@ void TestLister::on_call(int thread, bool is_of_tool, bool has_sent_request,
 
 // Runners keep their own logs and caches.
 void TestLister::on_change(const std::string& path) {
-  test_.changes_files |= path.find("/__pycache__") == path.npos &&
-                         path.find("/.pytest_cache") == path.npos &&
-                         path.find("/Testing/Temporary/") == path.npos;
+  test_.changes_files |= !path.contains("/__pycache__") && !path.contains("/.pytest_cache") &&
+                         !path.contains("/Testing/Temporary/");
 }
 
 bool TestLister::count_goroutines(int more) {

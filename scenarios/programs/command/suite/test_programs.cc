@@ -30,8 +30,7 @@ std::optional<TestProgram> recognize(const std::string& path, const std::string&
   if (launcher == "cargo" && path.ends_with("/deps/" + name))
     return TestProgram{"cargo", package_of(path, disk)};
   // ctest gives the tests names of its own.
-  if (launcher != "ctest" && compiled.find("[ RUN      ] ") != compiled.npos)
-    return TestProgram{"GoogleTest"};
+  if (launcher != "ctest" && compiled.contains("[ RUN      ] ")) return TestProgram{"GoogleTest"};
   return std::nullopt;
 }
 

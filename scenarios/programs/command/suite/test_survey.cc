@@ -31,7 +31,7 @@ bool is_built_by_go(const std::string& path) {
   const sim::TripwireLifted lifted;  // The program is an input of the run.
   std::string start(8192, ' ');
   std::ifstream(path).read(start.data(), std::ssize(start));
-  return start.find(std::string_view("\4\0\0\0Go\0\0", 8)) != start.npos;
+  return start.contains(std::string_view("\4\0\0\0Go\0\0", 8));
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ Result<void> Subnets::declare(const std::string& network, const Node& declared) 
   Subnet& subnet = subnets_[network];
   for (const Node& config : declared["ipam"]["config"].items) {
     const Node& whole = config[config["subnet"].is_null() ? "ip_range" : "subnet"];
-    if (!whole.is_scalar() || whole.text.find(':') != std::string::npos) continue;
+    if (!whole.is_scalar() || whole.text.contains(':')) continue;
     TRY(subnet.whole, as_range(whole));
     TRY(subnet.pool, as_range(config["ip_range"].is_null() ? whole : config["ip_range"]));
     subnet.gateway = programs::parse_ipv4(config["gateway"].text).value_or(subnet.whole.first + 1);

@@ -24,7 +24,7 @@ constexpr std::pair<std::string_view, std::uint16_t> kEmulators[] = {
 Result<void> add_emulator_ports(const Node& name, const Node& service, programs::AwsSettings& aws) {
   const std::string& image = service["image"].text;
   const auto* const emulator = std::ranges::find_if(
-      kEmulators, [&](const auto& each) { return image.find(each.first) != std::string::npos; });
+      kEmulators, [&](const auto& each) { return image.contains(each.first); });
   if (emulator == std::end(kEmulators)) {
     return refusal(name, fmt::format("has '{}', whose image is not LocalStack, MinIO, DynamoDB "
                                      "Local or ElasticMQ",

@@ -142,7 +142,7 @@ Result<Node> long_extra_hosts(const Node& node, const Folders& folders) {
     TRY(const Node texts, long_texts(item, folders));
     for (std::string text : texts_of(texts)) {
       if (node.is_map()) text.insert(0, item.key + "=");
-      const std::size_t end = text.find(text.find('=') != text.npos ? '=' : ':');
+      const std::size_t end = text.find(text.contains('=') ? '=' : ':');
       if (end == text.npos) return refusal(item, "must have the form NAME=ADDRESS");
       text[end] = '=';
       std::erase_if(text, [](char letter) { return letter == '[' || letter == ']'; });

@@ -127,7 +127,7 @@ Result<Words> split_command(const Node& command) {
   char closing = 0;  // It ends the quote or the substitution that is open.
   for (std::size_t at = 0; at < text.size(); ++at) {
     const char letter = text[at];
-    if (closing == 0 && std::string_view(";&|<>").find(letter) != std::string_view::npos) {
+    if (closing == 0 && std::string_view(";&|<>").contains(letter)) {
       // The number in "2>file" belongs to the redirection.
       if (letter == '>' && is_in_word && parse_number(words.back())) words.pop_back();
       break;

@@ -115,7 +115,7 @@ Result<std::string> take_quoted(std::string_view& text, const Variables& variabl
                quote == '"' && next == '0' && code) {
       value += static_cast<char>(*code);
       at += 3;
-    } else if (quote == '"' && kEscapes.find(next) != kEscapes.npos) {
+    } else if (quote == '"' && kEscapes.contains(next)) {
       value += kMeanings[kEscapes.find(next)];
     } else {
       value += {quote == '"' && next == '$' ? '$' : '\\', next};

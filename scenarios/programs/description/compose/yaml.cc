@@ -42,7 +42,7 @@ constexpr std::string_view kWordEnds = " \t\r\n[]{},:\"'\\";
 constexpr std::string_view kBeforeAnchor = " \t\r\n[{,:";
 
 bool is_among(char letter, std::string_view letters) {
-  return letters.find(letter) != std::string_view::npos;
+  return letters.contains(letter);
 }
 
 AnchorNames::AnchorNames(std::string_view text) : marker_(fmt::format("Z{:x}_", hash64(text))) {
@@ -89,8 +89,7 @@ std::optional<std::string> plain_number(std::string text) {
   constexpr std::string_view kDigits = "0123456789";
   const std::string sign = text.starts_with('-') ? "-" : "";
   if (text.starts_with('-') || text.starts_with('+')) text.erase(0, 1);
-  if (text.empty() || (kDigits.find(text[0]) == kDigits.npos && text[0] != '.'))
-    return std::nullopt;
+  if (text.empty() || (!kDigits.contains(text[0]) && text[0] != '.')) return std::nullopt;
   std::erase(text, '_');
   for (const auto& [prefix, base] :
        {std::pair{"0x", 16}, {"0o", 8}, {"0b", 2}, {"0", 8}, {"", 10}}) {

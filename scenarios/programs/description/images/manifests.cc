@@ -211,7 +211,7 @@ std::optional<Reference> Reference::parse(std::string_view text) {
     text = text.substr(0, at);
   }
   const auto is_allowed = [](unsigned char letter) {
-    return std::isalnum(letter) != 0 || std::string_view("._-/:").find(letter) != std::string::npos;
+    return std::isalnum(letter) != 0 || std::string_view("._-/:").contains(letter);
   };
   // The first letter matters: engines would take a dash for a flag.
   if (text.empty() || std::isalnum(static_cast<unsigned char>(text.front())) == 0 ||

@@ -30,7 +30,7 @@ void read_url(const Keys& keys, Request& request) {
   const std::size_t slash = std::min(url.find('/', kScheme.size()), url.size());
   request.to = url.substr(kScheme.size(), slash - kScheme.size());
   request.get = slash < url.size() ? url.substr(slash) : "/";
-  if (request.to.find(':') == std::string::npos) request.to += ":80";
+  if (!request.to.contains(':')) request.to += ":80";
 }
 
 // "n1:6379" for an address of a machine, by its name or its number. What is wrong is refused.

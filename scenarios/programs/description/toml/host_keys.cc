@@ -42,7 +42,7 @@ bool is_host_name(std::string_view text) {
 
 void check_host_name(const Keys& keys, std::string_view key, const std::string& name) {
   if (is_host_name(name)) return;
-  if (!keys.has("count") && name.find("{{") != std::string::npos) {
+  if (!keys.has("count") && name.contains("{{")) {
     return keys.refuse(key, "has variables, which need 'count'");
   }
   keys.refuse(key,

@@ -76,7 +76,7 @@ void check_executable(const Keys& keys, std::string_view key, const std::string&
   namespace fs = std::filesystem;
   if (settings.container) return;  // Its kernel looks for the program, also in PATH.
   if (!path.starts_with('/')) {
-    const bool is_bare = path.find('/') == std::string::npos;
+    const bool is_bare = !path.contains('/');
     return keys.refuse(key, fmt::format("was not found beside the scenario file{}: {}",
                                         is_bare ? " or in PATH" : "", path));
   }
@@ -85,9 +85,9 @@ void check_executable(const Keys& keys, std::string_view key, const std::string&
   const fs::file_status status = fs::status(path, ignored);
   constexpr auto kExecute = fs::perms::owner_exec | fs::perms::group_exec | fs::perms::others_exec;
   if (!fs::exists(status)) {
-    const char* const hint = path.find(' ') == std::string::npos ? "is its package installed?"
-                             : key == "program" ? "its arguments belong in 'arguments'"
-                                                : "each argument must be a text of its own";
+    const char* const hint = !path.contains(' ') ? "is its package installed?"
+                             : key == "program"  ? "its arguments belong in 'arguments'"
+                                                 : "each argument must be a text of its own";
     keys.refuse(key, fmt::format("was not found: {}; {}", path, hint));
   } else if (fs::is_directory(status)) {
     keys.refuse(key, "is a directory: " + path);
@@ -136,7 +136,7 @@ std::string find_program(const Keys& keys, const std::string& name,
   std::error_code ignored;
   const fs::path folder = fs::absolute(keys.complaints().file(), ignored).parent_path();
   std::string beside = (folder / name).lexically_normal();
-  if (name.find('/') != std::string::npos) return fs::exists(beside, ignored) ? beside : name;
+  if (name.contains('/')) return fs::exists(beside, ignored) ? beside : name;
   if (is_program(beside)) return beside;
   // The machine's own files and its root folder come before the files of this computer.
   for (const std::string& root : {settings.root, std::string()}) {

@@ -259,7 +259,7 @@ constexpr std::string_view kFifoSuffix = ".fifo";
 bool is_dns_label_text(std::string_view text, std::string_view more = "") {
   return std::ranges::all_of(text, [more](char each) {
     return (each >= 'a' && each <= 'z') || (each >= '0' && each <= '9') || each == '-' ||
-           more.find(each) != std::string_view::npos;
+           more.contains(each);
   });
 }
 
@@ -414,7 +414,7 @@ packaged::Program read_test_settings(const Keys& keys, const std::filesystem::pa
 std::string find_as_shell(const Keys& keys, std::string_view key, const std::string& name,
                           const packaged::Program& settings) {
   const std::filesystem::path folder = settings.working_directory;
-  if (name.find('/') != std::string::npos) {
+  if (name.contains('/')) {
     std::string path = (folder / name).lexically_normal();
     if (::access(path.c_str(), F_OK) == 0) {
       check_executable(keys, key, path, settings);
@@ -433,7 +433,7 @@ std::string find_as_shell(const Keys& keys, std::string_view key, const std::str
     }
   }
   std::string hint;
-  if (name.find(' ') != std::string::npos) hint = "; give each argument as a word of its own";
+  if (name.contains(' ')) hint = "; give each argument as a word of its own";
   if (!name.empty() && ::access((folder / name).c_str(), F_OK) == 0) hint = "; write ./" + name;
   keys.refuse(key, fmt::format("was not found: {}{}", name, hint));
   return name;

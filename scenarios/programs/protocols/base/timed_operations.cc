@@ -78,7 +78,7 @@ void TimedOperations::add_line(std::string_view text, std::size_t line, sim::Tru
   }
   if (event == "invoke") return;
   const std::size_t operation = open_.extract(process).mapped();
-  if (const std::string node = word_in(record, "node"); node.find(' ') == std::string::npos) {
+  if (const std::string node = word_in(record, "node"); !node.contains(' ')) {
     operations_[operation].server = node;
   }
   const Outcome outcome = event == "ok"     ? Outcome::ok

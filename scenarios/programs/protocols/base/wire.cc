@@ -39,7 +39,7 @@ Trouble unexpected_status(const std::string& server, int status, std::string_vie
 }
 
 std::string Wire::named(const std::string& why) const {
-  return why.find(server_) == std::string::npos ? server_ + ": " + why : why;
+  return why.contains(server_) ? why : server_ + ": " + why;
 }
 
 std::string Wire::connect(Deadline deadline) {

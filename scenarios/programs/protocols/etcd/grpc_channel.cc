@@ -295,7 +295,7 @@ GrpcReply GrpcChannel::give_up(const Error& error) {
 }
 
 GrpcReply GrpcChannel::failure(const Trouble& why) const {
-  const bool is_named = why.find(server_) != std::string_view::npos;
+  const bool is_named = why.contains(server_);
   return {.trouble = is_named ? why : why.prefixed(server_ + ": ")};
 }
 

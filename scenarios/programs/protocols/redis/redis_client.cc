@@ -23,7 +23,7 @@ RespState parse_resp(std::string_view text, std::vector<std::string>& values) {
   for (std::int64_t pending = 1; pending > 0; --pending) {
     if (text.empty()) return RespState::incomplete;
     const char type = text.front();
-    if (std::string_view("+-:$*").find(type) == std::string_view::npos) return RespState::malformed;
+    if (!std::string_view("+-:$*").contains(type)) return RespState::malformed;
     const std::size_t end = text.find("\r\n");
     if (end == std::string_view::npos) return RespState::incomplete;
     const std::string_view line = text.substr(1, end - 1);

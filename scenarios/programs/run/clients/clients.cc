@@ -329,7 +329,7 @@ Trouble RequestClient::ask() {
   reply_.clear();
   const Deadline deadline = Deadline::in(env_.clock, kPatience);
   const Trouble trouble = request_.get.empty() ? Trouble(ask_tcp(deadline)) : ask_http(deadline);
-  is_reply_wrong_ = trouble.empty() && reply_.find(request_.expect) == std::string::npos;
+  is_reply_wrong_ = trouble.empty() && !reply_.contains(request_.expect);
   return is_reply_wrong_ ? unexpected_reply(request_.to, reply_) : trouble;
 }
 
@@ -358,9 +358,7 @@ std::string RequestClient::exchange(Deadline deadline) {
     wire_.close();
     return "";
   }
-  const auto has = [this](const std::string& text) {
-    return wire_.reply().find(text) != std::string::npos;
-  };
+  const auto has = [this](const std::string& text) { return wire_.reply().contains(text); };
   const auto is_whole = [&](const std::string& reply) {
     return reply.ends_with(request_.until) || (has(request_.until) && has(request_.expect));
   };

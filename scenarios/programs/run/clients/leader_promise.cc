@@ -178,7 +178,7 @@ void LeaderWatch::prepare(const sim::Machine& machine, packaged::Program& progra
     // The text may be spread over several writes.
     std::string& tail = tails[descriptor];
     tail += bytes;
-    if (tail.find(sign.printed) != std::string::npos) roles_.claim(kPrintedClaim, machine.name());
+    if (tail.contains(sign.printed)) roles_.claim(kPrintedClaim, machine.name());
     tail.erase(0, tail.size() - std::min(tail.size(), sign.printed.size() - 1));
     if (also) also(descriptor, bytes);
   };
@@ -277,7 +277,7 @@ std::optional<std::string> LeaderWatch::ask(Env& env, sim::Machine& machine) {
   Command command{.program = command_on(host, sign.command), .timeout = kPatience};
   command.program.name = "leader";
   const CommandResult result = run_command(runner_, env, machine, host, command);
-  const bool leads = result.succeeded() && result.output.find(sign.expect) != std::string::npos;
+  const bool leads = result.succeeded() && result.output.contains(sign.expect);
   return leads ? std::optional(result.output) : std::nullopt;
 }
 

@@ -84,8 +84,7 @@ constexpr std::string_view kErrorMarks[] = {"error", "fatal", "fail", "cannot", 
 
 template <std::size_t kSize>
 bool has_any(std::string_view text, const std::string_view (&marks)[kSize]) {
-  return std::ranges::any_of(
-      marks, [&](std::string_view mark) { return text.find(mark) != std::string_view::npos; });
+  return std::ranges::any_of(marks, [&](std::string_view mark) { return text.contains(mark); });
 }
 
 // The name of a type ends with "Error" or "Exception", or begins the reason, as in Python.

@@ -160,7 +160,7 @@ void note_unfinished_stop(scenarios::Report& report, const std::string& machine)
 }
 
 void LostFiles::on_loss(const std::string& path, const std::string& fate) {
-  if (path.find("/__pycache__") == path.npos) losses_[path] = {fate};
+  if (!path.contains("/__pycache__")) losses_[path] = {fate};
 }
 
 void LostFiles::on_write(const sim::Machine& machine, const std::string& path, std::uint64_t offset,

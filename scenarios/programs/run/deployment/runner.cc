@@ -69,7 +69,7 @@ packaged::Program kernel_settings(const Host& host, const System& system) {
 // True if a parent ends with an exception or a panic that is not about the crash of its child.
 bool has_own_error(const std::string& words) {
   const std::string reason = scenarios::reason_in(words).words;
-  const auto says = [&](const char* word) { return reason.find(word) != reason.npos; };
+  const auto says = [&](const char* word) { return reason.contains(word); };
   return !reason.empty() && !says("SIG") && !says("signal") && !says("exit status");
 }
 
@@ -213,7 +213,7 @@ void UnsupportedCalls::on_failed_program(const std::string& machine, const std::
                                          sim::TrueTime now) {
   const std::string shown = scenarios::last_line_of(last_line);
   const std::string line = scenarios::in_lower_case(shown);
-  const auto is_in_line = [&](std::string_view part) { return line.find(part) != line.npos; };
+  const auto is_in_line = [&](std::string_view part) { return line.contains(part); };
   if (std::ranges::any_of(kGoesOn, is_in_line)) return;
   const std::vector<Call>& calls = calls_[machine];
   for (auto call = calls.rbegin(); call != calls.rend() && now - call->at <= kJustBefore; ++call) {
@@ -234,7 +234,7 @@ void UnsupportedCalls::explain(scenarios::Report& report) const {
   }
   quoted = scenarios::printable_text(quoted);
   for (const auto& [line, what] : blamed_) {
-    if (quoted.find(line) == std::string::npos) continue;
+    if (!quoted.contains(line)) continue;
     return report.add_to_failure(fmt::format(
         "\n  the simulator does not support {}, which the program tried just before it failed",
         what));

@@ -56,7 +56,7 @@ constexpr std::size_t kEscapeBytes = 6;
 // True if the text begins with the escape of a surrogate whose second digit is one of `digits`.
 bool begins_with_surrogate(std::string_view text, std::string_view digits) {
   return text.size() >= kEscapeBytes && (text.starts_with("\\ud") || text.starts_with("\\uD")) &&
-         digits.find(text[3]) != std::string_view::npos;
+         digits.contains(text[3]);
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ struct PythonToken {
 };
 
 bool is_one_of(char letter, std::string_view letters) {
-  return letters.find(letter) != std::string_view::npos;
+  return letters.contains(letter);
 }
 
 bool is_in_name(char letter) {
@@ -222,7 +222,7 @@ void search_catalog(const HostFiles& files, const std::string& path, std::set<st
   const std::optional<std::string> resolved = files.resolve(path);
   if (!resolved) return;
   const auto source = path.ends_with(".py") ? files.read(path, kMaxSourceBytes) : std::nullopt;
-  if (source && source->find("antithesis") != std::string::npos) {
+  if (source && source->contains("antithesis")) {
     std::ranges::move(assertions_in_python(*source), std::back_inserter(found));
   }
   if (!seen.insert(*resolved).second) return;  // Links may lead in a circle.

@@ -128,8 +128,7 @@ bool is_likely_to_report_setup(const Host& host) {
     texts.insert(texts.end(), service.program.arguments.begin(), service.program.arguments.end());
   }
   return !files.list(kCatalog).empty() || std::ranges::any_of(texts, [](const std::string& text) {
-    return text.find("antithesis_setup") != std::string::npos ||
-           text.find("setup_complete") != std::string::npos;
+    return text.contains("antithesis_setup") || text.contains("setup_complete");
   });
 }
 

@@ -154,7 +154,7 @@ class EarlyCheck {
 
 // The models of sets take the last read as final, which in a storm it is not.
 EarlyCheck::EarlyCheck(const std::optional<checker::CheckOptions>& options)
-    : options_(options && options->model.find("set") == std::string::npos ? &*options : nullptr) {}
+    : options_(options && !options->model.contains("set") ? &*options : nullptr) {}
 
 void EarlyCheck::add(std::string client, std::optional<std::string> line) {
   if (options_ != nullptr) entries_.push_back({std::move(client), std::move(line)});

@@ -31,7 +31,7 @@ bool is_known_as_server(const Host& host, const System& system) {
 bool has_name_of_workload(const Host& host) {
   constexpr std::string_view kWords[] = {"workload", "driver", "client", "tester", "loadgen"};
   const std::string name = scenarios::in_lower_case(host.name);
-  return std::ranges::any_of(kWords, [&](auto word) { return name.find(word) != name.npos; });
+  return std::ranges::any_of(kWords, [&](auto word) { return name.contains(word); });
 }
 
 // Servers use the SDK too, and may share their image with the workload. Only a name tells then.

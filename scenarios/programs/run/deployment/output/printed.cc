@@ -131,7 +131,7 @@ void Printed::judge(const std::string& line) {
   const bool has_colours = !system_.never_printed.empty() && line.find('\x1b') != line.npos;
   const std::string seen = has_colours ? scenarios::printable_text(line) : "";
   for (const std::string& text : system_.never_printed) {
-    if (line.find(text) == line.npos && seen.find(text) == seen.npos) continue;
+    if (!line.contains(text) && !seen.contains(text)) continue;
     const std::string gist = scenarios::gist_of(line);
     context_.fail(scenarios::promise::kNeverPrinted,
                   gist.empty() || gist == text ? text : text + ": " + gist,
@@ -157,8 +157,7 @@ void LogFiles::on_write(const sim::Machine&, const std::string& path, std::uint6
 }
 
 std::optional<SanitizerReport> SanitizerReader::add(const std::string& printed) {
-  if (lines_.empty() && head_of_report(printed).empty() &&
-      printed.find("runtime error: ") == std::string::npos) {
+  if (lines_.empty() && head_of_report(printed).empty() && !printed.contains("runtime error: ")) {
     return std::nullopt;
   }
   const std::string line = scenarios::printable_text(printed);

@@ -80,7 +80,7 @@ std::string name_of_request(std::string_view bytes) {
   const std::string_view line = bytes.substr(0, bytes.find('\n'));
   if (!is_plain_text(line)) return kUnnamedRequest;
   if (line.starts_with('*')) return verb_of_command(text_after(text_after(bytes, '\n'), '\n'));
-  if (line.find(" HTTP/1.") == std::string_view::npos) return verb_of_command(line);
+  if (!line.contains(" HTTP/1.")) return verb_of_command(line);
   return verb_of_command(line) + " " + route_of_target(text_after(line, ' '));
 }
 

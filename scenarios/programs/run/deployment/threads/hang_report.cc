@@ -41,10 +41,9 @@ std::string stack_as_line(const packaged::ThreadState& thread) {
 
 // Idle threads wait for work, too. They seldom wait for a lock, or to hand something over.
 bool is_suspect(const packaged::ThreadState& thread) {
-  return std::ranges::any_of(
-      std::initializer_list<const char*>{"utex", "holds", " lock", "send", "semacquire",
-                                         "WaitGroup", "write"},
-      [&](const char* word) { return thread.state.find(word) != std::string::npos; });
+  return std::ranges::any_of(std::initializer_list<const char*>{"utex", "holds", " lock", "send",
+                                                                "semacquire", "WaitGroup", "write"},
+                             [&](const char* word) { return thread.state.contains(word); });
 }
 
 std::set<std::string> waiting_functions(const std::vector<packaged::ThreadState>& threads) {
@@ -162,8 +161,7 @@ packaged::SourceLine java_frame(const std::string& line) {
       frame_at(place.substr(place.rfind('/') + 1), text_after(line, "at ", "("));
   if (place.starts_with("java.") || place.starts_with("jdk."))
     frame.author = packaged::Author::runtime;
-  if (frame.function.find("$$Lambda") != std::string::npos)
-    frame.author = packaged::Author::runtime;
+  if (frame.function.contains("$$Lambda")) frame.author = packaged::Author::runtime;
   std::string folder = frame.function.substr(0, frame.function.rfind('.'));
   std::ranges::replace(folder, '.', '/');
   frame.file.insert(0, folder.substr(0, folder.rfind('/') + 1));
@@ -184,14 +182,14 @@ RuntimeStacks read_java_threads(const DumpLines& lines) {
       read.circle.push_back(name);
     } else if (line.starts_with('"')) {
       thread = &read.threads.emplace_back(packaged::ThreadState{name});
-    } else if (line.find("java.lang.Thread.State: ") != std::string::npos) {
+    } else if (line.contains("java.lang.Thread.State: ")) {
       thread->state = "is in the state " + text_after(line, "State: ", " ");
     } else if (line.starts_with("\tat ")) {
       thread->stack.push_back(java_frame(line));
     } else if ((line.starts_with("\t- waiting") || line.starts_with("\t- parking")) &&
                line.ends_with(')')) {
       thread->state = "waits for " + text_after(line, "(", ")");
-    } else if (line.find("which is held by") != std::string::npos) {
+    } else if (line.contains("which is held by")) {
       thread->state += ", which " + name + " holds";
       // The account may begin with threads that only wait for the circle.
       const auto first = std::ranges::find(read.circle, name);

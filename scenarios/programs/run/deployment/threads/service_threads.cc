@@ -207,7 +207,7 @@ std::uint64_t SpuriousWakeUps::round_for(const packaged::WatchedThread& thread) 
 }
 
 bool SpuriousWakeUps::watches_file(const std::string& path) const {
-  const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
+  const auto has = [&](const char* part) { return path.contains(part); };
   return has("/libc.so") || has("/libpthread") || has("/ld-musl") || has("/libjvm.so") ||
          (!has(".so") && ScopedWatcher::watches_file(path));
 }
