@@ -178,7 +178,7 @@ void record_scenario(sim::Repro& repro, const ScenarioSpec& scenario,
   if (!location.contains('\n')) repro.location = location;
   if (!scenario.is_command()) return;
   repro.landmarks = landmarks_in(place, folder_of_file(repro_path));
-  if (place.has_relative_path() && repro.scenario.contains(place)) repro.folder = place;
+  if (place.has_relative_path() && repro.scenario.contains(place.native())) repro.folder = place;
 }
 
 ScenarioSpec scenario_of(const sim::Repro& repro) {
