@@ -485,7 +485,7 @@ TEST_F(DiskTest, TheSameChoicesLoseTheSame) {
     machine.set_on_ended([&](EndReason, const std::string&) { machine.restart(); });
     machine.start([](Env& env) {
       auto random = env.random.stream("work");
-      for (int i = 0;; ++i) {
+      for (;;) {
         auto file = open(env, std::to_string(random->below(5)));
         (void)file->pwrite(std::string(random->below(3000), 'x'), random->below(3000),
                            Deadline::never());
