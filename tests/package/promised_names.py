@@ -19,7 +19,7 @@ import sys
 from tests.support import ROOT
 from tools.changed.sources import Sources
 
-from clang.cindex import AccessSpecifier, AvailabilityKind, CursorKind, Diagnostic, Index, TranslationUnit, conf
+from clang.cindex import AccessSpecifier, AvailabilityKind, Cursor, CursorKind, Diagnostic, Index, TranslationUnit, conf
 
 LIST = "tools/package/released_names.txt"
 HEADING = """\
@@ -90,7 +90,8 @@ def targets_of(using):
     """The bindings have no method for overloads."""
     overloads = using.referenced
     count = conf.lib.clang_getNumOverloadedDecls(overloads)
-    return [conf.lib.clang_getOverloadedDecl(overloads, index) for index in range(count)]
+    return [Cursor.from_cursor_result(conf.lib.clang_getOverloadedDecl(overloads, index), using)
+            for index in range(count)]
 
 
 def declarations(parent, scope=()):

@@ -6,7 +6,7 @@ import pytest
 
 from tests.support import ROOT, releases
 
-pytest.importorskip("clang.cindex", reason="not installed: python3-clang (tools/setup --all)")
+pytest.importorskip("clang.cindex", reason="not installed: python3-clang-22 (tools/setup --all)")
 
 from tests.package.promised_names import LIST, Headers, parse, to_text  # noqa: E402
 

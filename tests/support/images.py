@@ -73,7 +73,9 @@ class Layer:
     def program(self, source, path=None):
         """Adds a program of this computer and its libraries."""
         for library in libraries_of(source):
-            self.copy(library)
+            # An image has no ld.so.cache, so its loader looks only in the system's folders.
+            is_standard = library.startswith(("/lib", "/usr/lib"))
+            self.copy(library, None if is_standard else f"/usr/lib/{os.path.basename(library)}")
         return self.copy(source, path)
 
     def busybox(self):

@@ -13,9 +13,10 @@ import unittest
 from unittest import mock
 
 SCRIPT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tools", "lint")
+BAD_CPP = "int f() {\n  int* a = nullptr;\n  return *a;\n}\n"
 OFFENDERS = {
     "clang-format": ("a.h", "int   f( );\n"),
-    "clang-tidy-22": ("a.cc", "int f() {\n  int* a = nullptr;\n  return *a;\n}\n"),
+    "clang-tidy-22": ("a.cc", BAD_CPP),
     "shellcheck": ("a", "#!/bin/sh\nrm $1\n"),
     "flake8": ("a.py", "import os\n"),
     "mypy": ("b.py", "def f(a):\n    return a\n"),
@@ -66,7 +67,7 @@ class Lint(unittest.TestCase):
         lint.ROOT = self.folder
         names = ["a.cc", "b.cc", "old.cc"]
         for name in names:
-            self.write(name, OFFENDERS["clang-tidy-22"][1].replace("f()", f"{name[0]}()").replace("nullptr", "OF_BUILD"))
+            self.write(name, BAD_CPP.replace("f()", f"{name[0]}()").replace("nullptr", "OF_BUILD"))
         os.makedirs(os.path.join(self.folder, "build", "Unity"))
         self.write("build/Unity/unity_0_cxx.cxx",
                    "".join(f'#include "{os.path.join(self.folder, name)}"\n' for name in names))
@@ -88,7 +89,7 @@ class Lint(unittest.TestCase):
         check = next(one for one in lint.CHECKS if one.command[0] == lint.CLANG_TIDY)
         self.write(files[1], "static int b;\n")
         for text, expected in (("static int a;\n", (True, 1)), ("static int b;\n", (True, 3)),
-                               (OFFENDERS["clang-tidy-22"][1], (False, 2))):  # b.cc has passed before.
+                               (BAD_CPP, (False, 2))):  # b.cc has passed before.
             self.write(files[0], text)
             with mock.patch.object(lint.ClangTidy, "call", wraps=check.call) as call:
                 self.assertEqual((check.run(files)[0], call.call_count), expected, text)
