@@ -193,7 +193,7 @@ def run_all_since(tree, revision, expect):
 def test_the_summary_says_what_was_spared(tree):
     commit_each(tree, ["docs/a.md"])
     said, _, summary = run_all_since(tree, "first", expect=0).partition("== summary")
-    assert "linted --since=" in said and "0 tests failed out of 1\n" in summary
+    assert "linted --since=" in said and "100% tests passed out of 1\n" in summary
     assert "since first do not call for them: 7 tests" in summary and "planted bugs: not run, because" in summary
 
 

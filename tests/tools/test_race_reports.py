@@ -13,7 +13,7 @@ pytestmark = NEEDS_X86
 PROGRAM = """volatile int low, high, beats, wrong; pthread_mutex_t lock; sem_t done;
 void* work(void* none) {{ {work}; return none; }}
 void* rival(void* none) {{ {rival}; return none; }}
-void* beat() {{ while (beats < 9) usleep(40), pthread_mutex_lock(&lock), ++beats, pthread_mutex_unlock(&lock); }}
+void* beat(void*) {{ while (beats < 9) usleep(40), pthread_mutex_lock(&lock), ++beats, pthread_mutex_unlock(&lock); }}
 int main() {{
   pthread_t threads[3];
   for (int i = 0; i < 3; ++i) pthread_create(&threads[i], 0, i == 0 ? work : i == 1 ? rival : beat, 0);

@@ -15,4 +15,5 @@ foreach(flag -ftrivial-auto-var-init=zero -fstrict-flex-arrays=3 -fzero-init-pad
   endif()
 endforeach()
 add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack,--as-needed,--no-copy-dt-needed-entries)
+add_link_options(LINKER:--build-id)  # It leads from a stripped program to its symbols. Not every GCC asks for it.
 string(APPEND CMAKE_EXE_LINKER_FLAGS " -pie")

@@ -120,7 +120,8 @@ const std::vector<TestFormat> kTestFormats = {
     {"@/@ Test~#@: {*} .%~Passed*", passes}, {"@/@ Test~#@: {*} .%Skipped*", is_skipped},
     {"Test~#@: {*} .%~Passed*", passes}, {"Test~#@: {*} .% *", fails_below},  // With --repeat.
     {"@/@ Test~#@: {*} .%Not Run (Disabled)*", stops}, {"@/@ Test~#@: {*} .% *", fails_below},
-    {"@% tests passed, @ tests failed out of {@}", counts}, {"No tests were found!!!", none_ran}}},
+    {"@% tests passed, @ tests failed out of {@}", counts},
+    {"@% tests passed out of {@}", counts}, {"No tests were found!!!", none_ran}}},
   {"Automake", {
     {"PASS: %", one_passed}, {"FAIL: {%}", has_failed}, {"XPASS: {%}", has_failed},
     {"# TOTAL: 0", none_ran}}},

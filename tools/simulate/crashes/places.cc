@@ -93,7 +93,13 @@ std::vector<std::string> symbols_of_stack() {
 // A mangled name begins with its scope, whereas a readable one may begin with a return type.
 bool is_in_scope(std::string_view symbol, std::initializer_list<std::string_view> scopes) {
   symbol.remove_prefix(std::min(symbol.find_first_not_of("_ZNKRO"), symbol.size()));
-  return std::ranges::any_of(scopes, [&](auto scope) { return symbol.starts_with(scope); });
+  // Some compilers put an L between an anonymous namespace and the name of a function.
+  constexpr std::string_view kAnonymous = "12_GLOBAL__N_1L";
+  std::string name(symbol);
+  if (const std::size_t at = name.find(kAnonymous); at != name.npos) {
+    name.erase(at + kAnonymous.size() - 1, 1);
+  }
+  return std::ranges::any_of(scopes, [&](auto scope) { return name.starts_with(scope); });
 }
 
 bool is_of_library(std::string_view symbol) {
