@@ -141,6 +141,20 @@ class Lint(unittest.TestCase):
         self.write("a.cc", "changed again\n")
         self.assertEqual(lint.changed_since_release(files, rules[lint.CLANG_TIDY], base="HEAD"), ["a.cc"])
 
+    def test_rules_that_only_switch_a_check_off_need_no_new_run(self):
+        self.git("init", "-q")
+        text = "Checks: >\n  -*,\n  bugprone-*,\n  -bugprone-a,\n  misc-b\n"
+        self.write(".clang-tidy", text)
+        self.git("add", ".")
+        self.git("commit", "-qm", "rules")
+        lint = load_lint()
+        lint.ROOT = self.folder
+        rules = next(one for one in lint.CHECKS if one.command[0] == lint.CLANG_TIDY).rules
+        for lines, checked in (("  -bugprone-a,\n  -bugprone-c,\n", []), ("  -bugprone-c,\n", ["a.cc"]), ("", ["a.cc"]),
+                               ("  -bugprone-a,\n  misc-c,\n", ["a.cc"])):
+            self.write(".clang-tidy", text.replace("  -bugprone-a,\n", lines))
+            self.assertEqual(lint.changed_since_release(["a.cc"], rules, base="HEAD"), checked, lines)
+
     def test_clang_tidy_skips_code_that_has_only_moved_since_the_last_release(self):
         self.git("init", "-q")
         before = {name: "".join(f"int {name}{line};\n" for line in range(9))

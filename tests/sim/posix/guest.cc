@@ -253,15 +253,21 @@ int wait_for_sigterm() {
   return 7;
 }
 
+// A compiler may leave out an allocation whose memory nobody uses.
+void* kept(void* memory) {
+  void* volatile seen = memory;
+  return seen;
+}
+
 int ask_for_too_much() {
   volatile size_t most = static_cast<size_t>(-1) / 2;
-  EXPECT(malloc(most) == nullptr && errno == ENOMEM);
-  EXPECT(calloc(most, 4) == nullptr && realloc(nullptr, most) == nullptr);
+  EXPECT(kept(malloc(most)) == nullptr && errno == ENOMEM);
+  EXPECT(kept(calloc(most, 4)) == nullptr && kept(realloc(nullptr, most)) == nullptr);
   return 0;
 }
 
 int leak() {
-  for (int i = 0; i < 1000; ++i) memset(malloc(1000), i, 1000);
+  for (int i = 0; i < 1000; ++i) memset(kept(malloc(1000)), i, 1000);
   sleep(1000);
   return 0;
 }
