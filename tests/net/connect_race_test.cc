@@ -23,7 +23,7 @@ class DeadAddress {
     address = local_address(listener_);
     for (int& filler : fillers_) {
       filler = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-      (void)connect(filler, address.get(), address.size);
+      CHECK(connect(filler, address.get(), address.size) == 0 || errno == EINPROGRESS);
     }
   }
   ~DeadAddress() {

@@ -8,6 +8,11 @@ endif()
 set(settings CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPINESS=pch_defines,time_macros
              CCACHE_PCH_EXTSUM=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 
+# The compiler's command may be a script, of which ccache can tell neither the kind nor the version.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  list(APPEND settings CCACHE_COMPILERTYPE=gcc)
+endif()
+
 # Paths below a folder that has both sources and build are made relative, so that checkouts share one cache.
 set(base ${PROJECT_SOURCE_DIR})
 cmake_path(IS_PREFIX base ${PROJECT_BINARY_DIR} has_both)
