@@ -9,6 +9,7 @@ set(settings CCACHE_NOHASHDIR=1 CCACHE_IGNOREOPTIONS=--param=ggc-* CCACHE_SLOPPI
              CCACHE_PCH_EXTSUM=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
 
 # The compiler's command may be a script, of which ccache can tell neither the kind nor the version.
+list(APPEND settings "CCACHE_COMPILERCHECK=%compiler% --version")
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   list(APPEND settings CCACHE_COMPILERTYPE=gcc)
 endif()
