@@ -114,6 +114,10 @@ def test_a_link_to_a_program_starts_it(unpacked, tmp_path):
     assert "--model" in run(tmp_path / "check", "--help").stdout
 
 
+def test_no_library_looks_for_others_outside_the_archive(unpacked):
+    assert "PATH)" not in run("readelf", "-d", *unpacked.glob("lib/*.so*")).stdout
+
+
 def test_the_documents_are_there(unpacked):
     assert "machine" in json.loads((unpacked / "share/keelson/keelson.schema.json").read_text())["properties"]
     assert ".SH SHRINK" in (unpacked / "share/man/man1/keelson-sim.1").read_text()

@@ -22,6 +22,8 @@ RUNNERS = {
     "unittest": ("/usr/bin/python3 -m unittest -f", "test_a.py", PYTHON, METHOD, "T.test_b)"),
     "a script of unittest": ("/usr/bin/python3 test_a.py -f", "test_a.py", PYTHON, METHOD, "T.test_b)"),
     "ctest": ("ctest --stop-on-failure", "CTestTestfile.cmake", "%s", "add_test({0} test {1} = 1)\n", "b"),
+    "node": ("node --test", "a.test.js", "const {describe, it} = require('node:test')\ndescribe('t', () => {\n%s})",
+             JS, "b"),
 }
 SLOW_RUNNERS = {
     "Go": ("go test -vet=off -failfast", "a_test.go", GO,
@@ -29,8 +31,6 @@ SLOW_RUNNERS = {
     "subtests of Go": ("go test -vet=off -failfast", "a_test.go", GO % "func TestA(t *testing.T) {\n%s}\n",
                        't.Run("é-{0}", func(t *testing.T) {{ if {1} != 1 {{ t.Fatal("no") }} }})\n', "é-b"),
     "cargo": ("cargo test --offline --lib", "lib.rs", "%s", "#[test] fn {0}() {{ assert_eq!({1}, 1) }}\n", "::b"),
-    "node": ("node --test", "a.test.js", "const {describe, it} = require('node:test')\ndescribe('t', () => {\n%s})",
-             JS, "b"),
     "Mocha": ("mocha --bail a.js", "a.js", "describe('t', () => {\n%s})", JS, "t b"),
     "Jest": ("jest", "a.test.js", "describe('t', () => {\n%s})", JS, "› b"),
     "Vitest": ("vitest run --globals", "a.test.js", "describe('t', () => {\n%s})", JS, "> b"),
@@ -65,6 +65,26 @@ def test_a_runner_skips_the_accepted_test_and_no_other(sim, runner):
     write(sim, {file: around % (test.format("a", 1) + test.format("b", 0) + test.format("bc", 0))})
     [failed] = failed_tests(sim, *flags, expect=1)
     assert "bc" in failed
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="node is not installed")
+@pytest.mark.parametrize("reporter", ["spec", "tap", "junit"])
+@pytest.mark.parametrize("text, flags, code, words", [
+    ("it('a', () => {})", "--test-name-pattern=b", 4, "no test ran"),
+    ("it('a', () => {})", "--test-skip-pattern=a", 4, "no test ran"),
+    ("describe('a.js', () => { it('a', () => {}) })", "--test-name-pattern=a", 0, "1 test"),
+    ("require('assert')(true)", "", 0, "1 test"),
+    ("it('a', {expectFailure: true}, () => {})", "", 1, "a' failed")])
+def test_node_says_which_tests_have_run(sim, reporter, text, flags, code, words):
+    write(sim, {"a.test.js": "const {describe, it} = require('node:test');" + text})
+    command = f"node --test --test-reporter={reporter} {flags}".split()
+    assert words in sim("gate", "--seeds", "2", *QUICK, "--", *command, expect=code).stdout
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="node is not installed")
+def test_an_empty_filter_of_node_hides_no_tests_of_another_runner(sim):
+    write(sim, {"a.test.js": "require('node:test').it('a', () => {})", "CTestTestfile.cmake": "add_test(a true)"})
+    sim("gate", "--seeds", "2", *QUICK, "--", "sh", "-c", "ctest && node --test --test-name-pattern=b", expect=0)
 
 
 @pytest.mark.parametrize("later, code, words", [("c", 1, "test_c' failed"), ("bc", 4, "skip 'test_a.py::test_b'")])

@@ -16,6 +16,7 @@ function(keelson_bring_runtime program component)
       OUTPUT ${copy}
       COMMAND ${CMAKE_COMMAND} -E make_directory ${PROJECT_BINARY_DIR}/${folder}
       COMMAND ${CMAKE_STRIP} --strip-unneeded ${library} -o ${copy}
+      COMMAND ${CMAKE_COMMAND} -DLIBRARY=${copy} -P ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/remove_rpath.cmake
       DEPENDS ${library} VERBATIM)
     add_custom_target(${component}-runtime DEPENDS ${copy})
     install(FILES ${copy} DESTINATION ${folder} COMPONENT ${component})

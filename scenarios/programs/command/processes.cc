@@ -86,6 +86,16 @@ bool CommandProcesses::is_own(std::string_view path) const {
   return !path.contains("/.") && !path.contains("/node_modules/");
 }
 
+bool CommandProcesses::has_filter_of_node() const {
+  using namespace std::string_view_literals;
+  constexpr std::string_view kFilters[] = {"\0--test-name-pattern"sv, "\0--test-skip-pattern"sv,
+                                           "\0--test-only"sv};
+  return std::ranges::any_of(known_, [&](const auto& each) {
+    return std::ranges::any_of(kFilters,
+                               [&](auto flag) { return each.second.command_line.contains(flag); });
+  });
+}
+
 std::uint64_t CommandProcesses::tools() const {
   return std::ranges::count_if(known_, [](const auto& each) { return each.second.is_tool; });
 }

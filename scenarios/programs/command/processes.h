@@ -42,6 +42,8 @@ class CommandProcesses {
   bool is_started_by_launchers(const packaged::CallingProcess& process) const;
 
   bool has_run(const std::string& name) const { return started_.contains(name); }
+  // True if Node was told to run only some of the tests in a file.
+  bool has_filter_of_node() const;
   std::uint64_t count() const { return known_.size(); }
   std::uint64_t tools() const;
 

@@ -159,7 +159,7 @@ void add_others_of_unittest(const FilterWords& names, const std::string& start, 
 
 // Node also runs a test if one of its groups matches, alone or joined to those around it.
 void add_groups_of_node(std::string name, FilterWords& names) {
-  names.emplace_back("<root>");
+  names.insert(names.end(), {"<root>", ""});  // The outermost group has both names.
   std::string joined;
   for (std::size_t at = 0; (at = name.find(" > ")) != name.npos;) {
     name.erase(0, at + 3);

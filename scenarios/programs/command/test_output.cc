@@ -142,6 +142,8 @@ const std::vector<TestFormat> kTestFormats = {
   {"node --test", {
     {"✖ failing tests:", opens_section}, {"✖ {*} (%ms)", fails_below, kInSection},
     {"▶ {*} (%ms)", separates}, {"▶ {*}", opens_group}, {"✖ {*} (%ms)", fails_later},
+    {"✖ {*} (%ms) # EXPECTED FAILURE*", fails_below, kInSection},
+    {"✖ {*} (%ms) # EXPECTED FAILURE*", fails_later}, {"✔ {*} (%ms)*", has_passed},
     {"test at {*}:@:@", opens_file, kInSection}, {"ℹ pass {@}", counts}, {"ℹ fail {@}", counts}}},
   {"RSpec", {
     {"Failures:", opens_section}, {"@) {*}", fails_below, kInSection},
@@ -155,6 +157,7 @@ const std::vector<TestFormat> kTestFormats = {
   {"TAP", {
     {"not ok *# TODO*", separates}, {"not ok *# todo*", separates},
     {"ok *# SKIP*", none_ran}, {"ok *# skip*", none_ran}, {"1..0*", none_ran},
+    {"not ok @ - {*} # EXPECTED FAILURE*", fails_below},
     {"not ok @ - {*} # time=*", fails_below}, {"not ok @ - {*}", fails_below},
     {"not ok @ {*}", fails_below}, {"not ok - {*}", fails_below}, {"not ok {*}", fails_below},
     {"ok @", one_passed}, {"ok @ - {*}", one_passed}, {"ok @ {*}", one_passed},
@@ -235,6 +238,11 @@ std::string letters_of(std::string name) {
   return name;
 }
 
+void note_pass(std::string_view name, TestResults& results) {
+  constexpr std::string_view kScripts[] = {"%.js", "%.cjs", "%.mjs", "%.ts", "%.cts", "%.mts"};
+  (matches_a_line(name, kScripts) ? results.has_passed_file : results.has_passed_test) = true;
+}
+
 // Node gives every test the class "test".
 std::string group_of_junit_case(pugi::xml_node test) {
   std::string group = test.attribute("classname").value();
@@ -271,6 +279,7 @@ void read_junit_case(pugi::xml_node test, TestResults& results) {
        {"failure", "error", "flakyFailure", "flakyError", "rerunFailure", "rerunError"}) {
     if (failure.empty()) failure = test.child(tag);
   }
+  if (failure.empty()) note_pass(own, results);
   if (failure.empty() || results.failed.size() >= kMaxFailedTests) return;
   std::istringstream lines(fmt::format("{}\n{}\n{}\n{}", failure.attribute("message").value(),
                                        failure.text().get(), test.child_value("system-out"),
@@ -407,6 +416,7 @@ class TestOutput::Reader {
     if (meaning == has_failed || meaning == was_retried) (void)fail(name);
     if (meaning == fails_below) current_ = fail(name);
     if (meaning == fails_later) names_with_groups_.emplace(name, whole_name(name));
+    if (meaning == has_passed || meaning == one_passed) note_pass(name, results_);
     if (meaning == heading) extend_heading(name);
     if (meaning == full_name) give_full_name(name, line);
     if (meaning == passes || meaning == one_passed || meaning == was_retried) {
@@ -597,6 +607,8 @@ TestResults TestOutput::finish() {
     all.is_count_known |= more.is_count_known || more.count > 0;
     all.formats.insert(more.formats.begin(), more.formats.end());
     all.has_error_of_compiler |= more.has_error_of_compiler;
+    all.has_passed_file |= more.has_passed_file;
+    all.has_passed_test |= more.has_passed_test;
     all.left_out += more.left_out;
     if (all.cached_line.empty()) all.cached_line = more.cached_line;
   };

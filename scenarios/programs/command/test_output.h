@@ -33,6 +33,9 @@ struct TestResults {
   bool has_error_of_compiler = false;
   std::uint64_t left_out = 0;      // A filter has removed so many, as far as the output says.
   std::vector<Test> parents = {};  // Their subtests have failed, and perhaps nothing else.
+  // Node reports a file in which no test has run as a test that has passed.
+  bool has_passed_file = false;
+  bool has_passed_test = false;
 };
 
 class TestOutput {
@@ -101,6 +104,8 @@ enum class LineMeaning : std::uint8_t {
   closes_section,
   separates,  // The output of a test ends.
   is_output,  // It only looks like a line of a later rule.
+  // This one names a test, a group or a file that has passed. Another line counts it.
+  has_passed,
 };
 
 struct LineRule {
