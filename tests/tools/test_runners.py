@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
-from tests.support.campaign import IS_CAMPAIGN
+from tests.support.campaign import IS_CAMPAIGN, sized
 from tests.tools.gate_support import GATE, build, report_of
 
 pytestmark = NEEDS_X86
@@ -68,7 +68,7 @@ def test_a_runner_skips_the_accepted_test_and_no_other(sim, runner):
 
 
 @pytest.mark.skipif(not shutil.which("node"), reason="node is not installed")
-@pytest.mark.parametrize("reporter", ["spec", "tap", "junit"])
+@pytest.mark.parametrize("reporter", sized(["spec"], ["spec", "tap", "junit"]))
 @pytest.mark.parametrize("text, flags, code, words", [
     ("it('a', () => {})", "--test-name-pattern=b", 4, "no test ran"),
     ("it('a', () => {})", "--test-skip-pattern=a", 4, "no test ran"),
