@@ -19,7 +19,7 @@ bool Holds::admit(NodeId from, Incarnation directory, GroupId group, raft::Epoch
   if (epoch == raft::Epoch()) return true;
   const auto known = epochs_.known().find(group);
   if (known == epochs_.known().end() || epoch > known->second) {
-    const Hold told{from, directory, epoch, {group}};
+    const Hold told{from, directory, epoch, {group}, /*keeper=*/{}, /*is_first_hand=*/true};
     if (keeps_writes(told)) return false;
     if (must_wait(from, group)) {
       wait(told);

@@ -19,7 +19,8 @@ constexpr auto wire_form(protobuf::Of<Successor>) {
 constexpr auto wire_form(protobuf::Of<Hold>) {
   using protobuf::field;
   return std::tuple(field(1, &Hold::node), field(2, &Hold::directory), field(3, &Hold::epoch),
-                    field(4, &Hold::groups), field(5, &Hold::keeper));
+                    field(4, &Hold::groups), field(5, &Hold::keeper),
+                    field(6, &Hold::is_first_hand));
 }
 constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
   using protobuf::field;
@@ -253,6 +254,7 @@ bool Timeline::hold(const Hold& found) {
     env_.log.event("node", "keeps writes that " + to_string(found.node) +
                                " lacks since a recovery, and does not serve: choose a side");
   }
+  if (found.is_first_hand && !std::exchange(known->is_first_hand, true)) has_changed = true;
   for (const GroupId group : found.groups) {
     if (std::ranges::count(known->groups, group) > 0) continue;
     known->groups.push_back(group);
@@ -303,6 +305,10 @@ std::set<GroupId> Timeline::held_groups() const {
 bool Timeline::keeps_writes() const {
   return std::ranges::any_of(stored_.holds,
                              [](const Hold& each) { return each.keeper != NodeId(); });
+}
+
+bool Timeline::judges_for_itself() const {
+  return keeps_writes() || std::ranges::any_of(stored_.holds, &Hold::is_first_hand);
 }
 
 std::vector<recovery::Fork> Timeline::known_forks() const {

@@ -65,6 +65,7 @@ struct Hold {
   std::vector<GroupId> groups;  // and has left this node's epoch in these groups.
   // This machine has writes that the recovery lacks. It is 0 until the node knows of any.
   NodeId keeper = {};
+  bool is_first_hand = false;  // That node has accepted this one. Otherwise a peer has told of it.
 };
 
 // This is the content of the file.
@@ -135,6 +136,9 @@ class Timeline {
   const std::vector<Hold>& holds() const { return stored_.holds; }
   std::set<GroupId> held_groups() const;
   bool keeps_writes() const;
+  // True if the node keeps writes, or was accepted and waits to find out whether it has any. A hold
+  // that it has only heard of is no such reason: its writes may be safe only if it is refused.
+  bool judges_for_itself() const;
   bool tells_forks(NodeId peer) const { return met_.contains(peer) && met_.at(peer).knows_forks; }
 
   // Suspends. After an error it keeps trying in the background, so a full disk stops no recovery.

@@ -10,6 +10,7 @@
 #include "core/kv/spread.h"
 #include "core/node/readiness.h"
 #include "core/node/siblings.h"
+#include "core/node/timeline.h"
 #include "core/placement/checked_file.h"
 #include "core/probe/probe.h"
 #include "core/recovery/plan.h"
@@ -771,6 +772,30 @@ TEST(ImagesTest, AMachineFromBeforeTheRestoreTakesNoVoteAlsoAfterARestart) {
       EXPECT_FALSE(site.is_recovered(4));
     }
   }
+}
+
+// A recovery from images has no forks, so only the refusal saves this machine's writes.
+TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInByAHoldThatItHasHeardOf) {
+  Site site;
+  restore_without_n4(site, /*are_of_one_moment=*/false);
+  // The logs outgrow what n4 recalls of them, so it is no witness.
+  for (int count = 0; count < 200; ++count) ASSERT_TRUE(site.write(1, "since"));
+  site.start({1, 2, 3});
+  ASSERT_TRUE(site.are_ready({1, 2, 3}));
+  site.machine(4).start([](Env& env) {
+    Timeline of_peer(env);
+    of_peer.hold({NodeId(5), Incarnation(5), raft::Epoch(1), {GroupId(1)}, {}, true});
+    env.scheduler.sleep_for(100ms);
+    Timeline own(env);
+    (void)own.hear(of_peer.news(), [](NodeId) { return false; });
+    env.scheduler.sleep_for(100ms);
+    CHECK(own.holds().size() == 1);
+  });
+  site.run_for(1s);
+  site.start({4});
+  EXPECT_TRUE(site.are_ready({1, 2, 3}));
+  EXPECT_FALSE(site.is_recovered(4));
+  EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(4)});
 }
 
 TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInThroughAReplacedDisk) {
