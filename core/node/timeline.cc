@@ -11,6 +11,15 @@
 
 namespace keelson {
 
+namespace recovery {
+
+constexpr auto wire_form(protobuf::Of<EarlierPoint>) {
+  using protobuf::field;
+  return std::tuple(field(1, &EarlierPoint::epoch), field(2, &EarlierPoint::last_stamp));
+}
+
+}  // namespace recovery
+
 constexpr auto wire_form(protobuf::Of<Successor>) {
   using protobuf::field;
   return std::tuple(field(1, &Successor::node), field(2, &Successor::directory),
@@ -35,8 +44,7 @@ constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
                     field(9, &StoredTimeline::refused_by_any),
                     field(10, &StoredTimeline::successors), field(11, &StoredTimeline::forks),
                     field(12, &StoredTimeline::holds), field(13, &StoredTimeline::ended_holds),
-                    field(14, &StoredTimeline::resumed, &Point::earlier_epoch),
-                    field(15, &StoredTimeline::resumed, &Point::earlier_stamp));
+                    field(14, &StoredTimeline::resumed, &Point::earlier));
 }
 
 namespace {

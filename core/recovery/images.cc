@@ -163,17 +163,20 @@ ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, ra
 }
 
 ResumePoint point_after(const ResumePoint& stored, bool has_begun_a_group, ResumePoint next) {
-  const bool is_kept = has_begun_a_group && stored.epoch < next.epoch;
-  next.earlier_epoch = is_kept ? stored.epoch : stored.earlier_epoch;
-  next.earlier_stamp = is_kept ? stored.last_stamp : stored.earlier_stamp;
+  next.earlier = stored.earlier;
+  if (has_begun_a_group && stored.epoch < next.epoch)
+    next.earlier.push_back({stored.epoch, stored.last_stamp});
   // Only empty groups were left.
   if (next.last_write == kv::Timestamp()) next.last_write = stored.last_write;
   return next;
 }
 
 kv::Timestamp last_stamp_for(const ResumePoint& point, raft::Epoch its_epoch) {
-  if (its_epoch >= point.earlier_epoch) return point.last_stamp;
-  return std::min(point.earlier_stamp, point.last_stamp);
+  kv::Timestamp last = point.last_stamp;
+  for (const EarlierPoint& each : point.earlier) {
+    if (its_epoch < each.epoch) last = std::min(last, each.last_stamp);
+  }
+  return last;
 }
 
 }  // namespace keelson::recovery

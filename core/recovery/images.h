@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <set>
+#include <vector>
 
 #include "core/kv/group_memory.h"
 #include "core/raft/raft.h"
@@ -20,14 +21,18 @@ struct Reply;
 struct Request;
 using AskNode = std::function<Result<Reply>(NodeId, const Request&)>;
 
+struct EarlierPoint {
+  raft::Epoch epoch = {};
+  kv::Timestamp last_stamp = {};
+};
+
 // A recovery from images has gone on from here.
 struct ResumePoint {
   raft::Epoch epoch = {};
   kv::Timestamp last_write = {};  // The newest command of the recovered groups.
   kv::Timestamp last_stamp = {};  // The newest command of any group, on any node that took part.
-  // The same for the last earlier recovery that has begun a group. Each node sets these by itself.
-  raft::Epoch earlier_epoch = {};
-  kv::Timestamp earlier_stamp = {};
+  // Each node adds the earlier recoveries that have begun a group by itself.
+  std::vector<EarlierPoint> earlier = {};
 };
 
 // Returns what a node stores in place of `stored`. A second attempt's point includes the writes of

@@ -132,6 +132,18 @@ TEST(ResumePlanTest, WritesBetweenTwoAttemptsExcuseNoMachineThatMissedBoth) {
   }
 }
 
+TEST(ResumePlanTest, AMachineIsJudgedByTheFirstOfAllRecoveriesThatItHasMissed) {
+  const auto epoch = [](std::uint32_t number) { return raft::Epoch(number * 1024); };
+  ResumePoint point;
+  for (const std::uint32_t number : {1, 2, 3, 4}) {
+    const ResumePoint next{epoch(number), {}, kv::Timestamp(number)};
+    point = point_after(point, /*has_begun_a_group=*/number > 1, next);
+  }
+  for (const std::uint32_t last_met : {0, 1, 2, 3}) {
+    EXPECT_EQ(last_stamp_for(point, epoch(last_met)).value, last_met + 1);
+  }
+}
+
 TEST(ResumePlanTest, TheBestLogMustContinueTheOthers) {
   struct Row {
     const char* what;
