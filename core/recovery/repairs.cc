@@ -24,6 +24,16 @@ auto fields_of(Any<Finding> auto& finding) {
 
 }  // namespace
 
+std::optional<Finding> finding_in(BytesView key, BytesView value) {
+  char format = 0;
+  Finding finding;
+  if (!key.starts_with(kFindingRows) || !unpack(value, format, fields_of(finding)) ||
+      format != kRepairFormat) {
+    return std::nullopt;
+  }
+  return finding;
+}
+
 Bytes repair_request_entry(kv::Timestamp at) {
   Bytes entry = kv::encode_command(kv::Batch{.mutations = {{Bytes(kRequestRow), Bytes()}}});
   kv::set_stamp(entry, {.at = at, .safe_point = {}});
@@ -80,11 +90,9 @@ Result<RepairReport> Repairs::report(Deadline deadline) {
   TRY(const std::vector<kv::Row> rows, read_findings(deadline));
   for (const kv::Row& row : rows) {
     if (order.is_due() && row.value.version <= order.last_end) continue;
-    char format = 0;
-    if (!unpack(row.value.value, format, fields_of(report.findings.emplace_back())) ||
-        format != kRepairFormat) {
-      return Error{ErrorCode::corrupt, "a finding of the repair cannot be read"};
-    }
+    auto finding = finding_in(row.key, row.value.value);
+    if (!finding) return Error{ErrorCode::corrupt, "a finding of the repair cannot be read"};
+    report.findings.push_back(*std::move(finding));
   }
   return report;
 }

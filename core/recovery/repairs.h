@@ -50,6 +50,9 @@ struct RepairReport {
   std::vector<Finding> findings = {};  // Those of the pass that is due, or else of the last one.
 };
 
+// Returns the finding that this row of the default group holds, if it is such a row and readable.
+std::optional<Finding> finding_in(BytesView key, BytesView value);
+
 // Returns an entry for the default group's log that asks for a pass. It is for tools that write a
 // data directory. REQUIRES: `at` is after the stamps of all earlier entries.
 Bytes repair_request_entry(kv::Timestamp at);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/kv/key_range.h"
@@ -99,6 +100,10 @@ class DataLoss {
     recovered_ = now;
   }
   void note_repair() { phase_ = Phase::repaired; }
+  // The repair has told the operator that this object, or a version of it, is lost.
+  void note_named(std::string bucket, std::string key) {
+    named_.emplace(std::move(bucket), std::move(key));
+  }
 
   Phase phase() const { return phase_; }
 
@@ -112,6 +117,9 @@ class DataLoss {
   bool is_cut(const kv::KeyRange& keys) const {
     const auto cut = cuts_.upper_bound(keys.from);
     return cut != cuts_.end() && keys.contains(*cut);
+  }
+  bool was_named(const std::string& bucket, const std::string& key) const {
+    return named_.contains({bucket, key});
   }
   RegisterHistory::MayUndo among(const kv::KeyRange& keys) const {
     return std::bind_front(&DataLoss::may_undo, this, keys);
@@ -128,6 +136,7 @@ class DataLoss {
   sim::TrueTime recovered_ = sim::TrueTime::end();
   std::vector<Lost> lost_;
   std::set<Bytes> cuts_;
+  std::set<std::pair<std::string, std::string>> named_;
 };
 
 }  // namespace keelson::scenarios

@@ -156,8 +156,10 @@ class ObjectRoutine : public Routine {
       if (!await("an object was not read as it is listed", is_as_listed)) return false;
       const kv::KeyRange rows = keys_of(bucket_of(object));
       const bool has_versions = keeps_versions_ && bucket_of(object) == bucket_of(0);
-      const auto wrong = objects_[object].check(ground_.loss.among(rows),
-                                                has_versions && ground_.loss.is_cut(rows));
+      const bool is_torn = has_versions && ground_.loss.is_cut(rows) &&
+                           ground_.loss.was_named(bucket_of(object), std::to_string(object));
+      if (is_torn) ground_.report.reached("all protocols: a repair named a lost version");
+      const auto wrong = objects_[object].check(ground_.loss.among(rows), is_torn);
       if (wrong) fail("object", path_of(object) + ": " + *wrong);
     }
     return !ground_.report.failed();

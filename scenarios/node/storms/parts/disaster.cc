@@ -13,6 +13,7 @@
 #include "core/kv/shard_map.h"
 #include "core/raft/messages.h"
 #include "core/raft/quorum.h"
+#include "core/recovery/repairs.h"
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/cluster/cluster.h"
@@ -75,6 +76,7 @@ class Disaster : public DrawnEpisode {
   }
 
   void on_applied(GroupId group, const raft::Entry& entry) override {
+    if (group == GroupId(0) && loss_.phase() != DataLoss::Phase::none) note_lost_objects(entry);
     if (entry.index <= applied_[group]) return;
     applied_[group] = entry.index;
     if (raft::is_configuration(entry.kind))
@@ -89,6 +91,19 @@ class Disaster : public DrawnEpisode {
   }
 
  private:
+  // The log has the findings of every pass, and the admin API only those of the last one.
+  void note_lost_objects(const raft::Entry& entry) {
+    if (entry.kind != raft::EntryKind::command) return;
+    const auto stamped = kv::decode_command(entry.data);
+    const auto* const batch = stamped ? std::get_if<kv::Batch>(&stamped->command) : nullptr;
+    if (batch == nullptr) return;
+    for (const kv::Mutation& each : batch->mutations) {
+      const auto finding = recovery::finding_in(each.key, each.value.value_or(""));
+      if (finding && finding->what == "object_lost")
+        loss_.note_named(finding->name, finding->item.substr(0, finding->item.find('?')));
+    }
+  }
+
   void pause_moves(bool is_paused) {
     if (ShardOperator* const mover = storm_.shard_operator()) mover->set_paused(is_paused);
   }
