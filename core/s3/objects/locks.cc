@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/aws/sigv4.h"
+#include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/s3/buckets/lifecycle.h"
 #include "core/s3/buckets/versioning.h"
@@ -43,8 +44,10 @@ Refusal has_no_locks() {
   return {error::invalid_request, "Bucket is missing Object Lock Configuration"};
 }
 
-Refusal has_passed() {
-  return {error::invalid_argument, "The retain until date must be in the future!"};
+// The date by which locks end would not do here: it is 1970 until a new node has the log's time.
+Outcome<void> require_future(const Context& context, std::int64_t until_ms) {
+  if (until_ms > date::to_show(context.clock)) return {};
+  return Refusal{error::invalid_argument, "The retain until date must be in the future!"};
 }
 
 // A digest or the signature vouches for the octets of the body.
@@ -125,10 +128,8 @@ Outcome<void> lock_new_version(const Context& context, Deadline deadline,
     lock.reset();
     return {};
   }
-  const bool has_retention = lock && !lock->mode.empty();
-  if (!has_retention && settings.default_mode.empty()) return {};
-  TRY(const std::int64_t now_ms, log_time(context, deadline));
-  if (has_retention) return lock->until_ms > now_ms ? Outcome<void>() : has_passed();
+  if (lock && !lock->mode.empty()) return require_future(context, lock->until_ms);
+  if (settings.default_mode.empty()) return {};
   TRY(const std::int64_t since_ms, date_of_write(context, deadline));
   if (!lock) lock.emplace();
   lock->mode = settings.default_mode;
@@ -308,8 +309,7 @@ Answer get_object_retention(const Context& context, const Call& call) {
 Answer put_object_retention(const Context& context, const Call& call) {
   TRY(const ObjectLock asked, parse_retention(call));
   TRY(require_locks(context, call));
-  TRY(const std::int64_t now_ms, log_time(context, call.deadline()));
-  if (!asked.mode.empty() && asked.until_ms <= now_ms) return has_passed();
+  if (!asked.mode.empty()) TRY(require_future(context, asked.until_ms));
   const bool bypasses = bypasses_governance(call.http.headers);
   TRY(change_version(context, call, [&](ObjectRecord& record) -> Outcome<void> {
     ObjectLock lock = record.lock.value_or(ObjectLock());
