@@ -73,6 +73,7 @@ class Disaster : public DrawnEpisode {
     CatchUpWait wait(context_, kOperatorBound);
     require(await_repair([&] { return wait.is_over(); }), "unfinished",
             "the repair after a loss did not end");
+    for (const GroupId group : begun_empty_) add_missing_members(group);
   }
 
   void on_applied(GroupId group, const raft::Entry& entry) override {
@@ -319,6 +320,7 @@ class Disaster : public DrawnEpisode {
       for (const std::string& lost : survey.elements("/lost")) {
         groups.emplace_back(number_in(survey.text(lost + "/id")));
         give_up(groups.back(), has_surviving_voter(groups.back()));
+        if (survey.text(lost + "/loses") == "whole_group") begun_empty_.insert(groups.back());
       }
       if (groups.empty()) return;
       needs_repair_ = true;
@@ -328,6 +330,16 @@ class Disaster : public DrawnEpisode {
                                                     : "all protocols: all groups were recovered");
     }
     fail("liveness", "recovery", "the recovery did not succeed: " + answer.body);
+  }
+
+  // A founder without data may know no other member, so the runbook leaves them to the operator.
+  void add_missing_members(GroupId group) {
+    if (storm_.options().places_groups || storm_.options().changes_members()) return;
+    for (const auto& [id, address] : config().peers) {
+      if (storm_.oracles().members_of(group).find(id) != nullptr) continue;
+      reached("all protocols: the operator added a member to an empty group");
+      set_role(group, id, MemberRole::voter);
+    }
   }
 
   bool await_repair(const std::function<bool()>& gives_up) {
@@ -474,6 +486,7 @@ class Disaster : public DrawnEpisode {
   std::set<std::size_t> lost_;
   std::size_t laggard_ = 0;
   std::set<GroupId> needed_in_backup_;
+  std::set<GroupId> begun_empty_;  // The plan of a recovery has said so.
   bool needs_repair_ = false;
   bool is_choice_open_ = false;  // A machine may still be superseded.
 
