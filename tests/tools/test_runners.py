@@ -72,11 +72,14 @@ def test_a_runner_skips_the_accepted_test_and_no_other(sim, runner):
 @pytest.mark.parametrize("text, flags, code, words", [
     ("it('a', () => {})", "--test-name-pattern=b", 4, "no test ran"),
     ("it('a', () => {})", "--test-skip-pattern=a", 4, "no test ran"),
-    ("describe('a.js', () => { it('a', () => {}) })", "--test-name-pattern=a", 0, "1 test"),
+    ("it('a', () => {})", "--experimental-test-tag-filter=b", 4, "no test ran"),
+    ("describe('s', () => { it('a', () => {}) })", "--test-skip-pattern=^a$", 4, "no test ran"),
+    ("it('index.js', () => {})", "--test-name-pattern index.js", 0, "1 test"),
+    ("describe('my a.test.js', () => { it('a', () => {}) })", "--test-name-pattern=a", 0, "1 test"),
     ("require('assert')(true)", "", 0, "1 test"),
     ("it('a', {expectFailure: true}, () => {})", "", 1, "a' failed")])
 def test_node_says_which_tests_have_run(sim, reporter, text, flags, code, words):
-    write(sim, {"a.test.js": "const {describe, it} = require('node:test');" + text})
+    write(sim, {"my a.test.js": "const {describe, it} = require('node:test');" + text})
     command = f"node --test --test-reporter={reporter} {flags}".split()
     assert words in sim("gate", "--seeds", "2", *QUICK, "--", *command, expect=code).stdout
 

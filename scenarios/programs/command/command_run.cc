@@ -22,14 +22,6 @@ namespace keelson::programs {
 
 namespace {
 
-bool has_only_files_of_node(const TestResults& tests) {
-  const auto is_of_node = [](std::string_view format) {
-    return format == "node --test" || format == "TAP";
-  };
-  return tests.has_passed_file && !tests.has_passed_test && tests.failed.empty() &&
-         std::ranges::all_of(tests.formats, is_of_node);
-}
-
 class LastCrash : public packaged::Observer {
  public:
   void on_process_crash(const packaged::ProcessCrash& crash) override {
@@ -342,6 +334,7 @@ class CommandRun final : public Extension {
 
   void complete_record() {
     constexpr std::uint64_t kMaxXmlBytes = std::uint64_t{64} << 20;
+    watch_->output.set_filtered_files(watch_->processes.filtered_files_of_node());
     for (const std::string& path : watch_->xml_files) {
       const sim::FileBytes* const file = machine_.disk().visible_file(path.substr(1));
       if (file != nullptr)
@@ -353,10 +346,6 @@ class CommandRun final : public Extension {
     record_.length = context_.world.now() - started_at_;
     record_.calls_of_baseline = orders_.threads.known.calls;
     record_.tests = watch_->output.finish();
-    // Without a filter, a file that has passed is a plain script whose assertions have run.
-    if (has_only_files_of_node(record_.tests) && watch_->processes.has_filter_of_node()) {
-      record_.tests.count = 0;
-    }
     record_.processes = watch_->processes.count();
     record_.tool_processes = watch_->processes.tools();
     record_.has_launcher = watch_->processes.only_waits(test_.program.path, "");

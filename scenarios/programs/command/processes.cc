@@ -86,14 +86,22 @@ bool CommandProcesses::is_own(std::string_view path) const {
   return !path.contains("/.") && !path.contains("/node_modules/");
 }
 
-bool CommandProcesses::has_filter_of_node() const {
+// Node starts a process for each file, with its own flags and then the file.
+std::set<std::string> CommandProcesses::filtered_files_of_node() const {
   using namespace std::string_view_literals;
   constexpr std::string_view kFilters[] = {"\0--test-name-pattern"sv, "\0--test-skip-pattern"sv,
-                                           "\0--test-only"sv};
-  return std::ranges::any_of(known_, [&](const auto& each) {
-    return std::ranges::any_of(kFilters,
-                               [&](auto flag) { return each.second.command_line.contains(flag); });
-  });
+                                           "\0--test-only"sv, "\0--experimental-test-tag-filter"sv};
+  std::set<std::string> files;
+  for (const auto& [id, process] : known_) {
+    std::string_view line = process.command_line;
+    if (std::ranges::none_of(kFilters, [&](auto flag) { return line.contains(flag); })) continue;
+    line.remove_suffix(1);
+    const std::string_view rest = line.substr(0, line.rfind('\0'));
+    // The user's own command may end with the value of a filter, which is often a test's name.
+    if (rest.ends_with("-pattern") || rest.ends_with("-filter")) continue;
+    files.emplace(line.substr(rest.size() + 1));
+  }
+  return files;
 }
 
 std::uint64_t CommandProcesses::tools() const {

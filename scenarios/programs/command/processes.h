@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 
@@ -42,8 +43,8 @@ class CommandProcesses {
   bool is_started_by_launchers(const packaged::CallingProcess& process) const;
 
   bool has_run(const std::string& name) const { return started_.contains(name); }
-  // True if Node was told to run only some of the tests in a file.
-  bool has_filter_of_node() const;
+  // Returns the files in which Node was told to run only some tests, as its output names them.
+  std::set<std::string> filtered_files_of_node() const;
   std::uint64_t count() const { return known_.size(); }
   std::uint64_t tools() const;
 

@@ -13,6 +13,7 @@
 #include <sstream>
 #include <utility>
 
+#include "core/base/number.h"
 #include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
 
@@ -238,9 +239,15 @@ std::string letters_of(std::string name) {
   return name;
 }
 
-void note_pass(std::string_view name, TestResults& results) {
-  constexpr std::string_view kScripts[] = {"%.js", "%.cjs", "%.mjs", "%.ts", "%.cts", "%.mts"};
-  (matches_a_line(name, kScripts) ? results.has_passed_file : results.has_passed_test) = true;
+// Node also makes a case of a suite without tests. Only its comments have the true count.
+bool has_no_test_of_node(pugi::xml_node root, const std::set<std::string>& filtered_files) {
+  const pugi::xml_node passes = root.select_node("comment()[starts-with(., ' pass ')]").node();
+  const auto digits = match_line("~pass {@}~", passes.value());
+  if (!digits || !root.select_node(".//failure").node().empty()) return false;
+  std::uint64_t files = 0;
+  for (const pugi::xml_node test : root.children("testcase"))
+    files += filtered_files.count(letters_of(test.attribute("name").value()));
+  return parse_number<std::uint64_t>(*digits) == files;
 }
 
 // Node gives every test the class "test".
@@ -279,7 +286,6 @@ void read_junit_case(pugi::xml_node test, TestResults& results) {
        {"failure", "error", "flakyFailure", "flakyError", "rerunFailure", "rerunError"}) {
     if (failure.empty()) failure = test.child(tag);
   }
-  if (failure.empty()) note_pass(own, results);
   if (failure.empty() || results.failed.size() >= kMaxFailedTests) return;
   std::istringstream lines(fmt::format("{}\n{}\n{}\n{}", failure.attribute("message").value(),
                                        failure.text().get(), test.child_value("system-out"),
@@ -354,10 +360,13 @@ class TestOutput::Reader {
     if (!has_matched && current_ != nullptr) current_->add(line);
   }
 
-  TestResults results() const {
+  TestResults results(const std::set<std::string>& filtered_files) const {
     TestResults found = results_;
     if (passed_ > 0 && !has_counts_) found.count = passed_ + failed_.size();
     found.count -= std::min(found.count, skipped_);
+    const auto is_file = [&](const std::string& name) { return filtered_files.contains(name); };
+    if (std::cmp_equal(std::ranges::count_if(outermost_passes_, is_file), found.count))
+      found.count = 0;
     found.is_count_known |= has_uncounted_tests_ && has_only_skipped();
     if (found.count > 0 || has_uncounted_tests_ || has_passes_ || !failed_.empty())
       found.formats.insert(format_->name);
@@ -416,12 +425,18 @@ class TestOutput::Reader {
     if (meaning == has_failed || meaning == was_retried) (void)fail(name);
     if (meaning == fails_below) current_ = fail(name);
     if (meaning == fails_later) names_with_groups_.emplace(name, whole_name(name));
-    if (meaning == has_passed || meaning == one_passed) note_pass(name, results_);
+    if (meaning == has_passed || meaning == one_passed) note_pass(name);
     if (meaning == heading) extend_heading(name);
     if (meaning == full_name) give_full_name(name, line);
     if (meaning == passes || meaning == one_passed || meaning == was_retried) {
       for (Failed& each : failed_) each.was_retried |= each.short_name == name;
     }
+  }
+
+  // A suite's line follows those of its tests, which are indented.
+  void note_pass(const std::string& name) {
+    const bool was_inside = std::exchange(is_inside_suite_, indent_ > 0);
+    if (!was_inside && !is_inside_suite_) outermost_passes_.push_back(letters_of(name));
   }
 
   void apply_to_structure(LineMeaning meaning, const std::string& name) {
@@ -534,8 +549,10 @@ class TestOutput::Reader {
   bool is_waiting_ = false;
   std::deque<Failed> failed_;
   std::map<std::string, OutputExcerpt> running_;
-  OutputExcerpt* current_ = nullptr;  // It gets the lines that no rule matches.
-  std::string heading_;               // The beginning of a name that has several lines.
+  OutputExcerpt* current_ = nullptr;           // It gets the lines that no rule matches.
+  std::string heading_;                        // The beginning of a name that has several lines.
+  std::vector<std::string> outermost_passes_;  // Some may be files.
+  bool is_inside_suite_ = false;
   std::uint64_t passed_ = 0;
   std::uint64_t skipped_ = 0;
   bool has_counts_ = false;
@@ -573,12 +590,18 @@ void TestOutput::end_line(std::string& line) {
   line.clear();
 }
 
+void TestOutput::set_filtered_files(const std::set<std::string>& files) {
+  for (const std::string& file : files) filtered_files_.insert(letters_of(file));
+}
+
 void TestOutput::add_file(std::string_view content) {
   pugi::xml_document document;
   // After an error, the document has all that came before it.
-  (void)document.load_buffer(content.data(), content.size());
+  (void)document.load_buffer(content.data(), content.size(),
+                             pugi::parse_default | pugi::parse_comments);
   if (!std::string_view(document.document_element().name()).starts_with("testsuite")) return;
   of_junit_.is_count_known = true;
+  if (has_no_test_of_node(document.document_element(), filtered_files_)) return;
   for (const auto& test : document.select_nodes("//testcase"))
     read_junit_case(test.node(), of_junit_);
 }
@@ -607,12 +630,10 @@ TestResults TestOutput::finish() {
     all.is_count_known |= more.is_count_known || more.count > 0;
     all.formats.insert(more.formats.begin(), more.formats.end());
     all.has_error_of_compiler |= more.has_error_of_compiler;
-    all.has_passed_file |= more.has_passed_file;
-    all.has_passed_test |= more.has_passed_test;
     all.left_out += more.left_out;
     if (all.cached_line.empty()) all.cached_line = more.cached_line;
   };
-  for (const Reader& reader : readers_) add_results(reader.results());
+  for (const Reader& reader : readers_) add_results(reader.results(filtered_files_));
   add_results(of_junit_);
   if (all.count < all.failed.size() ||
       std::ranges::any_of(readers_, &Reader::has_uncounted_tests)) {

@@ -33,9 +33,6 @@ struct TestResults {
   bool has_error_of_compiler = false;
   std::uint64_t left_out = 0;      // A filter has removed so many, as far as the output says.
   std::vector<Test> parents = {};  // Their subtests have failed, and perhaps nothing else.
-  // Node reports a file in which no test has run as a test that has passed.
-  bool has_passed_file = false;
-  bool has_passed_test = false;
 };
 
 class TestOutput {
@@ -51,6 +48,9 @@ class TestOutput {
   void add(int descriptor, std::string_view bytes);
   // Says whether the following output comes while a delayed request still lacks its reply.
   void set_waiting(bool is_waiting) { is_waiting_ = is_waiting; }
+  // Node reports a file in which no test has run as a test that has passed. That is true of a plain
+  // script, but not of these files, whose tests it has filtered. REQUIRES: add_file() comes later.
+  void set_filtered_files(const std::set<std::string>& files);
   // Takes a file that the command has written. It is ignored unless it is JUnit XML.
   void add_file(std::string_view content);
   // Returns the tests that have begun and not ended. They have only a short name and a format.
@@ -65,6 +65,7 @@ class TestOutput {
   std::array<std::string, 2> partial_lines_;
   std::string printed_xml_;
   TestResults of_junit_;
+  std::set<std::string> filtered_files_;  // They have only their letters, as TAP escapes others.
   bool is_waiting_ = false;
 };
 

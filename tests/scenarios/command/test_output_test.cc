@@ -206,6 +206,30 @@ TEST(TestOutput, KnowsWhenNoTestRan) {
   }
 }
 
+TEST(TestOutput, AFileWhoseTestsNodeHasFilteredIsNoTest) {
+  const std::pair<const char*, std::uint64_t> rows[] = {
+      {"✔ my #1.js (1ms)\nℹ pass 1", 0},
+      {"✔ empty suite (1ms)\n✔ a.js (1ms)\nℹ pass 1", 0},
+      {"ok 1 - a.js\nok 2 - my \\#1.js\n# pass 2", 0},
+      {"<testsuites><testcase name='empty'/><testcase name='a.js'/><!-- pass 1 --></testsuites>",
+       0},
+      {"<testsuites><testcase name='empty'/><!-- pass 0 --></testsuites>", 0},
+      {"✔ index.js (1ms)\nℹ pass 1", 1},
+      {"▶ a.js\n  ✔ adds (1ms)\n✔ a.js (1ms)\nℹ pass 1", 1},
+      {"✔ adds (1ms)\n✔ a.js (1ms)\nℹ pass 2", 2},
+      {"✔ a.js (1ms)\nℹ pass 1\nRan 1 test in 0.1s", 1},
+      {"<testsuites><testcase name='index.js'/><!-- pass 1 --></testsuites>", 1},
+      {"<testsuites><testcase name='x'><failure/></testcase><!-- pass 0 --></testsuites>", 1}};
+  for (const auto& [text, count] : rows) {
+    TestOutput output;
+    output.add(1, text);
+    output.set_filtered_files({"a.js", "my #1.js"});
+    const TestResults results = output.finish();
+    EXPECT_TRUE(results.is_count_known) << text;
+    EXPECT_EQ(results.count, count) << text;
+  }
+}
+
 TEST(TestOutput, ReadsJUnitWithoutRepeatingPrintedTests) {
   TestOutput output;
   output.add(1, "not ok 1 - sums\n");
