@@ -266,6 +266,12 @@ Result<Answer> GroupLeader::read(GroupId group, const ReadRequest& request, Dead
     if (request.at) TRY(cover_snapshot(group, *request.at, deadline));
     auto outcome = state_.read(group, request);
     if (!outcome) return failed_read(raft_, group, outcome.error());
+    // While the read waited, this node may have left the group, or made room for a snapshot. Its
+    // empty state would say that every key is absent.
+    if (state_.applied_index(group) == raft::LogIndex()) {
+      SOMETIMES(env_.marks, "kv: a read outlasted the state of its group");
+      return Error{ErrorCode::not_leader, fmt::format("not leader of {}", to_string(group))};
+    }
     if (outcome->reply) return Answer(*std::move(outcome->reply));
     if (!outcome->lock) return has_moved(group);
     TRY(get_past(group, *outcome->lock, deadline));

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {
@@ -25,9 +26,8 @@ class CoordinatorTest : public testing::Test {
   }
   Result<std::vector<std::optional<kv::VersionedValue>>> get(std::size_t number, const Bytes& key,
                                                              Duration span = 5s) {
-    return nodes_.on(number, [&](Node& node) {
-      return node.coordinator().get({key}, in(number, span));
-    });
+    return nodes_.on(number,
+                     [&](Node& node) { return node.coordinator().get({key}, in(number, span)); });
   }
   std::size_t other_than(std::size_t number) const { return number == 1 ? 2 : 1; }
   void cut_off(std::size_t number) {
@@ -83,6 +83,39 @@ TEST_F(CoordinatorTest, ANodeCutOffSaysUnknownForAWriteItTookAsLeaderAndNeverAck
   EXPECT_EQ(outcome.error().code, ErrorCode::timed_out);
 }
 
+// The stuck disk holds the entries back. They are then applied, and the state is removed, before
+// the read gets its turn.
+TEST_F(CoordinatorTest, ALeaderThatIsRemovedDuringAReadDoesNotAnswerFromItsEmptyState) {
+  const std::size_t leader = nodes_.elect();
+  ASSERT_TRUE(execute(leader, put("key", "value")));
+  nodes_.run_for(1s);
+  sim::SimDisk& disk = nodes_.cluster().machine(leader).disk();
+  disk.stick();
+  // The second write shares its sync with the removal.
+  for (int write = 0; write < 2; ++write) {
+    nodes_.begin_on(leader, [&](Node& node) {
+      (void)node.coordinator().execute(put("other", "value"), in(leader, 1s));
+    });
+    nodes_.run_for(10ms);
+  }
+  std::optional<bool> is_absent;
+  nodes_.begin_on(leader, [&](Node& node) {
+    const auto values = node.coordinator().get({"key"}, in(leader, 1s));
+    is_absent = values && !values->at(0);
+  });
+  nodes_.run_for(10ms);
+  nodes_.begin_on(leader, [&](Node& node) {
+    const raft::LogIndex present = node.raft().core(GroupId(0)).configuration().index;
+    (void)node.raft().change_configuration(GroupId(0), raft::Remove{NodeId(leader)}, present,
+                                           in(leader, 1s));
+  });
+  nodes_.run_for(20ms);
+  disk.unstick();
+  nodes_.run_for(2s);
+  ASSERT_EQ(nodes_.cluster().node(leader)->state().applied_index(GroupId(0)), raft::LogIndex());
+  EXPECT_EQ(is_absent, false);
+}
+
 TEST_F(CoordinatorTest, AWriteThatWasNeverTakenIsUnavailable) {
   const std::size_t leader = nodes_.elect();
   const std::size_t follower = other_than(leader);
@@ -96,9 +129,8 @@ TEST_F(CoordinatorTest, AWriteThatWasNeverTakenIsUnavailable) {
 TEST_F(CoordinatorTest, VerifyLeaderHoldsOnTheLeaderOnly) {
   const std::size_t leader = nodes_.elect();
   for (std::size_t number = 1; number <= 3; ++number) {
-    const auto verified = nodes_.on(number, [&](Node& node) {
-      return node.coordinator().verify_leader(in(number, 1s));
-    });
+    const auto verified = nodes_.on(
+        number, [&](Node& node) { return node.coordinator().verify_leader(in(number, 1s)); });
     EXPECT_EQ(verified.has_value(), number == leader);
   }
 }
