@@ -26,8 +26,9 @@ class CoordinatorTest : public testing::Test {
   }
   Result<std::vector<std::optional<kv::VersionedValue>>> get(std::size_t number, const Bytes& key,
                                                              Duration span = 5s) {
-    return nodes_.on(number,
-                     [&](Node& node) { return node.coordinator().get({key}, in(number, span)); });
+    return nodes_.on(number, [&](Node& node) {
+      return node.coordinator().get({key}, in(number, span));
+    });
   }
   std::size_t other_than(std::size_t number) const { return number == 1 ? 2 : 1; }
   void cut_off(std::size_t number) {
@@ -129,8 +130,9 @@ TEST_F(CoordinatorTest, AWriteThatWasNeverTakenIsUnavailable) {
 TEST_F(CoordinatorTest, VerifyLeaderHoldsOnTheLeaderOnly) {
   const std::size_t leader = nodes_.elect();
   for (std::size_t number = 1; number <= 3; ++number) {
-    const auto verified = nodes_.on(
-        number, [&](Node& node) { return node.coordinator().verify_leader(in(number, 1s)); });
+    const auto verified = nodes_.on(number, [&](Node& node) {
+      return node.coordinator().verify_leader(in(number, 1s));
+    });
     EXPECT_EQ(verified.has_value(), number == leader);
   }
 }
