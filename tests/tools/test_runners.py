@@ -85,6 +85,14 @@ def test_node_says_which_tests_have_run(sim, reporter, text, flags, code, words)
 
 
 @pytest.mark.skipif(not shutil.which("node"), reason="node is not installed")
+def test_a_filtered_file_of_node_is_no_test_although_arguments_follow_it(sim):
+    write(sim, {"a.test.js": "require('node:test').it('a', () => {})",
+                "run.js": "require('node:test').run({files: ['a.test.js'], testNamePatterns: ['b'], argv: ['memory']})"
+                          ".compose(require('node:test/reporters').spec).pipe(process.stdout)"})
+    assert "no test ran" in sim("gate", "--seeds", "2", *QUICK, "--", "node", "run.js", expect=4).stdout
+
+
+@pytest.mark.skipif(not shutil.which("node"), reason="node is not installed")
 def test_an_empty_filter_of_node_hides_no_tests_of_another_runner(sim):
     write(sim, {"a.test.js": "require('node:test').it('a', () => {})", "CTestTestfile.cmake": "add_test(a true)"})
     sim("gate", "--seeds", "2", *QUICK, "--", "sh", "-c", "ctest && node --test --test-name-pattern=b", expect=0)

@@ -5,6 +5,7 @@
 #include <fnmatch.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace keelson::programs {
 
@@ -86,20 +87,24 @@ bool CommandProcesses::is_own(std::string_view path) const {
   return !path.contains("/.") && !path.contains("/node_modules/");
 }
 
-// Node starts a process for each file, with its own flags and then the file.
+// Node starts a process for each file, with its own flags, the file, and perhaps the user's words.
 std::set<std::string> CommandProcesses::filtered_files_of_node() const {
   using namespace std::string_view_literals;
   constexpr std::string_view kFilters[] = {"\0--test-name-pattern"sv, "\0--test-skip-pattern"sv,
                                            "\0--test-only"sv, "\0--experimental-test-tag-filter"sv};
   std::set<std::string> files;
   for (const auto& [id, process] : known_) {
-    std::string_view line = process.command_line;
+    const std::string_view line = process.command_line;
     if (std::ranges::none_of(kFilters, [&](auto flag) { return line.contains(flag); })) continue;
-    line.remove_suffix(1);
-    const std::string_view rest = line.substr(0, line.rfind('\0'));
-    // The user's own command may end with the value of a filter, which is often a test's name.
-    if (rest.ends_with("-pattern") || rest.ends_with("-filter")) continue;
-    files.emplace(line.substr(rest.size() + 1));
+    std::string_view before;
+    for (const auto each : std::views::split(line, '\0')) {
+      const std::string_view word(each.begin(), each.end());
+      // The value of a filter is often a test's name.
+      const bool is_value = before.ends_with("-pattern") || before.ends_with("-tag-filter");
+      if (!before.empty() && !word.empty() && !word.starts_with('-') && !is_value)
+        files.emplace(word);
+      before = word;
+    }
   }
   return files;
 }

@@ -144,7 +144,7 @@ const std::vector<TestFormat> kTestFormats = {
     {"✖ failing tests:", opens_section}, {"✖ {*} (%ms)", fails_below, kInSection},
     {"▶ {*} (%ms)", separates}, {"▶ {*}", opens_group}, {"✖ {*} (%ms)", fails_later},
     {"✖ {*} (%ms) # EXPECTED FAILURE*", fails_below, kInSection},
-    {"✖ {*} (%ms) # EXPECTED FAILURE*", fails_later}, {"✔ {*} (%ms)*", has_passed},
+    {"✖ {*} (%ms) # EXPECTED FAILURE*", fails_later}, {"*✔ {*} (%ms)*", has_passed},
     {"test at {*}:@:@", opens_file, kInSection}, {"ℹ pass {@}", counts}, {"ℹ fail {@}", counts}}},
   {"RSpec", {
     {"Failures:", opens_section}, {"@) {*}", fails_below, kInSection},
@@ -425,7 +425,7 @@ class TestOutput::Reader {
     if (meaning == has_failed || meaning == was_retried) (void)fail(name);
     if (meaning == fails_below) current_ = fail(name);
     if (meaning == fails_later) names_with_groups_.emplace(name, whole_name(name));
-    if (meaning == has_passed || meaning == one_passed) note_pass(name);
+    if (meaning == has_passed || meaning == one_passed) note_pass(name, line);
     if (meaning == heading) extend_heading(name);
     if (meaning == full_name) give_full_name(name, line);
     if (meaning == passes || meaning == one_passed || meaning == was_retried) {
@@ -433,9 +433,11 @@ class TestOutput::Reader {
     }
   }
 
-  // A suite's line follows those of its tests, which are indented.
-  void note_pass(const std::string& name) {
-    const bool was_inside = std::exchange(is_inside_suite_, indent_ > 0);
+  // A suite's line follows those of its tests, which are indented. A line may also begin with
+  // what a file has printed without a line end, and its indent then means nothing.
+  void note_pass(const std::string& name, std::string_view line) {
+    const bool is_indented = indent_ > 0 && (line.starts_with("✔") || line.starts_with("ok"));
+    const bool was_inside = std::exchange(is_inside_suite_, is_indented);
     if (!was_inside && !is_inside_suite_) outermost_passes_.push_back(letters_of(name));
   }
 

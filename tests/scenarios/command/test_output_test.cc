@@ -214,6 +214,7 @@ TEST(TestOutput, AFileWhoseTestsNodeHasFilteredIsNoTest) {
       {"<testsuites><testcase name='empty'/><testcase name='a.js'/><!-- pass 1 --></testsuites>",
        0},
       {"<testsuites><testcase name='empty'/><!-- pass 0 --></testsuites>", 0},
+      {" loading...✔ a.js (1ms)\nℹ pass 1", 0},
       {"✔ index.js (1ms)\nℹ pass 1", 1},
       {"▶ a.js\n  ✔ adds (1ms)\n✔ a.js (1ms)\nℹ pass 1", 1},
       {"✔ adds (1ms)\n✔ a.js (1ms)\nℹ pass 2", 2},
