@@ -44,7 +44,7 @@ Refusal has_no_locks() {
   return {error::invalid_request, "Bucket is missing Object Lock Configuration"};
 }
 
-// The date by which locks end would not do here: it is 1970 until a new node has the log's time.
+// The date by which locks end would not do here, because it may be held back for days.
 Outcome<void> require_future(const Context& context, std::int64_t until_ms) {
   if (until_ms > date::to_show(context.clock)) return {};
   return Refusal{error::invalid_argument, "The retain until date must be in the future!"};

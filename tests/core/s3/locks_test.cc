@@ -177,6 +177,12 @@ TEST_F(S3LocksTest, AClockThatIsAYearAheadEndsNoLock) {
   EXPECT_EQ(remove(id), "403 AccessDenied");
 }
 
+TEST_F(S3LocksTest, ALockInThePastIsRefusedWhileTheLogsTimeIsHeldBack) {
+  store_.version = kv::timestamp_of(wall_ms_).value;
+  clock_.advance_to(clock_.now() + hours(48));
+  EXPECT_EQ(error_of(put_locked("COMPLIANCE", in(hours(1)))), "400 InvalidArgument");
+}
+
 TEST_F(S3LocksTest, AnExpiredLockDoesNotFallBackToTheDefault) {
   set_default("/locked", retention("COMPLIANCE", "<Years>1</Years>"));
   const std::string id(put_locked("COMPLIANCE", in(hours(1))).headers.get("x-amz-version-id"));
