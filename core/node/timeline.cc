@@ -158,6 +158,8 @@ bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const
   if (!peer.outlook) return false;
   const raft::Outlook& theirs = *peer.outlook;
   if (is_witness && theirs.epoch < own.outlook.epoch) return true;
+  // A recovery from images has given up nobody, and has no forks by which the peer could judge.
+  if (theirs.epoch < stored_.resumed.epoch && !is_within_point(theirs, own)) return true;
   // Such a peer stays connected while it keeps its writes, or waits to find out whether it has any.
   // So it also recalls marks from after the seal.
   if (theirs.keeps_writes) return false;
@@ -169,9 +171,7 @@ bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const
   const bool is_own_mark = run == own.run || run == stored_.sealed_at.run;
   // The mark of a node that has just started leaves out the last batch of its log.
   const bool is_after_seal = peer.recalled.synced > stored_.sealed_at.synced + 1;
-  if (theirs.epoch < stored_.sealed_in && is_after_seal && !is_own_mark) return true;
-  // A recovery from images has given up nobody.
-  return theirs.epoch < stored_.resumed.epoch && !is_within_point(theirs, own);
+  return theirs.epoch < stored_.sealed_in && is_after_seal && !is_own_mark;
 }
 
 // An earlier release cannot hold single groups, so only a refusal saves its writes. That is no
@@ -358,7 +358,18 @@ void Timeline::hear_of_recoveries(const StoredTimeline& told,
   }
 }
 
-bool Timeline::hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand) {
+// Returns true if the stored point has changed.
+bool Timeline::hear_of_point(const recovery::ResumePoint& told,
+                             const std::set<raft::Epoch>& begun) {
+  const recovery::ResumePoint own = stored_.resumed;
+  const bool is_later = told.epoch > own.epoch;
+  stored_.resumed = is_later ? point_after(own, begun.contains(own.epoch), told)
+                             : point_after(told, /*has_begun_a_group=*/false, own);
+  return is_later || stored_.resumed.earlier != own.earlier;
+}
+
+bool Timeline::hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand,
+                    const std::set<raft::Epoch>& begun) {
   const auto told = protobuf::decode_record<StoredTimeline>(news, "timeline");
   if (!told) return false;
   hear_of_recoveries(*told, is_at_hand);
@@ -368,8 +379,7 @@ bool Timeline::hear(BytesView news, const std::function<bool(NodeId)>& is_at_han
     });
     if (!is_known && !each.has_accepted && !is_at_hand(each.node)) note_successor(each);
   }
-  bool has_changed = told->resumed.epoch > stored_.resumed.epoch;
-  if (has_changed) stored_.resumed = told->resumed;
+  bool has_changed = hear_of_point(told->resumed, begun);
   for (const DiskPrint disk : told->refused_by_any) {
     const auto is_accepted = [disk](const auto& each) {
       return each.second.disk == disk && each.second.is_accepted;

@@ -115,7 +115,9 @@ class Timeline {
   const Bytes& news() const { return news_; }
   // Returns true if strangers must be checked again. News of a machine that is at hand does not
   // make it a successor, because that machine speaks for itself. Never suspends.
-  bool hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand);
+  // `begun` is as for store_point().
+  bool hear(BytesView news, const std::function<bool(NodeId)>& is_at_hand,
+            const std::set<raft::Epoch>& begun = {});
   // Returns the peers that check() has refused lately.
   std::vector<NodeId> refused_peers() const;
 
@@ -179,6 +181,7 @@ class Timeline {
   Error refuse(const raft::Session& peer);
   void hear_of_recoveries(const StoredTimeline& told,
                           const std::function<bool(NodeId)>& is_at_hand);
+  bool hear_of_point(const recovery::ResumePoint& told, const std::set<raft::Epoch>& begun);
   bool end_holds_if(const std::function<bool(const Hold&)>& is_over);
   void refresh_news();
   void store_soon();

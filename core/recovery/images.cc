@@ -162,10 +162,20 @@ ResumePoint resume_point(const Survey& sealed, const std::set<GroupId>& lost, ra
   return point;
 }
 
+std::set<raft::Epoch> begun_epochs(const raft::RaftNode& raft) {
+  std::set<raft::Epoch> begun;
+  for (const GroupId group : raft.groups())
+    begun.insert(raft::epoch_of(raft.core(group).last_log_term()));
+  return begun;
+}
+
 ResumePoint point_after(const ResumePoint& stored, bool has_begun_a_group, ResumePoint next) {
-  next.earlier = stored.earlier;
-  if (has_begun_a_group && stored.epoch < next.epoch)
-    next.earlier.push_back({stored.epoch, stored.last_stamp});
+  std::set<EarlierPoint> earlier(stored.earlier.begin(), stored.earlier.end());
+  earlier.insert(next.earlier.begin(), next.earlier.end());
+  // A log that no recovery has touched ends in epoch 0, which has no point.
+  if (has_begun_a_group && stored.epoch != raft::Epoch() && stored.epoch < next.epoch)
+    earlier.insert({stored.epoch, stored.last_stamp});
+  next.earlier.assign(earlier.begin(), earlier.end());
   // Only empty groups were left.
   if (next.last_write == kv::Timestamp()) next.last_write = stored.last_write;
   return next;

@@ -13,6 +13,7 @@
 
 #include "core/kv/group_memory.h"
 #include "core/raft/raft.h"
+#include "core/raft/raft_node.h"
 #include "core/recovery/survey.h"
 
 namespace keelson::recovery {
@@ -24,6 +25,8 @@ using AskNode = std::function<Result<Reply>(NodeId, const Request&)>;
 struct EarlierPoint {
   raft::Epoch epoch = {};
   kv::Timestamp last_stamp = {};
+
+  auto operator<=>(const EarlierPoint&) const = default;
 };
 
 // A recovery from images has gone on from here.
@@ -31,9 +34,13 @@ struct ResumePoint {
   raft::Epoch epoch = {};
   kv::Timestamp last_write = {};  // The newest command of the recovered groups.
   kv::Timestamp last_stamp = {};  // The newest command of any group, on any node that took part.
-  // Each node adds the earlier recoveries that have begun a group by itself.
+  // These earlier recoveries have begun a group. A node adds those that its own logs show, and
+  // hears of the others. The list is sorted.
   std::vector<EarlierPoint> earlier = {};
 };
+
+// Returns the epochs in which this node's logs end.
+std::set<raft::Epoch> begun_epochs(const raft::RaftNode& raft);
 
 // Returns what a node stores in place of `stored`. A second attempt's point includes the writes of
 // the groups that the first has begun. So it says nothing about a machine that has missed both.

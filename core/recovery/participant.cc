@@ -75,12 +75,8 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     // The new epoch begins only when every survivor has answered this.
     CHECK(raft::epoch_of(raft_.core(group).current_term()) >= request.epoch);
   }
-  if (request.point.epoch != raft::Epoch()) {
-    std::set<raft::Epoch> begun;
-    for (const GroupId group : raft_.groups())
-      begun.insert(raft::epoch_of(raft_.core(group).last_log_term()));
-    TRY(options_.store_point(request.point, begun));
-  }
+  if (request.point.epoch != raft::Epoch())
+    TRY(options_.store_point(request.point, begun_epochs(raft_)));
   if (!request.check.empty()) TRY(salvage_.check_pages(request.check, deadline));
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
   report.can_merge = report.keeps_voters = true;

@@ -79,7 +79,8 @@ void Node::on_timeline_news(BytesView news) {
   const auto is_at_hand = [this](NodeId node) {
     return share_machine(node, config_.node_id) || transport_->is_connected(node);
   };
-  if (directory_->timeline().hear(news, is_at_hand)) transport_->renew_sessions();
+  const auto begun = raft_ != nullptr ? recovery::begun_epochs(*raft_) : std::set<raft::Epoch>();
+  if (directory_->timeline().hear(news, is_at_hand, begun)) transport_->renew_sessions();
   if (repairs_ != nullptr) repairs_->holds.refresh();
 }
 

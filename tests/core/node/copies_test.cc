@@ -775,27 +775,55 @@ TEST(ImagesTest, AMachineFromBeforeTheRestoreTakesNoVoteAlsoAfterARestart) {
 }
 
 // A recovery from images has no forks, so only the refusal saves this machine's writes.
-TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInByAHoldThatItHasHeardOf) {
-  Site site;
-  restore_without_n4(site, /*are_of_one_moment=*/false);
-  // The logs outgrow what n4 recalls of them, so it is no witness.
-  for (int count = 0; count < 200; ++count) ASSERT_TRUE(site.write(1, "since"));
-  site.start({1, 2, 3});
-  ASSERT_TRUE(site.are_ready({1, 2, 3}));
-  site.machine(4).start([](Env& env) {
-    Timeline of_peer(env);
-    of_peer.hold({NodeId(5), Incarnation(5), raft::Epoch(1), {GroupId(1)}, {}, true});
-    env.scheduler.sleep_for(100ms);
-    Timeline own(env);
-    (void)own.hear(of_peer.news(), [](NodeId) { return false; });
-    env.scheduler.sleep_for(100ms);
-    CHECK(own.holds().size() == 1);
+TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInByAHold) {
+  for (const bool is_first_hand : {false, true}) {
+    SCOPED_TRACE(is_first_hand);
+    Site site;
+    restore_without_n4(site, /*are_of_one_moment=*/false);
+    // The logs outgrow what n4 recalls of them, so it is no witness.
+    for (int count = 0; count < 200; ++count) ASSERT_TRUE(site.write(1, "since"));
+    site.start({1, 2, 3});
+    ASSERT_TRUE(site.are_ready({1, 2, 3}));
+    site.machine(4).start([is_first_hand](Env& env) {
+      Timeline own(env);
+      own.hold({NodeId(5), Incarnation(5), raft::Epoch(1), {GroupId(1)}, {}, is_first_hand});
+      env.scheduler.sleep_for(100ms);
+      Timeline of_peer(env);
+      (void)of_peer.hear(own.news(), [](NodeId) { return false; });
+      EXPECT_EQ(of_peer.holds().size(), 1U);
+      EXPECT_FALSE(of_peer.judges_for_itself());
+      EXPECT_EQ(own.judges_for_itself(), is_first_hand);
+    });
+    site.run_for(1s);
+    site.start({4});
+    EXPECT_TRUE(site.are_ready({1, 2, 3}));
+    EXPECT_FALSE(site.is_recovered(4));
+    EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(4)});
+  }
+}
+
+// Only one of the two nodes has a log that the first attempt has begun.
+TEST(ImagesTest, EveryNodeLearnsOfTheFirstAttemptWhicheverNewsComesFirst) {
+  const recovery::ResumePoint first{raft::Epoch(1025), {}, kv::Timestamp(40)};
+  const recovery::ResumePoint second{raft::Epoch(2049), {}, kv::Timestamp(900)};
+  const auto is_at_hand = [](NodeId) { return true; };
+  Site site(1);
+  site.machine(2).start([&](Env& env) {
+    for (const bool is_news_first : {false, true}) {
+      Timeline begun(env);
+      Timeline behind(env);
+      CHECK(begun.store_point(first, {}) && behind.store_point(first, {}));
+      CHECK(behind.store_point(second, {}));
+      if (is_news_first) (void)begun.hear(behind.news(), is_at_hand, {first.epoch});
+      env.scheduler.sleep_for(100ms);
+      CHECK(begun.store_point(second, {first.epoch}));
+      (void)behind.hear(begun.news(), is_at_hand);
+      EXPECT_EQ(last_stamp_for(begun.resumed(), raft::Epoch()), first.last_stamp);
+      EXPECT_EQ(last_stamp_for(behind.resumed(), raft::Epoch()), first.last_stamp);
+    }
   });
   site.run_for(1s);
-  site.start({4});
-  EXPECT_TRUE(site.are_ready({1, 2, 3}));
-  EXPECT_FALSE(site.is_recovered(4));
-  EXPECT_EQ(site.node(1).parted_peers(), std::vector{NodeId(4)});
+  EXPECT_FALSE(site.machine(2).is_running());
 }
 
 TEST(ImagesTest, AMachineFromBeforeTheRestoreDoesNotGetInThroughAReplacedDisk) {
