@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/coordinator/batch_sendings.h"
 #include "core/coordinator/token_rows.h"
+#include "core/date/dates.h"
 #include "core/kv/frees_space.h"
 #include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
@@ -259,6 +260,7 @@ Result<Answer> GroupLeader::read(GroupId group, const ReadRequest& request, Dead
   const raft::LogIndex stamped_before = raft_.core(group).last_log_index();
   while (true) {
     TRY(raft_.linearizable_read(group, deadline));
+    CHECK(raft_.last_applied(group) > raft::LogIndex());  // So only a removal leaves no state.
     // A new leader's clock may be behind its log. Readers rely on Store::now() being past all
     // versions that they could have read.
     timestamps_.observe(state_.memory(group).clock.last);
@@ -336,6 +338,23 @@ Result<void> GroupLeader::raise_own_ceiling(GroupId group, Deadline deadline) {
   return {};
 }
 
+// Without a majority of clocks the log goes on from its own time, and a new log would stay in 1970.
+// So it begins at the best guess of the date. Returns 0 if it needs no such start.
+Result<Timestamp> GroupLeader::first_time_of_log(Deadline deadline) {
+  const GroupId group = options_.default_group();
+  const auto needs_start = [&] {
+    const GroupClock& log = state_.memory(group).clock;
+    return log.ceiling == Timestamp() && log.last == Timestamp() &&
+           date::for_log(env_.clock) + date::kLeapMs < date::to_show(env_.clock);
+  };
+  if (!needs_start()) return Timestamp();
+  // An empty disk may have got the log, and not yet applied it.
+  TRY(raft_.linearizable_read(group, deadline));
+  if (!needs_start()) return Timestamp();
+  SOMETIMES(env_.marks, "kv: a new log began without a majority of clocks");
+  return timestamp_of(date::to_show(env_.clock));
+}
+
 Result<Answer> GroupLeader::work_on(GroupId group, const CeilingRequest& request,
                                     Deadline deadline) {
   if (group != options_.default_group()) {
@@ -348,8 +367,10 @@ Result<Answer> GroupLeader::work_on(GroupId group, const CeilingRequest& request
       return Answer(CeilingReply{.previous = ceiling, .ceiling = ceiling});
     }
   }
+  TRY(const Timestamp first, first_time_of_log(deadline));
+  const Timestamp at_least = std::max(request.at_least, first);
   TRY(const Bytes bytes,
-      raft_.propose(group, encode_command(Command(timestamps_.proposal(request.at_least))),
+      raft_.propose(group, encode_command(Command(timestamps_.proposal(at_least))),
                     deadline, Room::reserve));  // Without a ceiling nothing could be deleted.
   const auto result = decode_command_result(bytes);
   CHECK(result.has_value() && result->status == CommandResult::Status::done);

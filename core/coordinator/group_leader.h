@@ -43,6 +43,7 @@ class GroupLeader {
  private:
   Result<Stamp> draw_stamp(GroupId group, Timestamp at_least, Deadline deadline);
   Result<void> raise_own_ceiling(GroupId group, Deadline deadline);
+  Result<Timestamp> first_time_of_log(Deadline deadline);
   Result<void> cover_snapshot(GroupId group, Timestamp at, Deadline deadline);
   bool may_propose(GroupId group, const Command& command) const;
   Result<Answer> work_on(GroupId group, const Batch& batch, Deadline deadline,
