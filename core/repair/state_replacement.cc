@@ -146,9 +146,16 @@ void StateReplacement::hand_over(GroupId group) {
     if (!members.is_voter(peer) || !raft_.is_fit_to_lead(group, peer)) continue;
     const auto report = ask(peer, group, Wish::report);
     if (!report || report->is_damaged) continue;
+    const bool gives_back = !raft_.would_keep_lead(group, peer);
     const auto handed = raft_.transfer_leadership(
         group, peer, Deadline::in(env_.clock, 2 * options_.election_timeout));
     if (!handed) refusals.insert(handed.error().code);
+    // That peer leads only until its own next look, so this node must ask it for a check before
+    // then. But a new leader refuses that until it has heard from the other voters.
+    if (handed && gives_back) {
+      SOMETIMES(env_.marks, "node: waited for a leader that hands its group back");
+      env_.scheduler.sleep_for(options_.heartbeat_interval / 2);
+    }
   }
   // The oldest peer protocols have no transfer, and a damaged leader can send no snapshot.
   if (refusals == std::set{ErrorCode::unsupported} && client_.leads(group) &&
