@@ -174,6 +174,14 @@ std::string NodeWatch::find_lack(std::size_t number, Node& node) {
   for (const auto& [group, reign] : watched.owed) {
     const raft::Configuration members = oracles_.members_of(group);
     if (!seats_of(members).contains(id) || !node.raft().has_group(group)) continue;
+    // A leader tells the node of its removal once that is committed, and may apply it much later.
+    const auto lacks_seat = [id](const raft::Configuration& later) {
+      return !seats_of(later).contains(id);
+    };
+    const RaftChecks& logs = oracles_.raft();
+    if (std::ranges::any_of(logs.configurations_since(group, logs.highest_applied(group)),
+                            lacks_seat))
+      continue;
     if (node.raft().last_applied(group) < reign.committed && members.index <= reign.committed)
       return fmt::format("it lacks entries that {} had before its start", to_string(group));
     if (!members.is_voter(id)) return "it has not got its vote back in " + to_string(group);
