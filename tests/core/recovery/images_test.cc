@@ -133,7 +133,7 @@ TEST(ResumePlanTest, WritesBetweenTwoAttemptsExcuseNoMachineThatMissedBoth) {
 }
 
 TEST(ResumePlanTest, AMachineIsJudgedByTheFirstOfAllRecoveriesThatItHasMissed) {
-  const auto epoch = [](std::uint32_t number) { return raft::Epoch(number * 1024); };
+  const auto epoch = [](std::uint64_t number) { return raft::Epoch(number * 1024); };
   ResumePoint point;
   for (const std::uint32_t number : {1, 2, 3, 4}) {
     const ResumePoint next{epoch(number), {}, kv::Timestamp(number)};
