@@ -2,4 +2,4 @@
 // here, too.
 #pragma once
 
-#define KEELSON_VERSION "0.12.0"
+#define KEELSON_VERSION "0.13.0"

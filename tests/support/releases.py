@@ -6,7 +6,7 @@ from tests.support import ROOT
 from tests.support.commands import run
 
 RELEASES = ["09f85b9", "845917e", "3b86829", "ddabd062", "fcc233c5", "12db1145", "7efec354", "29d446d6",
-            "6029b5e4", "1373c482", "724b8d0a"]
+            "6029b5e4", "1373c482", "724b8d0a", "4ce3b3ae"]
 
 
 def git(*arguments):

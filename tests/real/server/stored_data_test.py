@@ -22,6 +22,7 @@ STORED = os.path.join(ROOT, "tests", "golden", "data_format_2.tar.xz")
 STORED_BY_0_9 = os.path.join(ROOT, "tests", "golden", "data_0.9.0.tar.xz")
 STORED_BY_0_10 = os.path.join(ROOT, "tests", "golden", "data_0.10.0.tar.xz")
 STORED_BY_0_11 = os.path.join(ROOT, "tests", "golden", "data_0.11.0.tar.xz")
+STORED_BY_0_12 = os.path.join(ROOT, "tests", "golden", "data_0.12.0.tar.xz")
 GROUPS = ["--groups", "2"]
 ITEM = {"id": {"S": "ada"}, "town": {"S": "London"}, "born": {"N": "1815"}}
 # Values below and above the size from which they are no longer in the rows, and one in several chunks.
@@ -131,6 +132,11 @@ class StoredData(RealTest):
             archive.extractall(self.children.folder)
         self.expect_all_services(Cluster(self.children, self.binary, nodes=loopback_nodes(1), arguments=GROUPS))
 
+    def test_a_directory_of_0_12_opens_whole(self):
+        with tarfile.open(STORED_BY_0_12) as archive:
+            archive.extractall(self.children.folder)
+        self.expect_all_services(Cluster(self.children, self.binary, nodes=loopback_nodes(1), arguments=GROUPS))
+
     def test_a_directory_of_0_11_knows_each_kind_of_retry(self):
         with tarfile.open(STORED_BY_0_11) as archive:
             archive.extractall(self.children.folder)
@@ -160,6 +166,9 @@ class StoredData(RealTest):
 
     def test_a_backup_of_0_11_is_restored_whole(self):
         self.expect_whole_restore(STORED_BY_0_11)
+
+    def test_a_backup_of_0_12_is_restored_whole(self):
+        self.expect_whole_restore(STORED_BY_0_12)
 
     def expect_whole_restore(self, path):
         with tarfile.open(path) as archive:
