@@ -16,8 +16,11 @@ extern "C" _Unwind_Reason_Code __gxx_personality_v0(int, _Unwind_Action, _Unwind
                                                     _Unwind_Exception*, _Unwind_Context*);
 // This is null in a program without LeakSanitizer.
 extern "C" [[gnu::weak]] void __lsan_ignore_object(const void* object);
-// This is null in a program without AddressSanitizer.
+// These are null in a program without AddressSanitizer.
 extern "C" [[gnu::weak]] void __asan_handle_no_return();
+extern "C" [[gnu::weak]] void* __asan_get_current_fake_stack();
+extern "C" [[gnu::weak]] void* __asan_addr_is_in_fake_stack(void* fake_stack, void* address,
+                                                            void** begin, void** end);
 
 namespace keelson {
 
@@ -62,11 +65,28 @@ void put_first(std::terminate_handler handler) {
   if (before != handler) next_terminate_handler = before;
 }
 
-[[gnu::noinline, gnu::no_sanitize_address]] void excuse_leaks(const void* stack_top) {
-  if (__lsan_ignore_object == nullptr) return;
+// AddressSanitizer moves a function's locals to a fake stack. The function must find them again
+// after a call, so the real stack points to each such frame.
+[[gnu::no_sanitize_address]] void excuse_fake_frame(void* address) {
+  if (__asan_get_current_fake_stack == nullptr) return;
+  void* begin = nullptr;
+  void* end = nullptr;
+  __asan_addr_is_in_fake_stack(__asan_get_current_fake_stack(), address, &begin, &end);
+  for (auto* word = static_cast<void**>(begin); word < end; ++word) __lsan_ignore_object(*word);
+}
+
+[[gnu::noinline, gnu::no_sanitize_address]] void excuse_stack(const void* stack_top) {
   for (auto* word = static_cast<void**>(__builtin_frame_address(0)); word < stack_top; ++word) {
     __lsan_ignore_object(*word);
+    excuse_fake_frame(*word);
   }
+}
+
+[[gnu::noinline]] void excuse_leaks(const void* stack_top) {
+  if (__lsan_ignore_object == nullptr) return;
+  __builtin_unwind_init();  // This saves the registers, which may hold the only pointers.
+  excuse_stack(stack_top);
+  asm volatile("");  // A tail call would give the saved registers up too early.
 }
 
 }  // namespace
