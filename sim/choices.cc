@@ -19,7 +19,7 @@ std::uint64_t scaled(std::uint64_t raw, std::uint64_t bound) {
   return static_cast<std::uint64_t>(static_cast<Product>(raw) * bound >> 64);
 }
 
-constexpr std::uint64_t kMillion = 1'000'000;
+constexpr std::uint64_t kCertain = 1'000'000;
 constexpr std::uint64_t kGamma = 0x9e3779b97f4a7c15;  // Of splitmix64.
 
 }  // namespace
@@ -38,16 +38,16 @@ std::uint64_t ChoiceStream::choose(std::uint64_t bound) {
 }
 
 bool ChoiceStream::chance(std::uint32_t per_million) {
-  if (per_million > kMillion) misuse("a share per million must be at most 1,000,000");
+  if (per_million > kCertain) misuse("a share per million must be at most 1,000,000");
   if (replaying_) return replay(per_million == 0 ? 1 : 2) != 0;
-  return note(scaled(next_raw(), kMillion) < per_million ? 1 : 0) != 0;
+  return note(scaled(next_raw(), kCertain) < per_million ? 1 : 0) != 0;
 }
 
 std::uint64_t ChoiceStream::rarely(std::uint32_t per_million, std::uint64_t bound) {
   CHECK(bound > 0);
-  if (per_million > kMillion) misuse("a share per million must be at most 1,000,000");
+  if (per_million > kCertain) misuse("a share per million must be at most 1,000,000");
   if (replaying_) return replay(per_million == 0 ? 1 : bound);
-  const bool departs = scaled(next_raw(), kMillion) < per_million && bound > 1;
+  const bool departs = scaled(next_raw(), kCertain) < per_million && bound > 1;
   return note(departs ? 1 + scaled(next_raw(), bound - 1) : 0);
 }
 

@@ -16,7 +16,7 @@ constexpr std::string_view kMagic = "keelson backup\n";
 constexpr std::size_t kHeadSize = 5;
 constexpr std::size_t kChecksumSize = 8;
 
-enum Kind : std::uint8_t {
+enum RecordKind : std::uint8_t {
   kHeader = 1,
   kGroup = 2,
   kData = 3,

@@ -16,7 +16,7 @@ namespace {
 // As text: a number beyond 2^53 would be rounded by many who read it.
 std::string hex(std::uint64_t number) { return fmt::format("{:016x}", number); }
 
-json::object to_json(const MemberStatus& member) {
+json::object member_json(const MemberStatus& member) {
   return {{"id", to_string(member.id)},
           {"role", member.role},
           {"match_index", member.match_index.value},
@@ -31,7 +31,7 @@ json::value leader_of(GroupId group, const ClusterStatus& cluster) {
   return json::value();
 }
 
-json::value to_json(const ShardsStatus& shards) {
+json::value move_json(const ShardsStatus& shards) {
   const std::optional<kv::ShardMove>& move = shards.map.move();
   if (!move) return json::value();
   return json::object{{"number", move->number},
@@ -46,7 +46,7 @@ json::value to_json(const ShardsStatus& shards) {
 
 json::object to_json(const GroupStatus& group) {
   json::array members;
-  for (const MemberStatus& member : group.members) members.push_back(to_json(member));
+  for (const MemberStatus& member : group.members) members.push_back(member_json(member));
   json::object all{
       {"group_id", to_string(group.group_id)},
       {"leader_id", group.leader_id ? json::value(to_string(*group.leader_id)) : json::value()},
@@ -86,7 +86,7 @@ std::string shards_json(const ShardsStatus& shards, const ClusterStatus& cluster
   }
   return json::serialize(json::object{{"version", shards.map.version()},
                                       {"shards", std::move(all)},
-                                      {"move", to_json(shards)}});
+                                      {"move", move_json(shards)}});
 }
 
 }  // namespace keelson::admin

@@ -23,17 +23,17 @@ constexpr std::size_t kRangesShown = 50;
 constexpr std::size_t kKeysShown = 100;
 constexpr std::int64_t kMinuteMs = 60'000;
 
-using Kind = KeyOwner::Kind;
+using OwnerKind = KeyOwner::Kind;
 
-const char* word_of(Kind kind) {
-  return kind == Kind::bucket ? "bucket" : kind == Kind::table ? "table" : "queue";
+const char* word_of(OwnerKind kind) {
+  return kind == OwnerKind::bucket ? "bucket" : kind == OwnerKind::table ? "table" : "queue";
 }
 
 json::value name_or_null(const std::string& name) {
   return name.empty() ? json::value() : json::value(name);
 }
 
-json::array names_of(const std::vector<NodeId>& nodes) {
+json::array node_list(const std::vector<NodeId>& nodes) {
   json::array names;
   for (const NodeId node : nodes) names.push_back(json::string(to_string(node)));
   return names;
@@ -51,7 +51,7 @@ std::optional<std::vector<std::int64_t>> numbers_of(const json::value& value, st
   return numbers;
 }
 
-std::optional<Bytes> key_in(const json::value& value) {
+std::optional<Bytes> hex_key(const json::value& value) {
   if (!value.is_string()) return std::nullopt;
   auto key = parse_key_text({value.get_string().data(), value.get_string().size()});
   if (!key) return std::nullopt;
@@ -71,7 +71,7 @@ struct HeatRow {
   }
 };
 
-json::object json_of_row(Kind kind, const std::string& name, const HeatRow& row) {
+json::object json_of_row(OwnerKind kind, const std::string& name, const HeatRow& row) {
   json::array reads;
   json::array writes;
   json::array bytes;
@@ -131,11 +131,11 @@ bool HeatSum::add(std::string_view text) {
     const json::array* const entry = each.if_array();
     if (entry == nullptr || entry->size() != 3 || !entry->at(0).is_int64()) continue;
     const std::int64_t kind = entry->at(0).get_int64();
-    const auto id = key_in(entry->at(1));
+    const auto id = hex_key(entry->at(1));
     const json::array* const minutes = entry->at(2).if_array();
-    const bool is_known = kind > 0 && kind <= static_cast<std::int64_t>(Kind::queue);
+    const bool is_known = kind > 0 && kind <= static_cast<std::int64_t>(OwnerKind::queue);
     if (!is_known || !id || minutes == nullptr) continue;
-    auto& sum = owners[{static_cast<Kind>(kind), *id}];
+    auto& sum = owners[{static_cast<OwnerKind>(kind), *id}];
     for (const json::value& counted : *minutes) {
       const auto numbers = numbers_of(counted, 4);
       if (!numbers) continue;
@@ -148,7 +148,7 @@ bool HeatSum::add(std::string_view text) {
   for (const json::value& each : its_keys->get_array()) {
     const json::array* const entry = each.if_array();
     if (entry == nullptr || entry->size() != 2 || !entry->at(1).is_int64()) continue;
-    const auto key = key_in(entry->at(0));
+    const auto key = hex_key(entry->at(0));
     if (key && !known_part(*key).empty()) {
       keys[*key] += static_cast<std::uint64_t>(std::max<std::int64_t>(0, entry->at(1).get_int64()));
     }
@@ -196,13 +196,13 @@ api::HttpResponse HeatApi::matrix(const Caller& caller, Deadline deadline) {
   names_.look_up(owners, Deadline::in(clock_, kHeatTime));
 
   const std::int64_t first = date::to_show(clock_) / kMinuteMs - KeyHeat::kMinutes + 1;
-  std::map<std::pair<Kind, std::string>, HeatRow> rows;
+  std::map<std::pair<OwnerKind, std::string>, HeatRow> rows;
   for (const auto& [owner, counted] : sum.owners) {
     HeatRow& row = rows[{owner.first, names_.name_of(owner)}];
     row.minutes.resize(static_cast<std::size_t>(KeyHeat::kMinutes));
     for (const auto& [minute, heat] : counted) row.add(minute - first, heat);
   }
-  std::vector<std::pair<std::uint64_t, std::pair<Kind, std::string>>> busiest;
+  std::vector<std::pair<std::uint64_t, std::pair<OwnerKind, std::string>>> busiest;
   for (const auto& [name, row] : rows) {
     if (row.asked > 0) busiest.emplace_back(row.asked, name);
   }
@@ -218,7 +218,7 @@ api::HttpResponse HeatApi::matrix(const Caller& caller, Deadline deadline) {
   }
   return json_answer(200, json::object{{"minutes", std::move(minutes)},
                                        {"ranges", std::move(ranges)},
-                                       {"silent", names_of(silent)}});
+                                       {"silent", node_list(silent)}});
 }
 
 api::HttpResponse HeatApi::hot_keys(const Caller& caller, Deadline deadline) {
@@ -244,7 +244,7 @@ api::HttpResponse HeatApi::hot_keys(const Caller& caller, Deadline deadline) {
                                 {"key", names_.words_of(key)},
                                 {"count", count}});
   }
-  return json_answer(200, json::object{{"keys", std::move(keys)}, {"silent", names_of(silent)}});
+  return json_answer(200, json::object{{"keys", std::move(keys)}, {"silent", node_list(silent)}});
 }
 
 }  // namespace keelson::admin

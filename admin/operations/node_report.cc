@@ -34,7 +34,7 @@ std::vector<NodeId> nodes_of(const json::value* list) {
   return nodes;
 }
 
-std::set<GroupId> groups_of(const json::value* list) {
+std::set<GroupId> group_set(const json::value* list) {
   std::set<GroupId> groups;
   for (const std::string& name : texts_of(list)) {
     if (const auto group = parse_group_id(name)) groups.insert(*group);
@@ -144,7 +144,7 @@ std::optional<NodeReport> NodeReport::decode(std::string_view text) {
   if (is_told("resumed_from_ms")) report.resumed_from_ms = number_in(said, "resumed_from_ms");
   report.obstacle_to_resuming = text_in(said, "obstacle_to_resuming");
   report.parted_peers = nodes_of(said.if_contains("parted_peers"));
-  report.kept_groups = groups_of(said.if_contains("kept_groups"));
+  report.kept_groups = group_set(said.if_contains("kept_groups"));
   if (is_told("disk_size")) report.disk_size = number_in(said, "disk_size");
   for (const auto& field : object_of(said, "certificate_ends")) {
     if (!field.value().is_int64()) continue;

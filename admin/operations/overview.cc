@@ -20,7 +20,7 @@ constexpr const char* kReport = "report";
 constexpr const char* kPing = "ping";
 constexpr Duration kPingTime = std::chrono::milliseconds(500);
 // A healthy node may wait for a hanging one twice: to check a session, and for a ping.
-constexpr Duration kAnswerTime = std::chrono::milliseconds(1200);
+constexpr Duration kReportTime = std::chrono::milliseconds(1200);
 // How long an election may take before it is called one that fails.
 constexpr Duration kElectionPatience = std::chrono::seconds(3);
 
@@ -35,7 +35,7 @@ bool has_applied(const NodeReport& report, const GroupIndexes& indexes) {
   });
 }
 
-json::object to_json(const Reason& reason, const std::string& since) {
+json::object reason_json(const Reason& reason, const std::string& since) {
   json::object object{{"code", reason.code}, {"text", reason.text}};
   if (reason.node) object["node"] = to_string(*reason.node);
   if (reason.group) object["group"] = to_string(*reason.group);
@@ -170,7 +170,7 @@ NodeReports Overview::ask_all(const Caller& caller, Deadline deadline) {
   NodeReports reports;
   clock_errors_.clear();
   const ClusterStatus before = view_.status();
-  ask(nodes_to_ask(view_), "", caller, std::min(deadline, Deadline::in(clock_, kAnswerTime)),
+  ask(nodes_to_ask(view_), "", caller, std::min(deadline, Deadline::in(clock_, kReportTime)),
       reports);
   // This node reports last. The others cannot have applied what it commits while it waits.
   caught_up_to_ = latest_commits(reports);
@@ -206,7 +206,7 @@ void Overview::let_catch_up(NodeReports& reports, const Caller& caller, Deadline
   }
   if (behind.empty()) return;
   ask(behind, encode_indexes(caught_up_to_), caller,
-      std::min(deadline, Deadline::in(clock_, kCatchUp + kAnswerTime)), reports);
+      std::min(deadline, Deadline::in(clock_, kCatchUp + kReportTime)), reports);
 }
 
 void Overview::remember_commits(const NodeReports& reports) {
@@ -236,7 +236,7 @@ std::string Overview::describe(const Caller& caller, Deadline deadline) {
   remember_commits(reports);
   json::array why;
   for (const Reason& reason : reasons) {
-    why.push_back(to_json(reason, api::iso_date(since_.at(key_of(reason)))));
+    why.push_back(reason_json(reason, api::iso_date(since_.at(key_of(reason)))));
   }
   json::array nodes;
   for (const auto& [node, report] : reports) {

@@ -14,7 +14,7 @@ namespace keelson::api {
 
 namespace {
 
-constexpr std::size_t kPieceBytes = 64 << 10;
+constexpr std::size_t kInflateBytes = 64 << 10;
 // For zlib: the largest window, and a header of either gzip or zlib ("deflate", RFC 9110 §8.4.1.2).
 constexpr int kWindowOfEither = 15 + 32;
 // A sender may name several codings, but each costs a whole unpacking.
@@ -39,9 +39,9 @@ class Inflater {
     stream_.avail_in = static_cast<uInt>(packed.size());
     while (true) {
       const std::size_t before = plain.size();
-      plain.resize(before + kPieceBytes);
+      plain.resize(before + kInflateBytes);
       stream_.next_out = reinterpret_cast<Bytef*>(plain.data() + before);
-      stream_.avail_out = kPieceBytes;
+      stream_.avail_out = kInflateBytes;
       const int state = inflate(&stream_, Z_NO_FLUSH);
       plain.resize(plain.size() - stream_.avail_out);
       if (plain.size() > limit) {

@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kTrue[] = {"true", "yes", "1"};
 constexpr std::string_view kFalse[] = {"false", "no", "0"};
 // Every number between the two fits into 64 bits, however it was written.
-constexpr std::int64_t kIntegerMax = std::int64_t{1} << 62;
+constexpr std::int64_t kNumberMax = std::int64_t{1} << 62;
 
 bool is_one_of(std::span<const std::string_view> words, std::string_view text) {
   return std::any_of(words.begin(), words.end(),
@@ -35,7 +35,7 @@ std::optional<bool> to_flag(const boost::json::value& value) {
 std::optional<std::int64_t> to_integer(const boost::json::value& value) {
   if (value.is_double()) {
     const auto number = value.get_double();
-    if (!(number > -kIntegerMax && number < kIntegerMax)) return std::nullopt;
+    if (!(number > -kNumberMax && number < kNumberMax)) return std::nullopt;
     return static_cast<std::int64_t>(number);
   }
   boost::system::error_code error;

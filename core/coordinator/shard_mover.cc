@@ -17,7 +17,7 @@ namespace {
 constexpr int kBusyTimes = 10;
 constexpr Knob<Duration> kStepTime{"coordinator.shard_mover.step_time", std::chrono::seconds(5),
                                    std::chrono::milliseconds(300)};
-constexpr Duration kLockPatience = std::chrono::milliseconds(10);
+constexpr Duration kLockPause = std::chrono::milliseconds(10);
 
 // Of one ReceiveRows, unless a single row is larger.
 constexpr Knob<std::size_t> kBytesAtOnce{"coordinator.shard_mover.bytes_at_once", 512 << 10, 256};
@@ -136,7 +136,7 @@ Result<void> ShardMover::fence(const ShardMove& move) {
     note_obstacle(move, "a transaction holds a lock in the shard");
     const auto is_gone =
         resolver_.resolve(move.source, *fenced.lock, Deadline::in(env_.clock, kStepTime()));
-    if (!is_gone || !*is_gone) env_.scheduler.sleep_for(kLockPatience);
+    if (!is_gone || !*is_gone) env_.scheduler.sleep_for(kLockPause);
   }
 }
 

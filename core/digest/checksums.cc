@@ -1,7 +1,6 @@
 // Tested by tests/core/aws/sigv4_test.cc.
 #include "core/digest/checksums.h"
 
-#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <zlib.h>
 
@@ -18,12 +17,6 @@ namespace {
 
 constexpr std::string_view kAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-// Left to itself, OpenSSL reads a configuration file of the machine at its first use: what a digest
-// is must not depend on that, and a simulated world has no files. Cheap after the first call.
-void use_openssl_without_configuration() {
-  CHECK(OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
-}
 
 }  // namespace
 

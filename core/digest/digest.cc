@@ -1,7 +1,6 @@
 // Tested by tests/core/digest/digest_test.cc and tests/core/aws/sigv4_test.cc.
 #include "core/digest/digest.h"
 
-#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
@@ -13,12 +12,6 @@
 namespace keelson {
 
 namespace {
-
-// Left to itself, OpenSSL reads a configuration file of the machine at its first use: what a digest
-// is must not depend on that, and a simulated world has no files. Cheap after the first call.
-void use_openssl_without_configuration() {
-  CHECK(OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
-}
 
 // OpenSSL 3 would look the algorithm up at each use. This one stays for the life of the process.
 const EVP_CIPHER* fetched_gcm() {

@@ -2,6 +2,7 @@
 // calls, but making and freeing an EVP context takes longer than the digest of a small request.
 #pragma once
 
+#include <openssl/crypto.h>
 #include <openssl/md5.h>
 #include <openssl/sha.h>
 
@@ -12,6 +13,12 @@
 #include "core/base/check.h"
 
 namespace keelson {
+
+// Left to itself, OpenSSL reads a configuration file of the machine at its first use: what a digest
+// is must not depend on that, and a simulated world has no files. Cheap after the first call.
+inline void use_openssl_without_configuration() {
+  CHECK(OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
+}
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"

@@ -166,8 +166,6 @@ constexpr auto wire_form(Of<Ownership::Part>) {
   return std::tuple(field(1, &Part::range, &KeyRange::from), field(2, &Part::range, &KeyRange::to),
                     field(3, &Part::state), field(4, &Part::move), field(5, &Part::copied_as_of));
 }
-namespace {
-
 struct OwnershipRow {
   std::vector<Ownership::Part> parts;
   std::uint64_t newest_move = 0;
@@ -175,8 +173,6 @@ struct OwnershipRow {
 constexpr auto wire_form(Of<OwnershipRow>) {
   return std::tuple(field(1, &OwnershipRow::parts), field(2, &OwnershipRow::newest_move));
 }
-
-}  // namespace
 
 Bytes encode(const Ownership& ownership) {
   return protobuf::encode_record(OwnershipRow{ownership.parts_, ownership.newest_move_});

@@ -143,8 +143,6 @@ constexpr auto wire_form(Of<ShardMove>) {
                     field(5, &ShardMove::target), field(6, &ShardMove::is_switched));
 }
 
-namespace {
-
 struct ShardMapRow {
   std::uint64_t version = 0;
   std::vector<Shard> shards;
@@ -154,8 +152,6 @@ constexpr auto wire_form(Of<ShardMapRow>) {
   return std::tuple(field(1, &ShardMapRow::version), field(2, &ShardMapRow::shards),
                     field(3, &ShardMapRow::move));
 }
-
-}  // namespace
 
 Bytes encode(const ShardMap& map) {
   return protobuf::encode_record(ShardMapRow{map.version_, map.shards_, map.move_});

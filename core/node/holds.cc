@@ -6,14 +6,9 @@
 #include <utility>
 
 #include "core/node/key_owner.h"
+#include "core/placement/directory.h"
 
 namespace keelson {
-
-namespace {
-
-constexpr GroupId kDefaultGroup(0);
-
-}  // namespace
 
 bool Holds::admit(NodeId from, Incarnation directory, GroupId group, raft::Epoch epoch) {
   if (epoch == raft::Epoch()) return true;
@@ -125,15 +120,15 @@ void Holds::refresh() {
 // Load balancers and background jobs follow the leader of this group. This node would fail their
 // probes, and does not know that a repair is due.
 void Holds::hand_over_default_group(Deadline deadline) {
-  const raft::Raft& core = raft_.core(kDefaultGroup);
+  const raft::Raft& core = raft_.core(placement::kDefaultGroup);
   for (const Hold& hold : timeline_.holds()) {
     const raft::Progress* const progress = core.progress_of(hold.node);
     if (progress == nullptr || progress->copied_index() < core.commit_index() ||
         !core.configuration().is_voter(hold.node) ||
-        !raft_.is_fit_to_lead(kDefaultGroup, hold.node)) {
+        !raft_.is_fit_to_lead(placement::kDefaultGroup, hold.node)) {
       continue;
     }
-    (void)raft_.transfer_leadership(kDefaultGroup, hold.node, deadline);
+    (void)raft_.transfer_leadership(placement::kDefaultGroup, hold.node, deadline);
     return;
   }
 }

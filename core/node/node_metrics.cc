@@ -14,9 +14,10 @@ using Labels = api::Metrics::Labels;
 
 constexpr std::string_view kPeerLag = "keelson_raft_peer_lag_entries";
 
-class Writer {
+class MetricWriter {
  public:
-  Writer(api::Metrics& metrics, Labels labels) : metrics_(metrics), labels_(std::move(labels)) {}
+  MetricWriter(api::Metrics& metrics, Labels labels)
+      : metrics_(metrics), labels_(std::move(labels)) {}
 
   void gauge(std::string_view name, std::string_view help, std::uint64_t value) {
     metrics_.gauge(name, help, labels_).set(static_cast<std::int64_t>(value));
@@ -58,7 +59,7 @@ void write_peer_lag(api::Metrics& metrics, const std::string& group, const raft:
 void write_group(api::Metrics& metrics, const MeasuredNode& node, GroupId id) {
   const raft::Raft& core = node.raft.core(id);
   const std::string group = to_string(id);
-  Writer to(metrics, {{"group", group}});
+  MetricWriter to(metrics, {{"group", group}});
   to.gauge("keelson_raft_term", "Current term", core.current_term().value);
   to.gauge("keelson_raft_is_leader", "1 while this node believes it leads the group",
            core.role() == raft::Role::leader ? 1 : 0);
@@ -91,7 +92,7 @@ void write_group(api::Metrics& metrics, const MeasuredNode& node, GroupId id) {
                node.raft.append_latency(id));
 }
 
-void write_storage(Writer& to, const MeasuredNode& node) {
+void write_storage(MetricWriter& to, const MeasuredNode& node) {
   to.gauge("keelson_disk_full", "1 while the node has no space for writes",
            node.raft.disk_is_full() ? 1 : 0);
   if (const auto free = node.disk.free_bytes()) {
@@ -113,7 +114,7 @@ void write_storage(Writer& to, const MeasuredNode& node) {
              snapshots.installed);
 }
 
-void write_shards(api::Metrics& metrics, Writer& to, const MeasuredNode& node) {
+void write_shards(api::Metrics& metrics, MetricWriter& to, const MeasuredNode& node) {
   const kv::ShardMap& map = node.coordinator.shards();
   for (const GroupId group : node.raft.groups()) {
     const auto has_it = [group](const kv::Shard& shard) { return shard.group == group; };
@@ -135,7 +136,7 @@ void write_shards(api::Metrics& metrics, Writer& to, const MeasuredNode& node) {
 void refresh_metrics(api::Metrics& metrics, const MeasuredNode& node) {
   metrics.clear_gauge(kPeerLag);  // Only a leader knows, and peers come and go.
   for (const GroupId group : node.raft.groups()) write_group(metrics, node, group);
-  Writer to(metrics, {});
+  MetricWriter to(metrics, {});
   write_storage(to, node);
   write_shards(metrics, to, node);
   const auto rounds = node.raft.read_rounds(node.coordinator.default_group());

@@ -74,7 +74,7 @@ std::vector<NodeId> Configuration::nodes() const {
 
 namespace {
 
-std::string describe(const std::map<NodeId, Member>& members) {
+std::string list_members(const std::map<NodeId, Member>& members) {
   std::string text;
   for (const auto& [id, member] : members) {
     if (!text.empty()) text += ' ';
@@ -86,8 +86,9 @@ std::string describe(const std::map<NodeId, Member>& members) {
 }  // namespace
 
 std::string describe(const Configuration& configuration) {
-  const std::string members = describe(configuration.members);
-  return configuration.is_joint() ? describe(configuration.outgoing) + " -> " + members : members;
+  const std::string members = list_members(configuration.members);
+  return configuration.is_joint() ? list_members(configuration.outgoing) + " -> " + members
+                                  : members;
 }
 
 }  // namespace keelson::raft

@@ -20,16 +20,13 @@
 
 namespace keelson::api {
 
-using sqs::ErrorType;
-using sqs::Refusal;
-
 namespace {
 
-constexpr std::string_view kTargetPrefix = "AmazonSQS.";
+constexpr std::string_view kSqsTarget = "AmazonSQS.";
 constexpr std::string_view kSnsVersion = "2010-03-31";
 constexpr std::string_view kForm = "application/x-www-form-urlencoded";
 // A batch has 1 MiB of messages, and escapes make more of them.
-constexpr std::size_t kRequestBytesMax = 8 << 20;
+constexpr std::size_t kSqsBytesMax = 8 << 20;
 
 // Returns the queue's name from "/<account>/<queue>", "" for "/", and nothing for any other path.
 // Clients whose endpoint ends in a slash send two.
@@ -46,7 +43,7 @@ std::optional<std::string> queue_of_path(std::string_view path) {
 }
 
 // A batch needs the right of its single action.
-std::string right_of(std::string_view service, std::string_view action) {
+std::string permission_for(std::string_view service, std::string_view action) {
   constexpr std::string_view kBatch = "Batch";
   if (action.ends_with(kBatch)) action.remove_suffix(kBatch.size());
   return std::string(service) + ":" + std::string(action);
@@ -103,7 +100,7 @@ SqsAdapter::~SqsAdapter() {
 }
 
 std::size_t SqsAdapter::body_limit(const HttpRequest&) const {
-  return kRequestBytesMax;
+  return kSqsBytesMax;
 }
 
 HttpResponse SqsAdapter::handle(const HttpRequest& request, Deadline deadline) {
@@ -117,7 +114,7 @@ HttpResponse SqsAdapter::respond(const HttpRequest& request, Deadline deadline) 
   const bool is_json = speaks_json(request);
   if (request.method != "POST" && !(request.method == "GET" && !is_json)) {
     HttpResponse refused =
-        refuse(is_json, {ErrorType::method_not_allowed, "SQS is spoken with POST or GET."});
+        refuse(is_json, {sqs::ErrorType::method_not_allowed, "SQS is spoken with POST or GET."});
     refused.headers.add("Allow", "GET, POST");
     return refused;
   }
@@ -130,19 +127,20 @@ HttpResponse SqsAdapter::respond(const HttpRequest& request, Deadline deadline) 
 
 sqs::Outcome<SqsAdapter::Asked> SqsAdapter::parse(const HttpRequest& request) const {
   const auto queue = queue_of_path(request.raw_path);
-  if (!queue) return Refusal{ErrorType::not_found, "There is nothing at this path."};
+  if (!queue) return sqs::Refusal{sqs::ErrorType::not_found, "There is nothing at this path."};
   Asked asked{.action = {}, .request = {}, .path_queue = *queue, .is_json = speaks_json(request)};
   Bytes room;
-  const Result<BytesView> body = unpack_body(request, kRequestBytesMax, room);
-  if (!body) return Refusal{ErrorType::malformed_request, body.error().message};
+  const Result<BytesView> body = unpack_body(request, kSqsBytesMax, room);
+  if (!body) return sqs::Refusal{sqs::ErrorType::malformed_request, body.error().message};
   if (asked.is_json) {
     const std::string_view target = request.headers.get("X-Amz-Target");
-    if (!target.starts_with(kTargetPrefix)) {
-      return Refusal{ErrorType::invalid_action, "X-Amz-Target must be AmazonSQS.<Action>."};
+    if (!target.starts_with(kSqsTarget)) {
+      return sqs::Refusal{sqs::ErrorType::invalid_action,
+                          "X-Amz-Target must be AmazonSQS.<Action>."};
     }
-    asked.action = target.substr(kTargetPrefix.size());
+    asked.action = target.substr(kSqsTarget.size());
     auto parsed = parse_json(body->empty() ? "{}" : *body);
-    if (!parsed) return Refusal{ErrorType::malformed_request, parsed.error().message};
+    if (!parsed) return sqs::Refusal{sqs::ErrorType::malformed_request, parsed.error().message};
     asked.request = *std::move(parsed);
     return asked;
   }
@@ -152,7 +150,8 @@ sqs::Outcome<SqsAdapter::Asked> SqsAdapter::parse(const HttpRequest& request) co
   // A presigned POST has all parameters in its URL.
   auto parameters = parse_query(request.query, /*plus_is_space=*/true);
   const auto form = parse_query(is_form ? *body : BytesView(), /*plus_is_space=*/true);
-  if (!parameters || !form) return Refusal{ErrorType::malformed_request, "The form is malformed."};
+  if (!parameters || !form)
+    return sqs::Refusal{sqs::ErrorType::malformed_request, "The form is malformed."};
   parameters->insert(parameters->end(), form->begin(), form->end());
   bool names_sns = false;
   for (const QueryParameter& parameter : *parameters) {
@@ -183,7 +182,7 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
       .token = token_of_invocation(request),
       .trace = std::string(request.headers.get("X-Amzn-Trace-Id")),
       .requester = &requester,
-      .right = right_of(asked.is_for_topics ? "sns" : "sqs", asked.action),
+      .right = permission_for(asked.is_for_topics ? "sns" : "sqs", asked.action),
       .attempt = trusted_attempt_of(request)};
   if (requester.who.caller.kind == access::Caller::Kind::anonymous) {
     TRY(admit_unsigned(context_, call));
@@ -192,7 +191,7 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
   const sqs::NamedAction* const action =
       asked.is_for_topics ? topics_->find_action(asked.action) : sqs::find_action(asked.action);
   if (action == nullptr) {
-    return Refusal{ErrorType::invalid_action,
+    return sqs::Refusal{sqs::ErrorType::invalid_action,
                    "The action " + asked.action + " is not valid for this endpoint."};
   }
   if (options_.refuses_other_accounts) TRY(sqs::refuse_other_accounts(members, request.raw_path));
@@ -214,7 +213,7 @@ sqs::Outcome<access::Requester> SqsAdapter::authenticate(const HttpRequest& requ
   if (failure->error == AuthError::missing && !asked.is_for_topics) {
     return access::Requester::anonymous(request, date::to_show(context_.clock));
   }
-  return Refusal::of(*failure);
+  return sqs::Refusal::of(*failure);
 }
 
 HttpResponse SqsAdapter::answer(const Asked& asked, const boost::json::object& result) const {
@@ -232,7 +231,7 @@ HttpResponse SqsAdapter::answer(const Asked& asked, const boost::json::object& r
   return response;
 }
 
-HttpResponse SqsAdapter::refuse(bool is_json, const Refusal& refusal) const {
+HttpResponse SqsAdapter::refuse(bool is_json, const sqs::Refusal& refusal) const {
   const std::string id = ids_.next_uuid();
   const sqs::ErrorWords words = sqs::words_of(refusal.type);
   HttpResponse response{.status = words.status};
@@ -253,9 +252,9 @@ HttpResponse SqsAdapter::refuse(bool is_json, const Refusal& refusal) const {
 
 HttpResponse SqsAdapter::refusal(const HttpRequest& head, int status,
                                  std::string_view message) const {
-  const ErrorType type = status == 503   ? ErrorType::service_unavailable
-                         : status == 403 ? ErrorType::access_denied
-                                         : ErrorType::method_not_allowed;
+  const sqs::ErrorType type = status == 503   ? sqs::ErrorType::service_unavailable
+                         : status == 403 ? sqs::ErrorType::access_denied
+                                         : sqs::ErrorType::method_not_allowed;
   HttpResponse response = refuse(speaks_json(head), {type, std::string(message)});
   response.status = status;
   if (status != 403) allow_pages({}, response);

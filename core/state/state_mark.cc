@@ -65,7 +65,7 @@ bool is_marked_wal(const DurabilityMark& mark, const WalExtent& found) {
   return found.frames == 0 || (is_previous && found.frames >= mark.previous_wal.frames);
 }
 
-Bytes encode(std::uint64_t sequence, const DurabilityMark& mark) {
+Bytes slot_of(std::uint64_t sequence, const DurabilityMark& mark) {
   Bytes bytes = packed(kMagic, sequence, mark.wal.salt, mark.wal.frames, groups_and_notes(mark));
   append_u64(bytes, hash64(bytes));
   return bytes;
@@ -95,7 +95,7 @@ Result<void> MarkFile::make(Disk& disk, const std::string& path, Deadline deadli
   TRY(const auto file, disk.open(path, OpenMode::create, deadline));
   TRY(file->truncate(0, deadline));
   for (const std::uint64_t sequence : {0, 1}) {
-    Bytes slot = encode(sequence, {});
+    Bytes slot = slot_of(sequence, {});
     slot.resize(kAllocated);
     TRY(file->pwrite(slot, sequence * kSlotBytes, deadline));
   }
@@ -186,7 +186,7 @@ Result<void> MarkFile::put(std::uint64_t sequence, const DurabilityMark& mark,
                            Deadline deadline) {
   CHECK(mark.groups.size() <= kGroupsMost);
   if (has_failed_) return Error{ErrorCode::io_error, path_ + ": no longer in use"};
-  TRY(file_->pwrite(encode(sequence, mark), sequence % 2 * kSlotBytes, deadline));
+  TRY(file_->pwrite(slot_of(sequence, mark), sequence % 2 * kSlotBytes, deadline));
   if (const auto synced = file_->sync(deadline); !synced) {
     has_failed_ = true;
     return Error{ErrorCode::io_error, fmt::format("{}: sync: {}", path_, synced.error().message)};

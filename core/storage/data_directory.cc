@@ -36,7 +36,7 @@ std::string checksum_line(BytesView text) {
 }
 
 // As one of its format is written down.
-Bytes encode(const Identity& identity) {
+Bytes identity_text(const Identity& identity) {
   Bytes text = fmt::format("{}format {}\ncluster {}\nnode {}\nincarnation {:016x}\n", kFirstLine,
                            identity.format, identity.cluster_id, identity.node_id.value,
                            identity.incarnation.value);
@@ -107,7 +107,7 @@ Result<Identity> decode_identity(BytesView text) {
                     .format = number_of_format};
   if (!take_founders(rest, identity.founders)) return corrupt;
   // There is one way to write an identity down.
-  if (!is_valid(identity) || encode(identity) != text) return corrupt;
+  if (!is_valid(identity) || identity_text(identity) != text) return corrupt;
   return identity;
 }
 
@@ -172,7 +172,7 @@ Result<void> write_identity(Disk& disk, const Identity& identity, Deadline deadl
   TRY(file->truncate(0, deadline));  // What an interrupted start has left there.
   Identity present = identity;
   present.format = kDirectoryFormat;
-  TRY(file->pwrite(encode(present), 0, deadline));
+  TRY(file->pwrite(identity_text(present), 0, deadline));
   TRY(file->sync(deadline));
   TRY(disk.rename(kTemporaryPath, kPath, deadline));
   return disk.sync_directory("", deadline);

@@ -15,7 +15,7 @@ namespace {
 // A term that only a summary knew of: no entry has it.
 constexpr raft::Term kUnknown{0};
 
-Error corrupt(std::string message) { return Error{ErrorCode::corrupt, std::move(message)}; }
+Error bad_log(std::string message) { return Error{ErrorCode::corrupt, std::move(message)}; }
 
 }  // namespace
 
@@ -24,7 +24,7 @@ Result<GroupLog> GroupLog::of(const Summary& summary, std::uint32_t segment) {
   const raft::LogStart& last = summary.last;
   if (last.index < start.index || last.term < start.term ||
       (last.index == start.index && last.term != start.term)) {
-    return corrupt(fmt::format("a log from {} to {}", start.index.value, last.index.value));
+    return bad_log(fmt::format("a log from {} to {}", start.index.value, last.index.value));
   }
   GroupLog log;
   log.hard_state_ = summary.hard_state;
@@ -39,7 +39,7 @@ Result<GroupLog> GroupLog::of(const Summary& summary, std::uint32_t segment) {
 
 Result<void> GroupLog::set_hard_state(const raft::HardState& hard_state) {
   if (hard_state.current_term < hard_state_.current_term) {
-    return corrupt(fmt::format("the term goes back from {} to {}", hard_state_.current_term.value,
+    return bad_log(fmt::format("the term goes back from {} to {}", hard_state_.current_term.value,
                                hard_state.current_term.value));
   }
   hard_state_ = hard_state;
@@ -49,11 +49,11 @@ Result<void> GroupLog::set_hard_state(const raft::HardState& hard_state) {
 Result<void> GroupLog::put(const Run& run) {
   CHECK(run.first <= run.last);
   if (run.first <= start_.index || run.first > last().index.next()) {
-    return corrupt(fmt::format("entry {} after entry {}", run.first.value, last().index.value));
+    return bad_log(fmt::format("entry {} after entry {}", run.first.value, last().index.value));
   }
   const auto term_before = run.term == kUnknown ? raft::Term(1) : term_at(run.first.previous());
   if (term_before && run.term < *term_before) {
-    return corrupt(fmt::format("entry {} is of term {}, the one before of term {}",
+    return bad_log(fmt::format("entry {} is of term {}, the one before of term {}",
                                run.first.value, run.term.value, term_before->value));
   }
   while (!runs_.empty() && runs_.back().first >= run.first) runs_.pop_back();
@@ -75,7 +75,7 @@ Result<void> GroupLog::put(const Run& run) {
 Result<void> GroupLog::compact(const raft::LogStart& start) {
   const auto term = term_at(start.index);
   if (start.index < start_.index || start.index > last().index || (term && *term != start.term)) {
-    return corrupt(fmt::format("a cut at entry {} of term {}, in a log from {} to {}",
+    return bad_log(fmt::format("a cut at entry {} of term {}, in a log from {} to {}",
                                start.index.value, start.term.value, start_.index.value,
                                last().index.value));
   }
@@ -89,7 +89,7 @@ Result<void> GroupLog::compact(const raft::LogStart& start) {
 
 Result<void> GroupLog::restart(const raft::LogStart& start) {
   if (start.index < start_.index || start.term < start_.term) {
-    return corrupt(fmt::format("begins anew after entry {}, which is before entry {}",
+    return bad_log(fmt::format("begins anew after entry {}, which is before entry {}",
                                start.index.value, start_.index.value));
   }
   start_ = start;

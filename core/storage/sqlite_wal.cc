@@ -16,7 +16,8 @@ constexpr std::size_t kSaltAt = 32;
 // The header of the -wal file: its last 8 octets are the checksum of those before.
 constexpr std::size_t kHeaderSize = 32;
 constexpr std::size_t kHeaderChecked = 24;
-constexpr std::uint32_t kMagic = 0x377f'0682;  // The lowest bit: checksums are of big-endian words.
+// The lowest bit says that checksums are of big-endian words.
+constexpr std::uint32_t kWalMagic = 0x377f'0682;
 
 std::uint32_t read_word(const char* bytes, bool is_big_endian) {
   std::uint32_t value = 0;
@@ -60,7 +61,7 @@ Result<bool> has_wal_header(SqliteFiles& files) {
   TRY(const std::size_t count, files.read_wal(header, 0));
   if (count < kHeaderSize) return false;
   const std::uint32_t magic = read_word(header.data(), true);
-  if ((magic & ~1u) != kMagic) return false;
+  if ((magic & ~1u) != kWalMagic) return false;
   return stored_sums(header.data() + kHeaderChecked) ==
          add_words({}, {header.data(), kHeaderChecked}, (magic & 1) != 0);
 }

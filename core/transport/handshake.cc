@@ -15,7 +15,7 @@ constexpr std::size_t kHandshakeFrameMax = 1024;
 constexpr std::size_t kNonceSize = 16;
 
 // What every version has.
-auto members_of(Any<Hello> auto& hello) {
+auto fields_of(Any<Hello> auto& hello) {
   return members(hello.version_min, hello.version_max, hello.id, hello.incarnation,
                  hello.has_secret, sized(hello.nonce, kNonceSize), hello.cluster_id);
 }
@@ -138,14 +138,14 @@ Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets
 }  // namespace
 
 Bytes encode(const Hello& hello) {
-  return packed(members_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member,
+  return packed(fields_of(hello), hello.cluster, hello.bootstrapped_ms, hello.calls_member,
                 hello.key_use, hello.may_use_leases, hello.run) +
          (hello.known_at.empty() ? Bytes() : packed(hello.known_at));
 }
 
 Result<Hello> decode_hello(BytesView body) {
   Hello hello;
-  const bool is_whole = take_packed(body, members_of(hello));
+  const bool is_whole = take_packed(body, fields_of(hello));
   if (!is_whole || hello.version_min > hello.version_max || hello.id.value == 0) {
     return Error{ErrorCode::corrupt, "a hello that is none"};
   }

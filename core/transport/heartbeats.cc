@@ -16,7 +16,7 @@ constexpr std::uint8_t kSuccess = 1;
 constexpr std::uint8_t kNeedsSnapshot = 2;
 constexpr std::uint8_t kTagMax = kReplyTag + kSuccess + kNeedsSnapshot;
 
-Error corrupt(const char* what) {
+Error cut_short(const char* what) {
   return {ErrorCode::corrupt, std::string("heartbeats: ") + what};
 }
 
@@ -53,7 +53,7 @@ Result<void> take_beat(BytesView& rest, GroupMessage& beat) {
   Round round;
   const bool is_whole = take_varints(rest, beat.group, tag, term, index, index_term, round);
   if (tag != kAppendTag) {
-    if (!is_whole || tag > kTagMax) return corrupt("answer");
+    if (!is_whole || tag > kTagMax) return cut_short("answer");
     const auto flags = static_cast<std::uint8_t>(tag - kReplyTag);
     beat.message = AppendEntriesReply{.term = term,
                                       .success = (flags & kSuccess) != 0,
@@ -67,7 +67,7 @@ Result<void> take_beat(BytesView& rest, GroupMessage& beat) {
   const bool is_position = (index.value == 0) == (index_term.value == 0);
   if (!is_whole || !take_varints(rest, commit) || term.value == 0 || index_term > term ||
       !is_position) {
-    return corrupt("heartbeat");
+    return cut_short("heartbeat");
   }
   beat.message = AppendEntries{.term = term,
                                .prev_log_index = index,

@@ -81,7 +81,7 @@ class ImageBuilder {
   DiskContent content_;
 };
 
-std::uint64_t hash_of(const DiskContent& content) {
+std::uint64_t disk_hash(const DiskContent& content) {
   std::uint64_t hash = content.files.size();
   for (const auto& [path, bytes] : content.files) hash = hash64(bytes, hash64(path, hash));
   for (const std::string& path : content.directories) hash = hash64(path, hash);
@@ -225,7 +225,7 @@ class Enumeration {
     std::set<std::uint64_t> seen;
     const Fates::Visit visit = [&](const Fate& fate) {
       const DiskContent image = ImageBuilder(state, fate).build();
-      if (!seen.insert(hash_of(image)).second) return true;
+      if (!seen.insert(disk_hash(image)).second) return true;
       ++counts_.images;
       const std::string text = describe(recording_, state, fate);
       point.image = text;

@@ -27,7 +27,7 @@ namespace {
 // What free_bytes() counts from when there is no limit.
 constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 40;
 
-ChoiceStream& stream_of(World& world, const Machine& machine, const char* purpose) {
+ChoiceStream& disk_stream(World& world, const Machine& machine, const char* purpose) {
   return world.choices().stream(stream_name(StreamKind::disk, machine.name() + "/" + purpose));
 }
 
@@ -51,10 +51,10 @@ struct SimDisk::Pending {
 SimDisk::SimDisk(World& world, Machine& machine)
     : world_(world),
       machine_(machine),
-      sync_choices_(stream_of(world, machine, "sync")),
-      access_choices_(stream_of(world, machine, "access")),
-      power_loss_choices_(stream_of(world, machine, "power_loss")),
-      error_choices_(stream_of(world, machine, "error")) {}
+      sync_choices_(disk_stream(world, machine, "sync")),
+      access_choices_(disk_stream(world, machine, "access")),
+      power_loss_choices_(disk_stream(world, machine, "power_loss")),
+      error_choices_(disk_stream(world, machine, "error")) {}
 
 SimDisk::~SimDisk() = default;
 

@@ -36,14 +36,14 @@ bool is_of_nodes_and_clients(const sim::TraceEvent& event) {
   }
 }
 
-struct Played {
+struct PlanRun {
   std::uint64_t digest = 0;
   sim::TrueTime plan_began;
   std::vector<Line> lines;  // Every message, write and line of the log of nodes and clients.
 };
 
-Played play(const FaultPlan& plan, std::uint64_t seed, bool listens = true) {
-  Played played;
+PlanRun run_plan(const FaultPlan& plan, std::uint64_t seed, bool listens = true) {
+  PlanRun played;
   const auto rage = [&](RunContext& context) {
     Storm storm(
         context,
@@ -89,7 +89,7 @@ TEST(SamePlanTest, WhoListensIsNotNoticed) {
   EXPECT_TRUE(holds("a listener has no effect on the run", 20, [&] {
     const FaultPlan plan = draw_short_plan();
     const std::uint64_t seed = draw_seed();
-    RC_ASSERT(play(plan, seed).digest == play(plan, seed, /*listens=*/false).digest);
+    RC_ASSERT(run_plan(plan, seed).digest == run_plan(plan, seed, /*listens=*/false).digest);
   }));
 }
 
@@ -100,10 +100,10 @@ TEST(SamePlanTest, WhatGoesWrongLaterChangesNothingBefore) {
     RC_PRE(!plan.actions.empty());
     const std::uint64_t seed = draw_seed();
     const std::size_t kept = *rc::gen::inRange<std::size_t>(0, plan.actions.size());
-    const Played whole = play(plan, seed);
+    const PlanRun whole = run_plan(plan, seed);
     const auto end = whole.plan_began + plan.actions[kept].at;
     plan.actions.resize(kept);
-    RC_ASSERT(parting(whole.lines, play(plan, seed).lines, end) == "");
+    RC_ASSERT(parting(whole.lines, run_plan(plan, seed).lines, end) == "");
   }));
 }
 
@@ -117,9 +117,9 @@ TEST(SamePlanTest, AFaultOfNoStrengthChangesNothing) {
     if (nothing.kind == FaultKind::clog) nothing.targets = {0, 1};
     // When another of its kind is under way it would end it.
     std::erase_if(plan.actions, [&](const FaultAction& each) { return each.kind == nothing.kind; });
-    const Played without = play(plan, seed);
+    const PlanRun without = run_plan(plan, seed);
     plan.actions.insert(plan.actions.begin(), nothing);
-    RC_ASSERT(parting(without.lines, play(plan, seed).lines, sim::TrueTime::end()) == "");
+    RC_ASSERT(parting(without.lines, run_plan(plan, seed).lines, sim::TrueTime::end()) == "");
   }));
 }
 

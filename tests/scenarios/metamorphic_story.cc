@@ -18,7 +18,6 @@ namespace keelson::scenarios {
 namespace {
 
 using namespace std::chrono_literals;
-using sim::Duration;
 
 constexpr const char* kBucket = "bucket";
 constexpr std::size_t kKeys = 2;

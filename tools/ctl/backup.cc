@@ -73,7 +73,7 @@ FileNames restored_names() {
   return {"IDENTITY", "IDENTITY.tmp", "KEYS_REQUIRED", "KEYS_REQUIRED.tmp", "LOCK", "state", "wal"};
 }
 
-FileNames names_in(const files::path& directory) {
+FileNames files_in(const files::path& directory) {
   FileNames names;
   std::error_code code;
   for (files::directory_iterator each(directory, code), end; each != end; each.increment(code)) {
@@ -85,7 +85,7 @@ FileNames names_in(const files::path& directory) {
 Result<void> check_has_only(const files::path& directory, const FileNames& allowed) {
   std::error_code code;
   if (!files::exists(directory, code)) return {};
-  if (files::is_directory(directory, code) && std::ranges::includes(allowed, names_in(directory))) {
+  if (files::is_directory(directory, code) && std::ranges::includes(allowed, files_in(directory))) {
     return {};
   }
   return Error{ErrorCode::invalid_argument,
@@ -120,7 +120,7 @@ Result<void> move_durably(const files::path& from, const files::path& to) {
 
 // The identity comes last: before it is there, the directory is no node's.
 Result<void> move_up(const files::path& from, const files::path& to) {
-  for (const std::string& name : names_in(from)) {
+  for (const std::string& name : files_in(from)) {
     if (name != "IDENTITY") TRY(move_durably(from / name, to / name));
   }
   TRY(move_durably(from / "IDENTITY", to / "IDENTITY"));

@@ -13,7 +13,7 @@ namespace {
 
 // A poll that gets its last answer again is no news. It joins the equal line since the latest news,
 // so the reader still sees what each poll said after every change.
-std::vector<OwnCall> folded(const std::vector<OwnCall>& calls) {
+std::vector<OwnCall> fold_calls(const std::vector<OwnCall>& calls) {
   std::vector<OwnCall> kept;
   std::map<std::size_t, std::size_t> repeats;     // By position among the kept ones.
   std::map<std::string, std::size_t> since_news;  // It has the position of each text.
@@ -57,7 +57,7 @@ std::vector<OwnCall> calls_and_faults(const Timeline& timeline) {
     if (event.fault) all.push_back({"", timeline.texts.all()[event.text], event.at, event.at});
   }
   std::ranges::stable_sort(all, {}, &OwnCall::called);
-  return folded(all);
+  return fold_calls(all);
 }
 
 std::string own_calls_as_text(const Timeline& timeline) {

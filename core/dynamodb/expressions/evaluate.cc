@@ -117,7 +117,7 @@ bool holds_in(const Test& test, const Item& item) {
   });
 }
 
-bool holds(const Test& test, const Item& item) {
+bool passes_test(const Test& test, const Item& item) {
   if (test.kind == Test::Kind::between) return holds_between(test, item);
   if (test.kind == Test::Kind::in) return holds_in(test, item);
   AttributeValue made[2];
@@ -348,7 +348,7 @@ bool holds(const Condition& condition, const Item& item) {
   std::vector<bool> results;
   for (const Condition::Step& step : condition.steps) {
     if (const Test* const test = std::get_if<Test>(&step)) {
-      results.push_back(holds(*test, item));
+      results.push_back(passes_test(*test, item));
       continue;
     }
     const Connective how = std::get<Connective>(step);

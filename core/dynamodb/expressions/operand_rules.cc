@@ -16,13 +16,13 @@ using Kind = Test::Kind;
 constexpr std::size_t kInOperandsMax = 100;
 
 // Types as a set of bits.
-constexpr unsigned only(AttributeType type) {
+constexpr unsigned just(AttributeType type) {
   return 1u << static_cast<unsigned>(type);
 }
 constexpr unsigned kNone = 0;  // A path has to stand there.
 constexpr unsigned kAll = (1u << kAttributeTypes) - 1;
-constexpr unsigned kOctets = only(AttributeType::string) | only(AttributeType::binary);
-constexpr unsigned kOrdered = kOctets | only(AttributeType::number);
+constexpr unsigned kOctets = just(AttributeType::string) | just(AttributeType::binary);
+constexpr unsigned kOrdered = kOctets | just(AttributeType::number);
 
 struct Rule {
   Kind kind;
@@ -44,7 +44,7 @@ constexpr Rule kComparators[] = {
 constexpr Rule kFunctions[] = {
     {Kind::attribute_exists, "attribute_exists", 1, kNone, kNone},
     {Kind::attribute_not_exists, "attribute_not_exists", 1, kNone, kNone},
-    {Kind::attribute_type, "attribute_type", 2, kAll, only(AttributeType::string)},
+    {Kind::attribute_type, "attribute_type", 2, kAll, just(AttributeType::string)},
     {Kind::begins_with, "begins_with", 2, kOctets, kOctets},
     {Kind::contains, "contains", 2, kAll, kAll},
 };
@@ -85,7 +85,7 @@ Result<void> check_operand(const Rule& rule, const Operand& operand, unsigned al
   }
   const AttributeType type =
       operand.kind == Operand::Kind::size ? AttributeType::number : operand.value.type;
-  if ((only(type) & allowed) != 0) return {};
+  if ((just(type) & allowed) != 0) return {};
   return wrong_operand(rule.name, name_of(type));
 }
 

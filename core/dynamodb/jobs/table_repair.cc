@@ -274,10 +274,10 @@ class IndexRepair {
   // The two rows are of different moments here, so a difference is only a suspicion.
   Result<void> check(const std::vector<Pair>& pairs, bool has_items) {
     // Each may have 400 KB.
-    static constexpr Knob<std::size_t> kRowsAtOnce{"dynamodb.index_repair.rows_at_once", 8, 2};
-    for (std::size_t first = 0; first < pairs.size(); first += kRowsAtOnce()) {
+    static constexpr Knob<std::size_t> kPairsAtOnce{"dynamodb.index_repair.rows_at_once", 8, 2};
+    for (std::size_t first = 0; first < pairs.size(); first += kPairsAtOnce()) {
       std::vector<Bytes> keys;
-      for (std::size_t i = first; i < std::min(first + kRowsAtOnce(), pairs.size()); ++i) {
+      for (std::size_t i = first; i < std::min(first + kPairsAtOnce(), pairs.size()); ++i) {
         keys.push_back(has_items ? pairs[i].entry_key : pairs[i].item_key);
       }
       TRY(const auto others, pass_.get_around_lost(keys));

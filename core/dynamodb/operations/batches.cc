@@ -180,7 +180,7 @@ Outcome<std::vector<BatchWrite>> parse_writes(const Members& request) {
   return validation("Too many items requested for the BatchWriteItem call");
 }
 
-void carry_out(const Context& context, const Call& call, std::size_t number, bool counts_capacity,
+void run_write(const Context& context, const Call& call, std::size_t number, bool counts_capacity,
                BatchWrite& write) {
   WriteRequest request{.actions = {write.action}, .needs_items = counts_capacity};
   if (!call.token.empty()) request.token = call.token + static_cast<char>(number);
@@ -243,7 +243,7 @@ Answer batch_write_item(const Context& context, const Call& call) {
   TaskGroup writers(context.scheduler);
   for (std::size_t i = 0; i < writes.size(); ++i) {
     writers.spawn("dynamodb batch", [&, i] {
-      carry_out(context, call, i, detail != CapacityDetail::none, writes[i]);
+      run_write(context, call, i, detail != CapacityDetail::none, writes[i]);
     });
   }
   if (!writers.join(call.deadline)) return internal_error("Some of the items may not be written");

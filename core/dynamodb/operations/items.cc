@@ -52,7 +52,8 @@ Item returned_values(const Returned& returned, const ItemAction& action, const W
   return {};
 }
 
-std::string answer_to(const Returned& returned, const ItemAction& action, const WrittenItem& item) {
+std::string answer_for(const Returned& returned, const ItemAction& action,
+                       const WrittenItem& item) {
   json::object answer;
   const Item values = returned_values(returned, action, item);
   if (!values.empty()) answer["Attributes"] = to_json(values);
@@ -67,7 +68,7 @@ std::string answer_to(const Returned& returned, const ItemAction& action, const 
   return json::serialize(answer);
 }
 
-Answer write_item(const Context& context, const Call& call, ItemAction::Kind kind) {
+Answer write_asked(const Context& context, const Call& call, ItemAction::Kind kind) {
   TRY(ItemAction action, parse_action(call.request, kind, true));
   return write_item(context, call, std::move(action));
 }
@@ -112,7 +113,7 @@ Answer write_item(const Context& context, const Call& call, ItemAction action) {
   request.sending = call.sending;
   request.actions.push_back(std::move(action));
   request.answer = [&](const std::vector<WrittenItem>& items) {
-    return answer_to(returned, request.actions[0], items[0]);
+    return answer_for(returned, request.actions[0], items[0]);
   };
   TRY(WriteOutcome outcome, write_items(context, request, call.deadline));
   if (!outcome.reasons.empty()) return *std::move(outcome.reasons[0]);
@@ -120,15 +121,15 @@ Answer write_item(const Context& context, const Call& call, ItemAction action) {
 }
 
 Answer put_item(const Context& context, const Call& call) {
-  return write_item(context, call, ItemAction::Kind::put);
+  return write_asked(context, call, ItemAction::Kind::put);
 }
 
 Answer update_item(const Context& context, const Call& call) {
-  return write_item(context, call, ItemAction::Kind::update);
+  return write_asked(context, call, ItemAction::Kind::update);
 }
 
 Answer delete_item(const Context& context, const Call& call) {
-  return write_item(context, call, ItemAction::Kind::remove);
+  return write_asked(context, call, ItemAction::Kind::remove);
 }
 
 Answer get_item(const Context& context, const Call& call) {

@@ -30,7 +30,7 @@ Refusal being_changed(const Table& table) {
                 table.name);
 }
 
-std::string describe(const Context& context, const Table& table, const TableSize& size,
+std::string table_json(const Context& context, const Table& table, const TableSize& size,
                      std::string_view status, std::string_view member) {
   json::object answer;
   answer.emplace(member, describe_table(table, context.options.region, status, size));
@@ -357,14 +357,14 @@ Answer create_table(const Context& context, const Call& call) {
   context.store.forget(table.name);
   TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
   if (!outcome.applied) return in_use("Table already exists: " + table.name);
-  return describe(context, table, {}, "CREATING", "TableDescription");
+  return table_json(context, table, {}, "CREATING", "TableDescription");
 }
 
 Answer describe_table(const Context& context, const Call& call) {
   TRY(const std::string name, table_name_of(call.request));
   TRY(const Table table, context.store.read(name, call.deadline));
   TRY(const TableSize size, read_size(context, table, call.deadline));
-  return describe(context, table, size, "ACTIVE", "Table");
+  return table_json(context, table, size, "ACTIVE", "Table");
 }
 
 Answer list_tables(const Context& context, const Call& call) {
@@ -400,7 +400,7 @@ Answer update_table(const Context& context, const Call& call) {
     TRY(apply_stream_specification(context, call, table, more));
     TRY(const TableSize size, read_size(context, table, call.deadline));
     TRY(const bool is_done, replace_table(context, table, std::move(more), call.deadline));
-    if (is_done) return describe(context, table, size, "UPDATING", "TableDescription");
+    if (is_done) return table_json(context, table, size, "UPDATING", "TableDescription");
   }
 }
 
@@ -422,7 +422,7 @@ Answer delete_table(const Context& context, const Call& call) {
     context.store.forget(name);
     TRY(const kv::BatchOutcome outcome, context.store.execute(std::move(batch), call.deadline));
     if (!outcome.applied) continue;
-    return describe(context, table, {}, "DELETING", "TableDescription");
+    return table_json(context, table, {}, "DELETING", "TableDescription");
   }
 }
 

@@ -112,7 +112,7 @@ const UnusedFeature* find_feature(std::string_view operation) {
 
 // Returns the value as text, for the comparison in setting_rule.h. An empty list or object is an
 // empty text.
-std::string text_of(const json::value& value) {
+std::string as_text(const json::value& value) {
   if (const std::optional<bool> flag = to_flag(value)) return *flag ? "true" : "false";
   if (value.is_string()) return std::string(value.get_string());
   const bool is_empty = (value.is_array() && value.get_array().empty()) ||
@@ -130,12 +130,12 @@ Outcome<void> refuse_features(std::string_view operation, const Members& request
   for (const auto& [key, value] : request.json()) {
     if (value.is_null()) continue;
     const std::string name(key);
-    if (treat(settings->rules, name, text_of(value)) == Treatment::refuse) return not_offered(name);
+    if (treat(settings->rules, name, as_text(value)) == Treatment::refuse) return not_offered(name);
     if (!value.is_object()) continue;
     for (const auto& [inner, inner_value] : value.get_object()) {
       const std::string path = name + "." + std::string(inner);
       if (inner_value.is_null()) continue;
-      if (treat(settings->rules, path, text_of(inner_value)) == Treatment::refuse) {
+      if (treat(settings->rules, path, as_text(inner_value)) == Treatment::refuse) {
         return not_offered(name);
       }
     }

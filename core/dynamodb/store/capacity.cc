@@ -33,7 +33,7 @@ std::int64_t entry_halves(const Table& table, const EntryChange& change) {
 }
 
 // 3 halves are 1.5; JSON's parser makes such numbers without our doing arithmetic on them.
-json::value units_to_json(std::int64_t halves) {
+json::value from_halves(std::int64_t halves) {
   if (halves % 2 == 0) return halves / 2;
   auto number = parse_json(std::to_string(halves / 2) + ".5");
   CHECK(number.has_value());
@@ -41,8 +41,8 @@ json::value units_to_json(std::int64_t halves) {
 }
 
 json::object of_units(std::int64_t halves, std::string_view kind) {
-  json::object object{{"CapacityUnits", units_to_json(halves)}};
-  if (!kind.empty()) object[std::string(kind) + "CapacityUnits"] = units_to_json(halves);
+  json::object object{{"CapacityUnits", from_halves(halves)}};
+  if (!kind.empty()) object[std::string(kind) + "CapacityUnits"] = from_halves(halves);
   return object;
 }
 

@@ -90,7 +90,7 @@ constexpr SubjectName kSubjects[] = {
 };
 
 constexpr Operation kNewBucket[] = {Operation::create_bucket};
-constexpr Operation kNewObject[] = {Operation::put_object, Operation::copy_object,
+constexpr Operation kCreations[] = {Operation::put_object, Operation::copy_object,
                                     Operation::create_multipart_upload};
 constexpr Operation kReplacing[] = {Operation::put_object, Operation::copy_object,
                                     Operation::complete_multipart_upload};
@@ -110,11 +110,11 @@ constexpr HeaderRight kHeaderRights[] = {
     {"x-amz-object-ownership", kNewBucket, "PutBucketOwnershipControls"},
     {"x-amz-bucket-object-lock-enabled", kNewBucket, "PutBucketObjectLockConfiguration", "false"},
     {"x-amz-bucket-object-lock-enabled", kNewBucket, "PutBucketVersioning", "false"},
-    {"x-amz-acl", kNewObject, "PutObjectAcl"},
-    {"x-amz-tagging", kNewObject, "PutObjectTagging"},
-    {"x-amz-object-lock-mode", kNewObject, "PutObjectRetention"},
-    {"x-amz-object-lock-retain-until-date", kNewObject, "PutObjectRetention"},
-    {"x-amz-object-lock-legal-hold", kNewObject, "PutObjectLegalHold"},
+    {"x-amz-acl", kCreations, "PutObjectAcl"},
+    {"x-amz-tagging", kCreations, "PutObjectTagging"},
+    {"x-amz-object-lock-mode", kCreations, "PutObjectRetention"},
+    {"x-amz-object-lock-retain-until-date", kCreations, "PutObjectRetention"},
+    {"x-amz-object-lock-legal-hold", kCreations, "PutObjectLegalHold"},
     {kBypass, kBypassing, "BypassGovernanceRetention", "false"},
     // The answer tells whether the object has this ETag.
     {"If-Match", kReplacing, "GetObject"},

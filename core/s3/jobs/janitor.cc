@@ -110,7 +110,7 @@ Outcome<void> check_places(BucketStore& store, const std::string& bucket,
 
 // Sets `holds` of each claim on a blob of the bucket. Suspends. Errors: those of the store.
 // Most owners are current objects, so only the others cost a look at old versions.
-Outcome<void> check_claims(BucketStore& store, const std::string& bucket,
+Outcome<void> vet_claims(BucketStore& store, const std::string& bucket,
                            std::vector<BlobClaim>& claims, const NextDeadline& deadline) {
   TRY(check_places(store, bucket, claims, current_places, deadline()));
   return check_places(store, bucket, claims, version_places, deadline());
@@ -279,7 +279,7 @@ Outcome<void> Janitor::judge_owners(const std::string& bucket, std::vector<Blob>
   for (const Blob& blob : blobs) {
     for (const BlobOwner& owner : blob.record.owners) claims.push_back({owner, blob.id});
   }
-  TRY(check_claims(context_.store, bucket, claims, [this] { return deadline(); }));
+  TRY(vet_claims(context_.store, bucket, claims, [this] { return deadline(); }));
   std::vector<Blob> unused, with_fewer_owners;
   auto claim = claims.begin();
   for (Blob& blob : blobs) {

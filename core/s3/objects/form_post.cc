@@ -34,7 +34,7 @@ std::string text_of(const json::value& value) {
 }
 
 // "2026-12-18T12:00:00.000Z" as "20261218T120000Z".
-std::optional<std::int64_t> parse_expiration(std::string_view text) {
+std::optional<std::int64_t> policy_expiry(std::string_view text) {
   std::string plain;
   for (const char c : text.substr(0, text.find('.'))) {
     if (c != '-' && c != ':') plain += c;
@@ -54,7 +54,7 @@ class Policy {
     const json::value* const expiration = document->get_object().if_contains("expiration");
     const json::value* const conditions = document->get_object().if_contains("conditions");
     if (expiration == nullptr || conditions == nullptr || !conditions->is_array()) return malformed;
-    const auto until = parse_expiration(text_of(*expiration));
+    const auto until = policy_expiry(text_of(*expiration));
     if (!until) return malformed;
     if (*until <= now_ms) return denied("Invalid according to Policy: Policy expired.");
     Policy policy;
@@ -163,7 +163,7 @@ class FileBody : public CheckedSource {
   std::uint64_t bytes_ = 0;
 };
 
-std::string field(const Form& form, std::string_view name) {
+std::string value_in(const Form& form, std::string_view name) {
   const std::string* const found = form.find(name);
   return found == nullptr ? std::string() : *found;
 }
@@ -171,12 +171,12 @@ std::string field(const Form& form, std::string_view name) {
 // Who has signed the form's policy. A form without one is everyone's.
 Outcome<access::Identity> identify(const Form& form, access::Callers& callers, Deadline deadline) {
   if (form.find("policy") == nullptr) return access::Identity();
-  auto identified = callers.identify({.algorithm = field(form, "x-amz-algorithm"),
-                                      .credential = field(form, "x-amz-credential"),
-                                      .date = field(form, "x-amz-date"),
-                                      .policy = field(form, "policy"),
-                                      .signature = field(form, "x-amz-signature")},
-                                     field(form, "x-amz-security-token"), deadline);
+  auto identified = callers.identify({.algorithm = value_in(form, "x-amz-algorithm"),
+                                      .credential = value_in(form, "x-amz-credential"),
+                                      .date = value_in(form, "x-amz-date"),
+                                      .policy = value_in(form, "policy"),
+                                      .signature = value_in(form, "x-amz-signature")},
+                                     value_in(form, "x-amz-security-token"), deadline);
   const auto* const failure = std::get_if<AuthFailure>(&identified);
   if (failure == nullptr) return std::get<access::Identity>(std::move(identified));
   switch (failure->error) {
@@ -238,8 +238,8 @@ HttpResponse answer(const Call& call, const Form& form, const std::string& key,
   const std::string& bucket = call.request.bucket;
   const std::string location = call.http.scheme() + std::string(call.http.headers.get("Host")) +
                                "/" + bucket + "/" + percent_encode(key, /*keep_slash=*/true);
-  std::string redirect = field(form, "success_action_redirect");
-  if (redirect.empty()) redirect = field(form, "redirect");
+  std::string redirect = value_in(form, "success_action_redirect");
+  if (redirect.empty()) redirect = value_in(form, "redirect");
   if (redirect.starts_with("http://") || redirect.starts_with("https://")) {
     const char joint = redirect.contains('?') ? '&' : '?';
     return {.status = 303,
@@ -248,7 +248,7 @@ HttpResponse answer(const Call& call, const Form& form, const std::string& key,
                                          "&etag=" + percent_encode(etag)}}};
   }
   HttpResponse response{.status = 204};
-  const std::string status = field(form, "success_action_status");
+  const std::string status = value_in(form, "success_action_status");
   if (status == "200") response.status = 200;
   if (status == "201") {
     XmlWriter xml("PostResponse");
@@ -291,7 +291,7 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
     bytes_min = policy.bytes_min();
     bytes_max = std::min(bytes_max, policy.bytes_max());
   }
-  const std::string key = field(form, "key");
+  const std::string key = value_in(form, "key");
   if (key.empty()) return Refusal{error::invalid_argument, "The form has no field key."};
   TRY(check_key(key));
   Request request{.bucket = call.request.bucket,
@@ -304,7 +304,7 @@ Answer post_object(const Context& context, const Call& call, access::Callers* ca
   // The PUT has the form's fields as its headers, so it knows neither the browser nor the
   // signature.
   access::Facts known = access::facts_of(call.http);
-  known.merge(facts_of_signed_form(field(form, "x-amz-date"), date::to_show(call.clock)));
+  known.merge(facts_of_signed_form(value_in(form, "x-amz-date"), date::to_show(call.clock)));
   TRY(judge(context, who, Call{put, request, call.id, call.clock, call.first_deadline},
             std::move(known)));
   Body body(put.headers, form, unauthenticated(put), {.bytes_max = bytes_max});

@@ -28,7 +28,7 @@ Refusal bad_digest(std::string_view name) {
           "The " + std::string(name) + " you specified did not match what we received."};
 }
 
-Refusal refusal_of(const ChunkFailure& failure) {
+Refusal chunk_error(const ChunkFailure& failure) {
   switch (failure.error) {
     case ChunkError::malformed: return {error::incomplete_body, "aws-chunked: " + failure.message};
     case ChunkError::malformed_trailer: return {error::malformed_trailer};
@@ -38,7 +38,7 @@ Refusal refusal_of(const ChunkFailure& failure) {
   return {};
 }
 
-Refusal refusal_of(const Error& failure) {
+Refusal chunk_error(const Error& failure) {
   switch (failure.code) {
     case ErrorCode::timed_out: return {error::request_timeout};
     case ErrorCode::connection_lost: return {error::incomplete_body};
@@ -167,7 +167,7 @@ Outcome<Bytes> Body::next(Deadline) {
 Outcome<void> Body::read(Bytes& bytes) {
   while (true) {
     Result<Bytes> piece = source_.next(Deadline::never());
-    if (!piece) return refusal_of(piece.error());
+    if (!piece) return chunk_error(piece.error());
     const bool is_end = piece->empty();
     if (decoder_) {
       TRY(decode(*piece, bytes));
@@ -185,7 +185,7 @@ Outcome<void> Body::read(Bytes& bytes) {
 
 Outcome<void> Body::decode(BytesView piece, Bytes& bytes) {
   const auto failure = piece.empty() ? decoder_->finish() : decoder_->put(piece, bytes);
-  if (failure) return refusal_of(*failure);
+  if (failure) return chunk_error(*failure);
   return {};
 }
 

@@ -8,11 +8,7 @@
 #include "core/base/number.h"
 #include "core/http/http.h"
 
-namespace keelson::api {
-
-template class JsonMembers<sqs::Members, sqs::Refusal>;
-
-}  // namespace keelson::api
+template class keelson::api::JsonMembers<keelson::api::sqs::Members, keelson::api::sqs::Refusal>;
 
 namespace keelson::api::sqs {
 

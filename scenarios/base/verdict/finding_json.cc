@@ -9,7 +9,6 @@
 
 // These names are members in the output of --json.
 namespace keelson::sim {
-BOOST_DESCRIBE_STRUCT(Rate, (), (failed, runs))
 BOOST_DESCRIBE_STRUCT(TrueTime, (), (ns))
 }  // namespace keelson::sim
 

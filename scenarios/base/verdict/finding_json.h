@@ -2,10 +2,15 @@
 // throws as Boost.JSON does. A member that an earlier release lacks gets its default.
 #pragma once
 
+#include <boost/describe/class.hpp>
 #include <boost/json/value_from.hpp>
 #include <boost/json/value_to.hpp>
 
 #include "scenarios/base/verdict/ledger.h"
+
+namespace keelson::sim {
+BOOST_DESCRIBE_STRUCT(Rate, (), (failed, runs))
+}  // namespace keelson::sim
 
 namespace keelson::scenarios {
 

@@ -28,7 +28,7 @@ std::string cookie_in(const HttpField& field, const std::string& name) {
   return field.value.substr(begin, field.value.find(';') - begin);
 }
 
-HttpRequest encode(const AdminRequest& request, const AdminSession& session) {
+HttpRequest to_http(const AdminRequest& request, const AdminSession& session) {
   HttpRequest encoded{.method = request.method,
                       .target = "/admin/api/v1/" + request.endpoint,
                       .headers = {{"Content-Type", "application/json"}},
@@ -81,7 +81,7 @@ AdminSending AdminClient::send(std::size_t node, const AdminRequest& request,
   };
   const Exchange got =
       send_request(env_, {machine_.world(), node, kAdminPort, Endpoint::Access::direct},
-                   encode(request, session), Deadline::in(env_.clock, kSendingTime),
+                   to_http(request, session), Deadline::in(env_.clock, kSendingTime),
                    {manners, &connections_[node],
                     fmt::format("{} {} by {}", sending.what, request.body, session.who), read});
   sending.end = machine_.world().now();
@@ -131,7 +131,7 @@ AdminSession AdminClient::log_in(const std::string& who, std::vector<AdminSendin
       .body = fmt::format(R"({{"access_key":"{0}","secret_key":"the secret of {0}"}})", who)};
   AdminSending sending = begin(node, "POST auth/login");
   const Exchange result = send_request(
-      env_, {machine_.world(), node, kAdminPort, Endpoint::Access::direct}, encode(request, {}),
+      env_, {machine_.world(), node, kAdminPort, Endpoint::Access::direct}, to_http(request, {}),
       Deadline::in(env_.clock, kSendingTime), {.connection = &connections_[node]});
   sending.end = machine_.world().now();
   if (result.end != CallResult::End::answered) return {};

@@ -14,7 +14,7 @@ namespace keelson::scenarios {
 namespace {
 
 // "PUT /bucket/a, If-None-Match: *".
-std::string say(const HttpRequest& request) {
+std::string line_of(const HttpRequest& request) {
   std::string words = request.method + " " + request.target;
   for (const HttpField& field : request.headers) words += ", " + field.name + ": " + field.value;
   return words;
@@ -67,14 +67,14 @@ S3Told ask_s3(const S3Asking& asking, S3Session& session, const HttpRequest& req
   const Exchange result =
       send_request(session.env, {asking.world, session.node, kS3Port}, request,
                    Deadline::in(session.env.clock, asking.patience),
-                   {manners, &session.connections[session.node], say(request), read});
+                   {manners, &session.connections[session.node], line_of(request), read});
   if (asking.are_requests_valid && !has_cause(told, asking.world))
-    asking.report.fail("s3 protocol", told.error, say(request) + " got " + told.response.body,
+    asking.report.fail("s3 protocol", told.error, line_of(request) + " got " + told.response.body,
                        asking.world.now());
   const bool is_bad = told.status == 0 || told.status >= 500;
   if (!is_bad) return told;
   session.failure =
-      fmt::format("{} at n{} got {}", say(request), session.node,
+      fmt::format("{} at n{} got {}", line_of(request), session.node,
                   told.status == 0 ? "no whole answer: " + result.why
                                    : fmt::format("{} {}", told.status, told.response.body));
   session.node = 1 + session.node % asking.nodes;

@@ -13,7 +13,7 @@ namespace keelson::scenarios::model {
 
 namespace {
 
-std::size_t count_in(const Replicas& voters, const Replicas& replicas) {
+std::size_t how_many(const Replicas& voters, const Replicas& replicas) {
   return std::ranges::count_if(voters, [&](Replica each) { return contains(replicas, each); });
 }
 
@@ -40,13 +40,13 @@ bool contains(const Replicas& replicas, Replica replica) {
 }
 
 bool Voters::is_quorum(const Replicas& replicas) const {
-  return 2 * count_in(incoming, replicas) > incoming.size() &&
-         (outgoing.empty() || 2 * count_in(outgoing, replicas) > outgoing.size());
+  return 2 * how_many(incoming, replicas) > incoming.size() &&
+         (outgoing.empty() || 2 * how_many(outgoing, replicas) > outgoing.size());
 }
 
 bool Voters::is_blocked_by(const Replicas& replicas) const {
-  return 2 * count_in(incoming, replicas) >= incoming.size() ||
-         (!outgoing.empty() && 2 * count_in(outgoing, replicas) >= outgoing.size());
+  return 2 * how_many(incoming, replicas) >= incoming.size() ||
+         (!outgoing.empty() && 2 * how_many(outgoing, replicas) >= outgoing.size());
 }
 
 std::string_view name_of(Kind kind) {

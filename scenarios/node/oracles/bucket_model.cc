@@ -24,7 +24,7 @@ bool is_read(Kind kind) {
   return kind == Kind::get || kind == Kind::expect || kind == Kind::list;
 }
 
-std::string describe(const BucketCall& call) {
+std::string call_text(const BucketCall& call) {
   switch (call.kind) {
     case Kind::get: return fmt::format("get {}", call.keys[0]);
     case Kind::expect: return fmt::format("expect {} to have {}", call.keys[0], call.expected);
@@ -43,7 +43,7 @@ std::string describe(const BucketCall& call) {
   check_failed("known kind of call", __FILE__, __LINE__);
 }
 
-std::string describe(const BucketCall& call, const BucketAnswer& answer) {
+std::string call_text(const BucketCall& call, const BucketAnswer& answer) {
   if (call.kind == Kind::get) return answer.etag.value_or("nothing");
   if (call.kind == Kind::list) {
     return fmt::format("[{}]{}", fmt::join(answer.entries, ", "),
@@ -56,9 +56,9 @@ std::string describe(const BucketCall& call, const BucketAnswer& answer) {
 
 std::string describe(const BucketOperation& operation) {
   const std::string answer = operation.outcome == Outcome::ok
-                                 ? describe(operation.call, operation.answer)
+                                 ? call_text(operation.call, operation.answer)
                                  : name_of(operation.outcome);
-  return fmt::format("{} {}: {}", operation.who, describe(operation.call), answer);
+  return fmt::format("{} {}: {}", operation.who, call_text(operation.call), answer);
 }
 
 BucketAnswer page_of(const std::map<std::string, std::string>& objects, const BucketCall& call) {

@@ -13,17 +13,17 @@ namespace {
 
 using EntryStatus = kv::CommandResult::Status;
 
-kv::KeyRange keys_of(const kv::Mutation& mutation) {
+kv::KeyRange range_of(const kv::Mutation& mutation) {
   return {mutation.key, mutation.key + '\0'};
 }
 
-kv::KeyRange keys_of(const kv::Condition& condition) {
+kv::KeyRange range_of(const kv::Condition& condition) {
   const bool is_range = condition.kind == kv::Condition::Kind::range_is;
   return {condition.key, is_range ? condition.end : condition.key + '\0'};
 }
 
 bool has_locked(const kv::Prepare& prepare, const kv::KeyRange& keys, bool counts_reads) {
-  const auto meets = [&](const auto& one) { return keys_of(one).intersects(keys); };
+  const auto meets = [&](const auto& one) { return range_of(one).intersects(keys); };
   return std::ranges::any_of(prepare.mutations, meets) ||
          (counts_reads && std::ranges::any_of(prepare.conditions, meets));
 }
@@ -37,14 +37,14 @@ std::map<Bytes, std::uint64_t> take_out(std::map<Bytes, std::uint64_t>& rows,
   return taken;
 }
 
-bool is_met(const std::map<Bytes, std::uint64_t>& rows, const kv::Condition& condition) {
+bool rows_meet(const std::map<Bytes, std::uint64_t>& rows, const kv::Condition& condition) {
   using enum kv::Condition::Kind;
   auto row = rows.lower_bound(condition.key);
   const bool is_present = row != rows.end() && row->first == condition.key;
   if (condition.kind == version_is) return is_present && row->second == condition.version;
   if (condition.kind != range_is) return is_present == (condition.kind == exists);
   kv::RangeDigest digest;
-  for (const auto keys = keys_of(condition); row != rows.end() && keys.contains(row->first); ++row)
+  for (const auto keys = range_of(condition); row != rows.end() && keys.contains(row->first); ++row)
     digest.add(row->first, row->second);
   return digest.value() == condition.version;
 }
@@ -83,7 +83,7 @@ void EntryChecks::take(const kv::Batch& batch, const kv::BatchResult& result) {
   if (!is_new && outcome.version != stamp_.value) return;
   check_conditions(batch.conditions, outcome.applied ? SIZE_MAX : outcome.failed_condition);
   if (!outcome.applied) return;
-  for (const kv::Mutation& one : batch.mutations) check_access(keys_of(one), /*writes=*/true);
+  for (const kv::Mutation& one : batch.mutations) check_access(range_of(one), /*writes=*/true);
   write(batch.mutations, stamp_);
 }
 
@@ -94,7 +94,7 @@ void EntryChecks::take(const kv::Prepare& prepare, const kv::CommandResult& resu
     check_conditions(prepare.conditions, result.failed_condition);
   if (result.status != EntryStatus::done || group_->locks.contains(prepare.transaction)) return;
   check_conditions(prepare.conditions, SIZE_MAX);
-  for (const kv::Mutation& one : prepare.mutations) check_access(keys_of(one), /*writes=*/true);
+  for (const kv::Mutation& one : prepare.mutations) check_access(range_of(one), /*writes=*/true);
   group_->locks[prepare.transaction] = {prepare, stamp_};
 }
 
@@ -170,8 +170,9 @@ void EntryChecks::take(const kv::OwnRange& own, const kv::CommandResult& /*resul
 void EntryChecks::check_conditions(const std::vector<kv::Condition>& conditions,
                                    std::size_t failed) {
   for (std::size_t i = 0; i < conditions.size() && i <= failed; ++i) {
-    check_access(keys_of(conditions[i]), /*writes=*/false);
-    demand(is_met(group_->rows, conditions[i]) == (i < failed), "a condition has a wrong outcome");
+    check_access(range_of(conditions[i]), /*writes=*/false);
+    demand(rows_meet(group_->rows, conditions[i]) == (i < failed),
+           "a condition has a wrong outcome");
   }
 }
 

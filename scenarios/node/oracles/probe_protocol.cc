@@ -12,7 +12,7 @@ namespace keelson::scenarios {
 
 namespace {
 
-constexpr std::string_view kNotFound = R"({"error":"not_found"})";
+constexpr std::string_view kNoRoute = R"({"error":"not_found"})";
 constexpr std::string_view kMethodNotAllowed =
     R"({"error":"method_not_allowed","message":"only GET or HEAD supported"})";
 
@@ -21,19 +21,19 @@ std::string probe_base(std::string_view listener) {
 }
 
 // One row of the table: what goes with a status.
-struct Row {
+struct ProbeRow {
   int status = 0;
   std::string_view body;
   bool is_json = false;
 };
 
 // The rows that are allowed for a probe of this kind; empty: only 200 is forbidden.
-std::vector<Row> allowed_rows(const ProbeCall& call) {
+std::vector<ProbeRow> allowed_rows(const ProbeCall& call) {
   const bool reads = call.method == "GET" || call.method == "HEAD";
   const bool asks_for_leader = call.target.expectation == ProbeExpectation::leader;
-  const Row ok{200, "ok\n", false};
-  const Row method_not_allowed{405, kMethodNotAllowed, true};
-  const Row not_found{404, kNotFound, true};
+  const ProbeRow ok{200, "ok\n", false};
+  const ProbeRow method_not_allowed{405, kMethodNotAllowed, true};
+  const ProbeRow not_found{404, kNoRoute, true};
   switch (call.target.expectation) {
     case ProbeExpectation::liveness: return {reads ? ok : method_not_allowed};
     case ProbeExpectation::leader:
@@ -47,7 +47,7 @@ std::vector<Row> allowed_rows(const ProbeCall& call) {
   check_failed("known expectation", __FILE__, __LINE__);
 }
 
-std::vector<HttpField> headers_of_row(const Row& row) {
+std::vector<HttpField> headers_of_row(const ProbeRow& row) {
   std::vector<HttpField> headers = {
       {"Content-Type",
        row.is_json ? "application/json; charset=utf-8" : "text/plain; charset=utf-8"},
@@ -68,13 +68,13 @@ std::optional<ProbeViolation> judge_whole_answer(const ProbeCall& call, const Ca
         fmt::format("{} answered {} on its {} listener to {} {}: {}", call.node, response.status,
                     call.listener, call.method, call.target.target, why)};
   };
-  const std::vector<Row> rows = allowed_rows(call);
+  const std::vector<ProbeRow> rows = allowed_rows(call);
   if (rows.empty() && response.status != 200) return std::nullopt;
   if (rows.empty()) return violation("odd path answered 200", "it is no probe path");
-  const auto row = std::ranges::find(rows, response.status, &Row::status);
+  const auto row = std::ranges::find(rows, response.status, &ProbeRow::status);
   if (row == rows.end()) {
     std::string allowed;
-    for (const Row& candidate : rows) allowed += fmt::format(" {}", candidate.status);
+    for (const ProbeRow& candidate : rows) allowed += fmt::format(" {}", candidate.status);
     return violation(fmt::format("status {}", response.status), "allowed:" + allowed);
   }
   for (const auto& [name, value] : headers_of_row(*row)) {

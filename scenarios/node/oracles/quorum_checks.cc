@@ -14,7 +14,7 @@ namespace keelson::scenarios {
 namespace {
 
 // How long what a leader has in its log may be unknown outside: until it is sent, or durable there.
-constexpr sim::Duration kPatience = std::chrono::milliseconds(500);
+constexpr sim::Duration kQuorumWait = std::chrono::milliseconds(500);
 
 std::string names_of(const std::set<NodeId>& nodes) {
   std::string text;
@@ -172,7 +172,7 @@ void QuorumChecks::judge_election(GroupId id, raft::Term term, Election& electio
 }
 
 void QuorumChecks::judge_older_than(sim::TrueTime now) {
-  for (; !to_judge_.empty() && to_judge_.front().at + kPatience < now; to_judge_.pop_front()) {
+  for (; !to_judge_.empty() && to_judge_.front().at + kQuorumWait < now; to_judge_.pop_front()) {
     judge(to_judge_.front());
   }
 }

@@ -12,7 +12,6 @@ namespace keelson::scenarios::requests {
 namespace {
 
 using std::chrono::milliseconds;
-using tours::Answer;
 using tours::Style;
 
 constexpr int kSendingsMax = 14;
@@ -176,14 +175,14 @@ std::int64_t Client::run_operation(std::uint64_t seed, const std::optional<Calle
 
 // May let other operations run between the reads of this write and its first batch. It must then
 // act as if it had come after them. Returns nothing if the write has yet to be made.
-std::optional<Answer> Client::send_overtaken(const Request& request) {
+std::optional<tours::Answer> Client::send_overtaken(const Request& request) {
   if (hold_ == nullptr || hold_->write || has_other_callers_ || operation_->needs != 0) return {};
   if (std::ranges::count(rivals_, operation_) == 0) rivals_.push_back(operation_);
   const bool is_drawn = lagging_.chance(operation_->weight < kBasicWeight ? 800'000 : 300'000);
   if (!is_drawn || !takes_effect_at_once(request)) return {};
   *hold_ = {.write = request};
   sender_->keep_to(2);
-  std::optional<Answer> answer;
+  std::optional<tours::Answer> answer;
   TaskGroup fibers(env_.scheduler);
   fibers.spawn("overtaken", [&] { answer = sender_->send(signed_by_caller(request)); });
   // The batch may be a job's, so a write that needs none gets the time to end.
@@ -283,25 +282,25 @@ bool Client::send(Request request, const Model& model, bool writes) {
   if (is_calm_ && sent.service == Service::s3 && dice_->one_in(6)) name_bucket_in_host(sent);
   if (dice_->one_in(30) && !(writes && is_calm_)) {
     // A malformed write that is refused must change nothing. The model cannot follow any other.
-    const Answer answer = sender_->send_variant(sent);
-    is_lost_ = writes && (answer.kind == Answer::Kind::unknown || answer.status < 400);
+    const tours::Answer answer = sender_->send_variant(sent);
+    is_lost_ = writes && (answer.kind == tours::Answer::Kind::unknown || answer.status < 400);
     if (is_lost_) return false;
   }
-  std::optional<Answer> overtaken = writes ? send_overtaken(request) : std::nullopt;
+  std::optional<tours::Answer> overtaken = writes ? send_overtaken(request) : std::nullopt;
   // The write in doubt may take effect in the middle of one read, but not of two.
   bool may_be_torn = is_in_doubt;
   for (int sending = 1; sending <= kSendingsMax; ++sending) {
     if (is_stopping_ || is_lost_) return false;
-    Answer answer = overtaken ? *std::exchange(overtaken, {}) : sender_->send(sent);
+    tours::Answer answer = overtaken ? *std::exchange(overtaken, {}) : sender_->send(sent);
     // A slow copy is refused in the body of a 200.
     if (is_calm_ && answer.status == 200 && !get(request.headers, "x-amz-copy-source").empty())
-      answer.kind = Answer::Kind::final;
-    if (answer.kind == Answer::Kind::unknown && is_calm_) break;
-    if (answer.kind == Answer::Kind::unknown && writes) {
+      answer.kind = tours::Answer::Kind::final;
+    if (answer.kind == tours::Answer::Kind::unknown && is_calm_) break;
+    if (answer.kind == tours::Answer::Kind::unknown && writes) {
       doubt(request, model);
       return false;
     }
-    if (answer.kind == Answer::Kind::final) {
+    if (answer.kind == tours::Answer::Kind::final) {
       const std::string objection = check(request, model, answer);
       if (writes && answer.status < 400) ++writes_served_;
       if (objection.empty()) return answer.status < 400 && !is_in_doubt && !is_lost_;
@@ -354,15 +353,15 @@ void Client::repeat_writes() {
 // The account stays as it is, so a later read shows a repetition that has acted.
 void Client::repeat(const AnsweredWrite& write) {
   if (is_lost_ || is_stopping_ || report_.failed()) return;
-  const Answer answer = sender_->send(write.request);
+  const tours::Answer answer = sender_->send(write.request);
   if (answer.status == 500 && answer.body.find("answer is no longer kept") != Bytes::npos &&
       KnobSource::wants_small(api::dynamodb::kAnswersBudget.name)) {
     return report_.reached("requests: the answer to a retry was gone");
   }
-  if (answer.kind != Answer::Kind::final) {
+  if (answer.kind != tours::Answer::Kind::final) {
     if (is_calm_) return fail(write.request, "a cluster without faults should serve it");
     // It may arrive when its table or queue has been replaced.
-    is_lost_ = answer.kind == Answer::Kind::unknown;
+    is_lost_ = answer.kind == tours::Answer::Kind::unknown;
     return;
   }
   report_.count("drawn writes repeated");
@@ -378,7 +377,7 @@ void Client::doubt(const Request& request, const Model& model) {
   is_lost_ = must.is_lost;
 }
 
-std::string Client::check(const Request& request, const Model& model, const Answer& answer) {
+std::string Client::check(const Request& request, const Model& model, const tours::Answer& answer) {
   seen_ = leaves_of(request, answer);
   const auto objection_of = [&](Account& account) {
     Prediction must(account, caller_, request, &seen_);

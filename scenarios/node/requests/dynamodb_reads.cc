@@ -347,7 +347,7 @@ Term draw_ranges(Dice& dice, const Search& search) {
   return rest.name.empty() ? call("NOT", first) : call(dice.one_of("AND|OR"), first, rest);
 }
 
-std::string draw_statement(Dice& dice, Search& search, Writer& writer) {
+std::string draw_select(Dice& dice, Search& search, Writer& writer) {
   const Term partitions = draw_key_test(dice, search, 0, "=|=|IN|IN|>=|");
   search.condition = both(partitions, draw_ranges(dice, search));
   Term filter = dice.one_in(3) ? draw_condition(dice, search.dialect, search.example) : Term();
@@ -372,7 +372,7 @@ void select_items(Client& client) {
   Search search = draw_search(client, "PartiQLSelect");
   search.dialect = Dialect::partiql;
   Writer writer(client.dice(), search.dialect);
-  const std::string statement = draw_statement(client.dice(), search, writer);
+  const std::string statement = draw_select(client.dice(), search, writer);
   const std::string limit = client.dice().maybe(3, "2|5");
   std::string token;
   Rows left;

@@ -38,7 +38,7 @@ std::int64_t magnitude(Text test, const std::string& text) {
   return std::stoll(is_like(text, "*.?") ? replaced(text, ".", "") : text + "0");
 }
 
-bool passes(Text test, const std::string& fact, const std::string& value) {
+bool fact_fits(Text test, const std::string& fact, const std::string& value) {
   if (test == "Null") return value == "false";
   if (test.starts_with("Numeric") || test.starts_with("Date")) {
     const std::int64_t excess = magnitude(test, fact) - magnitude(test, value);
@@ -54,8 +54,8 @@ bool is_met(const Condition& condition, const Fields& facts, bool denies) {
   for (const std::string& member : entries_of(get(facts, condition.key))) {
     bool matches = false;
     for (const std::string& value : condition.values)
-      matches |=
-          passes(condition.test, member, resolved(value, facts, denies && is_negated(condition)));
+      matches |= fact_fits(condition.test, member,
+                           resolved(value, facts, denies && is_negated(condition)));
     if ((matches != is_negated(condition)) != needs_all) return !needs_all;
   }
   return needs_all;
@@ -205,7 +205,7 @@ constexpr ConditionRow kImpossible[] = {
     {"aws:SourceVpc", "StringEquals", "vpc-1"},
     {"kms:ViaService", "StringEquals", "s3"}};
 
-Condition draw_condition(Dice& dice, const ConditionRow& row) {
+Condition draw_clause(Dice& dice, const ConditionRow& row) {
   if (dice.one_in(8)) return {"Null", std::string(row.key), {dice.one_of("true|false")}};
   Condition condition{
       concat({dice.one_of(row.tests), dice.maybe(5, "IfExists")}), std::string(row.key), {}};
@@ -249,13 +249,13 @@ Statement draw_statement(Dice& dice, const ResourceType& type, Text name) {
   } while (dice.one_in(4));
   if (dice.one_in(2))
     statement.conditions.push_back(
-        draw_condition(dice, kGlobalKeys[dice.below(std::size(kGlobalKeys))]));
+        draw_clause(dice, kGlobalKeys[dice.below(std::size(kGlobalKeys))]));
   for (int attempt = type.service == "s3" ? 1 : 5; attempt > 0; --attempt) {
     const ConditionRow& row = kKeysOfActions[dice.below(std::size(kKeysOfActions))];
     const Texts actions = entries_of(row.actions);
     if (!is_among(actions[0].substr(actions[0].find(':') + 1), type.actions)) continue;
     statement.actions = {actions};
-    statement.conditions.push_back(draw_condition(dice, row));
+    statement.conditions.push_back(draw_clause(dice, row));
     break;
   }
   return statement;
@@ -315,7 +315,7 @@ std::vector<Condition> draw_conditions_for(Dice& dice, const Question& question)
       rows.push_back(&row);
   }
   const ConditionRow* const row = rows[dice.below(rows.size())];
-  return row == nullptr ? std::vector<Condition>() : std::vector{draw_condition(dice, *row)};
+  return row == nullptr ? std::vector<Condition>() : std::vector{draw_clause(dice, *row)};
 }
 
 // The first question gets a Deny or a condition, and the others are allowed by name. So a node

@@ -78,12 +78,12 @@ class Results {
 
 // --- sending ---
 
-struct Sending {
+struct Offered {
   Message message;
   std::string delay;
 };
 
-Sending draw_sending(Client& client, bool is_ordered) {
+Offered draw_sending(Client& client, bool is_ordered) {
   Dice& dice = client.dice();
   Message message;
   message.body = dice.one_in(4) ? dice.one_of("same|später") : client.unique_text();
@@ -99,7 +99,7 @@ Sending draw_sending(Client& client, bool is_ordered) {
   return {message, dice.maybe(is_ordered ? 20 : 5, "0|0|600|900|901")};
 }
 
-std::string error_of(const Queue& queue, const Sending& sending, bool is_batch) {
+std::string send_error(const Queue& queue, const Offered& sending, bool is_batch) {
   const auto& [message, delay] = sending;
   std::size_t bytes = message.body.size();
   for (const auto& [name, each] : message.attributes)
@@ -115,16 +115,16 @@ std::string error_of(const Queue& queue, const Sending& sending, bool is_batch) 
 }
 
 void predict_sends(Prediction& must, const std::string& name,
-                   const std::vector<Sending>& sendings) {
+                   const std::vector<Offered>& sendings) {
   const Queue* const queue = open_queue(must, name);
   if (queue == nullptr) return;
   Results results(must);
-  for (const Sending& each : sendings) {
-    const std::string error = error_of(*queue, each, results.is_batch());
+  for (const Offered& each : sendings) {
+    const std::string error = send_error(*queue, each, results.is_batch());
     if (must.refuse_if(is_fifo(name) && !error.empty(), error)) return;
   }
-  for (const Sending& each : sendings) {
-    if (const std::string error = error_of(*queue, each, results.is_batch()); !error.empty()) {
+  for (const Offered& each : sendings) {
+    if (const std::string error = send_error(*queue, each, results.is_batch()); !error.empty()) {
       results.add(error);
       continue;
     }
@@ -145,7 +145,7 @@ void predict_sends(Prediction& must, const std::string& name,
 
 void send_messages(Client& client) {
   const std::string name = draw_queue(client);
-  std::vector<Sending> sendings;
+  std::vector<Offered> sendings;
   std::vector<Fields> entries;
   for (std::int64_t left = client.dice().number("1|1|1|2|4"); left > 0; --left) {
     const auto& [message, delay] = sendings.emplace_back(draw_sending(client, is_fifo(name)));

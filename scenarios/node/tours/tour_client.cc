@@ -46,7 +46,7 @@ std::string error_code_of(const Bytes& body) {
   return "";
 }
 
-Answer::Kind kind_of(const Answer& answer) {
+Answer::Kind fate_of(const Answer& answer) {
   using enum Answer::Kind;
   const auto has = [&](std::string_view sign) { return answer.text.find(sign) != Bytes::npos; };
   if (has("x-keelson-outcome: unknown") || has(R"("outcome":"unknown")")) return unknown;
@@ -90,7 +90,7 @@ Answer read_answer(const Request& request, const CallResult& result) {
     answer.text += api::to_lower(name) + ": " + value + "\n";
   answer.text += "\n" + response.body;
   if (response.status >= 400) answer.code = error_code_of(response.body);
-  answer.kind = kind_of(answer);
+  answer.kind = fate_of(answer);
   if (request.method != "HEAD") answer.flaw = flaw_of(response, answer.code);
   return answer;
 }
@@ -115,7 +115,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration kPatience = milliseconds(2500);
+constexpr Duration kStepWait = milliseconds(2500);
 constexpr Duration kVariantPatience = milliseconds(500);
 constexpr int kAttemptsMax = 14;
 
@@ -228,7 +228,7 @@ bool TourClient::take_step(const Tour& tour, const Step& written) {
   }
   vary_step(*step);
   for (int attempt = 1; attempt <= kAttemptsMax && world_.now() < end_; ++attempt) {
-    Answer answer = send(step->request, step->goes_to_n2 ? 2 : draw_node(), kPatience);
+    Answer answer = send(step->request, step->goes_to_n2 ? 2 : draw_node(), kStepWait);
     if (!answer.code.empty() && answer.code == step->expected.code)
       answer.kind = Answer::Kind::final;
     if (answer.kind == Answer::Kind::unknown && !step->only_reads) {
@@ -282,7 +282,7 @@ Answer TourClient::send_variant(Request request) {
 }
 
 Answer TourClient::send(const Request& request) {
-  return send(request, draw_node(), kPatience);
+  return send(request, draw_node(), kStepWait);
 }
 
 Answer TourClient::send(const Request& request, std::size_t node, Duration patience,
@@ -318,7 +318,7 @@ Answer TourClient::send(const Request& request, std::size_t node, Duration patie
 
   watch_clocks(node);
   last_exchange_ = fmt::format("{} at {} got {}", words, address, summary);
-  if (answer.kind != Answer::Kind::final) avoided_until_[node] = world_.now() + kPatience;
+  if (answer.kind != Answer::Kind::final) avoided_until_[node] = world_.now() + kStepWait;
   if (!answer.flaw.empty())
     report_.fail("tour", answer.flaw, answer.flaw + ": " + last_exchange_, world_.now());
   return answer;

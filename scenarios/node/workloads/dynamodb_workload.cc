@@ -271,7 +271,7 @@ constexpr const char* kEndsAt =
     R"({"TableName":"leases","TimeToLiveSpecification":{"AttributeName":"ends","Enabled":true}})";
 
 // Further from now than clocks are ever apart.
-constexpr std::int64_t kDay = 86'400;
+constexpr std::int64_t kOneDay = 86'400;
 
 // "2/17": the client, and which of all leases.
 std::string owner_of(const std::string& lease) {
@@ -320,7 +320,7 @@ void DynamoDbLeaseWorkload::work(Client& client) {
 
 // A lease that is kept outlasts the run.
 std::int64_t DynamoDbLeaseWorkload::lease_s() const {
-  return do_days_pass_ ? 2000 * kDay : kDay;
+  return do_days_pass_ ? 2000 * kOneDay : kOneDay;
 }
 
 std::vector<std::string> DynamoDbLeaseWorkload::draw_puts(Client& client,
@@ -373,7 +373,7 @@ void DynamoDbLeaseWorkload::end_and_renew(Client& client) {
   const std::string lease =
       *std::next(own.begin(), static_cast<std::ptrdiff_t>(client.chance.choose(own.size())));
   kept_.erase(lease);
-  const Renewal ending = set_end(client, lease, wall_s(client.env) - kDay);
+  const Renewal ending = set_end(client, lease, wall_s(client.env) - kOneDay);
   if (ending == Renewal::gone)
     fail("expiry", "lost", fmt::format("lease {} went before it had ended", lease));
   if (ending != Renewal::done) return;

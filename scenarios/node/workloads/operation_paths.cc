@@ -6,7 +6,7 @@ namespace keelson::scenarios {
 
 namespace {
 
-using Kind = Call::Kind;
+using CallKind = Call::Kind;
 
 enum class End { done, refused, failed, unknown };
 
@@ -18,26 +18,26 @@ End end_of(const Operation& operation) {
 }
 
 struct S3Path {
-  Kind kind;
+  CallKind kind;
   End end;
   std::string_view path;
 };
 
 // Of a get without an answer nobody needs to know more than that it failed; few writes surely fail.
 constexpr S3Path kS3Paths[] = {
-    {Kind::get, End::done, "s3: a get was answered"},
-    {Kind::get, End::failed, "s3: a get failed"},
-    {Kind::put, End::done, "s3: a put was done"},
-    {Kind::put, End::failed, "s3: a put failed"},
-    {Kind::put, End::unknown, "s3: a put of unknown outcome"},
-    {Kind::put_if_absent, End::done, "s3: a put if absent was done"},
-    {Kind::put_if_absent, End::refused, "s3: a put if absent was refused"},
-    {Kind::put_if_absent, End::unknown, "s3: a put if absent of unknown outcome"},
-    {Kind::put_if_match, End::done, "s3: a put if it matches was done"},
-    {Kind::put_if_match, End::refused, "s3: a put if it matches was refused"},
-    {Kind::put_if_match, End::unknown, "s3: a put if it matches of unknown outcome"},
-    {Kind::remove, End::done, "s3: a delete was done"},
-    {Kind::remove, End::unknown, "s3: a delete of unknown outcome"},
+    {CallKind::get, End::done, "s3: a get was answered"},
+    {CallKind::get, End::failed, "s3: a get failed"},
+    {CallKind::put, End::done, "s3: a put was done"},
+    {CallKind::put, End::failed, "s3: a put failed"},
+    {CallKind::put, End::unknown, "s3: a put of unknown outcome"},
+    {CallKind::put_if_absent, End::done, "s3: a put if absent was done"},
+    {CallKind::put_if_absent, End::refused, "s3: a put if absent was refused"},
+    {CallKind::put_if_absent, End::unknown, "s3: a put if absent of unknown outcome"},
+    {CallKind::put_if_match, End::done, "s3: a put if it matches was done"},
+    {CallKind::put_if_match, End::refused, "s3: a put if it matches was refused"},
+    {CallKind::put_if_match, End::unknown, "s3: a put if it matches of unknown outcome"},
+    {CallKind::remove, End::done, "s3: a delete was done"},
+    {CallKind::remove, End::unknown, "s3: a delete of unknown outcome"},
 };
 
 struct ProbePath {

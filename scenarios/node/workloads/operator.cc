@@ -20,7 +20,7 @@ namespace keelson::scenarios {
 namespace {
 
 // Shorter than the grace of a node that is told to stop, which does not wait for these fibers.
-constexpr Duration kPatience = std::chrono::milliseconds(150);
+constexpr Duration kGrantWait = std::chrono::milliseconds(150);
 constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
 std::vector<NodeId> members_where(const raft::Configuration& configuration, bool is_voter) {
@@ -48,7 +48,7 @@ raft::Configuration own_members(Node& leader, GroupId group) {
 }
 
 // What the change is called in reports and marks.
-std::string_view name_of(const raft::ConfigurationChange& change) {
+std::string_view mark_of(const raft::ConfigurationChange& change) {
   constexpr std::string_view kNames[] = {"operator: learner added", "operator: learner promoted",
                                          "operator: voter demoted", "operator: member removed",
                                          "operator: voter replaced"};
@@ -203,7 +203,7 @@ void Operator::transfer(Node& leader, GroupId group) {
         group == GroupId(0) && !leader.raft().is_transferring(group);
     if (turns_probes_red) claim_.handing_over(node, world_.now());
     const auto done = leader.raft().transfer_leadership(group, target,
-                                                        Deadline::in(env.clock, kPatience));
+                                                        Deadline::in(env.clock, kGrantWait));
     if (turns_probes_red) claim_.handed_over(node);
     trace_return(machine, traced, done ? nullptr : &done.error());
     if (!done) return;
@@ -262,13 +262,13 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   ++changes_ordered_;
   const std::size_t number = cluster_.number_of(leader.config().node_id);
   sim::Machine& machine = cluster_.machine(number);
-  const std::string what = fmt::format("{} of {}", name_of(change), to_string(group));
+  const std::string what = fmt::format("{} of {}", mark_of(change), to_string(group));
   world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());
   cluster_.spawn_client(number, [this, &leader, &machine, group, change, seen, what, traced, term,
                                  alone_at, order = orders_](Env& env, Node&) {
     const auto done = leader.raft().change_configuration(group, change, seen.index,
-                                                         Deadline::in(env.clock, kPatience));
+                                                         Deadline::in(env.clock, kGrantWait));
     trace_return(machine, traced, done ? nullptr : &done.error());
     const raft::Configuration wanted = members_after(seen, change);
     const raft::Raft& core = leader.raft().core(group);
@@ -276,7 +276,7 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
                                  wanted.members.size() < seen.members.size();
     if (done) check_granted(group, wanted, *done);
     if (!done && is_only_removal) check_refused(group, wanted, done.error(), core.configuration());
-    if (cluster_.is_granted(done)) return report_.reached(name_of(change));
+    if (cluster_.is_granted(done)) return report_.reached(mark_of(change));
     world_.trace().remark(fmt::format("{} fails: {}", what, done.error().message));
   });
 }
@@ -340,7 +340,7 @@ void Operator::confirm(Node& leader, GroupId group) {
   const std::size_t number = cluster_.number_of(reign.first);
   cluster_.spawn_client(number, [this, group, reign, order = orders_](Env& env, Node& node) {
     if (cluster_.is_granted(
-            node.raft().confirm_leadership(group, Deadline::in(env.clock, kPatience)))) {
+            node.raft().confirm_leadership(group, Deadline::in(env.clock, kGrantWait)))) {
       confirmed_[group] = reign;
     }
   });

@@ -33,7 +33,7 @@ HttpRequest draw_request(sim::ChoiceStream& chance, const ProbeCall& call) {
 }
 
 // Whether the status was received is what counts; a client may have left after it.
-Outcome outcome_of(const ProbeObservation& seen, const CallResult& result) {
+Outcome fate_of_probe(const ProbeObservation& seen, const CallResult& result) {
   if (seen.status != 0) return Outcome::ok;
   return result.end == CallResult::End::never_sent ? Outcome::fail : Outcome::unknown;
 }
@@ -174,7 +174,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
                          });
   if (seen.status == 0) seen.end = world_.now();
   const bool is_refused_as_stale = stale != nullptr && stale->on_end(traced, seen);
-  trace_return(machine, traced, outcome_of(seen, result),
+  trace_return(machine, traced, fate_of_probe(seen, result),
                seen.status != 0 ? std::to_string(seen.status) : result.why,
                is_refused_as_stale ? "a stale leader refuses the probe with 503" : "");
   if (number != 0 && seen.status == 200 && is_leader_probe(call)) {

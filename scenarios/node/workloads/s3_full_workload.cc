@@ -22,7 +22,7 @@ using std::chrono::seconds;
 // Some fold, some are prefixes of others, and one is to be escaped.
 constexpr const char* kKeys[] = {"a", "a/1", "a/2", "b+&/c", "z"};
 
-std::string etag_of(const std::vector<Bytes>& parts) {
+std::string parts_etag(const std::vector<Bytes>& parts) {
   Bytes all;
   for (const Bytes& part : parts) all += api::md5(part);
   return to_hex(api::md5(all)) + "-" + std::to_string(parts.size());
@@ -287,11 +287,11 @@ void S3FullWorkload::upload(Client& staged) {
     parts.push_back(new_body(client, full_.part_bytes_min));
   }
   parts.push_back(new_body(client, 0));
-  for (const Bytes& part : parts) uploaded_[etag_of(parts)] += part;
+  for (const Bytes& part : parts) uploaded_[parts_etag(parts)] += part;
   client.failure.clear();
   if (!send_parts(client, target(key, query), parts)) return;  // Left behind, for the collector.
   const std::size_t op =
-      called(client, {.kind = Kind::put, .keys = {key}, .etag = etag_of(parts)});
+      called(client, {.kind = Kind::put, .keys = {key}, .etag = parts_etag(parts)});
   // A part of unknown outcome could still arrive, and replace that of the rival.
   if (client.failure.empty() && races_.one_in(2))
     return race_for_upload(staged, {"POST", target(key, query), {}, parts_xml(parts)}, op);

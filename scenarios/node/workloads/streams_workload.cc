@@ -34,7 +34,7 @@ struct DrawnAction {
 };
 
 // Puts have few values, so some of them change nothing.
-DrawnAction draw_action(sim::ChoiceStream& chance, std::size_t item, std::size_t position) {
+DrawnAction draw_change(sim::ChoiceStream& chance, std::size_t item, std::size_t position) {
   const std::size_t kind = chance.choose(6);
   const std::string begin = fmt::format(R"({{"TableName":"{}","{}":{{{})", table_of_item(item),
                                         kind < 3 ? "Item" : "Key", key_attributes(item));
@@ -119,7 +119,7 @@ void StreamsWorkload::work(Client& client) {
 
 void StreamsWorkload::write(Client& client, std::size_t item) {
   if (!client.chance.chance(150'000)) {
-    const DrawnAction action = draw_action(client.chance, item, 0);
+    const DrawnAction action = draw_change(client.chance, item, 0);
     return send_write(client, action.kind + "Item", action.body);
   }
   const std::int64_t yesterday = client.env.clock.wall_ms() / 1000 - 86'400;
@@ -135,7 +135,7 @@ void StreamsWorkload::transact(Client& client, std::size_t item) {
   std::string actions;
   for (std::size_t position = 0; position < count; ++position) {
     if (position > 0) item = (item + 1 + client.chance.choose(5)) % kStreamedItems;
-    const DrawnAction action = draw_action(client.chance, item, position);
+    const DrawnAction action = draw_change(client.chance, item, position);
     actions += fmt::format(R"({}{{"{}":{}}})", position == 0 ? "" : ",", action.kind, action.body);
   }
   send_write(client, "TransactWriteItems", fmt::format(R"({{"TransactItems":[{}]}})", actions));

@@ -90,7 +90,7 @@ std::vector<std::size_t> likeliest_leaders(const Roles& roles) {
 }
 
 // Only the trial may excuse the crash. One that the user allows leaves the times worth measuring.
-bool has_crashed(const System& system, sim::TrueTime since) {
+bool any_crashed(const System& system, sim::TrueTime since) {
   return std::ranges::any_of(system.recorder->found(), [&](scenarios::Finding each) {
     if (each.oracle != scenarios::promise::kProgram || each.at < since) return false;
     each.signs.erase(scenarios::Sign::trial);
@@ -104,7 +104,7 @@ std::optional<Duration> time_recovery(const RunningSystem& running, std::size_t 
     return status.noted_ports.empty() || !status.ports.empty();
   };
   return time_until(running.context, [&](sim::TrueTime since) {
-    return (ends_at_crash && has_crashed(running.system, since)) ||
+    return (ends_at_crash && any_crashed(running.system, since)) ||
            (running.watch.has_served(since) &&
             std::ranges::all_of(running.nodes[node]->statuses(), listens));
   });
@@ -151,7 +151,7 @@ void time_outages(const RunningSystem& running, bool ends_at_crash, Calibration&
     const sim::TrueTime restarted_at = context.world.now();
     end();
     const std::optional<Duration> recovery = time_recovery(running, node, ends_at_crash);
-    calibration.has_crashed = ends_at_crash && has_crashed(running.system, restarted_at);
+    calibration.has_crashed = ends_at_crash && any_crashed(running.system, restarted_at);
     if (!recovery || calibration.has_crashed) return;
     calibration.recovery = std::max(calibration.recovery, *recovery - usual);
     // A shorter outage may have been a client that tried the lost machine first.

@@ -107,6 +107,12 @@ Outcome Description::fcntl(Thread&, int, std::uint64_t) {
 void Description::on_close(Process&) {}
 
 // All anonymous descriptions share one inode, as on Linux.
+mode_t Description::file_type() const {
+  struct stat about = {};
+  fill(about);
+  return about.st_mode & S_IFMT;
+}
+
 void Description::fill(struct stat& about) const {
   about = {};
   about.st_dev = 14;

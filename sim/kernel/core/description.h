@@ -29,6 +29,9 @@ class ChangeWatcher {
   virtual void on_gone() = 0;
 };
 
+// The C library defines O_LARGEFILE as 0, but F_GETFL shows it.
+constexpr int kLargeFile = 0100000;
+
 // Who gets SIGIO and SIGURG for a description, as F_SETOWN_EX and F_SETSIG set it.
 struct SignalOwner {
   int type = 0;  // F_OWNER_TID, F_OWNER_PID or F_OWNER_PGRP.
@@ -70,6 +73,8 @@ class Description : public std::enable_shared_from_this<Description> {
   virtual bool can_be_polled() const { return true; }
   // Fills in all that fstat() returns. Never suspends. The default suits an anonymous inode.
   virtual void fill(struct stat& about) const;
+  // Returns the file type that fstat() reports, such as S_IFIFO.
+  mode_t file_type() const;
   // The target of its link in /proc/self/fd: an absolute path, "pipe:[7]", "anon_inode:[eventfd]".
   virtual std::string name() const = 0;
 

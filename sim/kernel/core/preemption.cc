@@ -132,7 +132,7 @@ void wait_before(Thread& thread, const MemoryAccess& access, Duration wait) {
 }
 
 // Each stop is a choice of its own, so that shrinking can leave one. Returns true if there was any.
-bool walk(Thread& thread, const Caller::StopRate& rate) {
+bool step_on(Thread& thread, const Caller::StopRate& rate) {
   constexpr std::uint64_t kWaits = 4;  // From 25 us to 1.6 ms.
   sim::ChoiceStream& stops = thread.kernel.machine.world().choices().stream(
       stream_name(sim::StreamKind::preemption,
@@ -226,7 +226,7 @@ class CallingThread final : public Caller {
     return count([&] { return packaged::stop_far_away(thread_, choice); });
   }
   void walk(const StopRate& rate) override {
-    (void)count([&] { return packaged::walk(thread_, rate); });
+    (void)count([&] { return step_on(thread_, rate); });
   }
   void let_others_go_first() override { packaged::let_others_go_first(thread_); }
 

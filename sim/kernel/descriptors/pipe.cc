@@ -22,8 +22,6 @@ namespace keelson::packaged {
 
 namespace {
 
-constexpr int kLargeFile = 0100000;  // open() sets it on x86-64, where O_LARGEFILE is defined as 0.
-
 PipeEnd::Identity new_pipe_identity(Thread& thread) {
   struct stat about = {};
   about.st_dev = 13;

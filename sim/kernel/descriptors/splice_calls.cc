@@ -29,12 +29,6 @@ Outcome read_splice_offset(const Thread& thread, std::uint64_t address, SpliceOf
   return *offset < 0 ? -EINVAL : 0;
 }
 
-mode_t type_of_description(const Description& open) {
-  struct stat about = {};
-  open.fill(about);
-  return about.st_mode & S_IFMT;
-}
-
 Outcome pipe_to_pipe(Thread& thread, PipeEnd& from, PipeEnd& to, std::size_t size, bool waits,
                      bool consumes) {
   if (from.pipe() == to.pipe()) return -EINVAL;
@@ -53,7 +47,7 @@ Outcome pipe_to_pipe(Thread& thread, PipeEnd& from, PipeEnd& to, std::size_t siz
 
 Outcome splice_into_pipe(Thread& thread, Description& from, SpliceOffset& offset, PipeEnd& to,
                          std::size_t size, bool waits) {
-  const mode_t type = type_of_description(from);
+  const mode_t type = from.file_type();
   if (type == 0 || type == S_IFDIR) return -EINVAL;
   if (const Outcome bad = to.wait_for_room(thread, waits && to.blocks())) return bad;
   Bytes bytes(std::min(size, to.pipe()->room()), '\0');
@@ -69,7 +63,7 @@ Outcome splice_into_pipe(Thread& thread, Description& from, SpliceOffset& offset
 
 Outcome splice_out_of_pipe(Thread& thread, PipeEnd& from, Description& to, SpliceOffset& offset,
                            std::size_t size, bool waits) {
-  if ((to.flags & O_APPEND) != 0 || type_of_description(to) == 0) return -EINVAL;
+  if ((to.flags & O_APPEND) != 0 || to.file_type() == 0) return -EINVAL;
   if (const Outcome found = from.wait_for_bytes(thread, waits && from.blocks()); found <= 0) {
     return found;
   }
@@ -157,7 +151,7 @@ Outcome call_sendfile(Thread& thread, const Arguments& call) {
   if (const Outcome bad = read_splice_offset(thread, call[2], offset)) return bad;
   const auto from = thread.process.descriptors.find(call.as_int(1));
   if (!from || !from->is_readable()) return -EBADF;
-  const mode_t type = type_of_description(*from);
+  const mode_t type = from->file_type();
   if (offset && (type == S_IFIFO || type == S_IFSOCK)) return -ESPIPE;
   if (call.as_long(3) < 0) return -EINVAL;
   const auto to = thread.process.descriptors.find(call.as_int(0));

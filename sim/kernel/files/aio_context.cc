@@ -46,7 +46,7 @@ void store(const RegularFile& ring, std::uint64_t offset, const Value& value) {
 }
 
 template <typename Value>
-Value load(const RegularFile& ring, std::uint64_t offset) {
+Value peek(const RegularFile& ring, std::uint64_t offset) {
   Value value = {};
   (void)ring.data().read({reinterpret_cast<char*>(&value), sizeof value}, offset);
   return value;
@@ -70,7 +70,7 @@ std::uint64_t AioContext::ring_bytes() const {
 
 // The program may have written anything there.
 std::uint32_t AioContext::head() const {
-  return load<std::uint32_t>(*ring_, offsetof(RingHeader, head)) % slots_;
+  return peek<std::uint32_t>(*ring_, offsetof(RingHeader, head)) % slots_;
 }
 
 bool AioContext::has_room() const {
@@ -131,7 +131,7 @@ bool AioContext::cancel(std::uint64_t address) {
 std::optional<io_event> AioContext::next_event() const {
   const std::uint32_t slot = head();
   if (slot == tail_) return std::nullopt;
-  return load<io_event>(*ring_, offset_of_slot(slot));
+  return peek<io_event>(*ring_, offset_of_slot(slot));
 }
 
 void AioContext::drop_event() {

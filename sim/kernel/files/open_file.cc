@@ -73,8 +73,6 @@ struct flock describe_lock(const FileLock& lock) {
 
 // Tested by tests/sim/kernel/both/files_checks.py and random_files.py.
 
-// The C library defines O_LARGEFILE as 0, but F_GETFL shows it.
-constexpr int kLargeFile = 0100000;
 constexpr int kTemporaryBit = O_TMPFILE & ~O_DIRECTORY;
 constexpr int kPathFlags = O_PATH | O_DIRECTORY | O_NOFOLLOW;
 constexpr int kKeptFlags =

@@ -148,12 +148,12 @@ class LoopHooks final : public ThreadHooks {
   }
 
   void after_call(Thread& thread) override {
-    constexpr Duration kShortestWait = std::chrono::microseconds(50);
+    constexpr Duration kLeastWait = std::chrono::microseconds(50);
     constexpr Duration kSlowedCall = std::chrono::milliseconds(1);
     if (thread.calls <= kUnwatchedCalls) return;
     Kernel& kernel = thread.kernel;
     Row& row = rows_[thread.id];
-    const bool has_waited = kernel.clocks.now() - row.call_began >= kShortestWait;
+    const bool has_waited = kernel.clocks.now() - row.call_began >= kLeastWait;
     if (has_waited || thread.last_outcome >= row.least_progress) row = {};
     if (++row.calls < kUnwatchedCalls) return;
     const auto most = watcher->calls_of_loop(kernel.machine, thread.process.job.program.name);

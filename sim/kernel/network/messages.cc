@@ -17,7 +17,7 @@ namespace keelson::packaged {
 
 namespace {
 
-std::uint64_t place_of(const void* pointer) {
+std::uint64_t address_of(const void* pointer) {
   return reinterpret_cast<std::uint64_t>(pointer);
 }
 
@@ -33,14 +33,14 @@ Outcome read_message_header(Thread& thread, std::uint64_t address, msghdr& heade
   if (header.msg_name == nullptr) header.msg_namelen = 0;
   if (static_cast<int>(header.msg_namelen) < 0) return -EINVAL;
   if (header.msg_iovlen > IOV_MAX) return -EMSGSIZE;
-  return read_vector(thread.tracee(), place_of(header.msg_iov), header.msg_iovlen, parts);
+  return read_vector(thread.tracee(), address_of(header.msg_iov), header.msg_iovlen, parts);
 }
 
 Outcome read_controls(Thread& thread, const msghdr& header, std::vector<ControlMessage>& controls) {
   constexpr std::size_t kControlLimit = 20480;  // net.core.optmem_max
   if (header.msg_controllen >= kControlLimit) return -ENOBUFS;
   Bytes bytes(header.msg_controllen, '\0');
-  if (!thread.tracee().read(place_of(header.msg_control), bytes)) return -EFAULT;
+  if (!thread.tracee().read(address_of(header.msg_control), bytes)) return -EFAULT;
   for (BytesView rest = bytes; rest.size() >= sizeof(cmsghdr);) {
     const std::size_t size = unpacked_value<std::size_t>(rest);
     if (size < sizeof(cmsghdr) || size > rest.size()) return -EINVAL;
@@ -94,7 +94,7 @@ Outcome send_message(Thread& thread, Socket& socket, std::uint64_t address, int 
   SocketMessage message(data, message_flags(socket, flags));
   const int name_size = std::min<int>(header.msg_namelen, sizeof(sockaddr_storage));
   if (const Outcome bad =
-          read_socket_name(thread, place_of(header.msg_name), name_size, message.name)) {
+          read_socket_name(thread, address_of(header.msg_name), name_size, message.name)) {
     return bad;
   }
   if (const Outcome bad = read_controls(thread, header, message.controls)) return bad;
@@ -114,8 +114,8 @@ Outcome receive_message(Thread& thread, Socket& socket, std::uint64_t address, i
   const Bytes controls =
       encode_controls(thread, message, header.msg_control == nullptr ? 0 : header.msg_controllen);
   const Tracee& tracee = thread.tracee();
-  if (!tracee.write(place_of(header.msg_name), message.name.substr(0, header.msg_namelen)) ||
-      !tracee.write(place_of(header.msg_control), controls)) {
+  if (!tracee.write(address_of(header.msg_name), message.name.substr(0, header.msg_namelen)) ||
+      !tracee.write(address_of(header.msg_control), controls)) {
     return -EFAULT;
   }
   if (header.msg_name != nullptr) header.msg_namelen = static_cast<socklen_t>(message.name.size());

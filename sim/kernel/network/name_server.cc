@@ -71,7 +71,7 @@ Bytes as_labels(std::string_view name) {
 }
 
 // The record's name points at the question.
-Bytes record(unsigned type, BytesView data) {
+Bytes dns_record(unsigned type, BytesView data) {
   constexpr std::size_t kSecondsToLive = 600;  // Docker says the same.
   return as_u16(0xc000 | kDnsHeaderBytes) + as_u16(type) + as_u16(ns_c_in) + as_u16(0) +
          as_u16(kSecondsToLive) + as_u16(data.size()).append(data);
@@ -157,12 +157,12 @@ const std::vector<IpAddress>* NameServer::find(const std::string& name) const {
 std::vector<Bytes> NameServer::look_up(const std::string& name, unsigned type, std::uint8_t& code) {
   std::vector<Bytes> records;
   if (const auto known = names_.find(name); known != names_.end()) {
-    if (type == ns_t_ptr) records.push_back(record(ns_t_ptr, as_labels(known->second)));
+    if (type == ns_t_ptr) records.push_back(dns_record(ns_t_ptr, as_labels(known->second)));
   } else if (const std::vector<IpAddress>* const addresses = find(name)) {
     if (type != ns_t_a && type != ns_t_any) return records;
     const std::size_t first = addresses->size() > 1 ? turn_++ : 0;
     for (std::size_t i = 0; i < addresses->size(); ++i) {
-      records.push_back(record(ns_t_a, (*addresses)[(first + i) % addresses->size()].packed()));
+      records.push_back(dns_record(ns_t_a, (*addresses)[(first + i) % addresses->size()].packed()));
     }
   } else {
     // After a failure, a resolver asks the next server in /etc/resolv.conf.

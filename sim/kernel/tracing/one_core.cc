@@ -23,7 +23,7 @@ struct Claim {
   int socket = -1;
   cpu_set_t before = {};
 };
-constinit Claim claim;
+constinit Claim core_claim;
 
 // Names without a file belong to one socket at a time, and are free again when its process ends,
 // however that happens.
@@ -40,7 +40,7 @@ bool take_name(int socket, int core) {
 int choose_core(int present) {
   for (int i = 0; i < CPU_SETSIZE; ++i) {
     const int core = (present + i) % CPU_SETSIZE;
-    if (CPU_ISSET(core, &claim.before) && take_name(claim.socket, core)) return core;
+    if (CPU_ISSET(core, &core_claim.before) && take_name(core_claim.socket, core)) return core;
   }
   return present;
 }
@@ -48,12 +48,12 @@ int choose_core(int present) {
 }  // namespace
 
 OneCore::OneCore() {
-  if (++claim.holders > 1) return;
+  if (++core_claim.holders > 1) return;
   const sim::TripwireLifted lifted;  // Nothing in a run depends on it.
-  if (sched_getaffinity(0, sizeof claim.before, &claim.before) != 0) return;
-  claim.socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (sched_getaffinity(0, sizeof core_claim.before, &core_claim.before) != 0) return;
+  core_claim.socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   const int present = sched_getcpu();
-  if (claim.socket < 0 || present < 0) return;
+  if (core_claim.socket < 0 || present < 0) return;
   cpu_set_t one;
   CPU_ZERO(&one);
   CPU_SET(choose_core(present), &one);
@@ -61,11 +61,11 @@ OneCore::OneCore() {
 }
 
 OneCore::~OneCore() {
-  CHECK(claim.holders > 0);
-  if (--claim.holders > 0 || claim.socket < 0) return;
-  close(claim.socket);
-  claim.socket = -1;
-  sched_setaffinity(0, sizeof claim.before, &claim.before);
+  CHECK(core_claim.holders > 0);
+  if (--core_claim.holders > 0 || core_claim.socket < 0) return;
+  close(core_claim.socket);
+  core_claim.socket = -1;
+  sched_setaffinity(0, sizeof core_claim.before, &core_claim.before);
 }
 
 }  // namespace keelson::packaged

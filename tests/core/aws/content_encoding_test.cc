@@ -21,7 +21,7 @@ const Bytes kTwice = from_base64(
 const Bytes kThousandAndOne =
     from_base64("H4sIAAAAAAACA0tMHAWjYBQMewAAI9ckcekDAAA=");  // 1001 times "a".
 
-std::string unpack(const Bytes& body, const std::string& coding) {
+std::string decoded(const Bytes& body, const std::string& coding) {
   const HttpRequest request = make_request("POST", "/", {{"content-encoding", coding}}, body);
   Bytes room;
   const auto unpacked = unpack_body(request, kLimit, room);
@@ -54,7 +54,7 @@ TEST(ContentEncoding, UnpacksWhatIsGzip) {
        "refused: The Content-Encoding br is not supported: send gzip, or none."},
   };
   for (const auto& row : kTable) {
-    EXPECT_EQ(unpack(row.body, row.coding), row.expected) << row.description;
+    EXPECT_EQ(decoded(row.body, row.coding), row.expected) << row.description;
   }
 }
 
@@ -62,7 +62,7 @@ TEST(ContentEncoding, NoticesDamage) {
   for (std::size_t i = kHello.size() - 8; i < kHello.size(); ++i) {  // Checksum and length.
     Bytes damaged = kHello;
     damaged[i] ^= 1;
-    EXPECT_TRUE(unpack(damaged, "gzip").starts_with("refused")) << i;
+    EXPECT_TRUE(decoded(damaged, "gzip").starts_with("refused")) << i;
   }
 }
 

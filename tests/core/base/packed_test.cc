@@ -9,7 +9,7 @@
 namespace keelson {
 namespace {
 
-enum class Colour : std::uint8_t { red, blue };
+enum class Shade : std::uint8_t { red, blue };
 
 struct Entry {
   StrongInt<struct EntryTag> id;
@@ -25,7 +25,7 @@ TEST(PackedTest, EachTypeHasItsOctetsAndComesBack) {
   const std::map<std::uint32_t, Entry> entries = {{7, {{}, "x"}}};
   const Bytes nonce = "nonce";
   const Bytes octets =
-      packed(true, Colour::blue, std::uint32_t{258}, std::int64_t{-1}, sized(nonce, 5), entries);
+      packed(true, Shade::blue, std::uint32_t{258}, std::int64_t{-1}, sized(nonce, 5), entries);
   EXPECT_EQ(to_hex(octets),
             "01"
             "01"
@@ -39,14 +39,14 @@ TEST(PackedTest, EachTypeHasItsOctetsAndComesBack) {
             "78");
 
   bool flag = false;
-  Colour colour = Colour::red;
+  Shade colour = Shade::red;
   std::uint32_t number = 0;
   std::int64_t negative = 0;
   Bytes read_nonce;
   std::map<std::uint32_t, Entry> read;
   ASSERT_TRUE(unpack(octets, flag, colour, number, negative, sized(read_nonce, 5), read));
   EXPECT_TRUE(flag);
-  EXPECT_EQ(colour, Colour::blue);
+  EXPECT_EQ(colour, Shade::blue);
   EXPECT_EQ(number, 258u);
   EXPECT_EQ(negative, -1);
   EXPECT_EQ(read_nonce, nonce);

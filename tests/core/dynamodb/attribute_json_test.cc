@@ -16,7 +16,7 @@ constexpr std::string_view kEveryType =
     R"("NS":{"NS":["2","1"]},"NULL":{"NULL":true},"S":{"S":"\u00e4 \" \u0000"},)"
     R"("SS":{"SS":["b","a"]}})";
 
-std::string outcome(const std::string& json) {
+std::string read_as(const std::string& json) {
   const auto value = parse_attribute_value(*parse_json(json, 200));
   if (!value) return value.error().message;
   return boost::json::serialize(to_json(*value));
@@ -41,21 +41,21 @@ TEST(AttributeJson, EveryTypeComesBackFromJsonAndFromTheStore) {
 
 TEST(AttributeJson, WhatIsNoValueIsRefusedInDynamoDbsWords) {
   EXPECT_EQ(
-      outcome("{}"),
+      read_as("{}"),
       "Supplied AttributeValue is empty, must contain exactly one of the supported datatypes");
-  EXPECT_EQ(outcome(R"({"S":"a","N":"1"})"),
+  EXPECT_EQ(read_as(R"({"S":"a","N":"1"})"),
             "Supplied AttributeValue has more than one datatypes set, must contain exactly one of "
             "the supported datatypes");
-  EXPECT_EQ(outcome(R"({"S":"a","N":null})"), R"({"S":"a"})");
-  EXPECT_EQ(outcome(R"({"N":1})"), R"(The value of "N" must be a string)");
-  EXPECT_EQ(outcome(R"({"N":"x"})"), "The parameter cannot be converted to a numeric value: x");
-  EXPECT_EQ(outcome(R"({"B":"?"})"), R"(The value of "B" must be base64)");
-  EXPECT_EQ(outcome(R"({"NULL":false})"),
+  EXPECT_EQ(read_as(R"({"S":"a","N":null})"), R"({"S":"a"})");
+  EXPECT_EQ(read_as(R"({"N":1})"), R"(The value of "N" must be a string)");
+  EXPECT_EQ(read_as(R"({"N":"x"})"), "The parameter cannot be converted to a numeric value: x");
+  EXPECT_EQ(read_as(R"({"B":"?"})"), R"(The value of "B" must be base64)");
+  EXPECT_EQ(read_as(R"({"NULL":false})"),
             "One or more parameter values were invalid: Null attribute value types must have the "
             "value of true");
-  EXPECT_EQ(outcome(R"({"SS":[]})"),
+  EXPECT_EQ(read_as(R"({"SS":[]})"),
             "One or more parameter values were invalid: An string set  may not be empty");
-  EXPECT_EQ(outcome(R"({"NS":["1","1.0"]})"),
+  EXPECT_EQ(read_as(R"({"NS":["1","1.0"]})"),
             "One or more parameter values were invalid: Input collection [\"1\",\"1.0\"] contains "
             "duplicates.");
 }
@@ -66,8 +66,8 @@ TEST(AttributeJson, DocumentsHave32LevelsAtMost) {
     for (int i = 1; i < levels; ++i) json = R"({"L":[)" + json + "]}";
     return json;
   };
-  EXPECT_EQ(outcome(nested(32)), nested(32));
-  EXPECT_EQ(outcome(nested(33)), "Nesting Levels have exceeded supported limits");
+  EXPECT_EQ(read_as(nested(32)), nested(32));
+  EXPECT_EQ(read_as(nested(33)), "Nesting Levels have exceeded supported limits");
 }
 
 }  // namespace

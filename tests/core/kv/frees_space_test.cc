@@ -17,7 +17,7 @@ Prepare part_of(std::vector<Mutation> mutations, bool frees_space = false) {
   prepare.frees_space = frees_space;
   return prepare;
 }
-Mutation put(Bytes key, std::size_t size) {
+Mutation row(Bytes key, std::size_t size) {
   return {std::move(key), Bytes(size, 'x')};
 }
 
@@ -28,19 +28,19 @@ TEST(FreesSpaceTest, WhatRemovesOrFollowsFromARemovalMayBeWrittenToAFullDisk) {
     bool frees;
   };
   const std::vector<Case> cases = {
-      {"a small put", Batch{.mutations = {put("a", 1)}}, false},
+      {"a small put", Batch{.mutations = {row("a", 1)}}, false},
       {"an empty batch", Batch{}, false},
       {"an object is deleted", Batch{.mutations = {removal("a")}}, true},
-      {"a bucket is deleted", Batch{.mutations = {removal("a"), put("entry", 30)}}, true},
-      {"a message is received", Batch{.mutations = {removal("due 1"), put("due 2", 60)}}, true},
+      {"a bucket is deleted", Batch{.mutations = {removal("a"), row("entry", 30)}}, true},
+      {"a message is received", Batch{.mutations = {removal("due 1"), row("due 2", 60)}}, true},
       {"200 messages are received", Batch{.mutations = std::vector<Mutation>(200, removal("due"))},
        true},
-      {"a large value replaces a small one", Batch{.mutations = {removal("a"), put("b", kLarge)}},
+      {"a large value replaces a small one", Batch{.mutations = {removal("a"), row("b", kLarge)}},
        false},
-      {"a body is condemned", Batch{.mutations = {put("blob", 40), removal("none")}}, true},
+      {"a body is condemned", Batch{.mutations = {row("blob", 40), removal("none")}}, true},
       {"a part of a transaction that removes", part_of({removal("a")}), true},
-      {"a part that notes what the others remove", part_of({put("note", 30)}, true), true},
-      {"a part that writes", part_of({put("a", 30)}), false},
+      {"a part that notes what the others remove", part_of({row("note", 30)}, true), true},
+      {"a part that writes", part_of({row("a", 30)}), false},
       {"a decision", Decide{}, true},
       {"the end of a transaction", Finish{}, true},
       {"a decision is forgotten", Forget{}, true},

@@ -23,7 +23,7 @@ NodeReport voter(std::uint64_t id, std::uint64_t last_term, std::uint64_t last_i
   return {.id = NodeId(id), .incarnation = Incarnation(id), .replicas = {replica}};
 }
 
-Survey survey_of(const std::vector<NodeReport>& reports) {
+Survey surveyed(const std::vector<NodeReport>& reports) {
   Survey survey;
   for (const NodeReport& report : reports) survey.add(report);
   return survey;
@@ -39,12 +39,12 @@ TEST(SurveyTest, AGroupIsLostIfNoReplicaCouldWinAnElection) {
   sealed.replicas[0].term = raft::first_term_of(raft::Epoch(1025));
   sealed.replicas[0].may_stand = false;
 
-  EXPECT_FALSE(survey_of({voter(1, 1, 5), voter(2, 1, 9)}).is_lost(kG0));
-  EXPECT_FALSE(survey_of({voter(1, 1, 9), without_state}).is_lost(kG0));
-  EXPECT_TRUE(survey_of({voter(1, 1, 5)}).is_lost(kG0));
-  EXPECT_TRUE(survey_of({voter(1, 1, 5), wiped}).is_lost(kG0));
-  EXPECT_TRUE(survey_of({voter(1, 1, 5), without_state}).is_lost(kG0));
-  EXPECT_TRUE(survey_of({voter(1, 1, 5), voter(2, 1, 5), sealed}).is_lost(kG0));
+  EXPECT_FALSE(surveyed({voter(1, 1, 5), voter(2, 1, 9)}).is_lost(kG0));
+  EXPECT_FALSE(surveyed({voter(1, 1, 9), without_state}).is_lost(kG0));
+  EXPECT_TRUE(surveyed({voter(1, 1, 5)}).is_lost(kG0));
+  EXPECT_TRUE(surveyed({voter(1, 1, 5), wiped}).is_lost(kG0));
+  EXPECT_TRUE(surveyed({voter(1, 1, 5), without_state}).is_lost(kG0));
+  EXPECT_TRUE(surveyed({voter(1, 1, 5), voter(2, 1, 5), sealed}).is_lost(kG0));
 }
 
 TEST(SurveyTest, AGroupIsLostIfItsDamagedLeaderOwesASnapshotToAllOthers) {
@@ -63,7 +63,7 @@ TEST(SurveyTest, AGroupIsLostIfItsDamagedLeaderOwesASnapshotToAllOthers) {
     leader.is_leader = true;
     leader.is_damaged = one.is_leader_damaged;
     leader.snapshots_owed = one.owed;
-    EXPECT_EQ(survey_of(reports).is_lost(kG0), one.is_lost);
+    EXPECT_EQ(surveyed(reports).is_lost(kG0), one.is_lost);
   }
 }
 
@@ -74,9 +74,9 @@ TEST(SurveyTest, AGroupIsLostIfOnlyALearnerIsWhole) {
     replica.configuration.members.at(NodeId(3)).is_voter = false;
     replica.may_stand = replica.is_damaged = report.id != NodeId(3);
   }
-  EXPECT_TRUE(survey_of(reports).is_lost(kG0));
+  EXPECT_TRUE(surveyed(reports).is_lost(kG0));
   reports[0].replicas[0].is_damaged = false;
-  EXPECT_FALSE(survey_of(reports).is_lost(kG0));
+  EXPECT_FALSE(surveyed(reports).is_lost(kG0));
 }
 
 TEST(SurveyTest, AnUnaskedRecoveryKeepsANodesReserveOnlyUntilItHasRestartedIt) {
@@ -88,7 +88,7 @@ TEST(SurveyTest, AnUnaskedRecoveryKeepsANodesReserveOnlyUntilItHasRestartedIt) {
       report.replicas[0].is_damaged = true;
       report.replicas[0].is_set_aside = has_restarted;
     }
-    const Plan planned = plan(survey_of(reports), {.is_unasked = true});
+    const Plan planned = plan(surveyed(reports), {.is_unasked = true});
     EXPECT_EQ(planned.rooms.at(NodeId(1)).needed_bytes, has_restarted ? 100U : 150U);
   }
 }
@@ -105,19 +105,19 @@ TEST(SurveyTest, AGroupIsNotLostWhileTheNodesStillAddIt) {
   wiped.incarnation = Incarnation(99);
   wiped.replicas[0] = {.group = kG0};
 
-  EXPECT_FALSE(survey_of({first, voter(2, 1, 5)}).is_lost(kG1));
-  EXPECT_TRUE(survey_of({first, second}).is_lost(kG1));
-  EXPECT_TRUE(survey_of({first, second, wiped}).is_lost(kG1));
-  EXPECT_TRUE(survey_of({first, wiped}).is_lost(kG1));
+  EXPECT_FALSE(surveyed({first, voter(2, 1, 5)}).is_lost(kG1));
+  EXPECT_TRUE(surveyed({first, second}).is_lost(kG1));
+  EXPECT_TRUE(surveyed({first, second, wiped}).is_lost(kG1));
+  EXPECT_TRUE(surveyed({first, wiped}).is_lost(kG1));
   NodeReport ahead = voter(2, 1, 9);  // It cannot stand, and refuses its vote, so g0 is lost.
   ahead.replicas[0].may_stand = false;
-  EXPECT_TRUE(survey_of({first, ahead}).is_lost(kG1));
-  EXPECT_TRUE(survey_of({with_g1(voter(1, 1, 5), true), voter(2, 1, 5)}).is_lost(kG1));
+  EXPECT_TRUE(surveyed({first, ahead}).is_lost(kG1));
+  EXPECT_TRUE(surveyed({with_g1(voter(1, 1, 5), true), voter(2, 1, 5)}).is_lost(kG1));
 }
 
 TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
   std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
-  Survey survey = survey_of(reports);
+  Survey survey = surveyed(reports);
   survey.add_unreachable(NodeId(4));
   for (NodeReport& report : reports) {
     EXPECT_TRUE(plan(survey).silent.empty());
@@ -132,16 +132,16 @@ TEST(SurveyTest, AnyUnreachablePeerMayHaveAGroupThatNoOtherNodeHas) {
 TEST(SurveyTest, AMachineThatThisNodeDoesNotKnowMayHaveAGroupThatNoOtherNodeHas) {
   std::vector reports{voter(1, 1, 5), voter(2, 1, 5), voter(3, 1, 5)};
   for (NodeReport& report : reports) report.replicas.push_back({.group = GroupId(1)});
-  EXPECT_TRUE(plan(survey_of(reports)).may_return);
+  EXPECT_TRUE(plan(surveyed(reports)).may_return);
   reports.back().connected = {NodeId(1), NodeId(4)};
-  EXPECT_EQ(plan(survey_of(reports)).silent, std::set{NodeId(4)});
+  EXPECT_EQ(plan(surveyed(reports)).silent, std::set{NodeId(4)});
 }
 
 TEST(SurveyTest, AJoinerThatKnowsNoMembersGivesUpNoPeerUnlessItIsNamed) {
   NodeReport joiner = voter(4, 1, 5);
   joiner.replicas[0].configuration = {};
   joiner.replicas[0].may_stand = false;
-  Survey survey = survey_of({joiner});
+  Survey survey = surveyed({joiner});
   survey.add_unreachable(NodeId(1));
   const Plan planned = plan(survey, {.lost_machines = std::set<NodeId>()});
   EXPECT_EQ(planned.silent, std::set{NodeId(1)});
@@ -159,7 +159,7 @@ TEST(SurveyTest, NodesThatHaveLeftNameTheMembersThatAnOldReplicaLacks) {
     replica.configuration.index = raft::LogIndex(9);
     for (const std::uint64_t id : {3, 4, 5}) replica.configuration.members[NodeId(id)] = {};
   }
-  const Plan planned = plan(survey_of(reports), {.lost_machines = std::set<NodeId>()});
+  const Plan planned = plan(surveyed(reports), {.lost_machines = std::set<NodeId>()});
   EXPECT_EQ(planned.silent, (std::set{NodeId(4), NodeId(5)}));
   EXPECT_TRUE(planned.obstacle.has_value());
 }
@@ -172,7 +172,7 @@ TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
     return report;
   };
   const auto loss = [](const std::vector<NodeReport>& reports) {
-    return plan_group(survey_of(reports), kG0).loss;
+    return plan_group(surveyed(reports), kG0).loss;
   };
   NodeReport founder =
       voter(1, raft::first_term_of(epoch).value, raft::first_index_of(epoch).value);
@@ -189,16 +189,16 @@ TEST(SurveyTest, AnOldMajorityMayLackTheWritesOfALaterEpoch) {
 }
 
 TEST(SurveyTest, TheBestReplicaHasTheLatestTermAndThenTheLongestLog) {
-  const Survey survey = survey_of({voter(1, 1, 9), voter(2, 2, 5), voter(3, 2, 4)});
+  const Survey survey = surveyed({voter(1, 1, 9), voter(2, 2, 5), voter(3, 2, 4)});
   EXPECT_EQ(survey.best_replica(kG0)->node, NodeId(2));
-  EXPECT_EQ(survey_of({voter(2, 1, 1)}).silent(), (std::set{NodeId(1), NodeId(3)}));
+  EXPECT_EQ(surveyed({voter(2, 1, 1)}).silent(), (std::set{NodeId(1), NodeId(3)}));
 }
 
 TEST(SurveyTest, TheLeaderIsTheOneOfTheHighestTerm) {
   std::vector<NodeReport> reports = {voter(1, 2, 5), voter(2, 3, 5), voter(3, 1, 5)};
-  EXPECT_EQ(survey_of(reports).leader(kG0), nullptr);
+  EXPECT_EQ(surveyed(reports).leader(kG0), nullptr);
   for (NodeReport& report : reports) report.replicas[0].is_leader = true;
-  EXPECT_EQ(survey_of(reports).leader(kG0)->node, NodeId(2));
+  EXPECT_EQ(surveyed(reports).leader(kG0)->node, NodeId(2));
 }
 
 TEST(SurveyTest, ALeaderKeepsItsGroupAlthoughItCouldNotWinAgain) {
@@ -206,11 +206,11 @@ TEST(SurveyTest, ALeaderKeepsItsGroupAlthoughItCouldNotWinAgain) {
   NodeReport ahead = voter(2, 1, 9);
   leaving.replicas[0].is_leader = true;
   leaving.replicas[0].may_stand = ahead.replicas[0].may_stand = false;
-  EXPECT_FALSE(survey_of({leaving, ahead}).is_lost(kG0));
+  EXPECT_FALSE(surveyed({leaving, ahead}).is_lost(kG0));
 }
 
 TEST(SurveyTest, ANodeThatCannotReportIsNotSilentButMakesTheSurveyIncomplete) {
-  Survey survey = survey_of({voter(1, 1, 5)});
+  Survey survey = surveyed({voter(1, 1, 5)});
   survey.add_unable(NodeId(2));
   EXPECT_EQ(survey.silent(), std::set{NodeId(3)});
   EXPECT_FALSE(check_is_complete(survey));
@@ -219,7 +219,7 @@ TEST(SurveyTest, ANodeThatCannotReportIsNotSilentButMakesTheSurveyIncomplete) {
 TEST(SurveyTest, TheNewestMapHasTheHighestVersion) {
   NodeReport informed = voter(2, 1, 5);
   informed.shards = kv::ShardMap::of(7, {{"", kG0}}, {});
-  EXPECT_EQ(survey_of({voter(1, 1, 5), informed, voter(3, 1, 5)}).newest_map().version(), 7U);
+  EXPECT_EQ(surveyed({voter(1, 1, 5), informed, voter(3, 1, 5)}).newest_map().version(), 7U);
 }
 
 }  // namespace

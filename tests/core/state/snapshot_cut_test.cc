@@ -18,7 +18,7 @@ namespace {
 
 using Content = std::map<Bytes, std::pair<Bytes, std::uint64_t>>;  // Value and version.
 
-Bytes stream_of(const Content& rows) {
+Bytes snapshot_of(const Content& rows) {
   Bytes out;
   std::uint64_t checksum = 0;
   const Bytes nobody = raft::encode(raft::Configuration{});
@@ -68,7 +68,7 @@ TEST(SnapshotCutTest, KeysAreAsTheyWereAtTheTime) {
                      {"a", {"as ever", 3}}, {"b", {"now", 14}}, {"later", {"now", 15}},
                      {"new", {"now", 11}}, {"same", {"as ever", 10}}};
   for (const std::size_t piece : {std::size_t{1}, std::size_t{13}, SIZE_MAX}) {
-    const auto out = cut(stream_of(rows), 10, piece);
+    const auto out = cut(snapshot_of(rows), 10, piece);
     ASSERT_TRUE(out.has_value());
     EXPECT_EQ(rows_of(*out), (Content{{"a", {"as ever", 3}}, {"b", {"then", 5}},
                                       {"gone", {"was there", 4}}, {"same", {"as ever", 10}}}));
@@ -77,7 +77,7 @@ TEST(SnapshotCutTest, KeysAreAsTheyWereAtTheTime) {
 
 TEST(SnapshotCutTest, WhatIsRemovedAtTheEndComesBackBeforeTheTokens) {
   const Content rows{old_row("z", 11, "was there", 4), {"a", {"as ever", 3}}};
-  const auto out = cut(stream_of(rows), 10);
+  const auto out = cut(snapshot_of(rows), 10);
   ASSERT_TRUE(out.has_value());
   EXPECT_EQ(rows_of(*out), (Content{{"a", {"as ever", 3}}, {"z", {"was there", 4}}}));
 }
@@ -92,13 +92,13 @@ TEST(SnapshotCutTest, TransactionsThatHaveNotHappenedLeaveNothing) {
                {Bytes(kPreparedRows) + "u", {only_reads, 9}},
                {Bytes(kRecordRows) + "w", {"record", 8}},
                {Bytes(kShardMapRow), {"map", 30}}};
-  const auto out = cut(stream_of(rows), 10);
+  const auto out = cut(snapshot_of(rows), 10);
   ASSERT_TRUE(out.has_value());
   EXPECT_EQ(rows_of(*out), (Content{{Bytes(kShardMapRow), {"map", 30}}}));
 
   // It may have been committed at that time, and it is not known whether it was.
   rows[Bytes(kPreparedRows) + "t"].second = 10;
-  const auto refused = cut(stream_of(rows), 10);
+  const auto refused = cut(snapshot_of(rows), 10);
   ASSERT_FALSE(refused.has_value());
   EXPECT_EQ(refused.error().code, ErrorCode::invalid_argument);
 }
@@ -123,7 +123,7 @@ RC_GTEST_PROP(SnapshotCutTest, AnyTimeCanBeCutOutOfAnyHistory, ()) {
     at_time.push_back(std::move(present));
   }
   const auto at = *rc::gen::inRange<std::uint64_t>(0, times + 1);
-  const auto out = cut(stream_of(rows), at, *rc::gen::inRange<std::size_t>(1, 200));
+  const auto out = cut(snapshot_of(rows), at, *rc::gen::inRange<std::size_t>(1, 200));
   RC_ASSERT(out.has_value());
   RC_ASSERT(rows_of(*out) == at_time[at]);
 }

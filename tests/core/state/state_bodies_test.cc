@@ -318,23 +318,23 @@ TEST(EntryValuesTest, AReferenceIsReadAsItWasWrittenAndSortsByItsPlace) {
 
 // --- crash points ---
 
-std::string compare(StateStore& store) {
+std::string wrong_body(StateStore& store) {
   const auto model = model_of(kSeed, store.label(kGroup).index, kTokens);
   const auto digest = store.content_digest(kGroup);
   if (!digest) return digest.error().message;
   return *digest == model->content_digest() ? "" : "the state is not what its log says";
 }
 
-std::string check_image(Env& env, const sim::CrashPoint& point) {
+std::string check_bodies(Env& env, const sim::CrashPoint& point) {
   const std::uint64_t written = point.notes.empty() ? 0 : std::stoull(point.notes.back());
   for (int start = 0; start < 2; ++start) {
     LogAndState node(env);
     if (!node.error().empty()) return node.error();
     if (node.store().label(kGroup).index.value < written) return "what was synced is gone";
-    if (auto wrong = compare(node.store()); !wrong.empty()) return wrong;
+    if (auto wrong = wrong_body(node.store()); !wrong.empty()) return wrong;
     node.write(3);
     node.compact();
-    if (auto wrong = compare(node.store()); !wrong.empty()) return "going on: " + wrong;
+    if (auto wrong = wrong_body(node.store()); !wrong.empty()) return "going on: " + wrong;
   }
   return "";
 }
@@ -354,7 +354,7 @@ TEST(StateBodiesTest, WhereverPowerIsLostEachReferenceHasItsBody) {
         }
       },
       [&](Env& env, const sim::CrashPoint& point) {
-        return sample.skips_next() ? std::string() : check_image(env, point);
+        return sample.skips_next() ? std::string() : check_bodies(env, point);
       },
       options);
   EXPECT_TRUE(report.failures.empty()) << report.text();

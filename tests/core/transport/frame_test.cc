@@ -124,7 +124,7 @@ TEST(FrameSealTest, WhoHasNoKeyStillFindsTheFrames) {
 
 // --- heartbeats ---
 
-AppendEntries beat(std::uint64_t term, std::uint64_t prev, std::uint64_t prev_term,
+AppendEntries pulse(std::uint64_t term, std::uint64_t prev, std::uint64_t prev_term,
                    std::uint64_t commit, std::uint64_t round) {
   return {.term = Term(term),
           .prev_log_index = LogIndex(prev),
@@ -147,8 +147,8 @@ AppendEntriesReply answer(std::uint64_t term, bool success, std::uint64_t match,
 TEST(HeartbeatsTest, EachGroupsBeatIsReadBackAsItWas) {
   constexpr std::uint64_t kMost = ~std::uint64_t{0};
   const std::vector<GroupMessage> beats = {
-      {GroupId(0), beat(1, 0, 0, 0, 1)},
-      {GroupId(kMost), beat(kMost, kMost, kMost, kMost, kMost)},
+      {GroupId(0), pulse(1, 0, 0, 0, 1)},
+      {GroupId(kMost), pulse(kMost, kMost, kMost, kMost, kMost)},
       {GroupId(300), answer(127, true, 128, 0, 7, false)},
       {GroupId(2), answer(2, false, 3, 1, 0, true)},
   };
@@ -165,7 +165,7 @@ TEST(HeartbeatsTest, EachGroupsBeatIsReadBackAsItWas) {
 
 TEST(HeartbeatsTest, WhatIsCutShortOrOverlongIsRefused) {
   Bytes body;
-  append_beat(body, GroupId(5), beat(900, 0, 0, 0, 8));
+  append_beat(body, GroupId(5), pulse(900, 0, 0, 0, 8));
   for (std::size_t size = 1; size < body.size(); ++size) {
     EXPECT_FALSE(parse_beats(body.substr(0, size)).has_value()) << size;
   }
@@ -173,8 +173,8 @@ TEST(HeartbeatsTest, WhatIsCutShortOrOverlongIsRefused) {
 }
 
 TEST(HeartbeatsTest, WhatMessagesMayNotSayBeatsMayNotEither) {
-  const AppendEntries kWrong[] = {beat(0, 0, 0, 0, 0), beat(1, 4, 2, 0, 0), beat(1, 4, 0, 0, 0),
-                                  beat(1, 0, 1, 0, 0)};
+  const AppendEntries kWrong[] = {pulse(0, 0, 0, 0, 0), pulse(1, 4, 2, 0, 0), pulse(1, 4, 0, 0, 0),
+                                  pulse(1, 0, 1, 0, 0)};
   for (const AppendEntries& wrong : kWrong) {
     Bytes body;
     append_beat(body, GroupId(0), wrong);

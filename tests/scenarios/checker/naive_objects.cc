@@ -146,8 +146,8 @@ bool precedes(const DrawnOperation& first, const DrawnOperation& second) {
   return first.outcome == Outcome::ok && first.completed < second.invoked;
 }
 
-bool some_order_explains(const std::string& model, const std::vector<DrawnOperation>& left,
-                         const Integers& contents) {
+bool has_valid_order(const std::string& model, const std::vector<DrawnOperation>& left,
+                     const Integers& contents) {
   if (std::ranges::count(left, Outcome::ok, &DrawnOperation::outcome) == 0) return true;
   for (std::size_t i = 0; i < left.size(); ++i) {
     const DrawnOperation& next = left[i];
@@ -159,7 +159,7 @@ bool some_order_explains(const std::string& model, const std::vector<DrawnOperat
     if (next.outcome == Outcome::ok && !is_ignored && result != next.result) continue;
     std::vector<DrawnOperation> rest = left;
     rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(i));
-    if (some_order_explains(model, rest, after)) return true;
+    if (has_valid_order(model, rest, after)) return true;
   }
   return false;
 }
@@ -215,7 +215,7 @@ DrawnOperations draw_operations(unsigned seed, const std::string& model) {
 bool is_allowed(const DrawnOperations& history) {
   const std::set<std::string> read_by_read{"set", "set-full", "counter", "bank"};
   if (!read_by_read.contains(history.model)) {
-    return some_order_explains(history.model, history.all, {});
+    return has_valid_order(history.model, history.all, {});
   }
   std::vector<DrawnOperation> reads;
   for (const DrawnOperation& operation : history.all) {

@@ -26,7 +26,7 @@ struct Counts {
   std::size_t by_search_alone = 0;
 };
 
-History drawn_history(std::uint32_t values, std::uint32_t unknown_one_in) {
+History queue_history(std::uint32_t values, std::uint32_t unknown_one_in) {
   Choices choices(*rc::gen::resize(160, rc::gen::arbitrary<std::vector<std::uint32_t>>()));
   GenerationOptions options;
   options.model = ModelKind::queues;
@@ -52,7 +52,7 @@ void compare(const History& history, Counts& tally) {
 TEST(QueueRulesTest, NothingThatSomeOrderExplainsIsRefuted) {
   Counts tally;
   EXPECT_TRUE(holds("what breaks a rule is explained by no order", 20'000, [&] {
-    compare(drawn_history(*rc::gen::inRange(0u, 4u), *rc::gen::inRange(2u, 8u)), tally);
+    compare(queue_history(*rc::gen::inRange(0u, 4u), *rc::gen::inRange(2u, 8u)), tally);
   }));
   if (!properties::is_reproducing()) { EXPECT_GT(tally.by_rule, 1'000u); }
 }
@@ -61,7 +61,7 @@ TEST(QueueRulesTest, NothingThatSomeOrderExplainsIsRefuted) {
 TEST(QueueRulesTest, WhatIsKnownInFullAndNamesEachValueOnceIsRefutedByRule) {
   Counts tally;
   EXPECT_TRUE(holds("what no order explains breaks a rule", 30'000, [&] {
-    History history = drawn_history(0, 1'000'000);
+    History history = queue_history(0, 1'000'000);
     std::set<std::string> enqueued;
     for (const Operation& operation : history.operations) {
       if (operation.outcome != Outcome::ok) return;

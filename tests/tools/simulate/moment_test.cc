@@ -42,7 +42,7 @@ TEST(MomentTest, ASpanHasAUnitAndMayHaveAPoint) {
 }
 
 // Events 1 to 5; the last is the verdict.
-EventTrace failing() {
+EventTrace failed_trace() {
   EventTrace trace;
   trace.events = {{.digest = "a", .text = "n1 call: first", .at_ns = 1'000'000},
                   {.digest = "b", .text = ""},
@@ -74,7 +74,7 @@ TEST(MomentTest, IsATimeAnEventOrTheLastOneBeforeTheFailure) {
                         {"failure", 0ms, 3, 0},
                         {"failure", 10ms, 0, 20'000'000}};
   for (const Case& each : cases) {
-    const auto moment = find_moment(each.text, each.back, failing);
+    const auto moment = find_moment(each.text, each.back, failed_trace);
     ASSERT_TRUE(moment) << moment.error().message;
     EXPECT_EQ(moment->event, each.event) << each.text;
     EXPECT_EQ(moment->time.ns, each.time_ns) << each.text;
@@ -83,15 +83,15 @@ TEST(MomentTest, IsATimeAnEventOrTheLastOneBeforeTheFailure) {
 
 TEST(MomentTest, WhatIsNoneIsRefusedWithTheReason) {
   const auto held = [] {
-    EventTrace trace = failing();
+    EventTrace trace = failed_trace();
     trace.failure.clear();
     return trace;
   };
   const auto message = [](const auto& moment) { return moment ? "" : moment.error().message; };
-  EXPECT_NE(message(find_moment("soon", {}, failing)).find("'soon' is not a time"),
+  EXPECT_NE(message(find_moment("soon", {}, failed_trace)).find("'soon' is not a time"),
             std::string::npos);
-  EXPECT_NE(message(find_moment("6", {}, failing)).find("events 1 to 5"), std::string::npos);
-  EXPECT_NE(message(find_moment("0", {}, failing)).find("events 1 to 5"), std::string::npos);
+  EXPECT_NE(message(find_moment("6", {}, failed_trace)).find("events 1 to 5"), std::string::npos);
+  EXPECT_NE(message(find_moment("0", {}, failed_trace)).find("events 1 to 5"), std::string::npos);
   EXPECT_NE(message(find_moment("failure", {}, held)).find("this run does not fail"),
             std::string::npos);
 }

@@ -44,7 +44,7 @@ void print_events(const std::vector<EventTrace::Event>& events) {
   if (events.empty()) fmt::print("    nothing\n");
 }
 
-void print_choices(const char* whose, const std::vector<EventTrace::Drawn>& choices) {
+void print_drawn(const char* whose, const std::vector<EventTrace::Drawn>& choices) {
   if (choices.empty()) return;
   fmt::print("choices before it {}:\n", whose);
   const std::size_t left_out = choices.size() - std::min(choices.size(), kChoicesShown);
@@ -73,9 +73,9 @@ int bisect(const BisectOptions& options, const Policy& policy) {
   print_events(parted->after_in_a);
   fmt::print("  B continues with\n");
   print_events(parted->after_in_b);
-  print_choices("that only A made", parted->only_a);
-  print_choices("that only B made", parted->only_b);
-  print_choices("that both made", parted->both);
+  print_drawn("that only A made", parted->only_a);
+  print_drawn("that only B made", parted->only_b);
+  print_drawn("that both made", parted->both);
   return static_cast<int>(ExitCode::broken);
 }
 

@@ -30,7 +30,7 @@ namespace keelson::simulate {
 
 namespace {
 
-constexpr std::array kSignals = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+constexpr std::array kFatalSignals = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 // A fiber's stack may be what has run out.
 constexpr std::size_t kStackBytes = 512 << 10;
 constexpr unsigned kSecondsToReport = 5;
@@ -69,7 +69,7 @@ std::string_view name_of_signal(int number) {
 [[noreturn]] void report_and_end(const Crash& crash) {
   const sim::TripwireLifted lifted;
   abort_in_child_of_run(crash.message);
-  for (const int number : kSignals) std::signal(number, SIG_DFL);
+  for (const int number : kFatalSignals) std::signal(number, SIG_DFL);
   std::signal(SIGALRM, SIG_DFL);
   alarm(kSecondsToReport);
   reporter()(crash);
@@ -161,7 +161,7 @@ void set_handlers(bool on) {
   struct sigaction action = {};
   action.sa_sigaction = on_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_RESETHAND;
-  for (const int number : kSignals) {
+  for (const int number : kFatalSignals) {
     if (has_sanitizer && number != SIGABRT && number != SIGILL) continue;  // It says more.
     if (on) {
       CHECK(sigaction(number, &action, nullptr) == 0);

@@ -103,7 +103,7 @@ std::string say_struck_faults(const Evidence::Counts& faults) {
   return counted(sum_of(faults), "fault") + (kinds.empty() ? "" : " (" + kinds + ")");
 }
 
-std::string_view verdict_of(const scenarios::AssertionCounts& assertion) {
+std::string_view status_of(const scenarios::AssertionCounts& assertion) {
   if (assertion.is_broken()) return "broken";
   return assertion.vacuity().empty() ? "held" : "vacuous";
 }
@@ -250,7 +250,7 @@ std::string caveats_as_text(const Summary& summary) {
 std::string assertions_as_text(const Summary& summary) {
   std::string text;
   for (const scenarios::AssertionCounts& each : scenarios::assertions_in(summary.counts)) {
-    text += fmt::format("    {:7} {:19} {:>8} {:>8}  {}\n", verdict_of(each), name_of(each.type),
+    text += fmt::format("    {:7} {:19} {:>8} {:>8}  {}\n", status_of(each), name_of(each.type),
                         each.held, each.not_held, each.message);
   }
   return text.empty() ? "" : "  assertions (true / false):\n" + text;
@@ -263,7 +263,7 @@ boost::json::value assertions_as_json(const Summary& summary) {
                                              {"message", each.message},
                                              {"true", each.held},
                                              {"false", each.not_held},
-                                             {"verdict", verdict_of(each)}});
+                                             {"verdict", status_of(each)}});
   }
   return assertions;
 }

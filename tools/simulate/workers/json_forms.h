@@ -14,7 +14,6 @@
 
 namespace keelson::sim {
 BOOST_DESCRIBE_STRUCT(Script, (), (lines, with, without))
-BOOST_DESCRIBE_STRUCT(Rate, (), (failed, runs))
 }  // namespace keelson::sim
 
 namespace keelson::scenarios {

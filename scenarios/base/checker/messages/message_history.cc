@@ -79,7 +79,7 @@ Result<std::string> text_in(const object& line, std::string_view field) {
       fmt::format("\"{}\" should be a string or a whole number, not {}", field, text_of(*found)));
 }
 
-Result<std::optional<std::int64_t>> number_in(const object& line, std::string_view field) {
+Result<std::optional<std::int64_t>> int_field(const object& line, std::string_view field) {
   const value* const found = line.if_contains(field);
   if (found == nullptr) return std::optional<std::int64_t>();
   if (found->is_int64()) return std::optional(found->get_int64());
@@ -102,7 +102,7 @@ Result<void> only_fields(const object& line, std::vector<std::string_view> known
 constexpr std::int64_t kMillisecondsMax = std::numeric_limits<std::int64_t>::max() / 2;
 
 Result<std::optional<std::int64_t>> time_in(const object& line) {
-  TRY(const auto time, number_in(line, "time"));
+  TRY(const auto time, int_field(line, "time"));
   if (time > kMillisecondsMax) return bad_record("\"time\" is too large");
   return time;
 }
@@ -140,7 +140,7 @@ class MessageReader {
     TRY(const std::string queue, text_in(line, "key"));
     QueueTraits& traits = history_.queues[queue];
     TRY(traits.dead_letters, text_in(line, "dead_letters"));
-    TRY(const auto most, number_in(line, "receives_max"));
+    TRY(const auto most, int_field(line, "receives_max"));
     if (traits.dead_letters.empty() != !most || most.value_or(1) < 1) {
       return bad_record("\"dead_letters\" and \"receives_max\", of at least 1, belong together");
     }
@@ -183,7 +183,7 @@ class MessageReader {
     TRY(operation.value, text_in(line, "value"));
     TRY(operation.group, text_in(line, "group"));
     TRY(operation.receipt, text_in(line, "receipt"));
-    TRY(const auto hidden, number_in(line, "hidden_ms"));
+    TRY(const auto hidden, int_field(line, "hidden_ms"));
     operation.hidden_ms = std::min(hidden.value_or(0), kMillisecondsMax);
     if (operation.hidden_ms < 0) return bad_record("\"hidden_ms\" should not be negative");
     TRY(const auto time, time_in(line));
@@ -239,7 +239,7 @@ class MessageReader {
       TRY(message.value, text_in(given, "value"));
       TRY(message.receipt, text_in(given, "receipt"));
       TRY(message.id, text_in(given, "id"));
-      TRY(const auto count, number_in(given, "count"));
+      TRY(const auto count, int_field(given, "count"));
       if (message.value.empty() || message.receipt.empty() || count.value_or(1) < 1) {
         return bad_record(
             "a message needs a \"value\" and a \"receipt\"; a \"count\" is 1 or more");

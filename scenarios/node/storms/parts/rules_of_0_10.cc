@@ -11,13 +11,13 @@ namespace keelson::scenarios::rules_of_0_10 {
 namespace {
 
 // Each part of one list excludes each other part of the other list.
-struct Exclusion {
+struct PartsApart {
   std::string_view weakening;
   std::string_view needing;
 };
 
 // The shapes are missing here, because they will always exclude each other.
-constexpr Exclusion kExclusions[] = {
+constexpr PartsApart kExclusions[] = {
     {"cluster_images few_voters one_voter two_voters",
      "wrong_row wiped_machine recovery restore partial_restore restored_image wrong_clocks "
      "s3_permissions s3_locks s3_expiry"},
@@ -57,7 +57,7 @@ bool is_in_list(std::string_view part, std::string_view list) {
 }  // namespace
 
 bool exclude_each_other(std::string_view one, std::string_view other) {
-  return std::ranges::any_of(kExclusions, [&](const Exclusion& row) {
+  return std::ranges::any_of(kExclusions, [&](const PartsApart& row) {
     return (is_in_list(one, row.weakening) && is_in_list(other, row.needing)) ||
            (is_in_list(other, row.weakening) && is_in_list(one, row.needing));
   });

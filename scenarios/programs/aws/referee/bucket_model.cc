@@ -23,9 +23,9 @@ bool is_present(int value) {
   return value != Register::kAbsent;
 }
 
-class BucketModel final : public Model {
+class S3Model final : public Model {
  public:
-  explicit BucketModel(Client& client) : client_(client), objects_(kObjects, Register(client)) {
+  explicit S3Model(Client& client) : client_(client), objects_(kObjects, Register(client)) {
     client_.succeeded(client_.s3("PUT", "/sources"));
     client_.succeeded(client_.s3("PUT", "/things"));
   }
@@ -192,7 +192,7 @@ class BucketModel final : public Model {
 }  // namespace
 
 std::unique_ptr<Model> make_bucket_model(Client& client) {
-  return std::make_unique<BucketModel>(client);
+  return std::make_unique<S3Model>(client);
 }
 
 }  // namespace keelson::scenarios::referee

@@ -15,7 +15,7 @@ constexpr std::size_t kQueuedMost = 64;
 constexpr Duration kPatience = 500ms;  // With a connection.
 constexpr Duration kBeforeRetry = 50ms;
 
-raft_snapshot* to_library(const StoredSnapshot& stored) {
+raft_snapshot* raft_snapshot_of(const StoredSnapshot& stored) {
   auto* const snapshot = static_cast<raft_snapshot*>(raft_calloc(1, sizeof(raft_snapshot)));
   snapshot->index = stored.index;
   snapshot->term = stored.term;
@@ -191,7 +191,7 @@ int EnvIo::load(raft_term* term, raft_id* vote, raft_snapshot** snapshot, raft_i
                 raft_entry** entries, std::size_t* count) {
   *term = storage_.term();
   *vote = storage_.vote();
-  *snapshot = storage_.snapshot() ? to_library(*storage_.snapshot()) : nullptr;
+  *snapshot = storage_.snapshot() ? raft_snapshot_of(*storage_.snapshot()) : nullptr;
   *start_index = storage_.first_index();
   *entries = c_raft::to_library(storage_.entries());
   *count = storage_.entries().size();
@@ -241,7 +241,7 @@ void EnvIo::put_snapshot(unsigned trailing, raft_io_snapshot_put* request,
 void EnvIo::get_snapshot(raft_io_snapshot_get* request, raft_io_snapshot_get_cb done) {
   on_disk([this, request, done] {
     post([request, done, stored = storage_.snapshot()] {
-      done(request, stored ? to_library(*stored) : nullptr, stored ? 0 : RAFT_NOTFOUND);
+      done(request, stored ? raft_snapshot_of(*stored) : nullptr, stored ? 0 : RAFT_NOTFOUND);
     });
   });
 }

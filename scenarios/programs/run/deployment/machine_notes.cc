@@ -26,7 +26,7 @@ namespace {
 using scenarios::PromiseRow;
 
 // "n1" is not in "n10", and "db" is not in "db-2".
-bool has_name(std::string_view line, std::string_view name) {
+bool mentions(std::string_view line, std::string_view name) {
   const auto is_in_name = [&](std::size_t at) {
     if (at >= line.size()) return false;
     const char letter = line[at];
@@ -43,7 +43,7 @@ bool is_failure_about(const scenarios::Report& report, std::string_view machine)
   if (!failure || failure->oracle == scenarios::kSimulatorFault) return false;
   // A client's own error may name the server.
   return std::ranges::count(failure->facts.machines, machine) > 0 ||
-         has_name(failure->facts.reason, machine);
+         mentions(failure->facts.reason, machine);
 }
 
 bool has_broken(const scenarios::Report& report, unsigned traits) {

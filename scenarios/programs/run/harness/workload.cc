@@ -502,13 +502,13 @@ class WorkloadRun final : public Extension {
   }
 
   void report_anomalies(const checker::Conclusion& conclusion) {
-    constexpr std::size_t kMaxOperationsTold = 5;
+    constexpr std::size_t kMaxNamed = 5;
     const checker::Anomaly first =
         conclusion.anomalies.empty() ? checker::Anomaly() : conclusion.anomalies.front();
     const scenarios::Contradiction named = operations_.named_in(first);
     std::string text = describe_anomalies(*workload_.check, conclusion);
     // The other anomalies explain themselves in a sentence.
-    if (first.name == "not linearizable" && !named.empty() && named.size() <= kMaxOperationsTold) {
+    if (first.name == "not linearizable" && !named.empty() && named.size() <= kMaxNamed) {
       text = fmt::format("{}, so {}", scenarios::say_in_order(named), text);
     }
     scenarios::fail_with_contradiction(context_, scenarios::promise::kHistory,

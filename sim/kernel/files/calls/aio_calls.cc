@@ -144,7 +144,7 @@ Outcome call_io_cancel(Thread& thread, const Arguments& call) {
   return context && context->cancel(call[1]) ? -EINPROGRESS : -EINVAL;
 }
 
-Outcome read_timeout(const Thread& thread, std::uint64_t address, Deadline& deadline) {
+Outcome aio_deadline(const Thread& thread, std::uint64_t address, Deadline& deadline) {
   if (address == 0) return 0;
   auto span = read_value<timespec>(thread.tracee(), address);
   if (!span) return -EFAULT;
@@ -161,7 +161,7 @@ Outcome read_timeout(const Thread& thread, std::uint64_t address, Deadline& dead
 Outcome call_io_getevents(Thread& thread, const Arguments& call) {
   const std::int64_t least = call.as_long(1), most = call.as_long(2);
   Deadline deadline = Deadline::never();
-  if (const Outcome bad = read_timeout(thread, call[4], deadline); bad < 0) return bad;
+  if (const Outcome bad = aio_deadline(thread, call[4], deadline); bad < 0) return bad;
   if (call.number == SYS_io_pgetevents && call[5] != 0) {
     const auto mask = read_value<std::uint64_t>(thread.tracee(), call[5]);
     if (!mask || !thread.wait_with_mask(*mask)) return -EFAULT;

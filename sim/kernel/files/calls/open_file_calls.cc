@@ -26,12 +26,6 @@ namespace {
 // One call copies at most so much through the kernel's memory. Callers handle short counts.
 constexpr std::uint64_t kMaxCopiedBytes = std::uint64_t{16} << 20;
 
-mode_t type_of_description(const Description& description) {
-  struct stat about = {};
-  description.fill(about);
-  return about.st_mode & S_IFMT;
-}
-
 // pread64(), pwrite64(), and their forms with several buffers.
 Outcome call_positioned(Thread& thread, const Arguments& call) {
   const long number = call.number;
@@ -105,7 +99,7 @@ Outcome call_fallocate(Thread& thread, const Arguments& call) {
   }
   if (!description->is_writable()) return -EBADF;
   auto* const file = dynamic_cast<RegularFile*>(description.get());
-  if (file == nullptr) return type_of_description(*description) == S_IFIFO ? -ESPIPE : -ENODEV;
+  if (file == nullptr) return description->file_type() == S_IFIFO ? -ESPIPE : -ENODEV;
   if (call[2] + call[3] > INT64_MAX) return -EFBIG;
   return file->allocate(thread, mode, {call[2], call[2] + call[3]});
 }
@@ -139,21 +133,21 @@ Outcome call_sync_file_range(Thread& thread, const Arguments& call) {
   if (file != nullptr && (call.as_int(3) & SYNC_FILE_RANGE_WRITE) != 0) {
     file->start_write_back({call[1], call[2] == 0 ? UINT64_MAX : call[1] + call[2]});
   }
-  const mode_t type = type_of_description(*description);
+  const mode_t type = description->file_type();
   return type == S_IFREG || type == S_IFDIR ? 0 : -ESPIPE;
 }
 
 Outcome call_fadvise(Thread& thread, const Arguments& call) {
   const auto description = thread.process.descriptors.find(call.as_int(0));
   if (!description) return -EBADF;
-  if (type_of_description(*description) == S_IFIFO) return -ESPIPE;
+  if (description->file_type() == S_IFIFO) return -ESPIPE;
   return call.as_long(2) < 0 || static_cast<unsigned>(call[3]) > POSIX_FADV_NOREUSE ? -EINVAL : 0;
 }
 
 Outcome call_readahead(Thread& thread, const Arguments& call) {
   const auto description = thread.process.descriptors.find(call.as_int(0));
   if (!description || !description->is_readable()) return -EBADF;
-  return type_of_description(*description) == S_IFREG ? 0 : -EINVAL;
+  return description->file_type() == S_IFREG ? 0 : -EINVAL;
 }
 
 Outcome call_flock(Thread& thread, const Arguments& call) {
@@ -187,7 +181,7 @@ Outcome call_copy_file_range(Thread& thread, const Arguments& call) {
   const auto target = thread.process.descriptors.find(call.as_int(2));
   if (!source || !target) return -EBADF;
   if (call.as_int(5) != 0) return -EINVAL;
-  const mode_t types[] = {type_of_description(*source), type_of_description(*target)};
+  const mode_t types[] = {source->file_type(), target->file_type()};
   if (std::ranges::count(types, S_IFDIR) > 0) return -EISDIR;
   if (std::ranges::count(types, S_IFREG) < 2) return -EINVAL;
   if (!source->is_readable() || !target->is_writable() || (target->flags & O_APPEND) != 0)

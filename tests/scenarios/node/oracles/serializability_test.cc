@@ -334,7 +334,7 @@ TEST_F(SerializabilityTest, AnAppendThatIsLostIsSeenByAReaderOfSeveralLists) {
 // --- against a search through all orders ---
 
 // What a database that is nothing but a map would answer to these steps.
-bool is_explained(const Transaction& transaction, std::map<std::string, Values>& lists) {
+bool fits_lists(const Transaction& transaction, std::map<std::string, Values>& lists) {
   for (const Step& step : transaction.steps) {
     if (step.kind == Step::Kind::append) {
       lists[step.key].push_back(step.value);
@@ -358,7 +358,7 @@ bool some_order_holds(const std::vector<Transaction>& all,
     });
     if (must_wait) continue;
     std::map<std::string, Values> after = lists;
-    if (!is_explained(all[next], after)) continue;
+    if (!fits_lists(all[next], after)) continue;
     std::vector<Id> rest = left;
     std::erase(rest, next);
     if (some_order_holds(all, before, std::move(rest), after)) return true;

@@ -25,7 +25,7 @@ namespace {
 constexpr const char* kUnnamedRequest = "a request";
 
 // Returns an empty text if the mark is missing.
-std::string_view text_after(std::string_view text, char mark) {
+std::string_view after_mark(std::string_view text, char mark) {
   const std::size_t at = text.find(mark);
   return at == std::string_view::npos ? "" : text.substr(at + 1);
 }
@@ -71,7 +71,7 @@ std::string name_of_request(std::string_view bytes) {
     const std::string_view body = bytes.substr(5);
     // PostgreSQL has a type and a length. A statement to prepare follows its name.
     if (bytes[0] == 'Q' && bytes[1] == 0) return verb_of_command(body);
-    if (bytes[0] == 'P' && bytes[1] == 0) return verb_of_command(text_after(body, '\0'));
+    if (bytes[0] == 'P' && bytes[1] == 0) return verb_of_command(after_mark(body, '\0'));
     // MySQL has a length, the packet's number and COM_QUERY, and may then count attributes.
     if (bytes[2] == 0 && bytes[3] == 0 && bytes[4] == 3) {
       return verb_of_command(body.substr(body.size() > 2 && body[0] == 0 ? 2 : 0));
@@ -79,9 +79,9 @@ std::string name_of_request(std::string_view bytes) {
   }
   const std::string_view line = bytes.substr(0, bytes.find('\n'));
   if (!is_plain_text(line)) return kUnnamedRequest;
-  if (line.starts_with('*')) return verb_of_command(text_after(text_after(bytes, '\n'), '\n'));
+  if (line.starts_with('*')) return verb_of_command(after_mark(after_mark(bytes, '\n'), '\n'));
   if (!line.contains(" HTTP/1.")) return verb_of_command(line);
-  return verb_of_command(line) + " " + route_of_target(text_after(line, ' '));
+  return verb_of_command(line) + " " + route_of_target(after_mark(line, ' '));
 }
 
 // Returns how likely the first reply to such a request is to be lost, in a million. A short test
