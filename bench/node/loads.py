@@ -26,6 +26,7 @@ Row = dict[str, Any]
 Outcome = Row | str  # The figures, or why there are none.
 Load = tuple[Any, ...]
 Results = dict[Load, dict[str, Outcome]]  # By system.
+PROGRAMS = os.path.join(ROOT, "build-production", "bin")  # The quick build optimises only a part of the node.
 HOST = "127.0.0.1"
 
 
@@ -57,7 +58,7 @@ def parser_of(about: str | None, systems: Iterable[str]) -> argparse.ArgumentPar
     parser.add_argument("--warm-up", type=float, default=1, help="seconds before that")
     parser.add_argument("--systems", type=names, default=list(systems), help="by default " + ",".join(systems))
     parser.add_argument("--target", choices=["leader", "all"], default="leader", help="which of Keelson's nodes to ask")
-    parser.add_argument("--bin", default=os.path.join(ROOT, "build", "bin"))
+    parser.add_argument("--bin", default=PROGRAMS, help="the folder of the programs (build-production/bin)")
     parser.add_argument("--dir", default=ROOT, help="where the data goes: name the disk that is meant")
     parser.add_argument("--json", metavar="FILE", help="write every figure there")
     return parser
@@ -95,8 +96,7 @@ def run(options: argparse.Namespace, measure: Callable[[argparse.Namespace], tup
     try:
         for program in programs:
             if not os.access(os.path.join(options.bin, program), os.X_OK):
-                raise CannotRun(f"{options.bin} has no {program}: cmake --preset release && "
-                                "cmake --build --preset release")
+                raise CannotRun(f"{options.bin} has no {program}: tools/production {' '.join(programs)}")
         results, is_good = measure(options)
     except (CannotRun, AssertionError, OSError, StopIteration) as error:
         say(f"{os.path.basename(sys.argv[0])}: {error}")
