@@ -17,10 +17,11 @@ if(NOT PROJECT_IS_TOP_LEVEL AND flags_of_type MATCHES "^(-O3 -DNDEBUG|-O1 -g1)$"
 endif()
 string(REGEX MATCH " -O[^ ]*" KEELSON_LEVEL_OF_USER " ${CMAKE_CXX_FLAGS} ${flags_of_type}")
 
-option(KEELSON_TESTS "Build the tests and the benchmarks, too; they need the programs" ${PROJECT_IS_TOP_LEVEL})
+option(KEELSON_TESTS "Build the tests, too; they need the programs" ${PROJECT_IS_TOP_LEVEL})
 option(KEELSON_INSTALL "Build and install all libraries, and not only build those that are linked" ${PROJECT_IS_TOP_LEVEL})
-option(KEELSON_UNITY "Compile many .cc files of a folder at once, which saves most of the time" ON)
-set(KEELSON_ALONE "" CACHE STRING "Files that are compiled by themselves all the same, as somebody edits them")
+option(KEELSON_QUICK "Optimise only the code in which storms spend their time; see tools/compile/levels.cmake" OFF)
+option(KEELSON_UNITY "Compile many .cc files at once, which saves most of the time" ON)
+set(KEELSON_ALONE "" CACHE STRING "Files that are compiled apart from their unit; tools/build lists those being edited")
 option(KEELSON_HARDEN "Build with the protections of tools/compile/hardening.cmake" OFF)
 set(KEELSON_PROFILE OFF CACHE STRING "The pass of a build with a profile: count or use; see tools/production")
 set(KEELSON_SANITIZE OFF CACHE STRING "ON for AddressSanitizer and UndefinedBehaviorSanitizer, thread for ThreadSanitizer")
@@ -65,8 +66,9 @@ if(KEELSON_COVERAGE)
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # GCC collects its garbage only above 1 GiB. That saves time, and the object code is the same.
-  add_compile_options(--param=ggc-min-heapsize=1048576)
+  # GCC collects its garbage only above 1.5 GiB, and then often. That saves time and keeps it below 2.5 GB. The object
+  # code is the same.
+  add_compile_options(--param=ggc-min-heapsize=1300000 --param=ggc-min-expand=25)
 endif()
 include(tools/compile/ccache.cmake)
 # Linked by GNU ld: tests/hermetic/unwinding.py says what LLD does to killed fibers.
@@ -74,87 +76,19 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=
 
 include(tools/package/dependencies.cmake)
 include(tools/package/install.cmake)
+include(tools/compile/unity.cmake)
+include(tools/compile/units.cmake)
 include(tools/compile/levels.cmake)
 include(tools/compile/profile.cmake)
-
-# Sorts a list of paths by their last part, so that a file keeps its neighbours in a unity file when it moves.
-function(keelson_sort_by_name paths)
-  list(TRANSFORM ${paths} REPLACE "^.*/([^/]*)$" "\\1|\\0" OUTPUT_VARIABLE keyed)
-  list(SORT keyed)
-  list(TRANSFORM keyed REPLACE "^[^|]*\\|(.*)$" "\\1" OUTPUT_VARIABLE sorted)
-  set(${paths} ${sorted} PARENT_SCOPE)
-endfunction()
-
-# keelson_library(NAME DEPENDENCY... [LEVEL hot] [PARTS FOLDER...]): one static library of the .cc files in the calling
-# folder, and in the subfolders that are its parts.
-function(keelson_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 library "" LEVEL PARTS)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-  foreach(part ${library_PARTS})
-    file(GLOB part_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/*.cc)
-    list(APPEND sources ${part_sources})
-  endforeach()
-  keelson_sort_by_name(sources)
-  add_library(${name} STATIC ${sources})
-  target_link_libraries(${name} PUBLIC ${library_UNPARSED_ARGUMENTS})
-  keelson_options(${name} ${library_LEVEL})
-  keelson_install_library(${name})
-endfunction()
-
-# keelson_options(NAME [LEVEL]): what every target of ours is compiled with. Generated code is not ours.
-function(keelson_options name)
-  set(levels ${ARGN} ${KEELSON_FOLDER_LEVEL})
-  list(GET levels 0 level)
-  target_include_directories(${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
-                                            $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>
-                                            $<INSTALL_INTERFACE:${KEELSON_HEADERS}>)
-  # Users' tests that were written in C++20 include the installed headers.
-  target_compile_features(${name} PRIVATE cxx_std_23 INTERFACE cxx_std_20)
-  target_compile_options(${name} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
-                         $<$<BOOL:${KEELSON_WERROR}>:-Werror>)
-  keelson_use_level(${name} ${level})
-  keelson_guide_fuzzers(${name})
-  set_target_properties(${name} PROPERTIES UNITY_BUILD ${KEELSON_UNITY})
-  foreach(file ${KEELSON_ALONE})
-    keelson_alone(${PROJECT_SOURCE_DIR}/${file})
-  endforeach()
-endfunction()
-
-# keelson_alone(FILE...): files of the calling folder that are not compiled together with others: a name
-# in their anonymous namespace means something else in a neighbour's, or tests/hermetic knows them by name.
-function(keelson_alone)
-  set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-endfunction()
-
-# A program that ships or is measured: it allocates by tcmalloc, which costs a put a fifth less of the
-# processor than glibc. Not with sanitizers, which bring their own.
-function(keelson_program name)
-  keelson_options(${name} ${ARGN})
-  if(NOT KEELSON_SANITIZERS)
-    target_link_libraries(${name} PRIVATE ${TCMALLOC})
-  endif()
-endfunction()
-
-# keelson_proto(NAME FILE): protobuf-lite code for a schema, as a library of its own.
-function(keelson_proto name file)
-  file(RELATIVE_PATH relative ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/${file})
-  string(REGEX REPLACE "\\.proto$" ".pb" stem ${PROJECT_BINARY_DIR}/generated/${relative})
-  add_custom_command(
-    OUTPUT ${stem}.cc ${stem}.h
-    COMMAND ${CMAKE_COMMAND} -E make_directory ${PROJECT_BINARY_DIR}/generated
-    COMMAND protobuf::protoc --proto_path=${PROJECT_SOURCE_DIR}
-            --cpp_out=lite:${PROJECT_BINARY_DIR}/generated ${PROJECT_SOURCE_DIR}/${relative}
-    DEPENDS ${PROJECT_SOURCE_DIR}/${relative})
-  add_library(${name} STATIC ${stem}.cc ${stem}.h)
-  target_include_directories(${name} SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
-  target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
-  keelson_install_library(${name})
-endfunction()
+include(tools/compile/targets.cmake)
 
 foreach(folder core admin sim net scenarios tools)
   add_subdirectory(${folder})
 endforeach()
-if(KEELSON_TESTS)
+if(PROJECT_IS_TOP_LEVEL OR KEELSON_TESTS)
   add_subdirectory(bench)
+endif()
+if(KEELSON_TESTS)
   add_subdirectory(tests)
 endif()
+keelson_finish_units()

@@ -1,3 +1,3 @@
-keelson_library(keelson_net keelson_runtime fmt::fmt uring Threads::Threads LEVEL hot)
+keelson_library(keelson_net keelson_runtime fmt::fmt uring Threads::Threads)
 add_subdirectory(recorder)
 add_subdirectory(tls)

@@ -1,4 +1,3 @@
-set(KEELSON_FOLDER_LEVEL cold)
 foreach(folder base node programs)
   add_subdirectory(${folder})
 endforeach()

@@ -1,18 +1,14 @@
 # How test programs are built and registered.
-include(basic.cmake)
+include(lists.cmake)
 include(schedule.cmake)
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-# The python3 in PATH may be a version manager's script, which is slow to start.
-execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)" OUTPUT_VARIABLE Python3_EXECUTABLE
-                OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
   set(less_work -ffold-simple-inlines)  # Otherwise std::move and std::forward become a function for each type.
   # GCC marks the end of each object's life for its optimizer, and an assertion has many objects.
   list(APPEND less_work -fstack-reuse=none -fno-lifetime-dse)
 endif()
-# Test code is not optimized, which nearly halves its compile time. The libraries under test are optimized.
-keelson_level(test BATCH 64 OPTIONS -O0 ${less_work} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
+# Test code is not optimized, which nearly halves its compile time.
+keelson_level(test OPTIONS -O0 ${less_work} $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:${KEELSON_SANITIZE}>>>:-g0>
               HEADERS <gmock/gmock.h> <gtest/gtest.h> <filesystem> <fstream> LIBRARIES GTest::gtest GTest::gmock)
 
 function(keelson_test_options name)
@@ -28,9 +24,11 @@ function(keelson_test_library name)
   keelson_test_options(${name})
 endfunction()
 
-# keelson_tests(NAME FOLDER DEPENDENCY...): the test program of a folder, from its *_test.cc.
-function(keelson_tests name folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*_test.cc)
+# keelson_tests(NAME FOLDERS DEPENDENCY...): a test program, from the *_test.cc of a list of folders. Each program costs
+# seconds before its first line, so a folder with few tests joins a related one.
+function(keelson_tests name folders)
+  list(TRANSFORM folders APPEND /*_test.cc)
+  file(GLOB sources CONFIGURE_DEPENDS ${folders})
   add_executable(${name} ${sources})
   target_link_libraries(${name} PRIVATE ${ARGN} GTest::gtest_main)
   keelson_test_options(${name})
@@ -45,7 +43,7 @@ endfunction()
 
 # keelson_optimized(NAME...): test programs that spend their time in their own code, such as a model or a slow oracle.
 function(keelson_optimized)
-  get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_usual)
+  get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_${KEELSON_USUAL_LEVEL})
   foreach(name ${ARGN})
     target_compile_options(${name} PRIVATE ${options})
     set_target_properties(${name} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
@@ -54,7 +52,7 @@ endfunction()
 
 # keelson_script_test(NAME SCRIPT ARGUMENT...): a Python program. Exit code 77 means that it cannot run here.
 function(keelson_script_test name script)
-  keelson_add_test(${name} ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  keelson_add_test(${name} ${KEELSON_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77
                        ENVIRONMENT_MODIFICATION PYTHONPATH=path_list_prepend:${PROJECT_SOURCE_DIR})
 endfunction()

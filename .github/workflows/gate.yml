@@ -1,5 +1,6 @@
 # Every push to Keelson itself is gated by fresh seeds that its commit decides. A failure that the
 # build before the push has too is only a warning. The nightly run belongs to no change, so it excuses nothing.
+# It also runs the long tests, which .ci/run leaves out.
 name: gate
 on:
   push:
@@ -118,6 +119,25 @@ jobs:
         run: |
           tools/setup
           tools/mutants --quick
+  long:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-latest
+    # Some of these tests make namespaces and mounts.
+    container: {image: "mambaorg/micromamba:2-debian12", options: --privileged --user root}
+    needs: build
+    steps:
+      - name: git  # Without it, the checkout has no history, and so no earlier releases.
+        run: apt-get update && apt-get install -y git
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - {name: toolchain, run: tools/compile/toolchain}
+      - uses: actions/cache/restore@v5
+        with:
+          path: ${{ env.CCACHE_DIR }}
+          key: ccache-${{ github.sha }}
+      - name: long tests
+        run: tools/test --long
   verdict:
     runs-on: ubuntu-latest
     container: {image: "mambaorg/micromamba:2-debian12", options: --user root}

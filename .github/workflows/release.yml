@@ -14,6 +14,8 @@ jobs:
       - name: git  # Without it, the checkout has no history, and so no time for the archive's files.
         run: apt-get update && apt-get install -y git ca-certificates
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0  # Tests read the files of earlier releases.
       - name: build
         run: |
           git config --global --add safe.directory "$PWD"
@@ -23,6 +25,7 @@ jobs:
           test "$(build-production/bin/keelson-sim --version)" = "keelson-sim ${GITHUB_REF_NAME#v}"
       - name: test
         run: |
+          tools/test --all
           tools/pytest tests/package/test_archive.py --programs=build-production/bin
           tests/package/production_test.py build-production
       - name: pack

@@ -1,1 +1,1 @@
-keelson_library(keelson_access keelson_aws keelson_kv LEVEL hot)
+keelson_library(keelson_access keelson_aws keelson_kv)

@@ -1,1 +1,1 @@
-keelson_library(keelson_aws keelson_http keelson_date keelson_kv keelson_digest z LEVEL hot)
+keelson_library(keelson_aws keelson_http keelson_date keelson_kv keelson_digest z)

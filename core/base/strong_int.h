@@ -14,7 +14,8 @@ struct StrongInt {
   constexpr StrongInt() = default;
   constexpr explicit StrongInt(std::uint64_t v) : value(v) {}
 
-  constexpr auto operator<=>(const StrongInt&) const = default;
+  // Every map of these calls it, and the quick build would not inline it.
+  [[gnu::always_inline]] constexpr auto operator<=>(const StrongInt&) const = default;
 
   constexpr StrongInt next() const { return StrongInt(value + 1); }
   // REQUIRES: value > 0.

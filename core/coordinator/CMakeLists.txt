@@ -1,2 +1,1 @@
-keelson_library(keelson_coordinator keelson_state keelson_date keelson_kv keelson_raft LEVEL hot)
-keelson_alone(shard_mover.cc)
+keelson_library(keelson_coordinator keelson_state keelson_date keelson_kv keelson_raft)

@@ -1,1 +1,1 @@
-keelson_library(keelson_date keelson_kv keelson_raft LEVEL hot)
+keelson_library(keelson_date keelson_kv keelson_raft)

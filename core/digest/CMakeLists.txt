@@ -1,1 +1,1 @@
-keelson_library(keelson_digest keelson_base OpenSSL::Crypto z LEVEL hot)
+keelson_library(keelson_digest keelson_base OpenSSL::Crypto z)

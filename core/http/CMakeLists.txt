@@ -1,4 +1,4 @@
-keelson_library(keelson_http keelson_runtime boost_json pugixml prometheus-cpp-core LEVEL hot)
+keelson_library(keelson_http keelson_runtime boost_json pugixml prometheus-cpp-core)
 if(KEELSON_PROFILE)
   # This file hashes addresses, so its counts would differ from build to build.
   keelson_alone(request_memory.cc)

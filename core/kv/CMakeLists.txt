@@ -1,3 +1,2 @@
 keelson_proto(keelson_kv_proto kv.proto)
-keelson_library(keelson_kv keelson_raft LEVEL hot)
-keelson_alone(hlc.cc)
+keelson_library(keelson_kv keelson_raft)

@@ -1,1 +1,1 @@
-keelson_library(keelson_probe keelson_http keelson_kv LEVEL hot)
+keelson_library(keelson_probe keelson_http keelson_kv)

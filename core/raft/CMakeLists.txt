@@ -1,2 +1,2 @@
 keelson_proto(keelson_raft_proto raft.proto)
-keelson_library(keelson_raft keelson_runtime LEVEL hot)
+keelson_library(keelson_raft keelson_runtime)

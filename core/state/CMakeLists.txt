@@ -1,1 +1,1 @@
-keelson_library(keelson_state keelson_kv keelson_storage LEVEL hot)
+keelson_library(keelson_state keelson_kv keelson_storage)

@@ -1,3 +1,2 @@
 # Of Raft it includes only core/raft/types.h, for entries and HardState.
-keelson_library(keelson_storage keelson_raft keelson_runtime sqlite3 LEVEL hot)
-keelson_alone(wal_replay.cc)
+keelson_library(keelson_storage keelson_raft keelson_runtime sqlite3)

@@ -1,16 +1,5 @@
-# One library. Each folder is compiled by itself, so a change recompiles little.
-keelson_library(keelson_packaged keelson_sim keelson_tripwire ${CMAKE_DL_LIBS})
-target_link_libraries(keelson_packaged PRIVATE dw elf Zydis)
-file(GLOB start_sources CONFIGURE_DEPENDS start/*.cc)
-target_sources(keelson_packaged PRIVATE ${start_sources})
-foreach(folder calls code core debugger descriptors files instruments network processes time tracing)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
-  keelson_sort_by_name(sources)
-  add_library(keelson_kernel_${folder} OBJECT ${sources})
-  target_link_libraries(keelson_kernel_${folder} PRIVATE keelson_base)
-  keelson_options(keelson_kernel_${folder})
-  target_sources(keelson_packaged PRIVATE $<TARGET_OBJECTS:keelson_kernel_${folder}>)
-endforeach()
+keelson_library(keelson_packaged keelson_sim keelson_tripwire ${CMAKE_DL_LIBS} PRIVATE dw elf Zydis
+                PARTS calls code core debugger descriptors files files/* instruments network processes start time tracing)
 
 # The library embeds the files that run inside simulated processes. prebuilt/README.md says why none is compiled here.
 set(embedded prebuilt/java_places.so prebuilt/stop_faults prebuilt/vdso.so prebuilt/voidstar.so

@@ -38,9 +38,20 @@ def write_sources(guards, folder):
     return names
 
 
-def commands_of(library, build):
-    return [each for each in json.loads((build / "compile_commands.json").read_text())
-            if re.search(rf" -o \S*/keelson_{library}\.dir/", each["command"])]
+def commands_by_archive(build):
+    """Returns the compile commands of each library, by the path of its archive in the build folder."""
+    found = {}
+    for each in json.loads((build / "compile_commands.json").read_text()):
+        if match := re.search(r" -o (\S*)CMakeFiles/(keelson_\w+)\.dir/", each["command"]):
+            found.setdefault(f"{match[1]}lib{match[2]}.a", []).append(each)
+    return found
+
+
+def archives_with(folders, build):
+    """A unit may join the libraries of several folders."""
+    return {archive: commands for archive, commands in commands_by_archive(build).items()
+            if any(path.is_relative_to(folder) for each in commands for path in sources_of(each, build)
+                   for folder in folders)}
 
 
 def sources_of(command, build):
@@ -60,31 +71,33 @@ def compile_unit(command, sources, macros, unit):
     return unit.with_suffix(".o")
 
 
-def compile_library(library, macros, build, folder):
-    objects = [compile_unit(each, sources_of(each, build), macros, folder / f"{library}_{number}.cc")
-               for number, each in enumerate(commands_of(library, build))]
-    subprocess.run(["ar", "rcs", folder / f"lib{library}.a", *objects], check=True)
+def compile_library(archive, commands, macros, build, folder):
+    copy = folder / pathlib.Path(archive).name
+    objects = [compile_unit(each, sources_of(each, build), macros, folder / f"{copy.stem}_{number}.cc")
+               for number, each in enumerate(commands)]
+    subprocess.run(["ar", "rcs", copy, *objects], check=True)
 
 
 def link(program, build, folder, flags=""):
     subprocess.run(["ninja", program], cwd=build, check=True)
     path = subprocess.check_output(["ninja", "-t", "query", program], cwd=build, text=True).split("phony")[1].split()[0]
     command = subprocess.check_output(["ninja", "-t", "commands", "-s", path], cwd=build, text=True)
-    for library in switched_libraries(folder):
-        command = command.replace(f"core/{library}/libkeelson_{library}.a", f"{folder.name}/lib{library}.a")
+    for archive in switched_archives(build, folder):
+        command = command.replace(archive, f"{folder.name}/{pathlib.Path(archive).name}")
     assert f"-o {path} " in command
     command = command.replace(f"-o {path} ", f"{flags} -Wl,--strip-debug -o {folder.name}/{program} ")
     subprocess.run(command, shell=True, cwd=build, check=True)
 
 
-def switched_libraries(folder):
-    return sorted(path.name for path in (folder / "core").iterdir())
+def switched_archives(build, folder):
+    return archives_with([ROOT / "core" / path.name for path in (folder / "core").iterdir()], build)
 
 
 def link_gate(macros, build, folder):
     symbols = subprocess.check_output(["nm", build / "bin/keelson-gate"], text=True)
     symbol = re.search(r" T (_ZN7keelson9scenarios12run_scenario\w+)", symbols)[1]
-    counter = compile_unit(commands_of("stage", build)[0], [HERE / "seed_hits.cc"],
+    commands, = archives_with([ROOT / "scenarios/base/faults"], build).values()
+    counter = compile_unit(commands[0], [HERE / "seed_hits.cc"],
                            {**macros, "KEELSON_RUN_SYMBOL": symbol}, folder / "seed_hits.cc")
     link("keelson-gate", build, folder, f"{folder.name}/{counter.name} -Wl,--wrap={symbol}")
 
@@ -95,8 +108,8 @@ def build_gate(guards, build, folder):
     shutil.rmtree(folder, ignore_errors=True)
     names = write_sources(guards, folder)
     macros = {"KEELSON_GUARDS": len(names)}
-    for library in switched_libraries(folder):
-        print(f"compiling core/{library}", flush=True)
-        compile_library(library, macros, build, folder)
+    for archive, commands in switched_archives(build, folder).items():
+        print(f"compiling {archive}", flush=True)
+        compile_library(archive, commands, macros, build, folder)
     link_gate(macros, build, folder)
     return names

@@ -15,8 +15,8 @@ STORMS = dict(split_votes=40, lost_majority=14, membership_change=6, replace_nod
 # The depth to which each bound is searched.
 BOUNDS = dict(split_vote=4, only_voter=9, probe_transfer=5, probe_membership=5, replication_crash=5)
 # The suites of each program that are tried.
-TESTS = dict(raft_test="*", probe_test="*", recovery_test="*", node_test="ForcedRecovery*:SyncedFiles*:Readmission*",
-             storage_test="*",
+TESTS = dict(raft_test="*", http_test="*Probe*", recovery_test="*", storage_test="*",
+             node_test="ForcedRecovery*:SyncedFiles*:Readmission*",
              state_test="StagedBodies*:*Mark*:*Durability*:*Birth*:*PowerLoss*:PageChecksums*")
 SECONDS_MAX = 60  # Of the processor. A dropped guard may cause an endless loop.
 BYTES_MAX = 3 << 30

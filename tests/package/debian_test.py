@@ -108,6 +108,6 @@ if __name__ == "__main__":
         sys.exit(f"usage: {sys.argv[0]} BUILD-FOLDER [unittest's arguments]")
     require_programs("mmdebstrap", "apt-get", "cpack")
     if os.geteuid() != 0:
-        skip("only root can make another root")
+        skip("this host runs the tests without root, which makes another root")
     Debian.build = os.path.abspath(sys.argv.pop(1))
     unittest.main(verbosity=2)

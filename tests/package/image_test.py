@@ -141,7 +141,7 @@ if __name__ == "__main__":
         sys.exit(f"usage: {sys.argv[0]} BUILD-FOLDER [unittest's arguments]")
     require_programs("umoci", "cpack", "aws")
     if os.geteuid() != 0:
-        skip("only root can change to the image's user")
+        skip("this host runs the tests without root, which changes to the image's user")
     reenter_in_namespace()  # Where the manual's port is free.
     run("ip", "link", "set", "lo", "up")
     Image.build = os.path.abspath(sys.argv.pop(1))

@@ -101,7 +101,8 @@ class Library(unittest.TestCase):
     def options_that_share_the_cache(self):
         """With the folders and flags of our own build, ccache already has the libraries' objects."""
         with open(os.path.join(self.build, "CMakeCache.txt"), encoding="utf-8") as file:
-            ours = ["-D" + line.strip() for line in file if line.startswith(("KEELSON_WERROR:", "CMAKE_BUILD_TYPE:"))]
+            ours = ["-D" + line.strip() for line in file
+                    if line.startswith(("KEELSON_WERROR:", "KEELSON_QUICK:", "KEELSON_ALONE:", "CMAKE_BUILD_TYPE:"))]
         tree = os.path.join(self.folder, "keelson")
         launcher = [f"-DCCACHE={HERE}/ccache_in_build"] if shutil.which("ccache") else []
         return [*ours, *launcher, "-DCMAKE_CXX_FLAGS_RELEASE=-g1",

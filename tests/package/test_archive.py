@@ -43,7 +43,7 @@ def unpacked_archive(release, tmp_path_factory):
 def run_in_root(root, user, path, script):
     """The mount of /proc is in a namespace, and ends with the script."""
     if os.geteuid() != 0 or run("unshare", "--mount", "true", expect=None).returncode != 0:
-        pytest.skip("only root can mount /proc and change the user")
+        pytest.skip("this host runs the tests without root, which mounts /proc and changes the user")
     (root / "proc").mkdir(exist_ok=True)
     root.chmod(0o755)
     enter = 'mount --bind /proc "$0/proc" && exec env -i PATH="$2" /usr/sbin/chroot --userspec="$1" "$0" sh -ec "$3"'
@@ -241,7 +241,7 @@ def repository_with_branches(tmp_path_factory):
     ("main", "v1", None, "1"), ("main", "", None, None), ("main", "v3", None, None)])
 def test_both_recipes_find_the_base_of_a_push_in_a_shallow_clone(origin, tmp_path, branch, previous, owner, base):
     if owner and os.geteuid() != 0:
-        pytest.skip("only root can give the checkout to another user")
+        pytest.skip("this host runs the tests without root, which gives the checkout to another user")
     previous = run("git", "rev-parse", previous, cwd=origin).stdout.strip() if previous else "0" * 40
     gitlab = "\n".join(yaml.safe_load((RECIPES / "gitlab-ci.yml").read_text())["storms"]["script"][-3:])
     action = yaml.safe_load((RECIPES / "action/action.yml").read_text())["runs"]["steps"][1]["run"]

@@ -33,7 +33,7 @@ def reenter_in_namespace():
         if tried.returncode == 0:
             os.environ[INSIDE] = "1"
             os.execv(unshare, [unshare, *how, sys.executable, "-B", *sys.argv])
-    skip(f"network namespaces are not permitted here: {tried.stderr.strip()}")
+    skip(f"this host permits no network namespaces: {tried.stderr.strip()}")
 
 
 def require_kernel_support():
@@ -48,7 +48,7 @@ def require_kernel_support():
         run("nft", "add", "rule", "inet", "trial", "in", "iifname", "trial-a", "counter", "drop")
         run("nft", "delete", "table", "inet", "trial")
     except AssertionError as error:
-        skip(f"virtual links or packet filters are not permitted here: {error}")
+        skip(f"this host permits no virtual links or packet filters: {error}")
 
 
 class Fabric:

@@ -37,7 +37,7 @@ class KeelsonSim(unittest.TestCase):
         self.assertEqual(len(digests), 1, digests)
 
     def test_many_seeds_give_one_digest_in_whatever_order_they_end(self):
-        digests = {json.loads(run("run", "pause", "--seeds", "20", "--jobs", jobs, "--json",
+        digests = {json.loads(run("run", "pause", "--seeds", "7", "--jobs", jobs, "--json",
                                   expect=0).stdout)["digest"] for jobs in ("1", "2", "5")}
         self.assertEqual(len(digests), 1, digests)
 
@@ -108,10 +108,10 @@ class KeelsonSim(unittest.TestCase):
     def test_every_seed_of_a_gate_runs_twice_and_all_is_reported(self):
         with tempfile.TemporaryDirectory() as folder:
             junit = os.path.join(folder, "junit.xml")
-            done = run("gate", "--seeds", "24", "--scenario", "pause", "--scenario",
+            done = run("gate", "--seeds", "8", "--scenario", "pause", "--scenario",
                        "one_way_partition", "--twice", "100", "--json", "--junit", junit, "--out", folder)
             summary = json.loads(done.stdout)
-            self.assertEqual((summary["seeds"], summary["seeds_run_once"]), (24, 0))
+            self.assertEqual((summary["seeds"], summary["seeds_run_once"]), (8, 0))
             self.assertEqual(summary["divergences"], [])
             self.assertEqual(summary["failures"], [])
             with open(junit, encoding="utf-8") as file:

@@ -125,21 +125,14 @@ class Lint(unittest.TestCase):
         self.git("add", ".")
         self.git("commit", "-qm", "a release")
         lint = load_lint()
-        lint.ROOT, lint.RELEASES = self.folder, [self.git("rev-parse", "HEAD")]
-        rules = {check.command[0]: check.rules for check in lint.CHECKS}
+        lint.ROOT = self.folder
         for count, changed in enumerate(["README", "new.cc", "a.cc", "sub/.clang-tidy", ".clang-tidy"]):
             self.write(changed, "changed\n")
-            self.assertEqual(lint.changed_since_release(files, rules[lint.CLANG_TIDY]), files[:count], changed)
-        self.assertEqual(lint.changed_since_release(files, rules["clang-format"]), files[:2])
-        console = ["admin/web/build.js"]
-        for changed, checked in (("admin/web/CMakeLists.txt", []), ("admin/web/src/action.ts", console)):
-            os.makedirs(os.path.join(self.folder, os.path.dirname(changed)))
-            self.write(changed, "changed\n")
-            self.assertEqual(lint.changed_since_release(console, rules["node"]), checked, changed)
+            self.assertEqual(lint.changed_since("HEAD", files), files[:count], changed)
         self.git("add", ".")
         self.git("commit", "-qm", "a later commit")
         self.write("a.cc", "changed again\n")
-        self.assertEqual(lint.changed_since_release(files, rules[lint.CLANG_TIDY], base="HEAD"), ["a.cc"])
+        self.assertEqual(lint.changed_since("HEAD", files), ["a.cc"])
 
     def test_rules_that_only_switch_a_check_off_need_no_new_run(self):
         self.git("init", "-q")
@@ -149,11 +142,10 @@ class Lint(unittest.TestCase):
         self.git("commit", "-qm", "rules")
         lint = load_lint()
         lint.ROOT = self.folder
-        rules = next(one for one in lint.CHECKS if one.command[0] == lint.CLANG_TIDY).rules
         for lines, checked in (("  -bugprone-a,\n  -bugprone-c,\n", []), ("  -bugprone-c,\n", ["a.cc"]), ("", ["a.cc"]),
                                ("  -bugprone-a,\n  misc-c,\n", ["a.cc"])):
             self.write(".clang-tidy", text.replace("  -bugprone-a,\n", lines))
-            self.assertEqual(lint.changed_since_release(["a.cc"], rules, base="HEAD"), checked, lines)
+            self.assertEqual(lint.changed_since("HEAD", ["a.cc"]), checked, lines)
 
     def test_clang_tidy_skips_code_that_has_only_moved_since_the_last_release(self):
         self.git("init", "-q")
@@ -164,7 +156,7 @@ class Lint(unittest.TestCase):
         self.git("add", ".")
         self.git("commit", "-qm", "a release")
         lint = load_lint()
-        lint.ROOT, lint.RELEASES = self.folder, [self.git("rev-parse", "HEAD")]
+        lint.ROOT = self.folder
         self.git("rm", "-q", "moved.cc", "helper.cc")
         edited = {"longer": before["longer"] + "int more;\n",
                   "shorter": before["shorter"].partition("\n")[2],
@@ -176,8 +168,7 @@ class Lint(unittest.TestCase):
             self.write(f"{name}.cc", '#include "new.h"\n' + text)
         self.git("add", ".")
         files = [f"{name}.cc" for name in after]
-        self.assertEqual(lint.changed_since_release(files, "rules", skips_moved=True), files[2:])
-        self.assertEqual(lint.changed_since_release(files, "rules"), files)
+        self.assertEqual(lint.changed_since("HEAD", files), files[2:])
 
     def test_what_moves_is_as_old_as_it_was(self):
         self.git("init", "-q")

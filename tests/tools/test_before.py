@@ -134,7 +134,7 @@ def test_a_checkout_from_an_old_archive_is_not_taken_for_older_than_its_shell(si
     for path in sim.folder / "old", *(sim.folder / "old").iterdir():
         os.utime(path, (1e9, 1e9))
     if commands.run("stat", "-c", "%W", sim.folder).stdout.strip() == "0":
-        pytest.skip("this file system does not note when a file was created")
+        pytest.skip("this host's file system does not note when a file was created")
     assert "also before this change" in sim(*gate_flags(40), *BEFORE, "--", "sh", "-c", "./suite").stdout
 
 

@@ -1,13 +1,11 @@
-"""tools/test --changed and --since, in a small project with the real scripts, presets and compiler."""
+"""tools/test --changed and its lists, in a small project with the real scripts, presets and compiler."""
 
 import shutil
-from types import SimpleNamespace
 
 import pytest
 
 from tests.support import ROOT
 from tests.support.commands import run
-from tools.changed import spared as rules
 
 # The library `high` uses `low`; `apart` uses neither. Each has a test program in the folder that mirrors it.
 FILES = {
@@ -32,16 +30,14 @@ FILES = {
         foreach(name quick slow)
           add_test(NAME ${name} COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/real/${name}.py $<TARGET_FILE:server>)
         endforeach()
-        foreach(name tester tester_of_storm tester_of_aws)
-          add_test(NAME ${name} COMMAND python3 ${PROJECT_SOURCE_DIR}/tests/scenarios/programs/${name}.py)
-        endforeach()
         set_tests_properties(slow low_test PROPERTIES COST 50)
         set_tests_properties(quick PROPERTIES COST 5)
+        set_tests_properties(slow PROPERTIES LABELS long)
         """,
     ".gitignore": "/build/\n/out/\n__pycache__/\n",
     "tools/lint": '#!/bin/sh\necho "linted $*"\n! grep -qs LINT "$2"\n',
     "tools/setup": "#!/bin/sh\n",
-    "tools/build": "#!/bin/sh\ncmake --preset release && touch build/left_out.txt\n",  # It compiles nothing.
+    "tools/build": "#!/bin/sh\ncmake --preset release && touch build/left_out.txt && cmake --build build -t $*\n",
     "tools/mutants": "#!/bin/sh\necho all killed\n",
     "lib/low/a.h": "int low();\n",
     "lib/low/a.cc": '#include "lib/low/a.h"\nint low() { return 0; }\n',
@@ -54,9 +50,6 @@ FILES = {
     "tests/real/quick.py": 'PAGE = "manual.md"\n',
     "tests/real/slow.py": "import helper\n",
     "tests/real/helper.py": "",
-    "tests/scenarios/programs/tester.py": "",
-    "tests/scenarios/programs/tester_of_storm.py": 'WORDS = "run", "storm"\n',
-    "tests/scenarios/programs/tester_of_aws.py": 'FLAG = "--aws"\n',
     "tests/mutants/A.patch": "# scenario: storm\n+++ b/lib/high/a.cc\n",
     "manual.md": "",
     "other.md": "",
@@ -147,59 +140,13 @@ def test_commits_count_from_the_revision(tree):
     assert "no-such" in check_changes(tree, "no-such", expect=2)
 
 
-def commit_each(tree, paths):
-    for path in paths:
-        (tree / path).parent.mkdir(parents=True, exist_ok=True)
-        (tree / path).write_text("\n")
-        git(tree, "add", ".")
-        git(tree, "commit", "-m", path)
-
-
-@pytest.mark.parametrize("paths, spared", [
-    ("docs/a.md", "apart_test high_test low_test slow tester tester_of_aws tester_of_storm tools/mutants"),
-    ("core/raft/a.cc", "tester tools/mutants"),
-    ("core/raft/a.cc docs/a.md .ci/passed", "tester tools/mutants"),
-    ("core/raft/a.cc tests/mutants/B.patch", "tester"),
-    ("core/raft/a.cc .ci/run", "tools/mutants"),
-    ("sim/a.cc docs/a.md", "tools/mutants"),
-    ("core/base/a.h", "tools/mutants"),
-    ("core/raft/CMakeLists.txt", "tools/mutants"),
-    ("", ""),
-])
-def test_a_change_of_only_pages_or_the_node_spares_what_it_cannot_reach(tree, paths, spared):
-    commit_each(tree, paths.split())
-    assert run("python3", "-B", "-m", "tools.changed.spared", "first", cwd=tree).stdout.split() == spared.split()
-
-
-@pytest.mark.parametrize("path, runs", [
-    ("net/a.cc", ""),
-    ("admin/web/src/a.ts", "real_console_data"),
-    ("tests/real_console_data.py", "real_console_data"),
-    ("tools/package/postinst", "package_debian package_tutorial"),
-    ("sim/CMakeLists.txt", "package_debian package_tutorial planted_bugs"),
-    ("docs/testing/library.md", "package_tutorial"),
-])
-def test_a_long_test_runs_if_its_subject_or_its_code_has_changed(path, runs):
-    long = {"package_debian", "package_tutorial", "planted_bugs", "real_console_data"}
-    tests = {name: SimpleNamespace(files={f"tests/{name}.py"}) for name in (*long, "real_console", "package_library")}
-    spared = rules.tests_of_other_subjects(SimpleNamespace(tests=tests), {path})
-    assert set(spared) == {*long, "tools/mutants"} - set(runs.split())
-
-
-def run_all_since(tree, revision, expect):
-    return run(tree / "tools/test", "--all", "--since", revision, "--gate-time", "0", expect=expect).output
-
-
-def test_the_summary_says_what_was_spared(tree):
-    commit_each(tree, ["docs/a.md"])
-    said, _, summary = run_all_since(tree, "first", expect=0).partition("== summary")
-    assert "linted --since=" in said and "100% tests passed out of 1\n" in summary
-    assert "since first do not call for them: 7 tests" in summary and "planted bugs: not run, because" in summary
-
-
-@pytest.mark.parametrize("revision", ["", "no-such"])
-def test_without_a_base_everything_runs(tree, revision):
-    """It fails, because apart_test is not built."""
-    commit_each(tree, ["docs/a.md"])
-    said = run_all_since(tree, revision, expect=1)
-    assert "failed out of 8\n" in said and "planted bugs: all killed" in said and "linted --since-release" in said
+@pytest.mark.parametrize("arguments, count, lint, plants", [
+    ("--ci", 4, "--since-release", False), ("--ci --since first", 4, "--since=", False),
+    ("--ci --since no-such", 4, "--since-release", False), ("--long", 1, None, True),
+    ("--all", 5, "--since-release", True), ("--all --no-mutants", 5, "--since-release", False)])
+def test_a_list_is_the_same_whatever_has_changed(tree, arguments, count, lint, plants):
+    (tree / "other.md").write_text("changed\n")
+    said = run(tree / "tools/test", *arguments.split(), "--gate-time", "0").output
+    assert f"100% tests passed out of {count}\n" in said
+    assert f"linted {lint}" in said if lint else "linted" not in said
+    assert ("planted bugs: all killed" in said) == plants

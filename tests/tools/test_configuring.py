@@ -15,11 +15,13 @@ def configure(folder, *options, **variables):
     clean = {name: value for name, value in os.environ.items() if not name.startswith(("CXXFLAGS", "CMAKE_"))}
     run("cmake", "-S", ROOT, "-B", folder, "-DKEELSON_TESTS=OFF", *options, env={**clean, **variables})
     commands = [each["command"] for each in json.loads((folder / "compile_commands.json").read_text())]
-    return [next(each for each in commands if f"/keelson_{name}.dir/" in each) for name in ("raft", "sns", "kv_proto")]
+    return [next(each for each in commands if f"/keelson_{name}.dir/" in each) for name in ("sim", "main", "kv_proto")]
 
 
 @pytest.mark.parametrize("options, variables, levels", [
-    ([], {}, "211"),
+    ([], {}, "221"),
+    (["-DKEELSON_QUICK=ON"], {}, "2g1"),
+    (["-DKEELSON_QUICK=ON"], {"CXXFLAGS": "-O3"}, "333"),
     ([], {"CXXFLAGS": "-Os"}, "sss"),
     (["-DCMAKE_CXX_FLAGS_RELEASE=-O3 -DNDEBUG"], {}, "333"),
     ([], {"CMAKE_BUILD_TYPE": "Debug"}, "000")])
@@ -38,3 +40,10 @@ def test_the_users_launcher_is_kept(tmp_path):
 def test_a_check_names_its_file_from_the_top_of_the_tree(programs):
     names = re.findall(rb"\0([\w./-]*core/runtime/fiber\.cc)\0", (programs / "keelson-gate").read_bytes())
     assert set(names) == {b"core/runtime/fiber.cc"}
+
+
+@pytest.mark.parametrize("name, folder", [("keelson", "lib/keelson"), ("keelson-sim", "lib/keelson-sim"),
+                                          ("keelson-gate", None)])
+def test_a_program_names_no_folder_of_the_compiler(programs, name, folder):
+    paths = re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", run("readelf", "--dynamic", programs / name).stdout)
+    assert paths == ([f"$ORIGIN/../{folder}:/usr/{folder}"] if folder else [])

@@ -47,7 +47,7 @@ class Front:
         (self.folder / "job").write_text(script)
         if "dice" in script and self.kind in ("command", "file"):
             if "rdrand" not in pathlib.Path("/proc/cpuinfo").read_text():
-                pytest.skip("this processor has no rdrand")
+                pytest.skip("this host has no rdrand")
             (self.folder / "dice.c").write_text(DICE)
             run("cc", "dice.c", "-o", "dice", cwd=self.folder)
         return run(self.program, *(arguments or ["--gtest_filter=Fronts.*"]), cwd=self.folder, expect=None,

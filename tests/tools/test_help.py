@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from tests.support.campaign import only_in_campaign
 from tests.support.commands import run
 
 PROGRAMS = ["keelson", "keelsonctl", "keelson-sim", "keelson-check", "keelson-bench", "keelson-floor"]
@@ -41,10 +42,15 @@ def check_command(*command):
     return count
 
 
-@pytest.mark.parametrize("name", PROGRAMS + BENCHMARKS)
+@pytest.mark.parametrize("name", PROGRAMS)
 def test_every_flag_has_help_with_its_unit_and_default(programs, name):
-    if name in BENCHMARKS and not (programs / name).exists():
-        pytest.skip("benchmarks are built on request")
+    assert check_command(programs / name) > 2
+
+
+@only_in_campaign  # Nothing else needs these programs.
+@pytest.mark.parametrize("name", BENCHMARKS)
+def test_every_flag_of_a_benchmark_has_help(programs, name):
+    run("cmake", "--build", programs.parent, "--target", name)
     assert check_command(programs / name) > 2
 
 

@@ -23,7 +23,7 @@ def kernel(tmp_path):
 def prebuild(kernel, *flags):
     done = subprocess.run([kernel / "../../tools/compile/prebuild", *flags], capture_output=True, text=True)
     if done.returncode == 77:
-        pytest.skip(done.stderr)
+        pytest.skip(f"this host has another toolchain: {done.stderr}")
     return done
 
 

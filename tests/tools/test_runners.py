@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.scenarios.programs.harness_support import NEEDS_X86, command_line  # noqa: F401
-from tests.support.campaign import IS_CAMPAIGN, sized
+from tests.support.campaign import IS_CAMPAIGN, only_in_campaign, sized
 from tests.tools.gate_support import GATE, build, report_of
 
 pytestmark = NEEDS_X86
@@ -105,7 +105,7 @@ def test_pytest_skips_a_test_unless_its_filter_would_take_another_along(sim, lat
     assert words in sim("run", *QUICK, "--accept", "test_b", *command, expect=code % 4).stdout
 
 
-@pytest.mark.skipif(not IS_CAMPAIGN, reason="Go compiles slowly")
+@only_in_campaign  # Go compiles slowly.
 @pytest.mark.parametrize("other, words", [
     ('func TestB(t *testing.T) { t.Fatal("no") }', "shop/other.TestB"), ("var _ = undefined(testing.Short)", "build")])
 def test_go_skips_a_test_only_in_its_package(sim, other, words):
@@ -114,7 +114,8 @@ def test_go_skips_a_test_only_in_its_package(sim, other, words):
     assert words in sim("run", *QUICK, "--accept", "shop.TestB", "--", "go", "test", "./...", expect=1).stdout
 
 
-@pytest.mark.skipif(not IS_CAMPAIGN or not shutil.which("cargo"), reason="cargo compiles slowly")
+@only_in_campaign  # cargo compiles slowly.
+@pytest.mark.skipif(not shutil.which("cargo"), reason="this host has no cargo")
 def test_a_skip_brings_back_no_test_that_the_user_has_skipped(sim):
     write(sim, {**PROJECT, "lib.rs": "#[test] fn a() {} #[test] fn b() { panic!() } #[test] fn net_a() { panic!() }"})
     command = "cargo test --offline --lib -- --skip net".split()
@@ -280,7 +281,7 @@ def test_a_run_that_waits_or_makes_progress_gets_its_whole_timeout(sim, goes_on,
     assert re.search(r" \d{3}\.\d+ virtual seconds", sim("run", *QUICK, *flags, "--", "./suite").stdout)
 
 
-@pytest.mark.skipif(not IS_CAMPAIGN, reason="it takes all of --time")
+@only_in_campaign  # It takes all of --time.
 def test_a_gate_that_has_spent_its_time_in_one_seed_is_vacuous(sim):
     build_poller(sim, "luck % 4 == 0", "1", "i")
     done = sim(*GATE, *QUICK, "--base", "a", "--time", "20s", "--", "sh", "-c", "true & ./suite", expect=4)

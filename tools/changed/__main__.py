@@ -70,7 +70,7 @@ def main() -> int:
     if options.list:
         return 0
     targets = build_targets(project, selection, changed)
-    if targets and run_step("build", "cmake", "--build", "--preset", "release", "--target", *targets) != 0:
+    if targets and run_step("build", "tools/build", *targets) != 0:
         failed = ["build"]
     else:
         failed = check(selection, changed)

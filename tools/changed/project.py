@@ -11,7 +11,7 @@ from tools.changed.sources import Sources
 
 
 class Target(NamedTuple):
-    folder: str  # The folder of its CMakeLists.txt.
+    folders: set[str]  # The folder of its CMakeLists.txt, and those of its sources.
     files: set[str]  # Its sources, and the headers that they include.
     dependencies: set[str]
     artifact: str  # The absolute path of the program or library, or "".
@@ -24,7 +24,6 @@ class Test(NamedTuple):
     folders: set[str]  # That code is in these folders. Shared helpers do not count.
     targets: set[str]  # The targets that it runs or reads.
     outputs: set[str]  # Other things that must be built for it.
-    script: str = ""  # The Python file that has its tests.
 
 
 def read_json(path: str) -> Any:
@@ -62,31 +61,32 @@ class Project:
     def _to_target(self, target: Any) -> Target:
         sources = [source["path"] for source in target.get("sources", []) if source["path"].endswith(".cc")]
         artifacts = [os.path.join(self.build, artifact["path"]) for artifact in target.get("artifacts", [])]
-        return Target(os.path.normpath(target["paths"]["source"]), self.sources.closure(sources),
+        folders = {os.path.normpath(target["paths"]["source"]), *map(os.path.dirname, sources)}
+        return Target(folders, self.sources.closure(sources),
                       {each["id"].split("::")[0] for each in target.get("dependencies", [])},
                       artifacts[0] if artifacts else "")
 
     def _to_test(self, test: Any) -> Test:
         seconds = next((each["value"] for each in test.get("properties", []) if each["name"] == "COST"), 1)
+        command = [word for word in test.get("command", []) if not word.endswith("/no_skips.py")]
         # ctest leaves out the command of a program that is not built yet.
-        if test["name"] in self.targets and not any(word.endswith(".py") for word in test.get("command", [])):
+        if test["name"] in self.targets and not any(word.endswith(".py") for word in command):
             files = {path for path in self.targets[test["name"]].files if path.startswith("tests/")}
             folders = {os.path.dirname(path) for path in files if path.endswith("_test.cc")}
             return Test(True, seconds, files, folders, {test["name"]}, set())
-        paths = [os.path.normpath(word) for word in test.get("command", []) if word.startswith(self.root + "/")]
+        paths = [os.path.normpath(word) for word in command if word.startswith(self.root + "/")]
         built = {path for path in paths if (path + "/").startswith(self.build + "/")}
         scripts = [os.path.relpath(path, self.root) for path in paths if path not in built and os.path.isfile(path)]
         files, folders = self.sources.closure(scripts), {os.path.dirname(script) for script in scripts[-1:]}
         targets = {name for name, target in self.targets.items() if target.artifact in built}
         outputs = {os.path.relpath(path, self.build) for path in built - {self.targets[n].artifact for n in targets}}
-        script = "".join(scripts[-1:])
         if "." in outputs:  # A test that gets the whole build folder installs or packages it.
-            return Test(False, seconds, files, folders, set(), {"all"}, script)
+            return Test(False, seconds, files, folders, set(), {"all"})
         if scripts[:1] == ["tools/pytest"]:
             files |= self.sources.closure(["tests/support/fixtures.py"])
         if built:
             targets |= self._programs_named_in(files)
-        return Test(False, seconds, files, folders, targets, outputs - {"bin"}, script)
+        return Test(False, seconds, files, folders, targets, outputs - {"bin"})
 
     def _programs_named_in(self, files: set[str]) -> set[str]:
         """A script finds further programs beside the one that it is given."""

@@ -69,7 +69,7 @@ def targets_around(project: Project, path: str) -> set[str]:
     """A schema, a build file or a deleted source belongs to the targets of the nearest folder that has any."""
     folder = path
     while folder := os.path.dirname(folder):
-        if found := {name for name, target in project.targets.items() if target.folder == folder}:
+        if found := {name for name, target in project.targets.items() if folder in target.folders}:
             return found
     return set(project.targets) if path.startswith("CMake") else set()
 

@@ -1,10 +1,11 @@
-# How hard the compiler works on each library. These levels keep the first build short. The preset production gives
-# -O2 to all, and profile.cmake adds its level.
+# How hard the compiler works on each target.
 #
-#   hot    Every request or simulated event passes through these libraries. They get -O2.
-#   usual  This is the rest of the node and of the simulator. -O1 compiles it in three quarters of the time of -O2.
-#   cold   The code that sets up and checks runs gets -Og, which saves another fifth.
-#   test   Test code is not optimised. tests/functions.cmake defines this level.
+#   optimized  -O2. Every library has this level, except in the quick build.
+#   quick      -Og, which takes little more than half the time to compile. With KEELSON_QUICK, all libraries get it but
+#              those that units.cmake names.
+#   test       Test code is not optimised. tests/functions.cmake defines this level.
+#
+# profile.cmake adds the level of the production build.
 
 set(KEELSON_COMMON_HEADERS <algorithm> <array> <charconv> <chrono> <cstring> <deque> <functional> <map> <memory> <optional>
                            <set> <span> <string> <variant> <vector> <fmt/format.h>)
@@ -12,13 +13,11 @@ if(KEELSON_LIBRARY_boost_json)
   list(APPEND KEELSON_COMMON_HEADERS <boost/json.hpp>)
 endif()
 
-# keelson_level(LEVEL BATCH FILES OPTIONS OPTION... [HEADERS HEADER...] [LIBRARIES LIBRARY...]): defines a level. Each has
-# its own precompiled header, because GCC takes the options of optimisation from that header. A unity file takes up to
-# FILES files, which then share the cost of their headers and templates.
+# keelson_level(LEVEL OPTIONS OPTION... [HEADERS HEADER...] [LIBRARIES LIBRARY...]): defines a level. Each has its own
+# precompiled header, because GCC takes the options of optimisation from that header.
 function(keelson_level level)
-  cmake_parse_arguments(PARSE_ARGV 1 its "" BATCH "OPTIONS;HEADERS;LIBRARIES")
+  cmake_parse_arguments(PARSE_ARGV 1 its "" "" "OPTIONS;HEADERS;LIBRARIES")
   set_property(GLOBAL PROPERTY KEELSON_OPTIONS_${level} ${its_OPTIONS})
-  set_property(GLOBAL PROPERTY KEELSON_BATCH_${level} ${its_BATCH})
   if(NOT CMAKE_CXX_COMPILER_ID STREQUAL GNU OR CMAKE_DISABLE_PRECOMPILE_HEADERS)
     return()  # ccache can share only GCC's precompiled headers between checkouts.
   endif()
@@ -32,9 +31,15 @@ function(keelson_level level)
                ${CMAKE_CXX_COMPILER_LAUNCHER})
 endfunction()
 
-function(keelson_use_level name level)
-  get_property(batch GLOBAL PROPERTY KEELSON_BATCH_${level})
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE ${batch})
+# keelson_use_level(NAME [LEVEL])
+function(keelson_use_level name)
+  if(ARGN)
+    set(level ${ARGN})
+  elseif(name IN_LIST KEELSON_ALWAYS_OPTIMIZED)
+    set(level optimized)
+  else()
+    set(level ${KEELSON_USUAL_LEVEL})
+  endif()
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE folder)
   if(KEELSON_PROFILE AND folder MATCHES "${KEELSON_PROFILED_FOLDERS}")
     set(level profiled)
@@ -48,24 +53,23 @@ function(keelson_use_level name level)
   endif()
 endfunction()
 
-set(cold_options)
-set(usual_options)
-set(hot_options)
-if(NOT KEELSON_LEVEL_OF_USER)
-  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -O1")  # This is for targets without a level, such as generated code.
-  set(cold_options $<$<CONFIG:Release>:-Og>)
-  set(usual_options $<$<CONFIG:Release>:-O1>)
-  set(hot_options $<$<CONFIG:Release>:-O2>)
-endif()
+set(common_options)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # GCC gives these warnings wrongly for inlined code of the standard library, above all from a precompiled header.
   set(quiet -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds)
   list(APPEND quiet -Wno-dangling-pointer)  # It overlooks that a destructor takes a local out of an intrusive list.
-  foreach(level cold usual hot)
-    list(APPEND ${level}_options -fno-plt ${quiet})
-  endforeach()
+  list(APPEND quiet -Wno-subobject-linkage)  # It takes the files of a unit for headers.
+  set(common_options -fno-plt ${quiet})
 endif()
-keelson_level(cold BATCH 64 OPTIONS ${cold_options})
-keelson_level(usual BATCH 64 OPTIONS ${usual_options})
-keelson_level(hot BATCH 32 OPTIONS ${hot_options})
-set(KEELSON_FOLDER_LEVEL usual)  # A folder may set another default for itself and its subfolders.
+set(optimized_options ${common_options})
+set(KEELSON_USUAL_LEVEL optimized)
+if(NOT KEELSON_LEVEL_OF_USER)
+  string(APPEND CMAKE_CXX_FLAGS_RELEASE " -O1")  # This is for targets without a level, such as generated code.
+  list(PREPEND optimized_options $<$<CONFIG:Release>:-O2>)
+  if(KEELSON_QUICK)
+    # Line tables cost a twentieth of the time. The builds with small units are there to name lines, so they keep them.
+    keelson_level(quick OPTIONS $<$<CONFIG:Release>:-Og> $<$<BOOL:${KEELSON_LARGE_UNITS}>:-g0> ${common_options})
+    set(KEELSON_USUAL_LEVEL quick)
+  endif()
+endif()
+keelson_level(optimized OPTIONS ${optimized_options})

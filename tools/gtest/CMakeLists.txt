@@ -1,7 +1,5 @@
-set(KEELSON_FOLDER_LEVEL cold)
 # Only macros.h knows GoogleTest, so a project links the version that it already has.
-keelson_library(keelson_gtest keelson_property)
-target_link_libraries(keelson_gtest PRIVATE keelson_engine)
+keelson_library(keelson_gtest keelson_property PRIVATE keelson_engine)
 target_include_directories(keelson_gtest PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/tools/include>)
 
 # A project that fetches Keelson need not have CLI11 and pugixml.

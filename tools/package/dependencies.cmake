@@ -33,8 +33,11 @@ else()
 endif()
 if(KEELSON_TESTS)
   find_package(GTest 1.11 REQUIRED)
-  find_package(benchmark QUIET)
   list(APPEND libraries rapidcheck)
+  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  # The python3 in PATH may be a version manager's script, which is slow to start.
+  execute_process(COMMAND ${Python3_EXECUTABLE} -c "import sys; print(sys.executable)" OUTPUT_VARIABLE KEELSON_PYTHON
+                  OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 endif()
 foreach(library ${libraries})  # They are linked by their names, as in -lxxhash.
   find_library(KEELSON_LIBRARY_${library} ${library} REQUIRED)

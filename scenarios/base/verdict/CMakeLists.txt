@@ -1,2 +1,1 @@
-keelson_library(keelson_verdict keelson_stage)
-target_link_libraries(keelson_verdict PRIVATE boost_json)
+keelson_library(keelson_verdict keelson_stage PRIVATE boost_json)

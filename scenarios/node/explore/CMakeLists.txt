@@ -1,1 +1,1 @@
-keelson_library(keelson_explored_cluster keelson_explore keelson_raft LEVEL hot)
+keelson_library(keelson_explored_cluster keelson_explore keelson_raft)

@@ -1,1 +1,1 @@
-keelson_library(keelson_oracles keelson_clients keelson_faults keelson_checker LEVEL hot)
+keelson_library(keelson_oracles keelson_clients keelson_faults keelson_checker)

@@ -1,1 +1,1 @@
-keelson_library(keelson_walk keelson_explored_cluster keelson_stage LEVEL hot)
+keelson_library(keelson_walk keelson_explored_cluster keelson_stage)

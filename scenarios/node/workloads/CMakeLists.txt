@@ -1,2 +1,1 @@
 keelson_library(keelson_workloads keelson_oracles keelson_model)
-keelson_alone(s3_full_workload.cc)

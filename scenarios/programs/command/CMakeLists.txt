@@ -1,2 +1,1 @@
-keelson_library(keelson_tested_command keelson_harness PARTS suite)
-target_link_libraries(keelson_tested_command PRIVATE pugixml boost_json)
+keelson_library(keelson_tested_command keelson_harness PRIVATE pugixml boost_json PARTS suite)

@@ -1,5 +1,3 @@
 add_subdirectory(deployment)
 add_subdirectory(harness)
-keelson_library(keelson_programs keelson_toml keelson_harness keelson_protocols)
-file(GLOB sources CONFIGURE_DEPENDS clients/*.cc)
-target_sources(keelson_programs PRIVATE ${sources})
+keelson_library(keelson_programs keelson_toml keelson_harness keelson_protocols PARTS clients)

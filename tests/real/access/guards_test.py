@@ -28,7 +28,6 @@ MEMORY_MIB = 48    # What a node may have grown by afterwards: allocators keep s
 JSON = {"Content-Type": "application/json"}
 GOOD = b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n"
 
-options = argparse.Namespace(patient=False)
 
 
 def connect(address):
@@ -130,8 +129,6 @@ class Guards(RealTest):
         self.expect_nothing_held()
 
     def test_2_half_a_body_is_waited_for_only_so_long(self):
-        if not options.patient:
-            self.skipTest("takes a minute: --patient")
         silent = []
         for listener in LISTENERS:
             stream = connect(self.node.addresses[listener])
@@ -367,4 +364,6 @@ if __name__ == "__main__":
     parser.add_argument("--patient", action="store_true")
     options, rest = parser.parse_known_args()
     sys.argv[1:] = rest
+    if not options.patient:
+        del Guards.test_2_half_a_body_is_waited_for_only_so_long
     main(failfast=False)

@@ -123,7 +123,7 @@ class Rolling(RealTest):
 
     def test_2_nodes_are_upgraded_one_after_the_other(self):
         if not options.released:
-            self.skipTest("no program of an earlier release was given: --released, KEELSON_RELEASED")
+            self.skipTest("this host has no program of an earlier release: --released, KEELSON_RELEASED")
         load = self.start_cluster("upgrade", options.released, [ObjectClient, SlowObjectClient])
         old = list(self.cluster.nodes)
         self.cluster.binary = self.binary

@@ -31,7 +31,7 @@ def require_mounts(folder):
     tried = subprocess.run([find_program("unshare"), "--mount", "sh", "-c", ON_OWN_DISK, folder, "true"],
                            stderr=subprocess.PIPE, text=True, check=False)
     if tried.returncode != 0:
-        skip(f"mounts are not permitted here: {tried.stderr.strip()}")
+        skip(f"this host permits no mounts: {tried.stderr.strip()}")
 
 
 def fill_disk(path):

@@ -332,7 +332,7 @@ class Kubernetes(RealTest):
 if __name__ == "__main__":
     require_programs("kubectl", "haproxy", "unshare", "nsenter", "setpriv", "ip", "nft", "openssl")
     if os.getuid() != 0:
-        skip("the containers run as another user, which takes root")
+        skip("this host runs the tests without root, and the containers run as another user")
     reenter_in_namespace()
     require_kernel_support()
     main()

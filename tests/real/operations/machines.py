@@ -93,7 +93,7 @@ def require_mounts():
     tried = subprocess.run([find_program("unshare"), "--mount", "--pid", "--fork", "--mount-proc",
                             "mount", "-t", "tmpfs", "tmpfs", "/run"], stderr=subprocess.PIPE, text=True, check=False)
     if tried.returncode != 0:
-        skip(f"mounting is not permitted here: {tried.stderr.strip()}")
+        skip(f"this host permits no mounts: {tried.stderr.strip()}")
 
 
 class Site:

@@ -237,7 +237,7 @@ def follow_all_at_once():
 if __name__ == "__main__":
     require_programs("ip", "nft", "unshare", "nsenter", "setpriv")
     if os.getuid() != 0:
-        skip("the machines' services run as another user, which takes root")
+        skip("this host runs the tests without root, and the machines' services run as another user")
     if len(sys.argv) > 1 and not any(argument.startswith("Runbooks") for argument in sys.argv):
         sys.exit(follow_all_at_once())
     reenter_in_namespace()

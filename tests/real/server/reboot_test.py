@@ -154,5 +154,5 @@ if __name__ == "__main__":
     reenter_in_namespace()
     run("ip", "link", "set", "lo", "up")
     if subprocess.run([find_program("unshare"), "--mount", "--uts", "true"], check=False).returncode != 0:
-        skip("mount namespaces are not permitted here")
+        skip("this host permits no mount namespaces")
     main(failfast=False)

@@ -17,7 +17,7 @@ def default_ports_in_use():
         try:
             held.append(socket.create_server(("127.0.0.1", port)))
         except OSError:
-            pytest.skip(f"another program has port {port}, and may release it")
+            pytest.skip(f"this host has another program on port {port}, which may release it")
     yield
     for each in held:
         each.close()

@@ -96,7 +96,7 @@ def test_a_read_only_directory_is_refused_with_the_cure(one, children, tmp_path)
     mount = ["unshare", "--map-root-user", "--mount",
              "sh", "-c", f'mount -t tmpfs -o ro none {tmp_path} && exec "$@"', "sh"]
     if run(*mount, "true", expect=None).returncode != 0:
-        pytest.skip("mounting is not permitted here")
+        pytest.skip("this host permits no mounts")
     refused = run(*mount, one.binary, "serve", "--node-id", "n1", "--cluster-id", "real", "--peers",
                   f"n1={one.nodes[0].addresses['raft']}", "--data-dir", str(tmp_path / "new" / "data"), expect=1)
     assert "read-only" in refused.output and "ReadWritePaths" in refused.output

@@ -8,7 +8,7 @@ from tests.scenarios.programs.harness_support import IDLE, NEEDS_X86, command_li
 from tests.scenarios.programs.scenario_runs import IDLE_CLIENT, shell
 from tests.scenarios.programs.small_store import CLIENT, store
 from tests.support import commands
-from tests.support.campaign import IS_CAMPAIGN
+from tests.support.campaign import only_in_campaign
 
 pytestmark = NEEDS_X86
 LOOP = """#include <unistd.h>
@@ -28,7 +28,7 @@ def test_a_loop_over_system_calls_has_its_own_stack(sim, limit):
     assert failure["oracle"] == "stuck" and "retry at" in failure["message"] and "of n1" not in failure["message"]
 
 
-@pytest.mark.skipif(not IS_CAMPAIGN, reason="each makes 400,000 system calls")
+@only_in_campaign  # Each makes 400,000 system calls.
 @pytest.mark.parametrize("job, is_stuck", [
     ("chdir q(/dev/) . sprintf(q(%b), $_) =~ s|0|/|gr =~ s|1|./|gr for 1 .. 4e5", False),
     ("chdir q(/dev/) for 1 .. 4e5", True),

@@ -92,7 +92,7 @@ class PlantedBugs(unittest.TestCase):
     def test_two_runs_that_differ_are_told_by_their_first_call(self):
         with open("/proc/cpuinfo", encoding="utf-8") as file:
             if "rdrand" not in file.read():
-                self.skipTest("this processor has no rdrand")
+                self.skipTest("this host has no rdrand")
         with open(os.path.join(self.folder, "system.toml"), "w", encoding="utf-8") as file:
             file.write(MACHINE.format(programs=PROGRAMS, bug="none"))
             file.write(f'[[client]]\nname = "c"\nprogram = "{PROGRAMS}/../test-bin/ordinary"\narguments = ["chance"]\n')

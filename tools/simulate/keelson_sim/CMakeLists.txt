@@ -1,4 +1,3 @@
-set(KEELSON_FOLDER_LEVEL cold)
 # A mark that no run reaches is known only from the sources.
 set(marks ${PROJECT_BINARY_DIR}/generated/tools/simulate/marks_of_node.cc)
 set(patterns core/*.cc core/*.h admin/*.cc admin/*.h)
@@ -9,6 +8,7 @@ add_custom_command(
   COMMAND ${CMAKE_COMMAND} -DOUT=${marks} "-DPATTERNS=${patterns}" -P ${CMAKE_CURRENT_SOURCE_DIR}/list_marks.cmake
   DEPENDS list_marks.cmake ${marked_sources} VERBATIM)
 keelson_alone(${marks})
+set_source_files_properties(${marks} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 
 add_library(keelson_built_in_storms STATIC built_in_storms.cc chosen_storm.cc ${marks})
 target_link_libraries(keelson_built_in_storms PUBLIC keelson_main keelson_scenarios)

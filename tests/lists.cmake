@@ -4,8 +4,8 @@
 # Compiling a test program takes far longer than running it. So where a part's program is large, a script below tests
 # that part instead.
 set(KEELSON_BASIC_PROGRAMS
-  base_test digest_test runtime_test raft_test kv_test http_test probe_test coordinator_test recovery_test
-  sns_test events_test admin_nodes_test sim_test explore_test walk_test tours_test requests_test net_test show_test ctl_test)
+  base_test raft_test kv_test http_test coordinator_test recovery_test events_test admin_nodes_test sim_test
+  storm_parts_test net_test show_test)
 
 set(KEELSON_BASIC_SCRIPTS
   house_rules hermetic unwinding links settings mutants_apply
