@@ -77,7 +77,7 @@ def test_the_page_opens_on_the_fault_in_the_words_of_run(shrunk, browser):
     assert "/srv/token lost writes" in browser.text("#faults") and "<b>empty</b>" in browser.text("#faults")
     assert "<b>empty</b>" in browser.text("#comparison").partition("only the failure prints")[2]
     assert browser.run("const {window: {from, to}, model} = keelson.diagram;"
-                       "return from < model.faults.shown[0].at && model.faults.shown[0].at < to")
+                       "return from < model.faults[0].at && model.faults[0].at < to")
     assert browser.run("return keelson.diagram.marks.some((mark) => mark.item.text === 'serving')")
     assert not re.search("leader|follower|term|AppendEntries", browser.text("body"))
     assert browser.console() == []

@@ -1,4 +1,5 @@
-// Tested by tests/tools/show/diagram_test.cc and, in a browser, by tests/tools/show_page_test.py.
+// Tested by tests/tools/show/diagram_test.cc and, in a browser, by tests/tools/show_page_test.py
+// and tests/tools/test_report_pages.py.
 #include "tools/show/diagram.h"
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@
 #include "tools/show/failure_steps.h"
 #include "tools/show/own_calls.h"
 #include "tools/show/page_files.h"
+#include "tools/show/unannounced_faults.h"
 
 namespace keelson::show {
 
@@ -28,9 +30,13 @@ json::array names_of(std::size_t count) {
   return names;
 }
 
-json::array as_row(const Message& m) {
-  return {m.sent,  m.received, m.lost, m.from, m.to, static_cast<int>(m.kind),
-          m.group, m.term,     m.text};
+json::array rows_of_messages(const Timeline& timeline) {
+  json::array rows;
+  for (const Message& m : timeline.messages) {
+    rows.push_back(json::array{m.sent, m.received, m.lost, m.from, m.to, static_cast<int>(m.kind),
+                               m.group, m.term, m.text, notable_delay(timeline, m)});
+  }
+  return rows;
 }
 
 json::array as_row(const State& s) {
@@ -71,20 +77,37 @@ json::object to_object(const Comparison& comparison) {
                                  {"effects", json::array()},
                                  {"output", json::value_from(part.lines)}});
   }
-  return {{"heading", comparison.heading}, {"count", shown.size()}, {"shown", shown}};
+  return {{"heading", comparison.heading}, {"shown", shown}};
 }
 
-json::object to_object(const std::vector<ExplainedFault>& faults) {
-  json::array shown;
-  for (std::size_t i = faults.size() - std::min(faults.size(), kFaultsExplained); i < faults.size();
-       ++i) {
-    shown.push_back(json::object{{"at", faults[i].at},
-                                 {"until", faults[i].until},
-                                 {"what", faults[i].what},
-                                 {"effects", json::value_from(faults[i].effects)},
-                                 {"output", json::value_from(faults[i].output)}});
+// Returns when the fault is undone. The healing at the end of a storm cuts its length short.
+std::int64_t end_of_fault(const Timeline& timeline, const ExplainedFault& fault) {
+  if (fault.length == 0 || fault.source != ExplainedFault::Source::storm) return fault.until;
+  const std::int64_t end = fault.at + fault.length;
+  auto event = std::ranges::upper_bound(timeline.events, fault.at, {}, &Event::at);
+  for (; event != timeline.events.end() && event->at < end; ++event) {
+    if (event->heals) return event->at;
   }
-  return {{"heading", heading_of(faults)}, {"count", faults.size()}, {"shown", std::move(shown)}};
+  return end;
+}
+
+// The page gets every fault, and lists those that are in view.
+json::array all_faults(const Timeline& timeline, std::vector<ExplainedFault> faults) {
+  constexpr const char* kSources[] = {"timing", "scenario", "storm"};
+  faults.append_range(unannounced_faults(timeline, faults));
+  std::ranges::stable_sort(faults, {}, &ExplainedFault::at);
+  json::array all;
+  for (const ExplainedFault& fault : faults) {
+    all.push_back(json::object{{"at", fault.at},
+                               {"end", end_of_fault(timeline, fault)},
+                               {"until", fault.until},
+                               {"source", kSources[static_cast<std::size_t>(fault.source)]},
+                               {"machines", json::value_from(fault.machines)},
+                               {"what", fault.what},
+                               {"effects", json::value_from(fault.effects)},
+                               {"output", json::value_from(fault.output)}});
+  }
+  return all;
 }
 
 json::object to_object(const std::vector<OwnCall>& calls) {
@@ -96,7 +119,7 @@ json::object to_object(const std::vector<OwnCall>& calls) {
                                  {"effects", json::array()},
                                  {"output", json::array()}});
   }
-  return {{"heading", "the test's calls"}, {"count", shown.size()}, {"shown", shown}};
+  return {{"heading", "the test's calls"}, {"shown", shown}};
 }
 
 json::object to_object(const FailureSteps& steps) {
@@ -183,7 +206,8 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"violation", std::move(violation)},
                          {"calls", to_object(calls_and_faults(timeline))},
                          {"ownClients", clients_to_blame(timeline)},
-                         {"faults", to_object(faults)},
+                         {"faults", all_faults(timeline, faults)},
+                         {"isShrunk", timeline.is_shrunk},
                          {"needs", json::value_from(lines_beside_faults(timeline.needs))},
                          {"comparison", to_object(timeline.comparison.value_or(Comparison()))},
                          {"steps", to_object(steps_to_failure(timeline, faults))},
@@ -193,7 +217,7 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
                          {"machines", std::move(machines)},
                          {"aboutRows", timeline.about_rows},
                          {"texts", std::move(texts)},
-                         {"messages", rows(timeline.messages)},
+                         {"messages", rows_of_messages(timeline)},
                          {"states", rows(timeline.states)},
                          {"events", rows(timeline.events)},
                          {"operations", rows(timeline.operations)},

@@ -172,25 +172,23 @@ class Explainer {
   }
 
   void add_links(ExplainedFault& fault) const {
-    std::vector<std::string> cut;
+    std::vector<LinkTrouble> cut;
     std::vector<std::string> held;
     for (const LinkTrouble& link : timeline_.links) {
       if (link.begin != fault.at || link.clogged_by != 0) continue;
       const std::int64_t end = link.end == kNever ? timeline_.end : link.end;
       fault.until = std::max(fault.until, end);
-      cut.push_back(fmt::format("{} > {}", name(link.from), name(link.to)));
+      cut.push_back(link);
       const auto waited = std::ranges::count_if(timeline_.messages, [&](const Message& message) {
         return message.from == link.from && message.to == link.to && message.sent >= link.begin &&
                message.sent < end;
       });
       if (waited == 0) continue;
-      held.push_back(
-          fmt::format("{}: holds back {} message{}", cut.back(), waited, waited == 1 ? "" : "s"));
+      held.push_back(fmt::format("{}: holds back {} message{}", names_of_links(timeline_, {link}),
+                                 waited, waited == 1 ? "" : "s"));
     }
     if (cut.empty()) return;
-    const std::string what = cut.size() > kLinksNamed ? fmt::format("{} links", cut.size())
-                                                      : fmt::format("{}", fmt::join(cut, ", "));
-    held.insert(held.begin(), "cuts " + what);
+    held.insert(held.begin(), "cuts " + names_of_links(timeline_, cut));
     fault.effects.insert(fault.effects.begin(), held.begin(), held.end());
   }
 
@@ -234,22 +232,31 @@ class Explainer {
   bool is_healed_ = false;
 };
 
-}  // namespace
-
-std::vector<ExplainedFault> explain_faults(const Timeline& timeline) {
-  return Explainer(timeline).explain();
-}
-
-std::string heading_of(const std::vector<ExplainedFault>& faults) {
+std::string heading_of_faults(const std::vector<ExplainedFault>& faults) {
   if (faults.size() == 1) return "1 fault";
   if (faults.size() <= kFaultsExplained) return fmt::format("{} faults", faults.size());
   return fmt::format("the last {} of {} faults (`shrink` keeps only those that a failure needs)",
                      kFaultsExplained, faults.size());
 }
 
+}  // namespace
+
+std::vector<ExplainedFault> explain_faults(const Timeline& timeline) {
+  return Explainer(timeline).explain();
+}
+
+std::string names_of_links(const Timeline& timeline, const std::vector<LinkTrouble>& links) {
+  if (links.size() > kLinksNamed) return fmt::format("{} links", links.size());
+  std::vector<std::string> names;
+  for (const LinkTrouble& link : links) {
+    names.push_back(timeline.machines[link.from].name + " > " + timeline.machines[link.to].name);
+  }
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
 std::string to_text(const std::vector<ExplainedFault>& faults) {
   if (faults.empty()) return "";
-  std::string text = fmt::format("  {}:\n", heading_of(faults));
+  std::string text = fmt::format("  {}:\n", heading_of_faults(faults));
   for (std::size_t i = faults.size() - std::min(faults.size(), kFaultsExplained); i < faults.size();
        ++i) {
     text += fmt::format("  {} {}\n", time_stamp(faults[i].at), faults[i].what);

@@ -12,6 +12,9 @@
 namespace keelson::show {
 
 struct ExplainedFault {
+  // explain_faults() returns those of the storm, and unannounced_faults.h has the others.
+  enum class Source : std::uint8_t { timing, scenario, storm };
+
   std::int64_t at = 0;
   std::int64_t until = 0;            // The time of its last effect.
   std::string what;                  // "crash n1 for 1.2s".
@@ -20,16 +23,17 @@ struct ExplainedFault {
   std::vector<std::uint32_t> machines = {};  // Those that it names, in its order.
   std::int64_t length = 0;
   std::vector<std::string> effects_on_files = {};  // They are among `effects`, too.
+  Source source = Source::storm;
 };
 
-// A run with more faults than this has not been shrunk. Its explanation lists only the last ones.
+// A run with more faults than this has not been shrunk. Its text lists only the last ones.
 constexpr std::size_t kFaultsExplained = 5;
 
 // Returns all faults of the storm, by time.
 std::vector<ExplainedFault> explain_faults(const Timeline& timeline);
 
-// Returns the line above the faults: "1 fault", or how many are left out.
-std::string heading_of(const std::vector<ExplainedFault>& faults);
+// Returns "n1 > n2, n2 > n1", or their number if they are many.
+std::string names_of_links(const Timeline& timeline, const std::vector<LinkTrouble>& links);
 
 // Returns the faults as text, or nothing for a run without any.
 std::string to_text(const std::vector<ExplainedFault>& faults);

@@ -7,6 +7,8 @@
 #include <functional>
 #include <tuple>
 
+#include "tools/show/unannounced_faults.h"
+
 namespace keelson::show {
 
 namespace {
@@ -63,18 +65,17 @@ FailureStep step_of(const ExplainedFault& fault) {
           .details = std::move(details)};
 }
 
-// A preemption is no fault of the storm, but in a run without any it explains a race. Returns how
-// many are left out.
-std::size_t add_preemptions(std::vector<FailureStep>& steps, const Timeline& timeline) {
-  std::vector<FailureStep> found;
-  for (const Event& event : timeline.events) {
-    if (!event.is_preemption || event.at > steps.back().at) continue;
-    const std::string& text = timeline.texts.all()[event.text];
-    found.push_back({.kind = Kind::fault, .at = event.at, .machine = event.machine, .title = text});
+// Adds at most `room` of the faults that no storm has announced. The scenario's own go before
+// delays, and late ones before early ones. Returns how many are left out.
+std::size_t add_unannounced(std::vector<FailureStep>& steps, std::vector<ExplainedFault> faults,
+                            std::size_t room) {
+  std::erase_if(faults, [&](const ExplainedFault& fault) { return fault.at > steps.back().at; });
+  std::ranges::stable_sort(faults, {}, &ExplainedFault::source);
+  const std::size_t left_out = faults.size() - std::min(faults.size(), room);
+  for (std::size_t i = left_out; i < faults.size(); ++i) {
+    steps.insert(steps.end() - 1, step_of(faults[i]));
   }
-  const auto shown = static_cast<std::ptrdiff_t>(std::min(found.size(), kMaxFaults));
-  steps.insert(steps.end() - 1, found.end() - shown, found.end());
-  return found.size() - static_cast<std::size_t>(shown);
+  return left_out;
 }
 
 FailureStep step_of(const scenarios::Race& race) {
@@ -128,8 +129,12 @@ FailureSteps steps_to_failure(const Timeline& timeline, const std::vector<Explai
     steps.insert(steps.end() - 1, step_of(*fault));
   }
   for (const scenarios::Race& race : timeline.races) steps.insert(steps.end() - 1, step_of(race));
-  const std::size_t left_out =
-      all > 0 || !timeline.races.empty() ? all - earlier.size() : add_preemptions(steps, timeline);
+  std::size_t left_out = all - earlier.size();
+  // Beside the faults of a whole storm, a delay is seldom the cause. A race names its own delay.
+  if ((all == 0 || timeline.is_shrunk) && timeline.races.empty()) {
+    left_out +=
+        add_unannounced(steps, unannounced_faults(timeline, faults), kMaxFaults - earlier.size());
+  }
   std::ranges::stable_sort(steps, {}, &FailureStep::at);
   return {.steps = std::move(steps), .faults_left_out = left_out};
 }

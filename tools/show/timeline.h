@@ -23,6 +23,8 @@ using scenarios::MessageKind;
 using scenarios::name_of;
 
 constexpr std::int64_t kNever = -1;
+// From this delay on, a link knows when its late messages arrive (sim::LinkCounters::late_until).
+constexpr std::int64_t kLongDelay = 10'000'000;
 
 // Texts by number: most are said many times.
 class Texts {
@@ -45,6 +47,7 @@ struct Message {
   std::int64_t received = kNever;  // When its last octet was read.
   std::int64_t lost = kNever;      // When its connection broke. Neither: under way at the end.
   std::uint32_t text = 0;
+  std::int64_t late_by = 0;  // The link's conditions have delayed it by this much.
 };
 
 // One change of what a node was in a group.
@@ -174,6 +177,7 @@ struct Timeline {
   std::vector<LinkTrouble> links;
   std::vector<scenarios::Race> races;
   std::optional<Comparison> comparison;
+  bool is_shrunk = false;
   Needs needs;  // Empty unless the run was shrunk.
 };
 

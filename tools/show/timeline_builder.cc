@@ -14,6 +14,7 @@
 #include "scenarios/base/faults/fault_table.h"
 #include "sim/hosted_system.h"
 #include "sim/machine.h"
+#include "sim/network/sim_network.h"
 #include "sim/trace_events.h"
 #include "tools/show/own_calls.h"
 
@@ -192,7 +193,7 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
     case sim::Kind::invoke: on_invoke(event); break;
     case sim::Kind::respond: on_respond(event); break;
     // A node may be in the middle of its end; what it sends is looked at when it was written.
-    case sim::Kind::net_send:
+    case sim::Kind::net_send: delays_before_write_ = count_delays(); return;
     case sim::Kind::net_connect:
     case sim::Kind::net_deliver:
     case sim::Kind::net_close:
@@ -378,6 +379,7 @@ void TimelineBuilder::on_write(const sim::Machine& from, const sim::Machine& to,
   if (stream.written == 0 && given_narrator_ == nullptr) note_clients();
   stream.reader = to.index();
   stream.written += bytes.size();
+  note_delay(stream, from, to);
   if (is_node(from) && is_node(to)) {
     Narrator& listening = narrator() != nullptr ? *narrator() : plain_;
     listening.hear(from, to, connection, bytes, stream.written,
@@ -411,15 +413,41 @@ void TimelineBuilder::on_read(const sim::Machine& reader, const sim::Machine& wr
     Message& message = timeline_.messages[stream.under_way.front().message];
     message.received = now();
     message.lost = kNever;  // What the network has held outlives its connection.
+    message.late_by =
+        std::clamp<std::int64_t>(now() - stream.under_way.front().due, 0, message.late_by);
     stream.under_way.pop_front();
   }
+}
+
+// Counts the writes that a link's conditions have made slower, or have lost and sent again.
+std::uint64_t TimelineBuilder::count_delays() const {
+  const auto& counts = world_->ledger().counts();
+  std::uint64_t delays = 0;
+  for (const std::string_view kind : {"net.delay_tail", "net.loss"}) {
+    if (const auto found = counts.find(kind); found != counts.end())
+      delays += found->second.effective;
+  }
+  return delays;
+}
+
+// The time of the read cannot tell a delay, because the reader may be paused or busy. So the link
+// gives a bound, which on_read() may lower.
+void TimelineBuilder::note_delay(Stream& stream, const sim::Machine& from,
+                                 const sim::Machine& to) const {
+  stream.late_by = 0;
+  if (count_delays() == delays_before_write_) return;
+  const sim::Link* const link = world_->network().find_link(from, to);
+  CHECK(link != nullptr);
+  stream.due = now() + link->base_delay().count();
+  stream.late_by = std::max(link->counters().late_until.ns - stream.due, kLongDelay - 1);
 }
 
 void TimelineBuilder::add_message(Stream& stream, Message message, std::uint64_t end,
                            std::string_view text) {
   message.sent = now();
   message.text = timeline_.texts.add(text);
-  stream.under_way.push_back({.end = end, .message = timeline_.messages.size()});
+  message.late_by = stream.late_by;
+  stream.under_way.push_back({.end = end, .message = timeline_.messages.size(), .due = stream.due});
   timeline_.messages.push_back(message);
 }
 

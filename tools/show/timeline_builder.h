@@ -52,9 +52,14 @@ class TimelineBuilder : public scenarios::Watcher {
     std::uint32_t reader = 0;
     std::uint64_t written = 0;
     std::uint64_t read = 0;
+    // These two describe the latest write: when it would arrive without delay, and the most that
+    // it is late.
+    std::int64_t due = 0;
+    std::int64_t late_by = 0;
     struct UnderWay {
       std::uint64_t end;  // The position behind its last octet.
       std::size_t message;
+      std::int64_t due;
     };
     std::deque<UnderWay> under_way;
   };
@@ -76,6 +81,8 @@ class TimelineBuilder : public scenarios::Watcher {
   Narrator* narrator() const;  // May be null.
   void note_clients();
   bool is_node(const sim::Machine& machine) const;
+  std::uint64_t count_delays() const;
+  void note_delay(Stream& stream, const sim::Machine& from, const sim::Machine& to) const;
   void add_message(Stream& stream, Message message, std::uint64_t end, std::string_view text);
   void lose(Stream& stream);
 
@@ -99,6 +106,7 @@ class TimelineBuilder : public scenarios::Watcher {
   scenarios::Contradiction contradiction_;
   scenarios::FaultEvent last_fault_;
   std::size_t event_of_last_fault_ = 0;
+  std::uint64_t delays_before_write_ = 0;
   bool links_may_differ_ = false;
   std::int64_t links_differ_since_ = 0;
 };

@@ -57,7 +57,8 @@ TEST(Diagram, TheDataSayWhatTheTimelineHas) {
   EXPECT_EQ(run.at("violation").at("at"), 1900);
   EXPECT_EQ(run.at("machines"),
             json::parse(R"([["world",false],["n1",true],["n2",true],["c1",false]])"));
-  EXPECT_EQ(run.at("messages"), json::parse("[[100,200,-1,1,2,5,0,3,1],[300,-1,400,1,2,0,0,3,1]]"));
+  EXPECT_EQ(run.at("messages"),
+            json::parse("[[100,200,-1,1,2,5,0,3,1,0],[300,-1,400,1,2,0,0,3,1,0]]"));
   EXPECT_EQ(run.at("messageKinds").at(5), "RequestVote");
   EXPECT_EQ(run.at("roles").at(run.at("states").at(1).at(3).to_number<std::size_t>()), "leader");
   EXPECT_EQ(run.at("links"), json::parse("[[250,-1,1,2,0]]"));

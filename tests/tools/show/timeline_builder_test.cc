@@ -206,6 +206,21 @@ TEST(TimelineBuilder, CutsBeginAndEndAndNothingIsReceivedMeanwhile) {
   EXPECT_GT(stopped, 0u);
 }
 
+TEST(TimelineBuilder, AMessageIsAsLateAsTheNetworkHasMadeIt) {
+  // The canary's machines read at once, and its links take at most half a millisecond.
+  std::size_t late = 0;
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    const Watched run = record("canary", seed);
+    for (const Message& message : run.timeline.messages) {
+      if (message.received == kNever) continue;
+      late += message.late_by > 0 ? 1 : 0;
+      const std::int64_t usual = message.received - message.sent - message.late_by;
+      EXPECT_THAT(usual, testing::AllOf(testing::Gt(0), testing::Le(500'000))) << seed;
+    }
+  }
+  EXPECT_GT(late, 0u);
+}
+
 TEST(TimelineBuilder, TheEndOfTheRunIsNobodysDeath) {
   const Timeline& timeline = a_storm().timeline;
   for (const Event& event : timeline.events) {

@@ -1,12 +1,12 @@
 "use strict";
 // Draws a window of the run on a canvas, and knows what is under the pointer. What would fall on one
 // pixel is drawn once; when more messages are in view than a person could tell apart, lanes show how
-// many were sent and lost instead.
+// many were sent and lost instead. The code that draws a mark also puts it into the legend.
 
 const MARGIN_LEFT = 92;
 const AXIS = 28;
 const CAUSE = 64;
-const WORLD = 46;
+const WORLD = 49;
 const STRIPE = 18;         // A node's role in one group.
 const LANE_GAP = 58;       // Between nodes: room for arrows.
 const LANE_GAP_MIN = 30;
@@ -15,6 +15,8 @@ const OWN_CLIENT_GAP = 40;  // Below a client of a test: room for the labels of 
 const MESSAGES_MAX = 2500; // Drawn one by one.
 const NOTABLE_MAX = 300;   // Votes and the like that are drawn one by one among more messages.
 const FLAGS_MAX = 60;      // Whose lines go through all lanes.
+const MESSAGES_FEW = 20;   // Among so few, each has its text.
+const FLAG_ROWS = [14, 29];  // Where the lines of words are, in the row of faults.
 const COLUMN = 3;          // Pixels, where messages are counted.
 const FONT = "12px system-ui, sans-serif";
 const SMALL = "11px system-ui, sans-serif";
@@ -31,11 +33,18 @@ const MESSAGE_STYLE = {
   "call reply": ["call", 1], "session": ["faint", 1], "HTTP": ["call", 1], "bytes": ["faint", 1],
 };
 
-// What is worth a word of its own on its lane.
+// What the legend calls the messages of each colour.
+const MESSAGE_NAMES = {
+  beat: "heartbeat", message: "AppendEntries", reply: "reply to AppendEntries", vote: "vote",
+  snapshot: "snapshot", warn: "TimeoutNow", call: "call or HTTP", faint: "message",
+};
+
+// What is worth a sign on its lane: the sign, its colour, and its name in the legend.
 const EVENT_SIGN = {
-  "start": ["▶", "good"], "end": ["✖", "bad"], "pause": ["‖", "warn"], "resume": ["▷", "warn"],
-  "clock": ["◷", "warn"], "disk fault": ["◆", "cut"], "failed sync": ["✖", "cut"],
-  "connection broken": ["⚡", "faint"], "log": ["•", "faint"],
+  "start": ["▶", "good", "starts"], "end": ["✖", "bad", "ends"], "pause": ["‖", "warn", "pauses"],
+  "resume": ["▷", "warn", "resumes"], "clock": ["◷", "warn", "clock is changed"],
+  "disk fault": ["◆", "cut", "disk fault"], "failed sync": ["✖", "cut", "failed sync"],
+  "connection broken": ["⚡", "faint", "connection breaks"], "log": ["•", "faint", "log line"],
 };
 
 class Diagram {
@@ -47,7 +56,10 @@ class Diagram {
     this.found = new Set();     // Search hits.
     this.selected = null;
     this.cursor = null;         // A time.
+    this.staleLeader = null;    // The one of model.staleLeaders that the page speaks of.
+    this.covered = 0;           // The pixels at the bottom of the window that the legend hides.
     this.marks = [];            // What was drawn, for the pointer.
+    this.legend = new Map();    // The look of each kind of mark that was drawn, by its name.
     this.readColours();
   }
 
@@ -74,46 +86,60 @@ class Diagram {
     return only === "all" ? [...Array(this.model.groups).keys()] : [Number(only)];
   }
 
-  // The steps to the failure must be on the first screen. If they are not, the lanes move closer, and
-  // then the machines of the steps go first.
+  // What the page is about must be on the first screen: the steps to the failure, the wrong answers, or a
+  // stale leader with its successor and its probes. If it is not, the lanes move closer, and then its
+  // lanes go first.
   layOut() {
-    const nodes = this.model.nodes.filter((node) => this.shown.machines.has(node.index));
-    const steps = this.model.steps.some((step) => step.kind !== "failure") ? this.model.steps : [];
-    const room = innerHeight - this.canvas.getBoundingClientRect().top - scrollY - LABEL_ROOM;
-    const hasStep = (node) => steps.some((step) => step.machine === node.index);
-    const reordered = [...nodes.filter(hasStep), ...nodes.filter((node) => !hasStep(node))];
-    const usual =
-        this.model.ownClients.size > 0 && this.shown.kinds.size === 0 ? LANE_GAP_MIN : LANE_GAP;
-    for (const [order, gap] of [[nodes, usual], [nodes, LANE_GAP_MIN], [reordered, LANE_GAP_MIN]]) {
+    const {model, staleLeader} = this;
+    const steps = model.steps.some((step) => step.kind !== "failure") ? model.steps : [];
+    const marked = staleLeader?.probes ?? model.culprits.filter((operation) => !operation.label);
+    const askers = new Set(marked.map((operation) => operation.client));
+    const answerers = new Set([...marked.map((operation) => operation.node), staleLeader?.machine, staleLeader?.successor.machine]);
+    const isAsked = (lane) => (lane.isNode ? answerers : askers).has(lane.machine.index);
+    const hasStep = (lane) => steps.some((step) => step.machine === lane.machine.index);
+    const first = (lanes, goesFirst) => lanes.toSorted((a, b) => goesFirst(b) - goesFirst(a));
+    const lanes = [...this.#nodeLanes(), ...first(this.#clientLanes(), isAsked)];
+    const reordered = first(lanes, (lane) => isAsked(lane) || hasStep(lane));
+    const room = innerHeight - this.covered - this.canvas.getBoundingClientRect().top - scrollY;
+    const usual = model.ownClients.size > 0 && this.shown.kinds.size === 0 ? LANE_GAP_MIN : LANE_GAP;
+    for (const [order, gap] of [[lanes, usual], [lanes, LANE_GAP_MIN], [reordered, LANE_GAP_MIN]]) {
       this.#placeLanes(order, gap);
-      if (steps.every((step) => placeOfStep(this, step).y < room)) return;
+      if (steps.every((step) => placeOfStep(this, step).y + LABEL_ROOM < room) &&
+        lanes.filter(isAsked).every((lane) => lane.y + lane.height < room)) return;
     }
   }
 
-  #placeLanes(nodes, gap) {
+  #nodeLanes() {
+    const band = Math.max(STRIPE, STRIPE * this.groups().length);
+    return this.model.nodes.filter((node) => this.shown.machines.has(node.index)).map((node) => {
+      const programs = this.shown.events.has("output") ? this.model.programs.get(node.index) ?? [] : [];
+      return {machine: node, height: band + programs.length * PROGRAM_ROW, band, programs, isNode: true};
+    });
+  }
+
+  // Clients may live in nodes.
+  #clientLanes() {
+    return this.model.machines.slice(1).filter(({index}) => this.shown.machines.has(index)).map((machine) => {
+      const height = OPERATION_ROW * (this.model.operationRows.get(machine.index) ?? (machine.isNode ? 0 : 1));
+      return {machine, height, band: height, isNode: false};
+    }).filter((lane) => lane.height > 0);
+  }
+
+  #placeLanes(lanes, gap) {
     this.laneGap = gap;
     this.lanes = new Map();
-    let y = AXIS + (this.model.cause.length > 0 ? CAUSE : 0);
-    this.worldY = y;
-    y += WORLD;
-    const band = Math.max(STRIPE, STRIPE * this.groups().length);
-    for (const node of nodes) {
-      const programs = this.shown.events.has("output") ? this.model.programs.get(node.index) ?? [] : [];
-      const height = band + programs.length * PROGRAM_ROW;
-      this.lanes.set(node.index, {machine: node, y, height, band, programs, isNode: true});
-      y += height + gap;
-    }
-    y += nodes.length > 0 ? 8 - gap / 3 : 0;
     this.clientLanes = new Map();
-    for (const machine of this.model.machines) {
-      // Clients may live in nodes.
-      const rows = this.model.operationRows.get(machine.index) ?? (machine.isNode ? 0 : 1);
-      if (rows === 0 || machine.index === 0 || !this.shown.machines.has(machine.index)) continue;
-      const height = rows * OPERATION_ROW;
-      const lane = {machine, y, height, band: height, isNode: false};
-      this.clientLanes.set(machine.index, lane);
-      if (!machine.isNode) this.lanes.set(machine.index, lane);
-      y += lane.height + (this.model.ownClients.has(machine.index) ? OWN_CLIENT_GAP : 12);
+    this.worldY = AXIS + (this.model.cause.length > 0 ? CAUSE : 0);
+    let y = this.worldY + WORLD;
+    for (const [i, lane] of lanes.entries()) {
+      const {index, isNode} = lane.machine;
+      // The signs of events stand above a node.
+      if (lane.isNode && lanes[i - 1]?.isNode === false) y += 12;
+      lane.y = y;
+      if (lane.isNode || !isNode) this.lanes.set(index, lane);
+      if (!lane.isNode) this.clientLanes.set(index, lane);
+      const belowNode = lanes[i + 1]?.isNode ? gap : gap * 2 / 3 + 8;
+      y += lane.height + (lane.isNode ? belowNode : this.model.ownClients.has(index) ? OWN_CLIENT_GAP : 12);
     }
     this.height = y + 8;
   }
@@ -170,6 +196,7 @@ class Diagram {
     c.font = FONT;
     c.textBaseline = "middle";
     this.marks = [];
+    this.legend = new Map();
     this.drawnSteps = [];
     this.labels = new Labels(c);
 
@@ -189,14 +216,20 @@ class Diagram {
     for (const lane of this.lanes.values()) if (lane.isNode) drawPrograms(this, lane);
     for (const lane of this.lanes.values()) this.#absences(lane);
     for (const lane of this.lanes.values()) this.#troubles(lane);
-    this.#events();
+    const flags = this.#flags(this.#events());
     this.#selection();
     this.#highlights();
     this.#violation();
     drawSteps(this);
+    this.#labelFlags(flags);
     this.labels.write();
     c.restore();
     this.#names();
+  }
+
+  // Puts a kind of mark into the legend. It looks like a bar, unless it has a `sign` or `isHatched`.
+  explain(name, look) {
+    if (!this.legend.has(name)) this.legend.set(name, look);
   }
 
   #axis() {
@@ -225,6 +258,7 @@ class Diagram {
       const left = Math.max(this.x(begin), MARGIN_LEFT) + 4;
       const right = Math.min(this.x(end), this.width) - 4;
       if (right <= left) continue;
+      this.explain("idle time, shortened", {colour: this.colour.rule, isHatched: true});
       c.fillStyle = this.hatch(this.colour.rule, 0.6);
       c.fillRect(left, AXIS, right - left, this.height);
       c.fillStyle = this.colour.faint;
@@ -257,6 +291,7 @@ class Diagram {
     c.beginPath();
     for (const point of points) c.lineTo(this.x(point.at), y(point.probability));
     c.stroke();
+    this.explain("probability of the failure", {colour: this.colour.bad, sign: "○"});
     const steepest = steepestRise(points);
     for (const [i, point] of points.entries()) {
       c.fillStyle = i === steepest ? this.colour.bad : this.colour.paper;
@@ -274,6 +309,7 @@ class Diagram {
     const groups = this.groups();
     if (groups.length === 0) {
       // A machine without roles is a plain bar, on which its absences and pauses show.
+      this.explain("running", {colour: this.colour.rule});
       this.context.fillStyle = this.colour.rule;
       this.context.fillRect(this.x(0), lane.y, this.x(this.model.end) - this.x(0), STRIPE - 2);
     }
@@ -281,7 +317,7 @@ class Diagram {
       const states = this.model.states.get(lane.machine.index)?.[group] ?? [];
       const y = lane.y + row * STRIPE;
       let drawnTo = -1;
-      this.#roleSpans(states, (state, from, to) => {
+      this.#roleSpans(states, this.model.elections[group], (state, from, to) => {
         const right = this.x(to);
         if (right < drawnTo + 0.5 && state.role !== "leader") return;
         drawnTo = right;
@@ -291,15 +327,23 @@ class Diagram {
     }
   }
 
-  // Spans of one role and term; those within a pixel of each other are one.
-  #roleSpans(states, visit) {
+  // Spans of one role and term; those within a pixel of each other are one. A leader is stale from the
+  // election of its successor on.
+  #roleSpans(states, elections, visit) {
+    const close = (state, end) => {
+      const successor = state.role === "leader" &&
+        elections.filter(({at, term}) => term > state.term && state.at <= at && at < end)
+          .reduce((earliest, {at}) => Math.min(earliest, at), end);
+      visit(state, state.at, successor || end);
+      if (successor && successor < end) visit({...state, isStale: true}, successor, end);
+    };
     let open = null;
     for (const state of states) {
       if (open && state.role === open.role && state.term === open.term) continue;
-      if (open) visit(open, open.at, state.at);
+      if (open) close(open, state.at);
       open = state;
     }
-    if (open) visit(open, open.at, this.model.end);
+    if (open) close(open, this.model.end);
   }
 
   termColour(term, strength) {
@@ -329,12 +373,20 @@ class Diagram {
       c.fillStyle = this.hatch(this.termColour(state.term, "strong"), state.role === "candidate" ? 3 : 1.2);
       c.fillRect(left, y, width, STRIPE - 2);
     }
+    const colour = state.role === "starting" ? this.colour.panel : this.termColour(state.term || 1, isLeader || stands ? "strong" : "weak");
+    this.explain(isLeader ? "leader, in the colour of its term" : state.role, {colour, isHatched: stands});
+    if (state.isStale) {
+      this.explain("stale leader", {colour: this.colour.highlight, sign: "▭"});
+      c.strokeStyle = this.colour.highlight;
+      c.lineWidth = 2;
+      c.strokeRect(left, y - 1, width, STRIPE);
+    }
     if (width < 12 && !isLast) return;
     c.fillStyle = isLeader ? "#fff" : this.colour.ink;
     c.font = isLeader ? `600 ${FONT}` : SMALL;
-    const label = state.role === "starting" ? "starts" : `${prefix}${state.role} t${state.term}`;
+    const label = state.role === "starting" ? "starts" : `${prefix}${state.isStale ? "stale " : ""}${state.role} t${state.term}`;
     const isNarrow = c.measureText(label).width > right - left - 8;
-    this.#textWithin([label, `t${state.term}`], left + 5, right - 3, y + STRIPE / 2 - 0.5);
+    this.#textWithin([label, ...(state.isStale ? ["stale"] : []), `t${state.term}`], left + 5, right - 3, y + STRIPE / 2 - 0.5);
     if (isNarrow && isLast && isLeader) {
       // There is room behind the end of the run.
       c.fillStyle = this.termColour(state.term, this.isDark ? "light" : "strong");
@@ -354,10 +406,9 @@ class Diagram {
       return true;
     }
     if (!cuts || room < 24) return false;
-    let text = texts[0].slice(0, Math.ceil(room / 4));
-    while (text.length > 1 && c.measureText(`${text}…`).width > room) text = text.slice(0, -1);
-    if (text.length < 3) return false;
-    this.labels.add(`${text}…`, left, y);
+    const text = shortened(c, texts[0], room);
+    if (text.length < 4) return false;
+    this.labels.add(text, left, y);
     return true;
   }
 
@@ -377,10 +428,11 @@ class Diagram {
 
   #absences(lane) {
     const c = this.context;
-    const shade = (span, colour, text) => {
+    const shade = (span, colour, name, text) => {
       const left = Math.max(this.x(span.begin), MARGIN_LEFT);
       const right = Math.min(this.x(span.end), this.width);
       if (right < left) return;
+      this.explain(name, {colour, isHatched: true});
       c.fillStyle = this.hatch(colour, 2);
       c.fillRect(left, lane.y, Math.max(right - left, 1), lane.band - 2);
       // At its end and on a plate of its own: the role may be written at its beginning.
@@ -391,10 +443,10 @@ class Diagram {
     };
     // A client that has finished is not down.
     for (const span of (lane.isNode && this.model.absences.get(lane.machine.index)) || []) {
-      shade(span, this.colour.faint, span.text);
+      shade(span, this.colour.faint, "down", span.text);
     }
     for (const span of this.model.pauses.get(lane.machine.index) ?? []) {
-      shade(span, this.colour.warn, "paused");
+      shade(span, this.colour.warn, "paused", "paused");
     }
   }
 
@@ -444,6 +496,7 @@ class Diagram {
     const counts = new Map([...this.lanes.keys()].map((machine) =>
       [machine, {sent: new Uint32Array(columns), lost: new Uint32Array(columns)}]));
     let most = 1;
+    this.explain("messages sent", {colour: this.colour.message});
     for (const message of messages) {
       const column = Math.floor(this.x(message.sent) / COLUMN);
       if (column < 0 || column >= columns) continue;
@@ -462,6 +515,7 @@ class Diagram {
         c.fillRect(column * COLUMN, y, COLUMN, Math.log2(1 + sent[column]) * scale);
         c.globalAlpha = 1;
         if (lost[column] === 0) continue;
+        this.explain("messages lost", {colour: this.colour.bad});
         c.fillStyle = this.colour.bad;
         c.fillRect(column * COLUMN, y, COLUMN, Math.log2(1 + lost[column]) * scale);
       }
@@ -473,7 +527,8 @@ class Diagram {
     const from = this.lanes.get(message.from);
     const to = this.lanes.get(message.to);
     const isDown = to.y > from.y;
-    const [name, weight] = MESSAGE_STYLE[message.kind];
+    const isLate = message.lateBy > 0;
+    const [name, weight] = isLate ? ["cut", 2] : MESSAGE_STYLE[message.kind];
     const isFound = this.found.has(message);
     const x0 = this.x(message.sent);
     const y0 = isDown ? from.y + from.height : from.y - 2;
@@ -486,6 +541,9 @@ class Diagram {
       y1 = y0 + (y1 - y0) * Math.min(0.55, 30 / Math.abs(y1 - y0));
     }
     c.strokeStyle = c.fillStyle = isReceived ? this.colour[name] : this.colour.bad;
+    if (!isReceived) this.explain("message that never arrives", {colour: this.colour.bad, sign: "✕"});
+    else this.explain(isLate ? "late message" : MESSAGE_NAMES[name], {colour: this.colour[name], sign: "➝"});
+    if (isReceived && message.isHeld) this.explain("message that a cut holds back", {colour: this.colour.faint, sign: "⇢"});
     c.globalAlpha = isReceived ? (message.isHeld ? 0.5 : 1) : 0.85;
     if (isFound) {
       c.save();
@@ -501,20 +559,38 @@ class Diagram {
     if (isReceived) arrowHead(c, x0, y0, x1, y1, 4 + weight);
     else cross(c, x1, y1, 3.5);
     c.globalAlpha = 1;
-    if (hasWords && weight > 1.1) this.#messageWords(message, x0, y0, x1, y1);
+    const isPlain = message.group < 0 && this.messagesInView <= MESSAGES_FEW;
+    if (isLate) this.#lateWords(message, x0, y0, x1, y1);
+    else if (isPlain) this.#messageWords(shortened(c, message.text, 200), x0, y0, x1, y1);
+    else if (hasWords && weight > 1.1) this.#messageWords(`${message.kind}${message.group >= 0 ? ` t${message.term}` : ""}`, x0, y0, x1, y1);
     this.marks.push({x0, y0, x1, y1, item: message});
   }
 
-  #messageWords(message, x0, y0, x1, y1) {
+  // The words stand on the part of the arrow that is in view, near its head, where no step begins.
+  #lateWords(message, x0, y0, x1, y1) {
     const c = this.context;
-    const label = `${message.kind}${message.group >= 0 ? ` t${message.term}` : ""}`;
+    c.font = `600 ${SMALL}`;
+    const label = shortened(c, `${sayLate(message)}: ${message.group < 0 ? message.text : message.kind}`, 200);
+    const width = c.measureText(label).width;
+    const x = Math.max(x0, MARGIN_LEFT) * 0.3 + Math.min(x1, this.width) * 0.7;
+    const y = y0 + (y1 - y0) * (x - x0) / (x1 - x0);
+    const left = Math.max(MARGIN_LEFT + 4, Math.min(x - width / 2, this.width - width - 4));
+    const isStep = this.model.steps.some((step) => step.at === message.sent && step.machine === message.from);
+    this.labels.add(label, left, y, {rank: isStep ? URGENT : 0, plate: this.colour.paper});
+    c.font = FONT;
+  }
+
+  #messageWords(label, x0, y0, x1, y1) {
+    const c = this.context;
     c.font = SMALL;
     const width = c.measureText(label).width;
     const limit = this.model.violation ? this.x(this.model.failureAt) : this.width;
     const at = x0 + (x1 - x0) * 0.35;
     const x = at + 5 + width > limit && at < limit ? Math.min(x0, x1) - 5 - width : at + 5;
     const y = y0 + (y1 - y0) * 0.35;
-    this.labels.add(label, x, y, {rank: -2});
+    // An arrow may cross the lane of a client, whose bars have words of their own.
+    const isOnClient = [...this.clientLanes.values()].some((lane) => lane.y - 6 < y && y < lane.y + lane.height + 4);
+    if (!isOnClient) this.labels.add(label, x, y, {rank: -2});
     c.font = FONT;
   }
 
@@ -526,13 +602,14 @@ class Diagram {
     this.context.fillRect(MARGIN_LEFT, lane.y - 2, Math.max(0, right - MARGIN_LEFT), lane.height + 2);
   }
 
-  operationColour(operation) {
-    if (operation.isCulprit) return this.colour.bad;
-    if (operation.highlight) return this.colour.highlight;
-    if (operation.outcome === "unknown" || operation.outcome === "pending") return this.colour.warn;
-    if (operation.outcome === "fail") return this.colour.faint;
-    if (/^[3-5]\d\d$/.test(operation.answer)) return this.isDark ? "#566172" : "#a9b4c2";
-    return this.colour.good;
+  // Returns the colour of an operation, and its name in the legend.
+  #lookOf(operation) {
+    if (operation.isCulprit) return [this.colour.bad, "answer that breaks the promise"];
+    if (operation.highlight) return [this.colour.highlight, "probe that a stale leader refuses"];
+    if (operation.outcome === "unknown" || operation.outcome === "pending") return [this.colour.warn, "unknown outcome"];
+    if (operation.outcome === "fail") return [this.colour.faint, "failed request"];
+    if (/^[3-5]\d\d$/.test(operation.answer)) return [this.isDark ? "#566172" : "#a9b4c2", "answered with 3xx, 4xx or 5xx"];
+    return [this.colour.good, this.model.groups > 0 ? "answered: done, 200" : "answered"];
   }
 
   #operations(lane) {
@@ -543,13 +620,14 @@ class Diagram {
     index.forEachIn(this.window.from, this.window.to, (operation) => {
       const left = this.x(operation.called);
       const right = Math.max(left + 2.5, this.x(this.model.endOf(operation)));
-      const colour = this.operationColour(operation);
+      const [colour, name] = this.#lookOf(operation);
       const isStrong = operation.isCulprit || this.found.has(operation);
       const key = `${operation.row} ${colour}`;
       if (!isStrong && right < (drawn.get(key) ?? -1) + 0.7) return;
       drawn.set(key, right);
       const y = lane.y + operation.row * OPERATION_ROW;
       const isOpen = operation.outcome === "unknown" || operation.outcome === "pending";
+      this.explain(name, {colour, isHatched: isOpen});
       c.fillStyle = isOpen ? this.hatch(colour, 3) : colour;
       c.fillRect(left, y, right - left, OPERATION_ROW - 4);
       if (isStrong) {
@@ -588,6 +666,7 @@ class Diagram {
       const right = Math.min(this.x(trouble.end), this.width);
       if (right < MARGIN_LEFT || left > this.width) continue;
       const colour = trouble.cut ? this.colour.cut : this.colour.warn;
+      this.explain(trouble.cut ? "✂ cut" : "✂ slow link", {colour, isHatched: true});
       c.fillStyle = this.hatch(colour, 3);
       c.fillRect(left, y, Math.max(right - left, 2), 6);
       this.marks.push({x0: left, y0: y + 3, x1: right, y1: y + 3, item: trouble});
@@ -600,6 +679,7 @@ class Diagram {
     c.font = FONT;
   }
 
+  // Draws the events of machines, and returns those of the world.
   #events() {
     const c = this.context;
     const ofTheWorld = [];
@@ -620,17 +700,19 @@ class Diagram {
       last.set(key, x);
       this.#eventSign(event, lane, x, isFound);
     });
-    this.#flags(ofTheWorld);
+    return ofTheWorld;
   }
 
   #eventSign(event, lane, x, isFound) {
     const c = this.context;
     if (event.kind === "sync") {
+      this.explain("sync of the disk", {colour: this.colour.good, sign: "╵"});
       c.strokeStyle = this.colour.good;
       c.lineWidth = 1;
       line(c, x, lane.y - 5, x, lane.y);
     } else {
-      const [sign, colour] = EVENT_SIGN[event.kind] ?? ["•", "faint"];
+      const [sign, colour, name] = EVENT_SIGN[event.kind] ?? EVENT_SIGN.log;
+      this.explain(name, {colour: this.colour[colour], sign});
       c.fillStyle = this.colour[colour];
       this.labels.add(sign, x - c.measureText(sign).width / 2, lane.y - 8, {rank: colour === "faint" ? -1 : 1});
     }
@@ -638,25 +720,32 @@ class Diagram {
     this.marks.push({x0: x, y0: lane.y - 7, item: event, isStrong: event.kind !== "log"});
   }
 
-  // What the nemesis and the network did, and who was elected: flags above all lanes. Words go where
-  // there is room, to the right of their flag or to the left; what has none keeps its flag.
+  // Faults, elections and notes: flags above all lanes. A fault that began earlier and still lasts stands
+  // at the left edge. Returns the flags that were drawn, the most important first.
   #flags(events) {
     const c = this.context;
     const {from, to} = this.window;
     const elections = this.groups().flatMap((group) => this.model.elections[group])
       .filter(({at, machine}) => at >= from && at <= to && this.lanes.has(machine));
-    const flags = [...events, ...elections].sort((a, b) => a.at - b.at);
-    const rows = [MARGIN_LEFT, MARGIN_LEFT];  // How far each row of words reaches.
-    const limit = this.model.violation ? this.x(this.model.failureAt) : Infinity;
-    let last = -1;
-    c.font = SMALL;
+    // The storm's faults are among the events where they begin.
+    const faults = this.model.faults.filter(({at, end, source}) =>
+      at < from ? end > from && source !== "timing" : at <= to && source !== "storm");
+    const flags = [...faults, ...events, ...elections].sort((a, b) => this.#rankOfFlag(a) - this.#rankOfFlag(b));
+    const hasLines = flags.filter((item) => item.source !== "timing").length <= FLAGS_MAX;
+    const columns = new Set();
+    const drawn = [];
     for (const item of flags) {
-      const x = this.x(item.at);
-      if (x - last < 0.7 && !this.found.has(item)) continue;
-      last = x;
-      c.strokeStyle = c.fillStyle = this.#flagColour(item);
-      if (flags.length <= FLAGS_MAX) {
+      const x = Math.max(this.x(item.at), MARGIN_LEFT);
+      const isFault = item.type === "fault" || item.isOfNemesis;
+      const isNew = !columns.has(Math.round(x));
+      if (!isNew && !this.found.has(item) && (!isFault || !hasLines || item.source === "timing")) continue;
+      columns.add(Math.round(x));
+      const [colour, name] = this.#lookOfFlag(item);
+      this.explain(name, {colour, sign: "┆"});
+      c.strokeStyle = c.fillStyle = colour;
+      if (hasLines && isNew && item.at >= from && item.source !== "timing") {
         c.globalAlpha = 0.6;
+        c.lineWidth = 1;
         c.setLineDash([2, 3]);
         line(c, x, this.worldY, x, this.height);
         c.setLineDash([]);
@@ -664,36 +753,51 @@ class Diagram {
       }
       c.fillRect(x - 1, this.worldY, 3, 6);
       if (this.found.has(item)) this.#halo(x, this.worldY + 4);
-      const words = item.type === "election" ? describe(this.model, item) : item.text;
-      this.#flagWords(words, x, rows, x < limit ? Math.min(limit, this.width) : this.width);
+      drawn.push({x, colour, words: `${item.at < from ? "still: " : ""}${describe(this.model, item)}`});
       this.marks.push({x0: x, y0: this.worldY + 4, item, isStrong: true});
     }
-    c.font = FONT;
+    return drawn;
   }
 
-  #flagColour(item) {
-    if (item.type === "election") return this.termColour(item.term, this.isDark ? "light" : "strong");
-    return item.kind === "network fault" || item.isOfNemesis ? this.colour.cut
-      : this.colour.faint;
+  #rankOfFlag(item) {
+    if (item.source === "timing") return 3;
+    if (item.type === "fault" || item.isOfNemesis) return 0;
+    return item.type === "election" ? 1 : 2;
   }
 
-  #flagWords(words, x, rows, limit) {
-    const c = this.context;
-    if (rows.every((end) => x < end)) return;
-    const width = Math.min(c.measureText(words).width, 420);
-    for (const [row, end] of rows.entries()) {
-      const y = this.worldY + 14 + row * 15;
-      if (x + 4 >= end && x + 4 + width <= limit) {
-        this.#textWithin([words], x + 4, x + 6 + width, y, true);
-        rows[row] = x + width + 12;
-        return;
-      }
-      if (x - 8 - width >= end) {
-        this.#textWithin([words], x - 5 - width, x - 3, y, true);
-        rows[row] = x + 2;
-        return;
-      }
+  #lookOfFlag(item) {
+    if (item.type === "election") return [this.termColour(item.term, this.isDark ? "light" : "strong"), "election"];
+    const isFault = item.type === "fault" || item.kind === "network fault" || item.isOfNemesis;
+    return isFault ? [this.colour.cut, "fault"] : [this.colour.faint, "note"];
+  }
+
+  #labelFlags(flags) {
+    const rows = FLAG_ROWS.map((y) => this.labels.takenAt(this.worldY + y));
+    this.context.font = SMALL;
+    for (const {x, colour, words} of flags) {
+      this.context.fillStyle = colour;
+      this.#flagWords(words, x, rows);
     }
+    this.context.font = FONT;
+  }
+
+  // Words go to the right of their flag or to the left. They are cut short only if neither side has room.
+  #flagWords(words, x, rows) {
+    const failure = this.model.violation ? this.x(this.model.failureAt) : Infinity;
+    const limit = x < failure ? Math.min(failure, this.width) : this.width;
+    const places = rows.flatMap((taken, row) => {
+      if (taken.some(([left, right]) => left < x && x < right)) return [];
+      const next = Math.min(limit, ...taken.map(([left]) => left).filter((left) => left >= x));
+      const previous = Math.max(MARGIN_LEFT, ...taken.map(([, right]) => right).filter((right) => right <= x));
+      return [{row, room: next - x - 12, isRight: true}, {row, room: x - previous - 12, isRight: false}];
+    });
+    const wish = Math.min(this.context.measureText(words).width, 420);
+    const place = places.find(({room}) => room >= wish) ?? places.sort((a, b) => b.room - a.room)[0];
+    if (!place || place.room < Math.min(wish, 110)) return;
+    const text = shortened(this.context, words, Math.min(wish, place.room));
+    const width = this.context.measureText(text).width;
+    rows[place.row].push(place.isRight ? [x, x + width + 8] : [x - width - 8, x]);
+    this.labels.add(text, place.isRight ? x + 4 : x - 5 - width, this.worldY + FLAG_ROWS[place.row]);
   }
 
   #halo(x, y) {
@@ -726,6 +830,7 @@ class Diagram {
     c.strokeStyle = c.fillStyle = this.colour.bad;
     c.lineWidth = 2;
     line(c, x, AXIS, x, this.height);
+    if (x >= MARGIN_LEFT && x <= this.width) this.explain("the promise is broken", {colour: this.colour.bad, sign: "✖"});
     c.font = `600 ${FONT}`;
     this.#flag(`✖ ${violation.oracle}`, x, AXIS + 2);
     for (const operation of this.model.culprits) if (!operation.label) this.#culprit(operation);
@@ -744,11 +849,13 @@ class Diagram {
     this.#flag(`✖ ${operation.answer.slice(0, 24)} from ${this.model.nameOf(operation.node)}`, x, y - 4);
   }
 
-  // Each gets a dot on the node that answers it, and a line down to its client.
+  // Each gets a dot on the node that answers it, and a line down to its client. The words stand below the
+  // node, because the row of faults may be above it.
   #highlights() {
     const c = this.context;
     c.font = `600 ${FONT}`;
     c.lineWidth = 1;
+    const named = new Set();
     for (const operation of this.model.highlights) {
       const client = this.clientLanes.get(operation.client);
       const node = this.lanes.get(operation.node);
@@ -759,22 +866,28 @@ class Diagram {
       c.beginPath();
       c.arc(x, node.y + node.height, 4, 0, 7);
       c.fill();
-      this.#flag(operation.highlight, x, node.y - 22, this.colour.highlight);
+      if (named.has(node)) continue;
+      named.add(node);
+      this.#flag(operation.highlight, x, node.y + node.height + 5, this.colour.highlight);
     }
     c.font = FONT;
   }
 
-  #flag(text, x, y, plate = this.colour.bad) {
+  #flag(words, x, y, plate = this.colour.bad) {
     const c = this.context;
+    const text = shortened(c, words, this.width - MARGIN_LEFT - 6);
     const width = c.measureText(text).width + 6;
-    const left = x + width > this.width ? x - width : x;
+    const isInView = x >= MARGIN_LEFT && x <= this.width;
+    const left = x + width <= this.width ? x : Math.max(x - width, isInView ? MARGIN_LEFT : -Infinity);
     c.fillStyle = this.isDark ? "#20080c" : "#fff";
-    this.labels.add(text, left + 3, y + 9.5, {rank: 2, plate});
+    this.labels.add(text, left + 3, y + 9.5, {rank: URGENT, plate});
   }
 
   #selection() {
     const c = this.context;
+    if (this.found.size > 0) this.explain("hit of the search", {colour: this.colour.hit});
     if (this.cursor !== null) {
+      this.explain("cursor", {colour: this.colour.ink, sign: "│"});
       c.strokeStyle = this.colour.ink;
       c.lineWidth = 1;
       c.globalAlpha = 0.5;

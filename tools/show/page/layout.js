@@ -3,6 +3,7 @@
 
 const FOLD_SHARE = 1 / 20;  // Of the folded run, a fold takes this much,
 const FOLD_LEAST = 2e6;     // but at least as much as these nanoseconds.
+const URGENT = 2;           // The rank of a label that names the failure or its cause.
 
 // Maps times to positions on an axis, on which each long stretch without an event is short.
 class TimeScale {
@@ -45,7 +46,28 @@ class TimeScale {
   }
 }
 
+/**
+ * Cuts a text so that it fits into `room` pixels in the present font.
+ * @param {CanvasRenderingContext2D} context
+ * @param {string} text
+ * @param {number} room
+ */
+function shortened(context, text, room) {
+  if (context.measureText(text).width <= room) return text;
+  let kept = text.slice(0, Math.ceil(room / 3));
+  while (kept.length > 0 && context.measureText(`${kept}…`).width > room) kept = kept.slice(0, -1);
+  return `${kept}…`;
+}
+
 /** @typedef { {left: number, right: number, y: number, height: number} } Box */
+
+/**
+ * @param {Box} one
+ * @param {Box} other
+ */
+function areApart(one, other) {
+  return one.right <= other.left || one.left >= other.right || Math.abs(other.y - one.y) >= (other.height + one.height) / 2;
+}
 
 // Collects the texts of a picture, and writes those that have room.
 class Labels {
@@ -79,8 +101,22 @@ class Labels {
 
   /** @param {Box} box */
   isFree(box) {
-    return this.taken.every((other) => box.right <= other.left || box.left >= other.right ||
-      Math.abs(other.y - box.y) >= (other.height + box.height) / 2);
+    return this.taken.every((other) => areApart(box, other));
+  }
+
+  /** @param {Box} box */
+  sparesUrgent(box) {
+    return this.waiting.every((other) => other.rank < URGENT || areApart(box, other.box));
+  }
+
+  /**
+   * Returns the stretches of a line that steps and urgent labels have taken.
+   * @param {number} y
+   */
+  takenAt(y) {
+    const line = {left: -Infinity, right: Infinity, y, height: 11};
+    return [...this.taken, ...this.waiting.filter(({rank}) => rank >= URGENT).map(({box}) => box)]
+      .filter((box) => !areApart(box, line)).map(({left, right}) => [left, right]);
   }
 
   write() {

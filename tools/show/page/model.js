@@ -5,6 +5,7 @@
 
 const NEVER = -1;
 const OPERATION_ROWS_MAX = 8;  // Of one client; beyond, they overlap.
+const HIGHLIGHT_ROWS_MAX = 3;  // Of those rows.
 
 // Spans in the order of their starts, asked for those that touch a window. One that is long would
 // make a search by its start alone miss it, so each block knows when the last of it ends.
@@ -57,7 +58,7 @@ class Model {
       scenario: run.scenario, seed: run.seed, repeat: run.repeat, digest: run.digest,
       end: Math.max(run.end, 1), groups: run.groups,
       violation: run.violation && {...run.violation, message: withoutFilling(run.violation.message)},
-      calls: run.calls, needs: run.needs, faults: run.faults, comparison: run.comparison, aboutRows: run.aboutRows ?? "",
+      calls: run.calls, needs: run.needs, isShrunk: run.isShrunk, comparison: run.comparison, aboutRows: run.aboutRows ?? "",
       messageKinds: run.messageKinds, eventKinds: run.eventKinds,
     });
     const text = (number) => run.texts[number];
@@ -66,10 +67,12 @@ class Model {
     this.ownClients = new Set(run.ownClients);  // It is empty unless a test's own check has failed.
 
     this.messages = run.messages.map(
-      ([sent, received, lost, from, to, kind, group, term, words]) => ({
+      ([sent, received, lost, from, to, kind, group, term, words, lateBy]) => ({
         type: "message", sent, received, lost, from, to, kind: run.messageKinds[kind], group, term,
-        text: text(words),
+        text: text(words), lateBy,
       }));
+    // A fault is at work from `at` to `end`, and has effects up to `until`.
+    this.faults = run.faults.map((fault) => ({...fault, type: "fault"}));
     this.events = run.events.map(([at, machine, kind, words, program, ofNemesis]) => ({
       type: "event", at, machine, kind: run.eventKinds[kind], text: text(words), program: text(program),
       isOfNemesis: Boolean(ofNemesis),
@@ -104,6 +107,7 @@ class Model {
     this.operationIndexes = new Map(this.machines.map(({index}) => [index, new SpanIndex(
       this.operations.filter((o) => o.client === index), (o) => o.called, (o) => this.endOf(o))]));
     this.elections = Array.from({length: this.groups}, (_, group) => this.#electionsOf(group));
+    this.staleLeaders = this.#findStaleLeaders();
     this.eventIndex = new SpanIndex(this.events, (e) => e.at, (e) => e.at);
     // While a test's own clients wait, time is idle, whatever the nodes tell each other.
     const takesRoom = (item) => this.ownClients.size === 0 || item.isOfNemesis ||
@@ -118,6 +122,7 @@ class Model {
     switch (item.type) {
       case "message": return Math.max(item.received, item.lost, item.sent);
       case "operation": return item.returned === NEVER ? this.end : item.returned;
+      case "fault":
       case "link":
       case "trouble": return item.end;
       default: return item.at;
@@ -155,6 +160,15 @@ class Model {
     return found;
   }
 
+  isPaused(machine, time) {
+    return (this.pauses.get(machine) ?? []).some(({begin, end}) => begin <= time && time < end);
+  }
+
+  isCut(from, to, time) {
+    return this.links.some((link) =>
+      link.from === from && link.to === to && link.cloggedBy === 0 && link.begin <= time && time < link.end);
+  }
+
   isAbsent(machine, time) {
     return (this.absences.get(machine) ?? []).some((gap) => gap.begin <= time && time < gap.end);
   }
@@ -186,6 +200,23 @@ class Model {
       }
     }
     return elections;
+  }
+
+  // Groups the highlighted probes by the stale leader that refused them. The probes ask about g0.
+  #findStaleLeaders() {
+    const found = new Map();
+    for (const probe of this.highlights) {
+      const terms = this.elections[0].filter(({at}) => at <= probe.called);
+      const successor = terms.reduce((latest, each) => each.term > latest.term ? each : latest, {term: 0});
+      // A process may answer for a sibling on its machine, which then is the stale leader.
+      const stale = [probe.node, ...this.nodes.map((node) => node.index)]
+        .map((machine) => ({machine, ...this.stateAt(machine, 0, probe.called)}))
+        .find(({role, term}) => role === "leader" && term < successor.term);
+      if (!stale) continue;
+      if (!found.has(stale.term)) found.set(stale.term, {machine: stale.machine, term: stale.term, successor, probes: []});
+      found.get(stale.term).probes.push(probe);
+    }
+    return [...found.values()];
   }
 
   // machine -> [{begin, end}] from an event of one kind to the next of others.
@@ -244,18 +275,23 @@ class Model {
     }
   }
 
-  // A client may have several calls under way: each gets a row that is free.
+  // A client may have several calls under way: each gets a row that is free. Highlights have the top rows
+  // to themselves, so that no other call covers them.
   #stackOperations() {
     this.operationRows = new Map();
-    const freeFrom = new Map();
-    for (const operation of this.operations) {
-      if (!freeFrom.has(operation.client)) freeFrom.set(operation.client, []);
-      const rows = freeFrom.get(operation.client);
-      let row = rows.findIndex((time) => time <= operation.called);
-      if (row < 0) row = Math.min(rows.length, OPERATION_ROWS_MAX - 1);
-      rows[row] = this.endOf(operation);
-      operation.row = row;
-      this.operationRows.set(operation.client, rows.length);
+    const others = this.operations.filter((operation) => !operation.highlight);
+    for (const [operations, most] of [[this.highlights, HIGHLIGHT_ROWS_MAX], [others, OPERATION_ROWS_MAX]]) {
+      for (const [client, own] of Map.groupBy(operations, (operation) => operation.client)) {
+        const above = this.operationRows.get(client) ?? 0;
+        const freeFrom = [];
+        for (const operation of own) {
+          let row = freeFrom.findIndex((time) => time <= operation.called);
+          if (row < 0) row = Math.min(freeFrom.length, most - above - 1);
+          freeFrom[row] = this.endOf(operation);
+          operation.row = above + row;
+        }
+        this.operationRows.set(client, above + freeFrom.length);
+      }
     }
   }
 
@@ -290,6 +326,10 @@ function saySpan(ns) {
   return `${ns} ns`;
 }
 
+function sayLate(message) {
+  return `${saySpan(Number(message.lateBy.toPrecision(3)))} late`;
+}
+
 function sayFate(model, message) {
   if (message.received !== NEVER) return `received after ${saySpan(message.received - message.sent)}`;
   if (message.lost !== NEVER) return `lost: its connection broke after ${saySpan(message.lost - message.sent)}`;
@@ -304,7 +344,10 @@ function sayTrouble({cut, slow}) {
 function describe(model, item) {
   switch (item.type) {
     case "message":
-      return `${model.nameOf(item.from)} → ${model.nameOf(item.to)}: ${item.text}, ${sayFate(model, item)}`;
+      return `${model.nameOf(item.from)} → ${model.nameOf(item.to)}: ${item.text}, ${sayFate(model, item)}` +
+        (item.lateBy > 0 ? ` (the network makes it ${sayLate(item)})` : "");
+    case "fault":
+      return item.what;
     case "operation": {
       if (item.label) return `${model.nameOf(item.client)}: ${item.label}`;
       const answer = item.returned === NEVER ? "no answer in this run"

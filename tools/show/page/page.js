@@ -29,14 +29,14 @@ class Page {
     this.items = this.#itemsInOrder();
     this.#sayVerdict();
     this.#buildFilters();
-    this.#buildLegend();
     this.#listen();
     document.body.classList.toggle("without-raft", model.groups === 0);
-    listFaults(this);
+    listCallsAndComparison(this);
     listSteps(this);
+    suggestShrinking(model, this.#commandTo("shrink"));
     this.#explainRows();
     this.toFailure();
-    if (model.highlights.length > 0) this.toHighlight();
+    if (model.staleLeaders.length > 0) this.toStaleLeader(model.staleLeaders[0]);
     // For tests, and for whoever looks at a run from the console.
     window.keelson = this;
   }
@@ -67,34 +67,39 @@ class Page {
       verdict.className = "broken";
     } else {
       verdict.textContent = `held: no promise was broken in ${sayTime(end)}`;
-      this.#sayHighlights(verdict);
     }
     byId("repeat").firstElementChild.textContent = this.model.repeat;
     byId("to-failure").disabled = !violation;
   }
 
-  #sayHighlights(verdict) {
-    const {highlights} = this.model;
-    if (highlights.length === 0) return;
-    const button = element("button", {type: "button", textContent: highlights[0].highlight});
-    button.addEventListener("click", () => this.toHighlight());
-    verdict.append(`. Marked ${highlights.length === 1 ? "once" : `${highlights.length} times`}: `, button);
+  // Returns the command that repeats the run, with another verb. A test program has no verbs.
+  #commandTo(verb) {
+    const found = this.model.repeat.match(/^('[^']*'|\S+) (?:run|replay) (.*)$/s);
+    return found && `${found[1]} ${verb} ${found[2]}`;
   }
 
-  // The first screen of a failure belongs to its steps, so there the words stay below the diagram.
+  // The first screen of a failure belongs to its steps. A newcomer begins with a stale leader, and needs
+  // the words and the legend at once.
   #explainRows() {
     byId("rows").append(this.model.aboutRows);
-    if (this.model.highlights.length > 0) byId("tools").before(byId("rows"));
+    if (this.model.staleLeaders.length === 0) return;
+    byId("tools").before(byId("rows"));
+    byId("legend").classList.add("in-sight");
   }
 
   // --- the window ---
 
-  // Shows the first highlighted operation, and the election before it.
-  toHighlight() {
-    const [first] = this.model.highlights;
-    const election = this.model.elections[0]?.findLast(({at}) => at <= first.called);
-    this.diagram.cursor = first.called;
-    this.setWindow(Math.min(election?.at ?? Infinity, first.called - 2e8), first.returned, 0.7, 0.6);
+  // Shows the faults that struck a leader, the election of its successor, and the probes that it refuses.
+  toStaleLeader(stale) {
+    const last = Math.max(...stale.probes.map((probe) => probe.returned));
+    const election = stale.successor.at;
+    // A fault that began much earlier would leave little room for the rest.
+    const faults = this.model.faults.filter(({source, machines, at, end}) => source !== "timing" &&
+      machines.includes(stale.machine) && at > election - 2e9 && end >= election).map((fault) => fault.at);
+    this.diagram.staleLeader = stale;
+    this.diagram.cursor = stale.probes[0].called;
+    sayStaleLeader(this.model, stale);
+    this.setWindow(Math.min(election - 1e8, ...faults), last, 0.15, 0.3);
   }
 
   // Shows these times, with these shares of their span before and after them.
@@ -205,7 +210,8 @@ class Page {
 
   // The command that runs to this time again and looks into the programs.
   #sayHowToStop(time) {
-    const replay = this.model.repeat.replace(/^(\S+) run /, "$1 replay ");
+    const replay = this.#commandTo("replay");
+    if (!replay) return;
     const seconds = `${Math.floor(time / 1e9)}.${String(time % 1e9).padStart(9, "0")}`;
     byId("stop").hidden = false;
     byId("stop").querySelector("code").textContent = `${replay} --stop-at ${seconds}s`;
@@ -218,12 +224,14 @@ class Page {
     requestAnimationFrame(() => {
       this.isDue = false;
       this.diagram.draw();
+      this.#fillLegend();
       this.#drawOverview();
       this.#fillStates();
       clearTimeout(this.storyTimer);
       this.storyTimer = setTimeout(() => {
         this.storyTimer = null;
         this.#fillStory();
+        listFaultsInView(this);
       }, 120);
     });
   }
@@ -278,32 +286,19 @@ class Page {
     }
   }
 
-  #buildLegend() {
-    const stripes = (colour) => `repeating-linear-gradient(135deg, ${colour} 0 3px, transparent 3px 6px)`;
-    const ofRaft = [
-      ["leader", () => this.diagram.termColour(1, "strong")], ["follower", () => this.diagram.termColour(1, "weak")],
-      ["candidate", () => stripes(this.diagram.termColour(1, "strong"))],
-      ["next term", () => this.diagram.termColour(2, "strong")], ["vote", () => this.diagram.colour.vote],
-      ["AppendEntries", () => this.diagram.colour.message], ["heartbeat", () => this.diagram.colour.beat],
-    ];
-    const entries = [
-      ...(this.model.groups > 0 ? ofRaft : [["message", () => this.diagram.colour.faint]]),
-      ["✕ lost; broken", () => this.diagram.colour.bad], ["cut", () => stripes(this.diagram.colour.cut)],
-      [this.model.groups > 0 ? "answered: done, 200" : "answered", () => this.diagram.colour.good], ["unknown outcome", () => stripes(this.diagram.colour.warn)],
-      ["down", () => stripes(this.diagram.colour.faint)],
-    ];
-    this.legend = entries.map(([name, colour]) => {
-      const swatch = document.createElement("i");
-      const entry = document.createElement("span");
+  #fillLegend() {
+    const legend = byId("legend");
+    legend.replaceChildren(...[...this.diagram.legend].map(([name, {colour, sign, isHatched}]) => {
+      const swatch = element("i", {textContent: sign ?? "", className: sign ? "sign" : isHatched ? "hatched" : "bar"});
+      swatch.style.color = colour;
+      const entry = element("span", {});
       entry.append(swatch, name);
-      byId("legend").append(entry, " ");
-      return () => { swatch.style.background = colour(); };
-    });
-    this.#colourLegend();
-  }
-
-  #colourLegend() {
-    for (const colour of this.legend) colour();
+      return entry;
+    }));
+    // It only grows, so that the lanes do not jump while the reader moves about.
+    if (getComputedStyle(legend).position !== "sticky" || legend.offsetHeight <= this.diagram.covered) return;
+    this.diagram.covered = legend.offsetHeight;
+    this.redraw();
   }
 
   // --- search ---
@@ -340,7 +335,7 @@ class Page {
     if (item.type === "violation") return true;
     if (item.type === "operation") return this.shown.machines.has(item.client);
     if (item.type === "message") {
-      return this.diagram.isShown(item) && MESSAGE_STYLE[item.kind][1] > 1.5;
+      return this.diagram.isShown(item) && (MESSAGE_STYLE[item.kind][1] > 1.5 || item.lateBy > 0);
     }
     if (!this.shown.events.has(item.kind) || item.kind === "sync") return false;
     const group = item.text.match(/^raft: g(\d+):/);
@@ -377,7 +372,7 @@ class Page {
     button.append(time, describe(this.model, item), item.times > 1 ? ` (${item.times} times)` : "");
     if (item.type === "violation" || item.isCulprit) button.className = "bad";
     else if (["network fault", "end", "pause", "disk fault", "failed sync", "clock"].includes(item.kind) ||
-      item.isOfNemesis) button.className = "fault";
+      item.isOfNemesis || item.lateBy > 0) button.className = "fault";
     if (item === this.diagram.selected) button.classList.add("current");
     button.addEventListener("click", () => this.show(item));
     line.append(button);
@@ -464,6 +459,7 @@ class Page {
     canvas.addEventListener("pointerdown", (event) => this.#onPointerDown(event));
     canvas.addEventListener("pointermove", (event) => this.#onPointerMove(event));
     canvas.addEventListener("pointerup", (event) => this.#onPointerUp(event));
+    canvas.addEventListener("pointercancel", () => this.#endDrag());  // A finger scrolls the page.
     canvas.addEventListener("pointerleave", () => this.#hideTip());
     canvas.addEventListener("dblclick", (event) => this.zoom(0.4, this.diagram.timeAt(event.offsetX)));
     document.addEventListener("keydown", (event) => this.#onKey(event));
@@ -482,6 +478,11 @@ class Page {
     overview.addEventListener("pointerdown", jump);
     overview.addEventListener("pointermove", jump);
     byId("to-failure").addEventListener("click", () => this.toFailure());
+    byId("to-stale").addEventListener("click", () => this.toStaleLeader(this.diagram.staleLeader));
+    byId("next-stale").addEventListener("click", () => {
+      const all = this.model.staleLeaders;
+      this.toStaleLeader(all[all.indexOf(this.diagram.staleLeader) + 1] ?? all[0]);
+    });
     byId("whole").addEventListener("click", () => this.toWhole());
     byId("zoom-in").addEventListener("click", () => this.zoom(0.6));
     byId("zoom-out").addEventListener("click", () => this.zoom(1 / 0.6));
@@ -493,14 +494,12 @@ class Page {
     });
     byId("next").addEventListener("click", () => this.nextHit(1));
     byId("previous").addEventListener("click", () => this.nextHit(-1));
-    byId("copy").addEventListener("click", async (event) => {
-      await navigator.clipboard?.writeText(this.model.repeat);
-      event.target.textContent = "copied";
-    });
-    byId("stop").querySelector("button").addEventListener("click", async (event) => {
-      await navigator.clipboard?.writeText(byId("stop").querySelector("code").textContent);
-      event.target.textContent = "copied";
-    });
+    for (const button of document.querySelectorAll(".copy")) {
+      button.addEventListener("click", async () => {
+        await navigator.clipboard?.writeText(button.previousElementSibling.textContent);
+        button.textContent = "copied";
+      });
+    }
     window.addEventListener("resize", () => this.redraw());
     window.addEventListener("beforeprint", () => this.#onPrint());
     window.addEventListener("afterprint", () => this.#onTheme());
@@ -517,7 +516,6 @@ class Page {
 
   #onTheme() {
     this.diagram.readColours();
-    this.#colourLegend();
     this.redraw();
   }
 
@@ -527,6 +525,7 @@ class Page {
     root.className = "light";
     this.diagram.readColours();
     this.diagram.draw();
+    this.#fillLegend();
     root.className = classes;
   }
 
@@ -559,10 +558,14 @@ class Page {
     this.setView(from - shift, to - shift);
   }
 
-  #onPointerUp(event) {
+  #endDrag() {
     byId("diagram").classList.remove("dragging");
-    const drag = this.drag;
     this.drag = null;
+  }
+
+  #onPointerUp(event) {
+    const drag = this.drag;
+    this.#endDrag();
     if (!drag || drag.moved) return;
     const item = this.diagram.itemAt(event.offsetX, event.offsetY);
     if (item) return this.show(item);
@@ -612,7 +615,7 @@ class Page {
     tip.replaceChildren(Object.assign(document.createElement("b"), {textContent: title}), words);
     tip.hidden = false;
     const stage = byId("stage");
-    tip.style.left = `${Math.min(x + 14, stage.clientWidth - tip.offsetWidth - 8)}px`;
+    tip.style.left = `${Math.max(0, Math.min(x + 14, stage.clientWidth - tip.offsetWidth - 8))}px`;
     tip.style.top = `${y + 18 + tip.offsetHeight > stage.clientHeight ? y - tip.offsetHeight - 12 : y + 18}px`;
   }
 
@@ -621,6 +624,12 @@ class Page {
   }
 
   #onKey(event) {
+    const menu = document.querySelector(".menu[open]");
+    if (event.key === "Escape" && menu && !byId("help").open) {
+      event.preventDefault();
+      menu.open = false;
+      return menu.querySelector("summary").focus();
+    }
     if (event.target.matches("input[type=search], select") || event.ctrlKey || event.metaKey || event.altKey) {
       if (event.key === "Escape") byId("diagram").focus();
       return;

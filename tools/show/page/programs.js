@@ -40,6 +40,7 @@ function drawPrograms(diagram, lane) {
       lastTick = x;
       c.fillStyle = isFound ? diagram.colour.warn : diagram.colour.message;
       c.fillRect(x - 1, y + 4, isFound ? 4 : 2, 4);
+      diagram.explain("line of output", {colour: diagram.colour.message, sign: "▮"});
       diagram.marks.push({x0: x, y0: y + 2, item: event, isStrong: true});
       if (written.length === 0 || x - written.at(-1).x >= TEXT_LEAST) written.push({event, x});
     }

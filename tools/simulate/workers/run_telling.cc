@@ -42,7 +42,8 @@ show::Timeline RunTelling::take_timeline(const Outcome& outcome, const sim::Choi
       .verdict = scenarios::printable_text(say_what_broke(failure)),
       .machine = failure.facts.machines.empty() ? "" : failure.facts.machines.front(),
       .blames_keelson = outcome.blame == Blame::keelson};
-  if (!order_.shrunk.empty()) {
+  timeline.is_shrunk = !order_.shrunk.empty();
+  if (timeline.is_shrunk) {
     timeline.needs = {needs_of(timeline, choices.recorded()), order_.shrunk != sim::kFullyShrunk};
   }
   return timeline;
