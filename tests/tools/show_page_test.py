@@ -144,6 +144,12 @@ class Page(unittest.TestCase):
         self.assertIn("→ 200", bad)
         self.assertIn("BROKEN: probe claim", bad)
 
+    def test_the_client_with_the_wrong_answer_has_the_first_row_of_clients(self):
+        self.open()
+        rows = self.browser.run("return [...keelson.diagram.clientLanes].map(([index, {y}]) => [y, index])")
+        self.assertEqual(min(rows)[1], self.wrong[2])
+        self.assertNotEqual(min(index for _, index in rows), self.wrong[2])
+
     def test_where_the_oracle_names_times_only_that_answer_is_wrong(self):
         run = json.loads(json.dumps(self.run_data))
         called, returned = self.wrong[0], self.wrong[1]
