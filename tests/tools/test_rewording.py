@@ -37,7 +37,7 @@ def marks_of(page):
     texts, note = drawn["texts"], drawn["eventKinds"].index("note")
     return {"events": [(at, machine, kind, "" if kind == note else texts[text], of_nemesis)
                        for at, machine, kind, text, _, of_nemesis in drawn["events"]],
-            "faults": [{**fault, "what": ""} for fault in drawn["faults"]["shown"]],
+            "faults": [{**fault, "what": ""} for fault in drawn["faults"]],
             "steps": [{**step, "title": "", "details": step["kind"] != "failure" and step["details"]}
                       for step in drawn["steps"]["shown"]],
             "violation": {**(drawn["violation"] or {}), "message": ""},
