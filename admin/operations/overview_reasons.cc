@@ -178,10 +178,10 @@ bool awaits_snapshot(const NodeReports& reports, NodeId node, GroupId group) {
   return said.snapshot_bytes > 0 && said.applied_index < raft::first_index_of(epoch);
 }
 
-// The voters of the group that do not answer or have no replica, if the others are no majority. For
-// writes also those whose disk is full.
-std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeReports& reports,
-                                         bool for_writes) {
+// The voters of the group that do not answer or have no replica. For writes also those whose disk
+// is full.
+std::vector<NodeId> missing_voters(const GroupStatus& group, const NodeReports& reports,
+                                   bool for_writes) {
   const std::vector<NodeId> voters = voters_of(group);
   std::vector<NodeId> missing;
   std::copy_if(voters.begin(), voters.end(), std::back_inserter(missing), [&](NodeId voter) {
@@ -191,7 +191,15 @@ std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeRep
     if (!report || lacks_replica(*report, group.group_id)) return true;
     return awaits_snapshot(reports, voter, group.group_id) || (for_writes && report->is_disk_full);
   });
-  if (voters.size() - missing.size() > voters.size() / 2) missing.clear();
+  return missing;
+}
+
+// The same, but empty if the other voters are a majority.
+std::vector<NodeId> missing_for_majority(const GroupStatus& group, const NodeReports& reports,
+                                         bool for_writes) {
+  std::vector<NodeId> missing = missing_voters(group, reports, for_writes);
+  const std::size_t voters = voters_of(group).size();
+  if (voters - missing.size() > voters / 2) missing.clear();
   return missing;
 }
 
@@ -353,6 +361,51 @@ void judge_absent(NodeId self, const NodeStatus& own, const NodeReports& reports
              "copy. If it is none and {1} is still there, add {1}={2} to its --peers.",
              to_string(self), to_string(node), address),
          .node = node});
+  }
+}
+
+// REQUIRES: every group has a majority.
+std::string advice_on_silent_node(NodeId node, const std::vector<GroupStatus>& groups,
+                                  const NodeReports& reports) {
+  bool votes = false;
+  std::vector<GroupId> at_risk;
+  for (const GroupStatus& group : groups) {
+    const std::vector<NodeId> voters = voters_of(group);
+    if (!std::ranges::contains(voters, node)) continue;
+    votes = true;
+    const std::size_t left = voters.size() - missing_voters(group, reports, true).size();
+    if (left == voters.size() / 2 + 1) at_risk.push_back(group.group_id);
+  }
+  std::string state = "Requests still work";
+  if (!votes) {
+    state += ", and it has no vote";
+  } else if (at_risk.size() == groups.size()) {
+    state += ", but one more failure stops them";
+  } else if (!at_risk.empty()) {
+    state += ", but one more failure can stop them in " + list_of(at_risk);
+  }
+  return fmt::format("{}. Start {}, or restore its network. {} it only if it is lost for good.",
+                     state, to_string(machine_of(node)), votes ? "Replace" : "Remove");
+}
+
+// Adds what a silent node means for clients, and what to do. It adds nothing where another reason
+// says that requests fail, or that starting the node would not help.
+void advise_on_silent_nodes(const std::vector<GroupStatus>& groups, const NodeReports& reports,
+                            std::vector<Reason>& reasons) {
+  const auto overrules = [](const Reason& other, NodeId silent) {
+    if (other.code == "foreign" || other.code == "diverged" || other.code == "address") {
+      return other.node == silent;
+    }
+    return other.code == "superseded" || other.code == "removed" || other.code == "no_leader" ||
+           other.code == "no_writes";
+  };
+  for (Reason& reason : reasons) {
+    if (reason.code != "unreachable" || reports.at(*reason.node)) continue;
+    const NodeId node = *reason.node;
+    if (std::ranges::any_of(reasons, [&](const Reason& other) { return overrules(other, node); })) {
+      continue;
+    }
+    reason.text += ' ' + advice_on_silent_node(node, groups, reports);
   }
 }
 
@@ -605,6 +658,7 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
     if (report) judge_rollback(*report, reasons);
     if (report) judge_certificates(*report, date::of_machine(clock_), reasons);
   }
+  advise_on_silent_nodes(groups_as_reported(view_.status(), reports), reports, reasons);
   static constexpr std::string_view kWorstFirst[] = {
       "superseded", "removed",   "address", "no_leader", "no_writes", "damage",      "rollback",
       "diverged",   "foreign",   "keys",    "secrets",   "disk_full", "unreachable", "redundancy",

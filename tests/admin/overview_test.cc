@@ -112,6 +112,7 @@ TEST_F(OverviewTest, ALostMajorityIsNamedAtOnceAndSoAreItsConsoles) {
   EXPECT_EQ(lost.at("reasons").at(0).at("text"),
             "Reads and writes fail in g0: there is no majority without n1, n3. Start what has "
             "stopped, or restore the network. If it is lost for good, run `keelsonctl recover`.");
+  EXPECT_EQ(lost.at("reasons").at(1).at("text"), "n1 does not answer.");
   EXPECT_EQ(lost.at("nodes").at(0).at("listeners").at("admin"), "http://n1:8080");
   nobody_answers = false;
   EXPECT_EQ(reasons(look(1s)), "");
@@ -210,8 +211,26 @@ TEST_F(OverviewTest, ASilentNodeIsNamedOnce) {
   answers = false;
   const Json overview = look();
   EXPECT_EQ(reasons(overview), "unreachable n1");
-  EXPECT_EQ(overview.at("reasons").at(0).at("text"), "n1 does not answer.");
+  EXPECT_EQ(overview.at("reasons").at(0).at("text"),
+            "n1 does not answer. Requests still work, but one more failure stops them. Start n1, "
+            "or restore its network. Replace it only if it is lost for good.");
   EXPECT_TRUE(overview.at("nodes").at(0).at("version").is_null());
+}
+
+TEST_F(OverviewTest, TheAdviceOnASilentNodeDependsOnTheVotersThatAreLeft) {
+  answers = false;
+  const auto advice = [this] {
+    return boost::json::value_to<std::string>(look().at("reasons").at(0).at("text"));
+  };
+  cluster.now.groups[0].members = {voter(1), voter(2), voter(3), voter(4), voter(5)};
+  EXPECT_TRUE(advice().contains("Requests still work. Start n1")) << advice();
+  cluster.now.groups.push_back(cluster.now.groups[0]);
+  cluster.now.groups[1].group_id = GroupId(1);
+  cluster.now.groups[1].members.resize(3);
+  EXPECT_TRUE(advice().contains("one more failure can stop them in g1. Start n1")) << advice();
+  cluster.now.groups.resize(1);
+  cluster.now.groups[0].members[0] = voter(1, "learner");
+  EXPECT_TRUE(advice().contains("no vote. Start n1, or restore its network. Remove")) << advice();
 }
 
 TEST_F(OverviewTest, ANodeWithADirectoryOfAnotherClusterIsNamedWithBothIdentities) {
@@ -219,6 +238,7 @@ TEST_F(OverviewTest, ANodeWithADirectoryOfAnotherClusterIsNamedWithBothIdentitie
   cluster.node.foreign_peers = {{NodeId(1), ClusterIdentity(0xb)}, {NodeId(9), ClusterIdentity(1)}};
   const Json overview = look();
   EXPECT_EQ(reasons(overview), "foreign n1, unreachable n1");
+  EXPECT_EQ(overview.at("reasons").at(1).at("text"), "n1 does not answer.");
   EXPECT_EQ(overview.at("reasons").at(0).at("text"),
             "n1 is refused: its data directory is of another cluster that is called prod, too "
             "(000000000000000b, and this one is 000000000000000a). Give it its own directory, or "

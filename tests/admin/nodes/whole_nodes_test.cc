@@ -143,8 +143,8 @@ TEST_F(WholeNodesTest, TheOverviewBlamesOnlyTheNodeThatHangs) {
     const Json overview = ask(asked, "GET", "overview").body;
     const auto& reasons = overview.at("reasons").as_array();
     ASSERT_EQ(reasons.size(), 1u) << boost::json::serialize(reasons);
-    EXPECT_EQ(reasons[0].at("text").as_string(),
-              "n" + std::to_string(victim) + " does not answer.");
+    EXPECT_TRUE(reasons[0].at("text").as_string().starts_with("n" + std::to_string(victim) +
+                                                              " does not answer."));
     EXPECT_TRUE(overview.at("nodes").at(victim - 1).at("draining").is_null());
     nodes_.cluster().machine(victim).resume();
     nodes_.run_for(10s);
