@@ -1,6 +1,7 @@
 // Tested by tests/real/cluster/growth_test.py.
 #include "admin/operations/growth_api.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "admin/cluster/operator_request.h"
@@ -25,6 +26,18 @@ json::array node_names(const std::vector<NodeId>& ids) {
   return names;
 }
 
+// Returns null while one of the machine's groups is not measured. Every machine holds the default
+// group, which the ledger leaves out.
+json::value bytes_held_by(NodeId machine, const placement::Survey& survey) {
+  std::uint64_t bytes = 0;
+  for (const placement::GroupReport& group : survey.groups) {
+    if (group.id != GroupId(0) && !std::ranges::contains(group.voters, machine)) continue;
+    if (!group.bytes) return {};
+    bytes += *group.bytes;
+  }
+  return json::value(bytes);
+}
+
 json::array machines_json(const placement::Status& status) {
   const placement::Ledger ledger(status.directory, status.survey);
   json::array machines;
@@ -36,6 +49,9 @@ json::array machines_json(const placement::Status& status) {
     const auto if_it_answers = [&](std::uint64_t number) {
       return report.silent_ms == 0 ? json::value(number) : json::value();
     };
+    const json::value bytes = bytes_held_by(report.id, status.survey);
+    const json::value full =
+        bytes.is_null() ? json::value() : if_it_answers(machine.percent_full());
     machines.push_back(json::object{{"id", to_string(report.id)},
                                     {"zone", machine.zone},
                                     {"rack", machine.rack},
@@ -43,9 +59,9 @@ json::array machines_json(const placement::Status& status) {
                                     {"leaving", machine.is_leaving},
                                     {"groups", machine.groups.size()},
                                     {"leads", leads},
-                                    {"bytes", machine.held},
+                                    {"bytes", bytes},
                                     {"free_bytes", if_it_answers(report.free_bytes)},
-                                    {"percent_full", if_it_answers(machine.percent_full())}});
+                                    {"percent_full", full}});
   }
   return machines;
 }

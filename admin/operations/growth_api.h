@@ -4,7 +4,7 @@
 //   GET  ""              {on, repair_paused, balance_paused, replicas, lost_after_ms,
 //                         groups_per_machine, split_bytes, split_load_us,
 //                         machines:[{id, zone, rack, state: up|silent|lost, leaving, groups, leads,
-//                                    bytes, free_bytes|null, percent_full|null}],
+//                                    bytes|null, free_bytes|null, percent_full|null}],
 //                         groups:[{id, leader|null, voters, learners, bytes|null, pinned}],
 //                         tasks:[{number, rule, state: open|done|cancelled, group, from|null,
 //                                 to|null, source|null, text, begun_at, ended_at|null}],

@@ -54,15 +54,16 @@ void print_machines(const json::array& machines) {
   for (const json::value& value : machines) {
     const json::object& machine = value.as_object();
     const auto number = [&](const char* name) { return admin::number_in(machine, name); };
-    const json::value* const full = machine.if_contains("percent_full");
-    const bool is_known = full != nullptr && !full->is_null();
+    const auto is_known = [&](const char* name) {
+      return machine.contains(name) && !machine.at(name).is_null();
+    };
     rows.push_back(
         {admin::text_in(machine, "id"), admin::text_in(machine, "zone"),
          admin::text_in(machine, "rack"),
          admin::text_in(machine, "state") + (admin::flag_in(machine, "leaving") ? ", leaving" : ""),
          std::to_string(number("groups")), std::to_string(number("leads")),
-         std::to_string(number("bytes") >> 20),
-         is_known ? fmt::format("{} %", number("percent_full")) : "unknown"});
+         is_known("bytes") ? std::to_string(number("bytes") >> 20) : "unknown",
+         is_known("percent_full") ? fmt::format("{} %", number("percent_full")) : "unknown"});
   }
   fmt::print("{}", table(rows));
 }

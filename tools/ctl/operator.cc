@@ -166,6 +166,10 @@ std::string Operator::who_lags() {
     if (!group) return group.error().message;
     for (const MemberView& member : group->members) {
       if (member.id == group->leader || keeps_up(id, *group, member)) continue;
+      if (member.match_index == 0) {
+        return fmt::format("{}: {} has not connected yet, or waits for its snapshot", id,
+                           member.id);
+      }
       return fmt::format("{}: {} is {} entries behind", id, member.id,
                          raft::entries_behind(member.match_index, group->last_log_index));
     }
