@@ -1,5 +1,6 @@
 #include "admin/data/queues_api.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 
 #include "core/sqs/jobs/janitor.h"
@@ -109,18 +110,19 @@ TEST_F(QueuesApiTest, AttributesAreSetAsSqsHasThem) {
 
 TEST_F(QueuesApiTest, ALookHidesNothingAndCountsNothing) {
   EXPECT_EQ(send("jobs", "late", R"(,"delay_seconds":60)"), "201 ");
+  clock.advance_to(clock.now() + 1s);
   EXPECT_EQ(send("jobs", "first"), "201 ");
   clock.advance_to(clock.now() + 1s);
   EXPECT_EQ(send("jobs", "second"), "201 ");
   for (int look = 0; look < 3; ++look) {
-    EXPECT_EQ(peek("jobs"), "first visible, second visible, late delayed");
+    EXPECT_EQ(peek("jobs"), "late delayed, first visible, second visible");
   }
   EXPECT_EQ(counters("jobs"), "2 visible, 0 in flight, 1 delayed");
   EXPECT_EQ(describe("jobs").at("oldest_sent_at"), "2023-11-14T22:13:20.000Z");
   EXPECT_NE(receive("jobs").find("first"), std::string::npos);
   EXPECT_EQ(counters("jobs"), "0 visible, 2 in flight, 1 delayed");
   const Json seen = json_of(ask("GET", "sqs/queues/jobs/messages"));
-  EXPECT_EQ(seen.at("messages").at(0).at("receives"), 1);
+  EXPECT_EQ(seen.at("messages").at(1).at("receives"), 1);
 }
 
 TEST_F(QueuesApiTest, ALookGoesOnWhereTheLastOneEnded) {
@@ -133,6 +135,40 @@ TEST_F(QueuesApiTest, ALookGoesOnWhereTheLastOneEnded) {
   EXPECT_EQ(peek("jobs", "?limit=2&next_token=" + token), "c visible");
   EXPECT_EQ(outcome(ask("GET", "sqs/queues/jobs/messages?next_token=a+b")), "400 invalid_request");
   EXPECT_EQ(outcome(ask("GET", "sqs/queues/jobs/messages?limit=101")), "400 invalid_request");
+}
+
+TEST_F(QueuesApiTest, PagesAreInTheOrderOfSendingAndMissNothingOfALongQueue) {
+  EXPECT_EQ(create("orders.fifo", R"({"ContentBasedDeduplication":"true"})"), "201 ");
+  std::vector<std::string> sent;
+  const auto send_until = [&](std::size_t count) {
+    while (sent.size() < count) {
+      const std::string group = R"(,"group":")" + std::to_string(sent.size() % 7) + "\"";
+      sent.push_back(std::to_string(sent.size()));
+      EXPECT_EQ(send("orders.fifo", sent.back(), group), "201 ");
+      clock.advance_to(clock.now() + 1ms);
+    }
+  };
+  const auto all_pages = [&] {
+    std::vector<std::string> bodies;
+    for (std::string query = "?limit=100"; !query.empty();) {
+      const Json page = json_of(ask("GET", "sqs/queues/orders.fifo/messages" + query));
+      for (const Json& each : page.at("messages").as_array()) {
+        bodies.emplace_back(each.at("body").as_string());
+      }
+      const Json* const token = page.as_object().if_contains("next_token");
+      query = token == nullptr ? "" : "?limit=100&next_token=" + std::string(token->as_string());
+    }
+    return bodies;
+  };
+  send_until(250);
+  EXPECT_EQ(all_pages(), sent);
+  send_until(1150);
+  EXPECT_TRUE(std::ranges::is_permutation(all_pages(), sent));
+  // A token that no node has made shows at most what the queue has.
+  for (const char* token : {"AA", "_w", "AXoBYQ", "AWEBeg"}) {
+    EXPECT_EQ(ask("GET", std::string("sqs/queues/jobs/messages?next_token=") + token).body,
+              R"({"messages":[]})");
+  }
 }
 
 TEST_F(QueuesApiTest, APageHasTwentyMessagesUnlessAskedForMore) {

@@ -19,8 +19,8 @@ struct PeekedMessage {
 };
 
 struct Peek {
-  // Of a standard queue in the order in which they become visible, of a FIFO queue by message
-  // group.
+  // In the order of sending. The store keeps messages by when they become visible, or by message
+  // group, so a long queue is sorted in windows of 1,000 messages.
   std::vector<PeekedMessage> messages;
   Bytes next;  // Where the next look goes on; empty: there is nothing more.
 };
