@@ -15,6 +15,7 @@
 #include "core/runtime/knob.h"
 #include "core/runtime/task_group.h"
 #include "core/s3/buckets/lifecycle.h"
+#include "core/s3/store/bucket_keys.h"
 #include "core/s3/store/records.h"
 
 namespace keelson::admin {
@@ -34,6 +35,15 @@ void make_harmless(api::HttpResponse& response, std::string_view key) {
   response.headers.set("Content-Security-Policy", "sandbox; default-src 'none'");
   response.headers.set("X-Content-Type-Options", "nosniff");
   response.headers.set("Cache-Control", "no-store");
+}
+
+// With Content-Encoding, a browser would unpack the object, and fail on a range of it.
+api::HttpHeaders without_content_encoding(const api::HttpHeaders& headers) {
+  api::HttpHeaders kept;
+  for (const api::HttpHeaders::Field& field : headers) {
+    if (!api::equal_without_case(field.name, "Content-Encoding")) kept.add(field.name, field.value);
+  }
+  return kept;
 }
 
 }  // namespace
@@ -94,6 +104,13 @@ api::HttpResponse BucketsApi::create(const api::HttpRequest& request, Deadline d
   TRY(const JsonBody body, JsonBody::of(request, {"bucket_name", "acl"}));
   TRY(const std::string name, body.text("bucket_name"));
   TRY(const std::string acl, body.text_or("acl", "private"));
+  // S3's own refusal does not say what the rule is.
+  if (!api::s3::is_valid_bucket_name(name)) {
+    return invalid_request(
+        "a bucket's name has 3 to 63 lower-case letters, digits, dots and hyphens. It has a letter "
+        "or digit at each end and on both sides of a dot. IP addresses, xn--*, sthree-*, *-s3alias "
+        "and *--ol-s3 are reserved");
+  }
   // To S3, whoever creates a bucket of their own again has succeeded.
   if (s3().context().store.find_bucket(name, deadline)) {
     return api::json_error(409, "already_exists", "there is a bucket of this name");
@@ -174,6 +191,7 @@ api::HttpResponse BucketsApi::object(const api::HttpRequest& request, const std:
   if (answer.status == 304) return answer;
   if (answer.status / 100 != 2) return explain_s3(answer);
   if (!is_read(request)) return no_content();
+  answer.headers = without_content_encoding(answer.headers);
   make_harmless(answer, key);
   return answer;
 }
@@ -365,6 +383,7 @@ constexpr std::size_t kDeletionsAtOnce = 32;
 struct Deletion {
   std::string key;
   S3Request request;
+  bool names_version = false;
 };
 
 OrRefusal<std::vector<Deletion>> parse_deletions(const BucketCall& call) {
@@ -381,9 +400,22 @@ OrRefusal<std::vector<Deletion>> parse_deletions(const BucketCall& call) {
     TRY(const std::string version, object.text_or("version", ""));
     S3Request request{"DELETE", with_version(target_of(call.bucket, key), version)};
     if (!etag.empty()) request.headers.add("If-Match", '"' + etag + '"');
-    deletions.push_back({std::move(key), std::move(request)});
+    deletions.push_back({std::move(key), std::move(request), !version.empty()});
   }
   return deletions;
+}
+
+// S3 compares the If-Match of a DELETE with the current version, whichever version it names. That
+// is atomic, so it is tried first. An older version is compared by a request of its own.
+OrRefusal<S3Answer> delete_as_listed(const BucketCall& call, const Deletion& deletion) {
+  const S3Request& asked = deletion.request;
+  auto answer = ask_s3(call.s3, call.request, asked, call.deadline);
+  const bool has_condition = asked.headers.find("If-Match") != nullptr;
+  if (answer || answer.error().status >= 500 || !deletion.names_version || !has_condition) {
+    return answer;
+  }
+  TRY(ask_s3(call.s3, call.request, {"HEAD", asked.target, asked.headers}, call.deadline));
+  return ask_s3(call.s3, call.request, {"DELETE", asked.target}, call.deadline);
 }
 
 std::string why_kept(const api::HttpResponse& refused) {
@@ -422,7 +454,7 @@ api::HttpResponse delete_many(const BucketCall& call) {
   const auto work = [&] {
     while (next < deletions.size() && !is_interrupted) {
       const Deletion& deletion = deletions[next++];
-      const auto answer = ask_s3(call.s3, call.request, deletion.request, call.deadline);
+      const auto answer = delete_as_listed(call, deletion);
       if (answer || answer.error().status == 404) continue;
       if (answer.error().status >= 500) is_interrupted = true;
       kept.push_back(json::object{{"key", deletion.key}, {"message", why_kept(answer.error())}});

@@ -184,6 +184,26 @@ TEST_F(BucketsApiTest, ManyObjectsAreDeletedUnlessTheyHaveChanged) {
   EXPECT_EQ(ask("GET", path_of("changed")).status, 200);
 }
 
+TEST_F(BucketsApiTest, AnOldVersionIsComparedWithItsOwnETag) {
+  for (const char* key : {"replaced", "deleted"}) EXPECT_EQ(put(key, "first").status, 204);
+  const std::string etag(ask("HEAD", path_of("replaced")).headers.get("ETag"));
+  EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":true})").status, 204);
+  EXPECT_EQ(put("replaced", "second").status, 204);
+  EXPECT_EQ(ask("DELETE", path_of("deleted")).status, 204);
+  for (const std::string key : {"replaced", "deleted"}) {
+    const auto deleted = [&](const std::string& quoted_etag) {
+      const std::string body =
+          R"({"objects":[{"version":"null","key":")" + key + R"(","etag":)" + quoted_etag + "}]}";
+      return json_of(ask("POST", "s3/buckets/photos/deletions", body)).at("deleted");
+    };
+    EXPECT_EQ(deleted(R"("0")"), 0);
+    EXPECT_EQ(body_of(ask("GET", path_of(key) + "?version=null")), "first");
+    EXPECT_EQ(deleted(etag), 1);
+    EXPECT_EQ(ask("GET", path_of(key) + "?version=null").status, 404);
+  }
+  EXPECT_EQ(body_of(ask("GET", path_of("replaced"))), "second");
+}
+
 TEST_F(BucketsApiTest, VersionsComeInPages) {
   EXPECT_EQ(put("a b", "1").status, 204);
   EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":true})").status, 204);
