@@ -27,6 +27,18 @@ addEventListener("beforeunload", (event) => {
   if (running > 0 || hasUnsavedText()) event.preventDefault();
 });
 
+// The first click of a double click may open a dialog, close one or move a list. The second one would then press a
+// button that the person has not chosen.
+addEventListener(
+  "click",
+  (event) => {
+    if (event.detail < 2 || !(event.target instanceof Element) || event.target.closest("button") === null) return;
+    event.preventDefault();
+    event.stopPropagation();
+  },
+  { capture: true },
+);
+
 export interface Action {
   isBusy: boolean;
   error: ApiError | undefined;
@@ -38,7 +50,7 @@ export interface Action {
 export function useAction(): Action {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<ApiError>();
-  // The second click of a double click comes before the button is drawn as disabled.
+  // A second press can come before the button is drawn as disabled.
   const isRunning = useRef(false);
   const isShown = useRef(true);
   useEffect(() => {

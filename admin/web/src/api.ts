@@ -9,6 +9,9 @@ export const isLoggedOut = signal(false);
 // Grows when the page belongs to somebody else, who must not see what is left in it.
 export const person = signal(0);
 
+// Why the cluster fails requests now, as the overview says it; empty while it serves them.
+export const outage = signal("");
+
 // The admin token, for those who have one in the place of an access key. It is gone with the page.
 let token = "";
 
@@ -25,8 +28,15 @@ export class ApiError extends Error {
 
 export const badInput = (message: string): ApiError => new ApiError(400, "invalid_body", message, false);
 
+// The node has answered every request, but the action has not reached its goal.
+export const unfinished = (message: string): ApiError => new ApiError(409, "unfinished", message, false);
+
+// Returns the UTF-8 of the text with one character for each byte, which is what headers and btoa() take.
+const bytesOf = (text: string): string =>
+  Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
+
 export function useToken(value: string): void {
-  token = value;
+  token = bytesOf(value);
 }
 
 export const hasToken = (): boolean => token !== "";
@@ -48,6 +58,8 @@ export function headers(): Record<string, string> {
 const ADVICE: Record<string, string> = {
   leader_unavailable: "Try again in a few seconds. If it goes on, the overview says why.",
   unreachable: "Start this node again, or use the console of another one.",
+  broke_off: "Try again. If it goes on, the overview says why.",
+  no_answer: "If there is a proxy in front of this node, check that it reaches the node.",
   not_found: "It may have been deleted meanwhile.",
   bucket_not_empty: "Use “Empty the bucket” first.",
   forbidden: "Ask an operator who has the role full.",
@@ -74,15 +86,25 @@ export function errorOf(status: number, text: string, isWrite = false): ApiError
   if (code === "unauthenticated") isLoggedOut.value = true;
   // A proxy that fails cannot say what the node has done.
   const mayHaveHappened = said.outcome === "unknown" || (isWrite && status >= 500 && said.error === undefined);
-  const message = sentenceOf(said.message ?? code.replaceAll("_", " "));
-  const advice = mayHaveHappened ? "It may have taken effect anyway: check before you try again." : ADVICE[code];
-  return new ApiError(status, code, advice === undefined ? message : `${message} ${advice}`, mayHaveHappened);
+  const message = sentenceOf(
+    said.message ?? said.error?.replaceAll("_", " ") ?? `The answer has the status ${status} and no explanation`,
+  );
+  const cause = status === 503 ? outage.value : "";
+  const usual = cause === "" ? (ADVICE[code] ?? "") : "The overview says what to do.";
+  const advice = mayHaveHappened ? "It may have taken effect anyway: check before you try again." : usual;
+  return new ApiError(status, code, [message, cause, advice].filter((part) => part !== "").join(" "), mayHaveHappened);
 }
 
 // Of whatever was thrown. What is no answer of the API is a fault in this page.
 export function problemOf(thrown: unknown): ApiError {
   if (thrown instanceof ApiError) return thrown;
   return new ApiError(0, "page", `This page has failed: ${String(thrown)}. Reload it.`, true);
+}
+
+// The same problem, after a sentence that says how far the action has come.
+export function problemAfter(sentence: string, thrown: unknown): ApiError {
+  const { status, code, message, mayHaveHappened } = problemOf(thrown);
+  return new ApiError(status, code, `${sentence} ${message}`, mayHaveHappened);
 }
 
 // Without an answer: how the connection has ended.
@@ -159,9 +181,7 @@ export async function* pagesOf<Page extends { next_token?: string }>(
 
 // Names in paths: base64url of UTF-8.
 export function idOf(name: string): string {
-  let octets = "";
-  for (const octet of new TextEncoder().encode(name)) octets += String.fromCharCode(octet);
-  return btoa(octets).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+  return btoa(bytesOf(name)).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
 }
 
 export function queryOf(parameters: Record<string, string>): string {
@@ -195,6 +215,12 @@ export interface Overview {
   reasons: Reason[];
   nodes: NodeInfo[];
 }
+
+// Only a node itself can tell whether it drains.
+export const isSilent = (overview: Overview | undefined, id: string): boolean =>
+  overview?.nodes.find((node) => node.id === id)?.draining === null;
+
+export const failsRequests = ({ code }: Reason): boolean => code === "no_leader" || code === "no_writes";
 
 export interface Member {
   id: string;

@@ -1,47 +1,21 @@
 // Who has changed what, on all nodes.
 import type { JSX } from "preact";
 
-import { queryOf } from "./api";
-import { useData } from "./data";
+import { ROWS_MAX, useAudit } from "./audit_search";
 import { valuesOf } from "./forms";
-import { operationText } from "./operations";
-import { Name, Reading, timeText } from "./parts";
+import { Name, Reading, visible } from "./parts";
 import { go, hrefOf, place } from "./router";
-
-interface Record_ {
-  at: string;
-  node: string;
-  who: string;
-  role: string;
-  method: string;
-  path: string;
-  target?: string;
-  status: number;
-  from: string;
-  forwarded_from?: string;
-}
-
-const RECORDS_MAX = 200;
-
-function resultText(status: number): string {
-  if (status < 400) return "Done";
-  return `${status < 500 ? "Refused" : "Not confirmed"} (${status})`;
-}
 
 export function Audit(): JSX.Element {
   const { query } = place.value;
-  const name = query.get("name")?.trim() ?? "";
+  const text = query.get("text") ?? "";
   const who = query.get("who") ?? "";
-  const operation = query.get("operation") ?? "";
-  const shown = useData<{ records: Record_[]; silent: string[] }>(
-    `audit${queryOf({ name, who, operation, limit: String(RECORDS_MAX) })}`,
-  );
+  const { shown, rows, silent } = useAudit(text, who);
   const filter = (event: SubmitEvent): void => {
     event.preventDefault();
     shown.reload();
     go(hrefOf(["audit"], valuesOf(event.currentTarget as HTMLFormElement)));
   };
-  const silent = shown.value?.silent ?? [];
   return (
     <>
       <h1>Audit</h1>
@@ -52,23 +26,19 @@ export function Audit(): JSX.Element {
       </p>
       <form key={query.toString()} class="row" role="search" onSubmit={filter}>
         <label>
-          Name
-          <input name="name" defaultValue={name} placeholder="Bucket, key, table, queue" />
+          Words in any column
+          <input name="text" defaultValue={text} placeholder="Delete bucket photos" />
         </label>
         <label>
           Who
           <input name="who" defaultValue={who} />
         </label>
-        <label>
-          Method or path
-          <input name="operation" defaultValue={operation} placeholder="DELETE, /transfer" />
-        </label>
         <button class="main">Find</button>
       </form>
       <Reading of={[shown]} />
       {silent.length === 0 ? null : <p class="problem">Without the records of {silent.join(", ")}: no answer.</p>}
-      {shown.value?.records.length === 0 ? <p class="card empty">No record matches.</p> : null}
-      <div class="card scroll" tabIndex={0} hidden={shown.value === undefined || shown.value.records.length === 0}>
+      {shown.value !== undefined && rows.length === 0 ? <p class="card empty">No record matches.</p> : null}
+      <div class="card scroll" tabIndex={0} hidden={rows.length === 0}>
         <table id="records">
           <thead>
             <tr>
@@ -81,28 +51,28 @@ export function Audit(): JSX.Element {
             </tr>
           </thead>
           <tbody>
-            {shown.value?.records.map((record, at) => (
+            {rows.map((row, at) => (
               <tr key={at}>
-                <td>{timeText(record.at)}</td>
+                <td>{row.when}</td>
                 <td>
-                  {record.who} <small>{record.role}</small>
+                  <bdi>{visible(row.who)}</bdi> <small>{row.role}</small>
                 </td>
-                <td title={`${record.method} ${record.path}`}>
-                  {operationText(record.method, record.path)}
+                <td title={row.request}>
+                  {row.what}
                   <strong>
-                    <Name>{record.target ?? ""}</Name>
+                    <Name>{row.target}</Name>
                   </strong>
                 </td>
-                <td class={record.status >= 400 ? "bad" : ""}>{resultText(record.status)}</td>
-                <td class="wide">{record.from || record.forwarded_from}</td>
-                <td class="wide">{record.node}</td>
+                <td class={row.result === "Done" ? "" : "bad"}>{row.result}</td>
+                <td class="wide">{row.from}</td>
+                <td class="wide">{row.node}</td>
               </tr>
             ))}
           </tbody>
         </table>
       </div>
-      {shown.value?.records.length === RECORDS_MAX ? (
-        <p class="hint">These are the newest {RECORDS_MAX} records. Narrow the search to see older ones.</p>
+      {rows.length === ROWS_MAX ? (
+        <p class="hint">These are the newest {ROWS_MAX} records. Narrow the search to see older ones.</p>
       ) : null}
     </>
   );

@@ -8,7 +8,7 @@ import { Folder } from "./folder";
 import { useDeed } from "./forms";
 import { NameList } from "./names";
 import { bucketPath, deleting, folderOf, type Listing } from "./objects";
-import { Link, Name, NextPage, PrefixFilter, Reading, timeText, Verb } from "./parts";
+import { Link, Name, NextPage, PrefixFilter, Reading, timeText, Verb, visible } from "./parts";
 import { go, hrefOf, place } from "./router";
 import { Upload } from "./upload";
 
@@ -85,7 +85,7 @@ export function Bucket(props: { name: string }): JSX.Element {
         ) : null}
       </div>
       {listing === undefined ? null : listing.objects.length + listing.prefixes.length === 0 ? (
-        <p class="card empty">{prefix === "" ? "There is nothing in it yet." : `No name begins with “${prefix}”.`}</p>
+        <p class="card empty">{prefix === "" ? "There is nothing in it yet." : `No name begins with “${visible(prefix)}”.`}</p>
       ) : (
         <Folder key={page} bucket={name} folder={folder} listing={listing} deleted={deleted} ask={ask} />
       )}

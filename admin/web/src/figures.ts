@@ -16,7 +16,7 @@ const AGAIN_MS = 10_000;
 
 const wanted = new Map<string, number>(); // How many cells of the page show the queue.
 const askedAt = new Map<string, number>();
-const figures = signal<ReadonlyMap<string, Figures>>(new Map());
+const figures = signal<ReadonlyMap<string, Figures | null>>(new Map());
 let isAsking = false;
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
@@ -26,7 +26,7 @@ async function ask(name: string): Promise<void> {
   try {
     next.set(name, await call<Figures>("GET", `sqs/queues/${encodeURIComponent(name)}`));
   } catch {
-    next.delete(name); // What is old is not shown; the page says by itself when nobody answers.
+    next.set(name, null); // What is old is not shown; the page says by itself when nobody answers.
   }
   figures.value = next;
 }
@@ -54,7 +54,8 @@ function forget(name: string): void {
   figures.value = new Map([...figures.value].filter(([each]) => each !== name));
 }
 
-export function useFigures(name: string): Figures | undefined {
+// Returns undefined before the first answer, and null if the queue cannot be read.
+export function useFigures(name: string): Figures | null | undefined {
   useEffect(() => {
     wanted.set(name, (wanted.get(name) ?? 0) + 1);
     void askForAll();

@@ -2,13 +2,17 @@
 // that is shown: if somebody was faster, it is refused, and the preview was true.
 import type { JSX } from "preact";
 
-import { call, entriesBehind, type Group as Answer, type Member } from "./api";
+import { call, entriesBehind, type Group as Answer, isSilent, type Member, unfinished } from "./api";
 import { useData } from "./data";
 import { type Deed, useDeed } from "./forms";
+import { health } from "./health";
 import { Reading, Verb } from "./parts";
 
 function lagOf(group: Answer, member: Member): string {
   if (member.id === group.leader_id) return "leads";
+  if (isSilent(health.value.value, member.id)) return "unknown: it does not answer";
+  // A leader starts from 0 for each member, and keeps 0 while the member waits for a snapshot.
+  if (member.match_index === 0) return "unknown: it has confirmed nothing yet";
   const behind = entriesBehind(group, member);
   return behind === 0 ? "caught up" : `${behind} behind`;
 }
@@ -63,7 +67,11 @@ export function Group(props: { id: string }): JSX.Element {
       title: `Let ${node} lead`,
       what: `${group.leader_id ?? "The leader"} hands leadership of ${id} over to ${node}. Requests wait for a moment.`,
       command: `keelsonctl transfer-leader --group ${id} --to ${node}`,
-      act: () => call("POST", `cluster/groups/${id}/transfer`, { target: node }),
+      act: async () => {
+        const path = `cluster/groups/${id}/transfer`;
+        const { leader_id } = await call<{ leader_id: string }>("POST", path, { target: node });
+        if (leader_id !== node) throw unfinished(`${leader_id} has won the election, and not ${node}. Try again.`);
+      },
     };
     return node === group.leader_id ? [demote, remove] : [lead, demote, remove];
   };
@@ -84,7 +92,10 @@ export function Group(props: { id: string }): JSX.Element {
             title: `Add ${node}`,
             command: `keelsonctl add-learner ${node} ${address === "" ? "" : `--address ${address} `}${only}`,
           },
-    act: ({ node = "", address = "" }) => change("learners", address === "" ? { node } : { node, address }),
+    act: async ({ node = "", address = "" }) => {
+      await change("learners", address === "" ? { node } : { node, address });
+      return `${node} is a learner of ${id} now. The column “Log” shows when it has caught up.`;
+    },
   };
   const replacement: Deed = {
     title: "Replace a voter",

@@ -3,7 +3,7 @@ import { signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
-import type { Overview, Reason } from "./api";
+import { failsRequests, outage, type Overview, type Reason } from "./api";
 import { type Shown, useData } from "./data";
 import { Link, timeText } from "./parts";
 import { place } from "./router";
@@ -83,7 +83,7 @@ function Banner(): JSX.Element | null {
       {isPast || error !== undefined ? (
         <p>{error?.message ?? "This node does not answer."}</p>
       ) : (
-        <Reasons of={value?.reasons.filter(({ code }) => code === "no_leader" || code === "no_writes") ?? []} />
+        <Reasons of={value?.reasons.filter(failsRequests) ?? []} />
       )}
       <OtherConsoles />
       <Link to={[]}>The overview says more</Link>
@@ -102,6 +102,9 @@ export function Watch(): JSX.Element | null {
   const isPast = shown.readAt !== 0 && (shown.error !== undefined || expired === shown.readAt);
   useEffect(() => {
     health.value = { ...shown, isPast };
+    // The first sentence names the cause. The banner has the advice that follows it.
+    const cause = isPast ? undefined : shown.value?.reasons.find(failsRequests);
+    outage.value = cause?.text.split(/(?<=\.) /)[0] ?? "";
   }, [shown.value, shown.error?.message, shown.readAt, isPast]);
   return place.value.path.length === 0 ? null : <Banner />;
 }

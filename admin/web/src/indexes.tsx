@@ -53,6 +53,11 @@ export function Indexes(props: { path: string; indexes: Index[]; reload: () => v
       isGrave: true,
       act: () => call("DELETE", `${path}/indexes/${encodeURIComponent(name)}`),
     });
+  const create = async (values: Record<string, string>): Promise<string> => {
+    await call("POST", `${path}/indexes`, withKeys(values));
+    reload();
+    return "The table has begun to fill the index. The list of indexes shows when it is ready.";
+  };
   return (
     <>
       <h2>Indexes</h2>
@@ -79,7 +84,7 @@ export function Indexes(props: { path: string; indexes: Index[]; reload: () => v
       <Form
         label="Create an index"
         fields={[{ name: "index_name", label: "Name", hint: "by-customer" }, ...KEY_FIELDS]}
-        submit={(values) => call("POST", `${path}/indexes`, withKeys(values)).then(reload)}
+        submit={create}
       />
       {deeds.dialog}
     </>

@@ -60,6 +60,15 @@ export function Item(props: { table: string; id?: string }): JSX.Element {
     // Its place is made of the item itself: another key makes another item.
     const missing = keys.find(({ name }) => !(name in item));
     if (missing !== undefined) throw badInput(`The item needs its key attribute ${missing.name}.`);
+    const seen = shown.value?.item ?? item;
+    const changed = keys.find(({ name }) => JSON.stringify(item[name]) !== JSON.stringify(seen[name]));
+    if (changed !== undefined) {
+      const was = JSON.stringify(plainItem(seen)[changed.name]);
+      throw badInput(
+        `${changed.name} is a key attribute, so it cannot change. Set it back to ${was}. ` +
+          "For another key, copy the text into a new item, and delete this one.",
+      );
+    }
     const key = Object.fromEntries(keys.map(({ name }) => [name, item[name]]));
     const itemPath = `${path}/items/${id ?? idOf(JSON.stringify(key))}`;
     try {

@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 
 import { useAction } from "./action";
-import { ApiError, call, cookie, hasToken, isLoggedOut, person, role, useToken } from "./api";
+import { ApiError, badInput, call, cookie, hasToken, isLoggedOut, person, role, useToken } from "./api";
 import { valuesOf } from "./forms";
 import { Problem } from "./parts";
 
@@ -10,6 +10,10 @@ import { Problem } from "./parts";
 const DROPPED =
   "You are logged in, but your browser keeps no session: this page came over plain HTTP from another machine. " +
   "Open it over HTTPS, or through an SSH tunnel from 127.0.0.1.";
+
+const WRONG_TOKEN =
+  "This node does not accept that token. It takes the one in the file that its --admin-token-file names. " +
+  "If it has no such flag, log in with an access key.";
 
 // Who logged in last in this browser, in any of its tabs.
 const WHO = "keelson.access_key";
@@ -40,7 +44,8 @@ async function enterWithToken(values: Record<string, string>): Promise<void> {
     await call("GET", "cluster");
   } catch (error) {
     useToken("");
-    throw error;
+    // The node's own words are for programs, and ask for a header.
+    throw error instanceof ApiError && error.code === "unauthenticated" ? badInput(WRONG_TOKEN) : error;
   }
   enter("");
 }

@@ -1,7 +1,6 @@
 // The console: which view belongs to which URL, and what stands around all of them.
 import { effect } from "@preact/signals";
 import { type JSX, render } from "preact";
-import { useEffect } from "preact/hooks";
 
 import { notice, tell, useAction } from "./action";
 import { cookie, hasToken, isLoggedOut, person, role } from "./api";
@@ -80,11 +79,6 @@ function Notice(): JSX.Element {
 }
 
 function Page(): JSX.Element {
-  const [view] = place.value.path;
-  useEffect(() => {
-    // A phone has no room for the whole menu.
-    document.querySelector("nav [aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
-  }, [view]);
   return (
     <>
       <a class="skip" href="#view">
@@ -135,10 +129,19 @@ function App(): JSX.Element {
   );
 }
 
+// Escape closes the menu or form that has the focus, or else all that are open. A dialog takes the key for itself.
+function closeMenus(event: KeyboardEvent): void {
+  if (event.key !== "Escape" || event.isComposing || document.querySelector("dialog[open]") !== null) return;
+  const focused = document.activeElement?.closest<HTMLDetailsElement>("details[open]") ?? undefined;
+  for (const menu of focused === undefined ? document.querySelectorAll("details") : [focused]) menu.open = false;
+  focused?.querySelector("summary")?.focus();
+}
+
 effect(followCluster);
 place.subscribe(() => tell(""));
 effect(() => {
   document.title = [...place.value.path, "Keelson"].join(" – ");
 });
 document.addEventListener("visibilitychange", followCluster);
+document.addEventListener("keydown", closeMenus);
 render(<App />, document.body);

@@ -5,7 +5,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { queryOf } from "./api";
 import { useData } from "./data";
 import { type Field, Form } from "./forms";
-import { Link, Name, NextPage, PrefixFilter, Reading } from "./parts";
+import { Link, Name, NextPage, PrefixFilter, Reading, visible } from "./parts";
 import { place } from "./router";
 
 interface Column<Entry> {
@@ -40,7 +40,7 @@ export function NameList<Entry>(props: {
       <PrefixFilter />
       <Reading of={[shown]} />
       {entries === undefined ? null : entries.length === 0 ? (
-        <p class="card empty">{prefix === "" ? `There are no ${kind} yet.` : `No name begins with “${prefix}”.`}</p>
+        <p class="card empty">{prefix === "" ? `There are no ${kind} yet.` : `No name begins with “${visible(prefix)}”.`}</p>
       ) : (
         <div class="card scroll">
           <table id={kind}>

@@ -5,7 +5,7 @@ import { call, queryOf } from "./api";
 import { LOCK_MODE, LOCK_WARNING, type Settings } from "./bucket_settings";
 import { useData } from "./data";
 import { useDeed } from "./forms";
-import { bucketPath, DAY_MS, folderOf, type Listing, objectPath, type StoredObject } from "./objects";
+import { bucketPath, DAY_MS, deleteVersion, folderOf, type Listing, objectPath, type StoredObject } from "./objects";
 import { Grid, Link, Name, NextPage, Reading, sizeText, timeText, Verb } from "./parts";
 import { Preview } from "./preview";
 import { place } from "./router";
@@ -72,7 +72,7 @@ function Versions(props: { bucket: string; all: StoredObject[]; open: StoredObje
       title: `Delete ${nameOf(object)}`,
       what: `It is gone for good.${object.is_latest === true ? " The version before it becomes the current one." : ""}`,
       isGrave: true,
-      act: () => call("DELETE", objectPath(bucket, "objects", object)),
+      act: () => deleteVersion(bucket, object),
     });
   return (
     <section>

@@ -1,5 +1,5 @@
 // Objects as the API lists them, and the deletion of many: a selection, a folder, or a whole bucket.
-import { ApiError, call, pagesOf, problemOf, queryOf } from "./api";
+import { call, pagesOf, problemAfter, queryOf, unfinished } from "./api";
 import type { Deed } from "./forms";
 import { countText, visible } from "./parts";
 
@@ -75,6 +75,13 @@ function deleteBatch(bucket: string, batch: StoredObject[]): Promise<Outcome> {
   return call("POST", `${bucketPath(bucket)}/deletions`, { objects });
 }
 
+// Only the version "null" can have been replaced, and only a list of deletions compares its ETag.
+export async function deleteVersion(bucket: string, version: StoredObject): Promise<void> {
+  if (version.version !== "null") return call("DELETE", objectPath(bucket, "objects", version));
+  const [kept] = (await deleteBatch(bucket, [version])).kept;
+  if (kept !== undefined) throw unfinished(`The version was not deleted. ${kept.message}`);
+}
+
 export function deleting(title: string, selection: Selection): Deed {
   const noun = selection.withVersions === true ? "version" : "object";
   const act: Deed["act"] = async ({ days = "" }, say, stop) => {
@@ -94,13 +101,12 @@ export function deleting(title: string, selection: Selection): Deed {
         all.kept.push(...kept);
       }
     } catch (thrown) {
-      const { status, code, message, mayHaveHappened } = problemOf(thrown);
-      throw new ApiError(status, code, `${summary()} The next step failed. ${message}`, mayHaveHappened);
+      throw problemAfter(`${summary()} The next step failed.`, thrown);
     }
     const [first] = all.kept;
     if (first === undefined) return stop.aborted ? `Stopped. ${summary()}` : summary();
     const kept = `Kept ${countText(all.kept.length, noun)}, such as ${visible(first.key)}: ${first.message}`;
-    throw new ApiError(409, "kept", `${summary()} ${kept}`, false);
+    throw unfinished(`${summary()} ${kept}`);
   };
   const days = { name: "days", label: "Only if older than this many days (optional)", isCount: true, isOptional: true };
   return {

@@ -1,13 +1,15 @@
 // Is it well, who leads, who lags, what is full, who does not reach whom?
 import type { JSX } from "preact";
 
+import { tell } from "./action";
 import type { Cluster, Group, NodeInfo, Overview as Answer } from "./api";
-import { call, hasToken, urlOf } from "./api";
+import { call, isSilent } from "./api";
+import { Backup } from "./backup";
 import { useData } from "./data";
 import { type Deed, useDeed } from "./forms";
 import { clockText, health, OtherConsoles, Reasons, troubleOf } from "./health";
 import { Link, mayWrite, Reading, sizeText, Verb } from "./parts";
-import { replacing } from "./replace";
+import { refusalOf, replacing } from "./replace";
 
 const SECONDS = 5;
 
@@ -68,7 +70,7 @@ function draining(self: string): Deed {
       "console of another node. It is refused while a group needs this node for a majority.",
     command: "keelsonctl drain",
     isGrave: true,
-    act: () => call("POST", "cluster/drain", {}),
+    act: () => call("POST", "cluster/drain", {}).then(() => `${self} has begun to drain, and stops when that is over.`),
   };
 }
 
@@ -76,11 +78,7 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
   const { overview, cluster, reload } = props;
   const deeds = useDeed(reload);
   const full = new Set(overview.reasons.filter((each) => each.code.startsWith("disk")).map((each) => each.node));
-  const silent = new Set(
-    overview.reasons
-      .filter((each) => each.code === "unreachable" && each.text.endsWith("does not answer."))
-      .map((each) => each.node),
-  );
+  const silent = new Set(overview.nodes.map(({ id }) => id).filter((id) => isSilent(overview, id)));
   const refusing = new Set(
     overview.reasons
       .filter((each) => each.code === "keys" && each.text.includes("refuses all clients"))
@@ -88,6 +86,11 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
   );
   const ledBy = (id: string): string[] =>
     cluster?.groups.filter((group) => group.leader_id === id).map((group) => group.group_id) ?? [];
+  const replace = (of: Cluster, dead: string): void => {
+    const refusal = refusalOf(overview, of, dead);
+    if (refusal === undefined) deeds.ask(replacing(of, dead));
+    else tell(refusal, true);
+  };
   return (
     <section>
       <h2>Nodes</h2>
@@ -108,12 +111,15 @@ function Nodes(props: { overview: Answer; cluster: Cluster | undefined; reload: 
               <p class={reach.isGood ? "" : "bad"}>{reach.text}</p>
               <Disk node={node} isBad={full.has(node.id)} />
               <p class="foot">
-                <small>{node.version === null ? "" : `Version ${node.version}`}</small>
+                <small>
+                  {node.version === null ? "" : `Version ${node.version}`}
+                  {silent.has(node.id) ? "If it cannot be started again:" : ""}
+                </small>
                 {node.id === cluster?.node_id && !node.draining ? (
                   <Verb onClick={() => deeds.ask(draining(node.id))}>Drain {node.id}</Verb>
                 ) : null}
                 {silent.has(node.id) && cluster !== undefined ? (
-                  <Verb onClick={() => deeds.ask(replacing(cluster, node.id))}>Replace {node.id}</Verb>
+                  <Verb onClick={() => replace(cluster, node.id)}>Replace {node.id}</Verb>
                 ) : null}
               </p>
             </article>
@@ -174,15 +180,7 @@ export function Overview(): JSX.Element {
         <Nodes overview={overview.value} cluster={cluster.value} reload={overview.reload} />
       )}
       {cluster.value === undefined ? null : <Groups groups={cluster.value.groups} />}
-      {mayWrite() && !hasToken() ? (
-        <p class="hint">
-          <a href={urlOf("cluster/backup")} download>
-            Download a backup
-          </a>{" "}
-          of everything, taken while the cluster serves. On the command line:{" "}
-          <code class="command">keelsonctl backup --out FILE</code>
-        </p>
-      ) : null}
+      {mayWrite() ? <Backup /> : null}
     </>
   );
 }

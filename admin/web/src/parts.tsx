@@ -52,12 +52,15 @@ export function Reading(props: { of: Shown<unknown>[] }): JSX.Element | null {
   ) : null;
 }
 
-// Shows what cannot be seen: a name with a mark that turns the direction of writing could pass for another one.
+// Shows what cannot be seen: a name with a mark that turns the direction of writing could pass for another one. So
+// could one with spaces at its ends or in a row, which a browser does not draw.
 export function visible(name: string): string {
-  return name.replace(/[\p{Cc}\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/gu, (mark) => {
-    const code = (mark.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
-    return `[U+${code}]`;
-  });
+  return name
+    .replace(/(?! )[\p{Cc}\p{Z}\u00ad\u200b-\u200f\u202a-\u202e\u2060-\u2069\u2423\ufeff]/gu, (mark) => {
+      const code = (mark.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
+      return `[U+${code}]`;
+    })
+    .replace(/ {2,}|^ | $/g, (spaces) => "\u2423".repeat(spaces.length));
 }
 
 // A name that people chose. It may be long, or written from right to left.

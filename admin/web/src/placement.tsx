@@ -13,8 +13,8 @@ interface Machine {
   leaving: boolean;
   groups: number;
   leads: number;
-  bytes: number;
-  // Both are null while the machine is silent.
+  bytes: number | null; // It is null until all its groups are measured.
+  // Both are null while the machine is silent, and the second also while `bytes` is.
   free_bytes: number | null;
   percent_full: number | null;
 }
@@ -47,11 +47,12 @@ type Ask = (deed: Deed) => void;
 
 const SECONDS = 3;
 
-const change = (title: string, what: string, command: string, path: string, body: object): Deed => ({
+// `begun` is told in the place of "Done", if the change only starts the work.
+const change = (title: string, what: string, command: string, path: string, body: object, begun?: string): Deed => ({
   title,
   what,
   command: `keelsonctl growth ${command}`,
-  act: () => call("PUT", `growth${path}`, body),
+  act: () => call("PUT", `growth${path}`, body).then(() => begun),
 });
 
 function DeedButton(props: { deed: Deed; ask: Ask }): JSX.Element {
@@ -86,9 +87,14 @@ function MachineCard({ machine, ask }: { machine: Machine; ask: Ask }): JSX.Elem
   };
   const parting = leaving
     ? change(`Keep ${id}`, "The machine stays in the cluster.", `keep ${id}`, path, { leaving: false })
-    : change(`Remove ${id}`, "Its replicas move to the others. Then you can stop it.", `leave ${id}`, path, {
-        leaving: true,
-      });
+    : change(
+        `Remove ${id}`,
+        "Its replicas move to the others. Then you can stop it.",
+        `leave ${id}`,
+        path,
+        { leaving: true },
+        `${id} has begun to leave. Keep it running until this page no longer shows it.`,
+      );
   return (
     <article class={state === "up" ? "card node" : "card node silent"}>
       <h3>
@@ -102,7 +108,7 @@ function MachineCard({ machine, ask }: { machine: Machine; ask: Ask }): JSX.Elem
         {machine.percent_full === null ? null : (
           <progress max={100} value={machine.percent_full} aria-label={`Used space of ${id}`} />
         )}
-        {sizeText(machine.bytes)} of data,{" "}
+        {machine.bytes === null ? "Size of its data unknown" : `${sizeText(machine.bytes)} of data`},{" "}
         {machine.free_bytes === null ? "free space unknown" : `${sizeText(machine.free_bytes)} free`}
       </p>
       <div class="buttons">
@@ -123,7 +129,10 @@ function Moves(props: { id: string; tasks: Task[]; empty: string; ask: Ask }): J
     title: `${state === "open" ? "Cancel" : "Undo"} move ${number}`,
     what: `This also pins ${source === null ? group : `${source} and ${group}`}, so that the move is not repeated.`,
     command: `keelsonctl growth undo ${number}`,
-    act: () => call("POST", "growth/undo", { task: number }),
+    act: async () => {
+      await call("POST", "growth/undo", { task: number });
+      return "The cluster has taken the order. The lists of moves show its progress.";
+    },
   });
   return (
     <Grid id={props.id} titles={["Move", "Why", "When"]} empty={props.empty}>

@@ -52,7 +52,7 @@ class ExactNumber {
 
 // JSON.parse rounds long numbers, so each number is replaced by its position in a list first.
 function parseExactly(text: string): unknown {
-  JSON.parse(text); // An error must name a position in the text as it was typed.
+  JSON.parse(text); // The replacement could make valid JSON of 007.
   const numbers: ExactNumber[] = [];
   const indexed = text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) =>
     token.startsWith('"') ? token : String(numbers.push(new ExactNumber(token)) - 1),
@@ -71,13 +71,18 @@ function typedValue(plain: unknown): Value {
   return "L" in plain ? typedValue(plain["L"]) : plain;
 }
 
-export function parseItem(text: string): Attributes {
-  let item: unknown;
+// The browser says where the mistake is, which a node does not.
+export function expectJson(text: string): void {
   try {
-    item = parseExactly(text.trim());
+    JSON.parse(text);
   } catch (error) {
     throw badInput(`This is not valid JSON: ${error instanceof Error ? error.message : ""}`);
   }
+}
+
+export function parseItem(text: string): Attributes {
+  expectJson(text.trim());
+  const item = parseExactly(text.trim());
   if (isMap(item)) return mapValues(item, typedValue);
   throw badInput('Write a JSON object, such as {"name": "Ann", "age": 7}.');
 }

@@ -5,6 +5,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 
 import { problemOf } from "./api";
+import { type Start, unpacked } from "./gzip";
 import { Problem, sizeText } from "./parts";
 import { download } from "./transfer";
 
@@ -41,22 +42,28 @@ function Pdf(props: { content: Blob }): JSX.Element {
   );
 }
 
+// Returns the start of an object's content, unpacked if it is stored with gzip.
+async function startOf(path: string, size: number, bytesMax: number): Promise<Start> {
+  const stored = await download(path, () => undefined, bytesMax);
+  return (await unpacked(stored, bytesMax)) ?? { content: stored, isWhole: stored.size >= size };
+}
+
 async function previewOf(path: string, name: string, size: number): Promise<JSX.Element> {
   if (size === 0) return note("The object is empty.");
-  const start = await download(path, () => undefined, TEXT_BYTES_MAX);
-  const text = await start.text();
-  const type = imageType(name, start.type);
+  const start = await startOf(path, size, TEXT_BYTES_MAX);
+  const text = await start.content.text();
+  const type = imageType(name, start.content.type);
   if (type !== undefined || text.startsWith("%PDF-")) {
-    if (size > FILE_BYTES_MAX)
-      return note(`There is no preview above ${sizeText(FILE_BYTES_MAX)}. Download the object.`);
-    const whole = start.size < size ? await download(path, () => undefined) : start;
-    return type === undefined ? <Pdf content={whole} /> : <Picture content={new Blob([whole], { type })} />;
+    const needsMore = !start.isWhole && size <= FILE_BYTES_MAX;
+    const { content, isWhole } = needsMore ? await startOf(path, size, FILE_BYTES_MAX) : start;
+    if (!isWhole) return note(`There is no preview above ${sizeText(FILE_BYTES_MAX)}. Download the object.`);
+    return type === undefined ? <Pdf content={content} /> : <Picture content={new Blob([content], { type })} />;
   }
   if (text.includes("\0")) return note("Only images, text and PDF have a preview. Download the object.");
   return (
     <>
       <pre tabIndex={0}>{text}</pre>
-      {start.size < size ? <p class="hint">These are the first {sizeText(start.size)}.</p> : null}
+      {start.isWhole ? null : <p class="hint">These are the first {sizeText(start.content.size)}.</p>}
     </>
   );
 }

@@ -5,12 +5,14 @@ import { useState } from "preact/hooks";
 import { call, queryOf } from "./api";
 import { QueueAddress } from "./connect";
 import { useData } from "./data";
-import { useFigures } from "./figures";
+import { type Figures, useFigures } from "./figures";
 import { Form, useDeed } from "./forms";
+import { health, troubleOf } from "./health";
 import { NameList } from "./names";
 import { ageText, countText, Figure, Link, Name, NextPage, Reading, sizeText, timeText, Verb } from "./parts";
-import { AttributeList, type MessageAttributes, parseAttributes, Receive } from "./receive";
+import { AttributeList, type MessageAttributes, Receive } from "./receive";
 import { go, hrefOf, place } from "./router";
+import { Send } from "./send";
 
 interface Redrive {
   status: "running" | "cancelling" | "cancelled" | "completed" | "failed";
@@ -48,26 +50,22 @@ interface Message {
 const pathOf = (name: string): string => `sqs/queues/${encodeURIComponent(name)}`;
 const messagesText = (count: number): string => countText(count, "message");
 
-function Waiting(props: { queue: string }): JSX.Element {
-  return <>{useFigures(props.queue)?.visible.toLocaleString()}</>;
+// One figure of a queue in a list.
+function Cell(props: { queue: string; text: (figures: Figures) => string }): JSX.Element | null {
+  const figures = useFigures(props.queue);
+  if (figures === undefined) return null;
+  return <>{figures === null ? "unknown" : props.text(figures)}</>;
 }
 
-function InFlight(props: { queue: string }): JSX.Element {
-  return <>{useFigures(props.queue)?.in_flight.toLocaleString()}</>;
-}
-
-function Oldest(props: { queue: string }): JSX.Element {
-  const oldest = useFigures(props.queue)?.oldest_sent_at;
-  return <>{oldest === undefined ? "" : ageText(oldest)}</>;
-}
+const waitingText = ({ visible }: Figures): string => visible.toLocaleString();
+const inFlightText = ({ in_flight }: Figures): string => in_flight.toLocaleString();
+const oldestText = ({ oldest_sent_at: at }: Figures): string => (at === undefined ? "" : ageText(at));
 
 function DeadIn(props: { queue: string }): JSX.Element {
   const { queue } = props;
-  const count = useFigures(queue)?.visible;
   return (
     <>
-      {count === undefined ? "" : `${count.toLocaleString()} in `}
-      <Link to={["queues", queue]}>{queue}</Link>
+      <Cell queue={queue} text={waitingText} /> in <Link to={["queues", queue]}>{queue}</Link>
     </>
   );
 }
@@ -79,9 +77,9 @@ export function Queues(): JSX.Element {
       path="sqs/queues"
       nameOf={(queue) => queue.name}
       columns={[
-        { title: "Waiting", isNumber: true, cell: ({ name }) => <Waiting queue={name} /> },
-        { title: "In flight", isNumber: true, cell: ({ name }) => <InFlight queue={name} /> },
-        { title: "Oldest", isNumber: true, cell: ({ name }) => <Oldest queue={name} /> },
+        { title: "Waiting", isNumber: true, cell: ({ name }) => <Cell queue={name} text={waitingText} /> },
+        { title: "In flight", isNumber: true, cell: ({ name }) => <Cell queue={name} text={inFlightText} /> },
+        { title: "Oldest", isNumber: true, cell: ({ name }) => <Cell queue={name} text={oldestText} /> },
         {
           title: "Dead letters",
           cell: ({ dead_letter_queue: target }) => (target === undefined ? null : <DeadIn queue={target} />),
@@ -204,24 +202,35 @@ function Settings(props: { name: string; queue: About; reload: () => void }): JS
   );
 }
 
-function DeadLetters(props: { name: string; about: About; reload: () => void }): JSX.Element | null {
-  const { name, about, reload } = props;
+function DeadLetters(props: {
+  name: string;
+  about: About;
+  isCurrent: boolean;
+  reload: () => void;
+}): JSX.Element | null {
+  const { name, about, isCurrent, reload } = props;
   const deeds = useDeed(reload);
   const { dead_letter_sources: sources, redrive } = about;
   if (sources.length === 0 && redrive === undefined) return null;
   const isRunning = redrive?.status === "running";
   const move = (): void =>
     deeds.ask({
-      title: `Move ${messagesText(about.visible)} back`,
+      title: `Move ${isCurrent ? messagesText(about.visible) : "all messages"} back`,
       what: `Each goes to the queue that it came from (${sources.join(", ")}), or all to another one, as if they had just been sent.`,
       fields: [{ name: "destination", label: "To another queue", isOptional: true }],
-      act: ({ destination = "" }) => call("POST", `${pathOf(name)}/redrive`, destination === "" ? {} : { destination }),
+      act: async ({ destination = "" }) => {
+        await call("POST", `${pathOf(name)}/redrive`, destination === "" ? {} : { destination });
+        return "The messages have begun to move. “Dead letters” shows how many have arrived.";
+      },
     });
   const cancel = (): void =>
     deeds.ask({
       title: "Stop moving them",
       what: "What was moved stays where it is, and so does the rest.",
-      act: () => call("DELETE", `${pathOf(name)}/redrive`),
+      act: async () => {
+        await call("DELETE", `${pathOf(name)}/redrive`);
+        return "The move is stopping. “Dead letters” shows when it has stopped.";
+      },
     });
   return (
     <section class="card" id="redrive">
@@ -250,6 +259,18 @@ function DeadLetters(props: { name: string; about: About; reload: () => void }):
   );
 }
 
+// What a purge or a deletion takes. `queue` is undefined if its figures cannot be read now.
+function lossText(queue: About | undefined): string {
+  if (queue === undefined) {
+    return "All its messages will be lost. Their number is unknown: the queue cannot be read now.";
+  }
+  const { visible, in_flight, delayed } = queue;
+  return (
+    `${messagesText(visible + in_flight + delayed)} will be lost: ${visible} that wait, ${in_flight} that workers ` +
+    `have, ${delayed} that are delayed. So will those that have arrived since this count.`
+  );
+}
+
 export function Queue(props: { name: string }): JSX.Element {
   const { name } = props;
   const { query } = place.value;
@@ -266,27 +287,26 @@ export function Queue(props: { name: string }): JSX.Element {
   };
   const deeds = useDeed(reload);
   const queue = about.value;
-  const counted = queue === undefined ? 0 : queue.visible + queue.in_flight + queue.delayed;
+  // A read takes seconds to fail, so the health of the cluster often tells first that the figures are old.
+  const isCurrent = about.error === undefined && troubleOf(health.value) === "";
+  const loss = lossText(isCurrent ? queue : undefined);
   const purge = (): void =>
     deeds.ask({
       title: `Purge ${name}`,
-      what:
-        `${messagesText(counted)} will be lost: ${queue?.visible ?? 0} that wait, ${queue?.in_flight ?? 0} that ` +
-        `workers have, ${queue?.delayed ?? 0} that are delayed. A queue can be purged once a minute.`,
+      what: `${loss} A queue can be purged once a minute.`,
       isGrave: true,
       act: () => call("DELETE", `${path}/messages`),
     });
   const remove = (): void =>
     deeds.ask({
       title: `Delete the queue ${name}`,
-      what: `${messagesText(counted)} will be lost with it, and sends to it will fail.`,
+      what: `${loss} Sends to it will fail.`,
       isGrave: true,
       act: async () => {
         await call("DELETE", path);
         go(hrefOf(["queues"]));
       },
     });
-  const isFifo = name.endsWith(".fifo");
   return (
     <>
       <div class="head">
@@ -312,7 +332,7 @@ export function Queue(props: { name: string }): JSX.Element {
               label="since the oldest was sent"
             />
           </div>
-          <DeadLetters name={name} about={queue} reload={reload} />
+          <DeadLetters name={name} about={queue} isCurrent={isCurrent} reload={reload} />
         </>
       )}
       {queue === undefined ? null : <QueueAddress arn={queue.arn} />}
@@ -320,30 +340,7 @@ export function Queue(props: { name: string }): JSX.Element {
       <Receive path={path} reload={reload} />
       {shown.value === undefined ? null : <Messages messages={shown.value.messages} />}
       <NextPage token={shown.value?.next_token} />
-      <Form
-        label="Send a message"
-        fields={[
-          { name: "body", label: "Body", isLong: true },
-          {
-            name: "attributes",
-            label: "Attributes as JSON (optional)",
-            hint: '{"kind": "photo", "size": 7}',
-            isOptional: true,
-          },
-          ...(isFifo
-            ? [
-                { name: "group", label: "Message group", hint: "customer-17" },
-                { name: "deduplication_id", label: "Deduplication id", isOptional: true },
-              ]
-            : []),
-        ]}
-        submit={async ({ attributes: text = "", ...values }) => {
-          const attributes = text.trim() === "" ? undefined : parseAttributes(text);
-          const given = Object.entries(values).filter(([, value]) => value !== "");
-          await call("POST", `${path}/messages`, { ...Object.fromEntries(given), attributes });
-          reload();
-        }}
-      />
+      <Send path={path} settings={queue?.attributes} reload={reload} />
       {queue === undefined ? null : <Settings name={name} queue={queue} reload={about.reload} />}
       {deeds.dialog}
     </>

@@ -3,8 +3,9 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 
 import { useAction } from "./action";
-import { badInput, call } from "./api";
-import { Name, Problem, timeText, Verb } from "./parts";
+import { badInput, call, unfinished } from "./api";
+import type { Figures } from "./figures";
+import { countText, Name, Problem, timeText, Verb } from "./parts";
 import { parseItem } from "./plain";
 
 export type MessageAttributes = Record<string, { DataType: string; StringValue?: string; BinaryValue?: string }>;
@@ -44,30 +45,49 @@ interface Received {
   attributes?: MessageAttributes;
 }
 
+// A card keeps its number and its place after the message has gone, so that no other button moves under the pointer.
+interface Card extends Received {
+  number: number;
+  endsAt: number;
+  fate?: string;
+}
+
 const RECEIPT_MS = 120_000;
+
+// Explains a receive that has got nothing.
+async function whyNone(path: string): Promise<string> {
+  const { visible: waiting } = await call<Figures>("GET", path);
+  if (waiting === 0) return "No message is waiting.";
+  const cause = path.endsWith(".fifo")
+    ? "A message group is blocked while an earlier message of it is with a worker. Delete that one, or put it back."
+    : "Try again.";
+  throw unfinished(`The queue has ${countText(waiting, "waiting message")}, but has handed out none. ${cause}`);
+}
 
 export function Receive(props: { path: string; reload: () => void }): JSX.Element {
   const { path, reload } = props;
-  const [held, setHeld] = useState<(Received & { endsAt: number })[]>([]);
+  const [cards, setCards] = useState<Card[]>([]);
   const action = useAction();
   const receive = (): void =>
     void action.run(async () => {
       const endsAt = Date.now() + RECEIPT_MS;
       const message = await call<Received>("POST", `${path}/receipts`, {});
       reload();
-      if (message.receipt === undefined) return "No message is waiting.";
-      setHeld([...held, { ...message, endsAt }]);
+      if (message.receipt === undefined) return whyNone(path);
+      const held = cards.filter(({ fate }) => fate === undefined);
+      setCards([...held, { ...message, number: (held.at(-1)?.number ?? 0) + 1, endsAt }]);
       return "Received a message.";
     });
-  const end = (message: (typeof held)[number], method: string, what: string): void =>
+  const end = (card: Card, method: string, wanted: string): void =>
     void action.run(async () => {
       // SQS may accept an old receipt without deleting anything.
-      const isLate = Date.now() > message.endsAt;
-      if (!isLate) await call(method, `${path}/receipts/${message.receipt ?? ""}`);
-      setHeld(held.filter((each) => each !== message));
+      const isLate = Date.now() > card.endsAt;
+      if (!isLate) await call(method, `${path}/receipts/${card.receipt ?? ""}`);
+      const fate = isLate ? "back in the queue" : wanted;
+      setCards(cards.map((each) => (each === card ? { ...card, fate } : each)));
       reload();
       if (isLate) throw badInput("The two minutes are over, and the message is back in the queue. Receive it again.");
-    }, what);
+    }, `message ${card.number} is ${wanted}`);
   return (
     <fieldset disabled={action.isBusy}>
       <p class="buttons">
@@ -75,20 +95,22 @@ export function Receive(props: { path: string; reload: () => void }): JSX.Elemen
         <span class="hint">Receiving counts as a delivery. The list below does not receive.</span>
       </p>
       <Problem error={action.error} />
-      {held.map((message, at) => (
-        <section key={message.receipt} class="card received">
-          <h3>Received message {at + 1}</h3>
-          <pre tabIndex={0}>{message.body}</pre>
-          <AttributeList of={message.attributes} />
-          <div class="buttons">
-            <Verb isGrave onClick={() => end(message, "DELETE", "the message is deleted")}>
-              Delete message {at + 1}
+      {cards.map((card) => (
+        <section key={card.receipt} class="card received">
+          <h3>Received message {card.number}</h3>
+          <pre tabIndex={0}>{card.body}</pre>
+          <AttributeList of={card.attributes} />
+          <fieldset class="buttons" disabled={card.fate !== undefined}>
+            <Verb isGrave onClick={() => end(card, "DELETE", "deleted")}>
+              Delete message {card.number}
             </Verb>
-            <Verb onClick={() => end(message, "PUT", "the message is back in the queue")}>
-              Put message {at + 1} back
-            </Verb>
-            <span class="hint">Workers do not see it until {timeText(message.visible_at)}.</span>
-          </div>
+            <Verb onClick={() => end(card, "PUT", "back in the queue")}>Put message {card.number} back</Verb>
+            {card.fate === undefined ? (
+              <span class="hint">Workers do not see it until {timeText(card.visible_at)}.</span>
+            ) : (
+              <strong>This message is {card.fate}.</strong>
+            )}
+          </fieldset>
         </section>
       ))}
     </fieldset>

@@ -1,67 +1,149 @@
 // Another node in the place of a dead one, in all groups that it belonged to: the new one is given their data first, and
 // then gets the vote. Whoever asks again after this was broken off goes on where it stood.
-import { ApiError, call, type Cluster, entriesBehind, type Group } from "./api";
+import {
+  ApiError,
+  badInput,
+  call,
+  type Cluster,
+  entriesBehind,
+  failsRequests,
+  type Group,
+  isSilent,
+  type Member,
+  type Overview,
+  problemAfter,
+  problemOf,
+  unfinished,
+} from "./api";
 import type { Deed } from "./forms";
+import { recall, remember } from "./memory";
 
 const LAG_MAX = 16; // Entries; what is missing then is on its way.
-const PATIENCE_MS = 10 * 60 * 1000;
+const SILENCE_MS_MAX = 60_000;
+const GROUP_MS_MAX = 10 * 60_000;
 const PAUSE_MS = 500;
+
+interface Replacement {
+  dead: string;
+  node: string;
+  address: string;
+  tell: (progress: string) => void;
+}
 
 const pause = (): Promise<void> =>
   new Promise((resolve) => {
     setTimeout(resolve, PAUSE_MS);
   });
 
-// One step in one group; true when there is none left.
-async function step(id: string, dead: string, node: string, address: string, tell: (text: string) => void): Promise<boolean> {
-  const path = `cluster/groups/${id}`;
-  const group = await call<Group>("GET", path);
-  const { configuration_index } = group;
-  const leaving = group.members.find((member) => member.id === dead);
-  const coming = group.members.find((member) => member.id === node);
-  if (leaving === undefined && coming?.role !== "learner") return true;
-  if (group.is_joint) return false;
-  if (coming === undefined) {
-    await call("POST", `${path}/learners`, { node, address, configuration_index });
-    return false;
-  }
-  const lag = group.last_log_index - coming.match_index;
-  if (coming.match_index === 0 || lag > LAG_MAX) {
-    const lacks = `lacks ${entriesBehind(group, coming)} entries`;
-    tell(coming.match_index === 0 ? `${id}: waits for ${node} to answer` : `${id}: ${node} ${lacks}`);
-    return false;
-  }
-  if (leaving?.role === "voter" && coming.role === "learner") {
-    await call("POST", `${path}/replace`, { voter: dead, learner: node, configuration_index });
-  } else if (leaving !== undefined) {
-    await call("POST", `${path}/remove`, { node: dead, configuration_index });
-  } else {
-    return true;
-  }
-  return false;
+const pathOf = (id: string): string => `cluster/groups/${id}`;
+const memberOf = (group: Group, node: string): Member | undefined => group.members.find(({ id }) => id === node);
+
+const groupsWith = (cluster: Cluster, node: string): Group[] =>
+  cluster.groups.filter((group) => memberOf(group, node) !== undefined);
+
+// The members of a group cannot change while it has no majority.
+function obstacleIn(overview: Overview, groups: string[]): string | undefined {
+  const cause = overview.reasons
+    .filter(failsRequests)
+    .find(({ group }) => group === undefined || groups.includes(group));
+  return cause === undefined ? undefined : `A replacement needs a majority. ${cause.text}`;
 }
 
-async function replace(
-  groups: string[],
-  dead: string,
-  node: string,
-  address: string,
-  tell: (text: string) => void,
-): Promise<void> {
-  const end = Date.now() + PATIENCE_MS;
-  for (const id of groups) {
-    tell(`${id}: ${node} joins`);
-    while (Date.now() < end) {
-      try {
-        if (await step(id, dead, node, address, tell)) break;
-      } catch (problem) {
-        // Somebody else has changed the group, or it elects a leader: the next look says how it stands.
-        const isPassing = problem instanceof ApiError && (problem.status === 503 || problem.code === "configuration_changed");
-        if (!isPassing) throw problem;
-      }
-      await pause();
-    }
+// Returns why the node cannot be replaced now, if there is a reason.
+export const refusalOf = (overview: Overview, cluster: Cluster, dead: string): string | undefined =>
+  obstacleIn(overview, groupsWith(cluster, dead).map((group) => group.group_id));
+
+async function expectMajority(groups: string[]): Promise<Overview> {
+  const overview = await call<Overview>("GET", "overview");
+  const obstacle = obstacleIn(overview, groups);
+  if (obstacle !== undefined) throw unfinished(obstacle);
+  return overview;
+}
+
+// Takes one step in a group that still has the dead node. Returns false if it has to wait for the new one instead.
+async function step(group: Group, { dead, node, address, tell }: Replacement): Promise<boolean> {
+  const { group_id: id, configuration_index } = group;
+  const coming = memberOf(group, node);
+  if (group.is_joint) return false;
+  if (coming === undefined) {
+    await call("POST", `${pathOf(id)}/learners`, { node, address, configuration_index });
+  } else if (coming.match_index === 0) {
+    tell(`${id}: waits for ${node} to answer, or for its snapshot`);
+    return false;
+  } else if (group.last_log_index - coming.match_index > LAG_MAX) {
+    tell(`${id}: ${node} lacks ${entriesBehind(group, coming)} entries`);
+    return false;
+  } else if (memberOf(group, dead)?.role === "voter" && coming.role === "learner") {
+    await call("POST", `${pathOf(id)}/replace`, { voter: dead, learner: node, configuration_index });
+  } else {
+    await call("POST", `${pathOf(id)}/remove`, { node: dead, configuration_index });
   }
+  return true;
+}
+
+// A learner that never answers would stay in the overview as another dead node. Returns what has become of it.
+async function withdraw(id: string, node: string): Promise<string> {
+  try {
+    const group = await call<Group>("GET", pathOf(id));
+    if (memberOf(group, node)?.role !== "learner") return "";
+    await call("POST", `${pathOf(id)}/remove`, { node, configuration_index: group.configuration_index });
+    return ` It was removed from ${id} again.`;
+  } catch (thrown) {
+    return ` It may still be a learner of ${id}: ${problemOf(thrown).message}`;
+  }
+}
+
+// Returns the group once its leader reports it without the dead node.
+async function replaceIn(id: string, replacement: Replacement): Promise<Group> {
+  const { dead, node, address, tell } = replacement;
+  const begunAt = Date.now();
+  let heardAt = begunAt;
+  tell(`${id}: ${node} joins`);
+  for (;;) {
+    let hasActed = false;
+    try {
+      const group = await call<Group>("GET", pathOf(id));
+      if (memberOf(group, dead) === undefined) return group;
+      hasActed = await step(group, replacement);
+    } catch (problem) {
+      // Another operator has changed the group, or it elects a leader: the next look says how it stands.
+      const isPassing =
+        problem instanceof ApiError && (problem.status === 503 || problem.code === "configuration_changed");
+      if (!isPassing) throw problem;
+    }
+    if (hasActed || !isSilent(await expectMajority([id]), node)) heardAt = Date.now();
+    if (Date.now() > heardAt + SILENCE_MS_MAX) {
+      const fate = await withdraw(id, node);
+      throw unfinished(`${node} has not answered at ${address} for a minute.${fate} Start ${node}, and try again.`);
+    }
+    if (Date.now() > begunAt + GROUP_MS_MAX) {
+      throw unfinished(
+        `${node} has not caught up with ${id} in ten minutes, and still receives its data. ` +
+          `Replace ${dead} by ${node} again to go on.`,
+      );
+    }
+    await pause();
+  }
+}
+
+async function replace(groups: Group[], replacement: Replacement): Promise<string | undefined> {
+  const { dead, node } = replacement;
+  if (node === dead || groups.every((group) => memberOf(group, node)?.role === "voter")) {
+    throw badInput(`${node} is a member already. Name the node that is to take the place of ${dead}.`);
+  }
+  const left = groups.map((group) => group.group_id);
+  const withoutVote: string[] = [];
+  try {
+    await expectMajority(left);
+    for (const { group_id: id } of groups) {
+      if (memberOf(await replaceIn(id, replacement), node)?.role !== "voter") withoutVote.push(id);
+      left.shift();
+    }
+  } catch (thrown) {
+    throw problemAfter(`The replacement of ${dead} is not done in ${left.join(", ")}.`, thrown);
+  }
+  if (withoutVote.length === 0) return undefined;
+  return `${dead} is removed, but ${node} has no vote in ${withoutVote.join(", ")}. Promote it on each group's page.`;
 }
 
 // The next name that no node has: "n4".
@@ -71,9 +153,11 @@ function nextName(cluster: Cluster): string {
 }
 
 export function replacing(cluster: Cluster, dead: string): Deed {
-  const groups = cluster.groups.filter((group) => group.members.some((member) => member.id === dead));
-  const peers = (groups[0]?.members ?? []).filter((member) => member.id !== dead);
-  const node = nextName(cluster);
+  const groups = groupsWith(cluster, dead);
+  // A second attempt goes on with the node of the first.
+  const attempt = `replace ${dead}`;
+  const { node = nextName(cluster), address } = (recall(attempt) ?? {}) as Partial<Replacement>;
+  const peers = (groups[0]?.members ?? []).filter((member) => member.id !== dead && member.id !== node);
   const others = peers.map((member) => `${member.id}=${member.address}`).join(",");
   return {
     title: `Replace ${dead}`,
@@ -84,15 +168,13 @@ export function replacing(cluster: Cluster, dead: string): Deed {
     command: `keelson serve --node-id ${node} --cluster-id ${cluster.cluster_id} --data-dir DIR --peers ${others},${node}=ADDRESS`,
     fields: [
       { name: "node", label: "The other node", value: node },
-      { name: "address", label: "Address of its raft listener", hint: "10.0.0.4:7000" },
+      { name: "address", label: "Address of its raft listener", value: address, hint: "10.0.0.4:7000" },
     ],
-    act: (values, tell) =>
-      replace(
-        groups.map((group) => group.group_id),
-        dead,
-        values["node"] ?? "",
-        values["address"] ?? "",
-        tell,
-      ),
+    act: async (values, tell) => {
+      remember(attempt, values);
+      const result = await replace(groups, { dead, node: values["node"] ?? "", address: values["address"] ?? "", tell });
+      remember(attempt, {});
+      return result;
+    },
   };
 }

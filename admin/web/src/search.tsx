@@ -29,29 +29,55 @@ const TESTS: Record<string, string> = {
 const templateOf = (test: string | null): string => TESTS[test ?? "is"] ?? KEY_TESTS.is;
 const filtersIn = (query: URLSearchParams): string[] => [...query.keys()].filter((name) => /^f\d+$/.test(name));
 
+// One step of a path: .name, ."name with.dots" or [2].
+const STEP = /\.(?:"([^"]+)"|([^.[\]"]+))|(\[\d+\])/gy;
+
+// A step is the name of an attribute, or a position in a list as DynamoDB writes it.
+type Path = ({ name: string } | { position: string })[];
+
+// Returns what the text can mean. "addr.city" is a path into a map, but an attribute may have that very name too.
+function pathsOf(text: string): Path[] {
+  const found = [...`.${text}`.matchAll(STEP)];
+  const isPath = found.map(([all]) => all).join("") === `.${text}` && (found.length > 1 || text.startsWith('"'));
+  const path = found.map(([, quoted, plain, position = ""]) => {
+    const name = quoted ?? plain;
+    return name === undefined ? { position } : { name };
+  });
+  return isPath ? [path, [{ name: text }]] : [[{ name: text }]];
+}
+
 // Returns the parameters of GET /items.
 export function searchOf(schema: Schema, query: URLSearchParams): Record<string, string> {
   const names: Record<string, string> = {};
   const values: Record<string, Value> = {};
-  const condition = (id: string, attribute: string, valueOf: (text: string) => Value): string => {
-    names[`#${id}`] = attribute;
+  const expressionOf = (path: Path): string =>
+    path.reduce((text, step) => {
+      if ("position" in step) return text + step.position;
+      const placeholder = `#n${Object.keys(names).length}`;
+      names[placeholder] = step.name;
+      return text === "" ? placeholder : `${text}.${placeholder}`;
+    }, "");
+  const condition = (id: string, paths: Path[], valueOf: (text: string) => Value): string => {
+    const test = query.get(`${id}_test`);
     const fields = [`${id}_value`, `${id}_end`];
-    return templateOf(query.get(`${id}_test`))
-      .replace("#", `#${id}`)
-      .replaceAll("?", () => {
-        const field = fields.shift() ?? "";
-        values[`:${field}`] = valueOf(query.get(field) ?? "");
-        return `:${field}`;
-      });
+    const template = templateOf(test).replaceAll("?", () => {
+      const field = fields.shift() ?? "";
+      values[`:${field}`] = valueOf(query.get(field) ?? "");
+      return `:${field}`;
+    });
+    // A negative test holds for every path that an item lacks, so it must hold for all of them.
+    const joint = test === "is not" || test === "is missing" ? " AND " : " OR ";
+    const all = paths.map((path) => template.replace("#", expressionOf(path))).join(joint);
+    return paths.length > 1 ? `(${all})` : all;
   };
   const ofKey = (id: string, key: Key | undefined): string[] =>
     key === undefined || !query.has(`${id}_value`)
       ? []
-      : [condition(id, key.name, (text) => ({ [key.type]: key.type === "S" ? text : text.trim() }))];
+      : [condition(id, [[{ name: key.name }]], (text) => ({ [key.type]: key.type === "S" ? text : text.trim() }))];
   const keys = ofKey("key", schema.partition_key);
   const filters = filtersIn(query).map((id) => {
     const isText = query.get(`${id}_test`) === "begins with";
-    return condition(id, query.get(id) ?? "", (text) =>
+    return condition(id, pathsOf(query.get(id) ?? ""), (text) =>
       isText && !text.startsWith('"') ? { S: text } : guessValue(text),
     );
   });
@@ -68,11 +94,12 @@ export function searchOf(schema: Schema, query: URLSearchParams): Record<string,
   };
 }
 
-function Input(props: { name: string; label: string }): JSX.Element {
+// The search would leave out a condition that lacks a required field, and find too much.
+function Input(props: { name: string; label: string; isRequired?: boolean }): JSX.Element {
   return (
     <label>
       {props.label}
-      <input name={props.name} defaultValue={place.value.query.get(props.name) ?? ""} />
+      <input name={props.name} required={props.isRequired} defaultValue={place.value.query.get(props.name) ?? ""} />
     </label>
   );
 }
@@ -91,8 +118,8 @@ function Test(props: { id: string; label: string; tests: object }): JSX.Element 
           ))}
         </select>
       </label>
-      {count > 0 ? <Input name={`${id}_value`} label="Value" /> : null}
-      {count > 1 ? <Input name={`${id}_end`} label="and" /> : null}
+      {count > 0 ? <Input name={`${id}_value`} label="Value" isRequired={count > 1} /> : null}
+      {count > 1 ? <Input name={`${id}_end`} label="and" isRequired /> : null}
     </>
   );
 }
@@ -121,14 +148,19 @@ export function Search(props: { schema: Schema; onAgain: () => void }): JSX.Elem
       </div>
       {filters.map((id, at) => (
         <fieldset key={id} class="row" aria-label={`Filter ${at + 1}`}>
-          <Input name={id} label="Attribute" />
+          <Input name={id} label="Attribute" isRequired />
           <Test id={id} label="Condition" tests={TESTS} />
           <button type="button" onClick={() => setFilters(filters.filter((each) => each !== id))}>
             Remove filter {at + 1}
           </button>
         </fieldset>
       ))}
-      {filters.length === 0 ? null : <p class="hint">In a filter, 7 is a number and "7" is text.</p>}
+      {filters.length === 0 ? null : (
+        <p class="hint">
+          In a filter, 7 is a number and "7" is text. <code>addr.city</code> looks into a map, and <code>tags[0]</code>{" "}
+          into a list.
+        </p>
+      )}
       <div class="buttons">
         <button class="main">Find</button>
         <button type="button" onClick={addFilter}>

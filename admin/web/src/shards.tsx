@@ -32,7 +32,10 @@ export function Shards(): JSX.Element {
         title: `Move ${from === "" ? "the first shard" : from} to ${group}`,
         command: `keelsonctl move ${from === "" ? "''" : from} ${group} --expect ${version}`,
       }),
-      act: (values) => call("POST", "cluster/shards/move", { ...values, version }),
+      act: (values) =>
+        call("POST", "cluster/shards/move", { ...values, version }).then(
+          () => "The shard has begun to move. This page shows when it has arrived.",
+        ),
     },
   ];
   return (

@@ -1,11 +1,11 @@
 // Objects on their way, with progress, which fetch() does not tell.
-import { type ApiError, errorOf, headers, newToken, urlOf } from "./api";
+import { ApiError, errorOf, headers, newToken, urlOf } from "./api";
 
-type OnProgress = (percent: number) => void;
+type OnProgress = (percent: number, bytes: number) => void;
 
 function tellOf(onProgress: OnProgress): (event: ProgressEvent) => void {
   return (event) => {
-    if (event.lengthComputable && event.total > 0) onProgress(Math.round((100 * event.loaded) / event.total));
+    onProgress(event.total > 0 ? Math.round((100 * event.loaded) / event.total) : 0, event.loaded);
   };
 }
 
@@ -31,7 +31,7 @@ export function upload(path: string, file: File, isNew: boolean, onProgress: OnP
       else reject(errorOf(request.status, request.responseText, true));
     };
     request.onerror = () => {
-      reject(errorOf(0, '{"error":"unreachable","message":"The upload broke off.","outcome":"unknown"}'));
+      reject(errorOf(0, '{"error":"broke_off","message":"The upload broke off.","outcome":"unknown"}'));
     };
     request.send(file);
   });
@@ -49,17 +49,27 @@ export function download(path: string, onProgress: OnProgress, bytesMax?: number
       else void content.text().then((text) => reject(errorOf(request.status, text)));
     };
     request.onerror = () => {
-      reject(errorOf(0, '{"error":"unreachable","message":"The download broke off."}'));
+      reject(errorOf(0, '{"error":"broke_off","message":"The download broke off."}'));
     };
     request.send();
   });
 }
 
-// Gives the person a file of what the page has in memory.
-export function saveAs(name: string, content: Blob): void {
+// Fails as a download of the object would. It asks for one byte, because the answer to a HEAD has no message.
+export async function expectReadable(path: string): Promise<void> {
+  try {
+    await download(path, () => undefined, 1);
+  } catch (error) {
+    const isEmpty = error instanceof ApiError && error.status === 416;
+    if (!isEmpty) throw error;
+  }
+}
+
+// Gives the person a file of what the page has in memory, or of what the browser finds at a URL.
+export function saveAs(name: string, content: Blob | string): void {
   const link = document.createElement("a");
-  link.href = URL.createObjectURL(content);
+  link.href = typeof content === "string" ? content : URL.createObjectURL(content);
   link.download = name;
   link.click();
-  URL.revokeObjectURL(link.href);
+  if (typeof content !== "string") URL.revokeObjectURL(link.href);
 }

@@ -3,12 +3,12 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 
 import { tell, useAction } from "./action";
-import { ApiError, call, hasToken, idOf, urlOf } from "./api";
+import { ApiError, hasToken, idOf, problemAfter, urlOf } from "./api";
 import { useDrop } from "./drop";
 import { useDeed } from "./forms";
 import { bucketPath, folderOf, objectPath, type StoredObject } from "./objects";
-import { mayWrite, Problem, visible } from "./parts";
-import { download, saveAs, upload } from "./transfer";
+import { countText, mayWrite, Problem, visible } from "./parts";
+import { download, expectReadable, saveAs, upload } from "./transfer";
 
 interface Progress {
   name: string;
@@ -19,7 +19,7 @@ function ProgressBar(props: { of: Progress | undefined }): JSX.Element | null {
   if (props.of === undefined) return null;
   return (
     <label>
-      {props.of.name}
+      {visible(props.of.name)}
       <progress max={100} value={props.of.percent} />
     </label>
   );
@@ -27,11 +27,22 @@ function ProgressBar(props: { of: Progress | undefined }): JSX.Element | null {
 
 async function isThere(path: string): Promise<boolean> {
   try {
-    await call("HEAD", path);
+    await expectReadable(path);
     return true;
   } catch (error) {
     if (error instanceof ApiError && error.status === 404) return false;
     throw error;
+  }
+}
+
+// Uploads one file after the other. A failure names its file, and says how many it has left out.
+async function uploadEach(files: File[], send: (file: File) => Promise<void>): Promise<void> {
+  for (const [at, file] of files.entries()) {
+    await send(file).catch((thrown: unknown) => {
+      const skipped = files.length - at - 1;
+      const rest = skipped === 0 ? "" : `, and the console has skipped ${countText(skipped, "more file")}`;
+      throw problemAfter(`The upload of ${visible(file.name)} has failed${rest}.`, thrown);
+    });
   }
 }
 
@@ -58,11 +69,10 @@ export function Upload(props: { bucket: string; prefix: string; onDone: () => vo
       title: files.length === 1 ? `Replace ${names}` : `Replace ${files.length} objects`,
       what: `There already: ${names}. What is in them now is gone for good, unless the bucket keeps versions.`,
       isGrave: true,
-      act: async (_, say) => {
-        for (const file of files) {
-          await upload(pathOf(file), file, false, (percent) => say(`${file.name}: ${percent} %`));
-        }
-      },
+      act: (_, say) =>
+        uploadEach(files, (file) =>
+          upload(pathOf(file), file, false, (percent) => say(`${visible(file.name)}: ${percent} %`)),
+        ),
     });
   };
   const send = async (chosen: Promise<File[]>): Promise<void> => {
@@ -70,10 +80,10 @@ export function Upload(props: { bucket: string; prefix: string; onDone: () => vo
     const taken: File[] = [];
     const isDone = await action.run(async () => {
       files = await chosen;
-      for (const file of files) {
+      await uploadEach(files, async (file) => {
         setProgress({ name: file.name, percent: 0 });
         if (!(await sendNew(file))) taken.push(file);
-      }
+      });
     });
     const sent = files.length - taken.length;
     if (isDone && sent > 0) tell(sent === 1 ? "Done: the upload." : `Done: ${sent} uploads.`);
@@ -112,18 +122,20 @@ export function Download(props: { bucket: string; object: StoredObject; children
   const name = object.key.slice(folderOf(object.key).length);
   const [percent, setPercent] = useState(0);
   const action = useAction();
-  // A link cannot carry the admin token, so the page fetches the object itself then.
+  // A link cannot carry the admin token, so the page fetches the object itself then. Otherwise the browser streams it,
+  // but would not tell the page why it cannot.
+  const content = (): Promise<Blob | string> =>
+    hasToken() ? download(path, setPercent) : expectReadable(path).then(() => urlOf(path));
   const fetchIt = (event: MouseEvent): void => {
-    if (!hasToken()) return;
     event.preventDefault();
-    void action.run(async () => saveAs(name, await download(path, setPercent)));
+    void action.run(async () => saveAs(name, await content()));
   };
   return (
     <>
       <a href={urlOf(path)} download={name} onClick={fetchIt}>
         {props.children}
       </a>
-      <ProgressBar of={action.isBusy ? { name: "Downloading", percent } : undefined} />
+      <ProgressBar of={action.isBusy && hasToken() ? { name: "Downloading", percent } : undefined} />
       <Problem error={action.error} />
     </>
   );

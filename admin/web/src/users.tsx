@@ -6,6 +6,7 @@ import { useData } from "./data";
 import { type Deed, useDeed } from "./forms";
 import { NameList } from "./names";
 import { Copyable, Grid, Name, Reading, timeText, Verb } from "./parts";
+import { expectJson } from "./plain";
 import { go, hrefOf } from "./router";
 
 interface Policy {
@@ -115,6 +116,7 @@ function editing(path: string, seen?: Policy): Deed {
       { name: "document", label: "Document", value: seen?.document ?? EXAMPLE, isLong: true },
     ],
     act: async ({ name = seen?.name ?? "", document = "" }) => {
+      expectJson(document.trim());
       const etag = known.get(name);
       const condition: Record<string, string> = etag === undefined ? { "If-None-Match": "*" } : { "If-Match": etag };
       try {

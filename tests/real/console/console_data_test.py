@@ -257,7 +257,7 @@ class Data(ConsoleTest):
         browser.work("Delete the bucket", YES)
         browser.reads("Done: Delete the bucket")
         browser.go_to("")
-        browser.work("Audit", {"name": "Invoice\n"})
+        browser.work("Audit", {"text": "Invoice\n"})
         browser.lists("#records td:is(:nth-child(2), :nth-child(3))",
                       ["alice full", "Delete bucket\ninvoices", "token full", "Create bucket\ninvoices"])
         self.assertEqual(browser.clicks, 2)

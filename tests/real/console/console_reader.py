@@ -2,6 +2,8 @@
 
 import base64
 import json
+import pathlib
+import tempfile
 
 from tests.support.browser import Browser, By, WebDriverException
 from tests.support.processes import own_loopback_host, wait_until
@@ -19,8 +21,9 @@ class Reader(Browser):
     steps = 0  # What was pressed or filled in so far.
     clicks = 0  # Presses, and moves into a field that did not have the focus.
 
-    def __init__(self, records_requests=False):
-        super().__init__(SETTLED, [f"--host-resolver-rules=MAP {ELSEWHERE} {own_loopback_host()}"], records_requests)
+    def __init__(self, records_requests=False, flags=()):
+        super().__init__(SETTLED, [f"--host-resolver-rules=MAP {ELSEWHERE} {own_loopback_host()}", *flags],
+                         records_requests)
 
     def by_text(self, kind, text):
         """The first such element that is not disabled and says exactly this, to the eye or to a screen reader."""
@@ -81,6 +84,33 @@ class Reader(Browser):
                     self.fill(f":is(dialog[open], main:not(:has(dialog))) [name={name}]", text)
             else:
                 self.press_on(step, "*[self::a or self::input or self::button or self::summary[not(../@open)]]")
+
+    def double_click(self, element):
+        """Clicks twice at the element's place, and lets the page answer in between."""
+        x, y = self.run("""
+            arguments[0].scrollIntoView({block: 'nearest'});
+            const box = arguments[0].getBoundingClientRect();
+            return [box.x + box.width / 2, box.y + box.height / 2];""", element)
+        for count in (1, 2):
+            for kind in ("mousePressed", "mouseReleased"):
+                self.command("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
+            self.run("return new Promise((done) => requestAnimationFrame(() => setTimeout(done)))")
+            self.shows("main > fieldset:disabled", False)
+
+    def complains(self, text):
+        """Waits for an error message with this text, and returns all of it."""
+        return self.expect(f"an error says {text!r}",
+                           lambda: next((each for each in self.texts(".problem") if text in each), None))
+
+    def save_downloads(self):
+        """Lets the next downloads go to an empty folder."""
+        self.downloads = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        self.command("Page.setDownloadBehavior", behavior="allow", downloadPath=str(self.downloads))
+
+    def downloaded(self, name):
+        path = self.downloads / name
+        self.expect(f"{name} is saved", lambda: path.exists() and path.stat().st_size > 0)
+        return path.read_bytes()
 
     def emulate(self, width, height, scheme):
         self.command("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,

@@ -1,7 +1,6 @@
 """Three real nodes, and a browser that shows the console of one that does not lead."""
 
 import json
-import os
 
 from tests.real.console.console_reader import Reader
 from tests.support.browser import require_browser
@@ -36,6 +35,11 @@ class ConsoleTest(RealTest):
     def setUpClass(cls):
         require_browser()
         super().setUpClass()
+        cls.start()
+
+    @classmethod
+    def start(cls):
+        """Starts the nodes and the browser. conftest.py does that for pytest files."""
         cls.keys = cls.children.write("operators.toml", OPERATORS)
         cls.session_key = cls.children.write("session-key", "0123456789abcdef" * 8 + "\n")
         # The console is at the one address of all services, too.
@@ -83,16 +87,11 @@ class ConsoleTest(RealTest):
 
     def export(self, kind, name):
         """Exports the open table in that format, and returns the text of the file."""
-        folder = os.path.join(self.children.folder, "downloads", kind)
-        os.makedirs(folder)
-        self.browser.command("Page.setDownloadBehavior", behavior="allow", downloadPath=folder)
+        self.browser.save_downloads()
         self.browser.press_on("Export")
         self.browser.choose("[name=format]", kind)
         self.browser.say_yes()
-        path = os.path.join(folder, name)
-        wait_until("the file is there", lambda: os.path.exists(path) and os.path.getsize(path) > 0, 60)
-        with open(path, encoding="utf-8-sig", newline="") as file:
-            return file.read()
+        return self.browser.downloaded(name).decode("utf-8-sig")
 
     def let_lead(self, node):
         if node.probe_leader().status == 200:

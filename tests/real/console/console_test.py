@@ -63,12 +63,9 @@ class Console(ConsoleTest):
         for node in self.cluster.nodes:
             self.assertIn(node.name, browser.text("#nodes"))
         self.assertIn(f"g0 {self.leader.name}", browser.text("#groups").replace("\n", " "))
-        backup = browser.run("""
-            const request = new XMLHttpRequest();
-            request.open('GET', document.querySelector('a[download]').href, false);
-            request.send();
-            return [request.status, request.getResponseHeader('Content-Disposition')]""")
-        self.assertEqual(backup, [200, 'attachment; filename="keelson.backup"'])
+        browser.save_downloads()
+        browser.press_on("Download a backup")
+        self.assertTrue(browser.downloaded("keelson.backup"))
 
     def test_20_a_bucket_and_an_object_come_and_go(self):
         browser = self.browser
@@ -318,9 +315,9 @@ class Console(ConsoleTest):
     def test_63_the_audit_says_who_it_was(self):
         browser = self.browser
         browser.press_on("Audit", "a")
-        browser.fill("[name=operation]", "shards/move")
+        browser.fill("[name=text]", "shards/move")
         browser.press_on("Find")
-        browser.reads("Move a shard")
+        browser.reads("Begin to move a shard")
         browser.lists("#records td[title*=transfer]", [])
         self.assertIn("alice full", browser.text("#records"))
 
