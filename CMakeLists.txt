@@ -66,8 +66,8 @@ if(KEELSON_COVERAGE)
 endif()
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # GCC collects its garbage only above 1.5 GiB, and then often. That saves time and keeps it below 2.5 GB. The object
-  # code is the same.
+  # GCC collects its garbage only at about 1.5 GiB, a quarter above the first value, and then often. That saves
+  # time and keeps it below 2.5 GB. The object code is the same.
   add_compile_options(--param=ggc-min-heapsize=1300000 --param=ggc-min-expand=25)
 endif()
 include(tools/compile/ccache.cmake)

@@ -17,7 +17,7 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr const char* kData = "data";
+constexpr const char* kDataCall = "data";
 constexpr std::string_view kApiPrefix = "/admin/api/v1/";
 constexpr std::string_view kBucketsEndpoint = "s3/buckets";
 constexpr std::string_view kTokenHeader = "Idempotency-Key";
@@ -84,7 +84,7 @@ DataForwarding::DataForwarding(const DataForwardingParts& parts, Answer answer)
       answer_(std::move(answer)),
       tokens_(parts.clock, parts.scheduler, parts.random, parts.store),
       bodies_(parts.clock, parts.scheduler, parts.peers) {
-  parts_.peers.on_forwarded(kData, [this](NodeId from, const std::string& authorization,
+  parts_.peers.on_forwarded(kDataCall, [this](NodeId from, const std::string& authorization,
                                           PeerQuestions::Message question, Deadline deadline) {
     return serve(from, authorization, std::move(question), deadline);
   });
@@ -176,7 +176,7 @@ Result<PeerQuestions::Message> DataForwarding::send(NodeId leader, const Asked& 
       bodies_.send(leader, asked.caller.request_id, *request.body_source, asked.caller, progress);
     });
   }
-  return parts_.peers.forward(leader, kData, {json::serialize(question), request.body},
+  return parts_.peers.forward(leader, kDataCall, {json::serialize(question), request.body},
                               asked.caller, deadline);
 }
 

@@ -228,7 +228,7 @@ Result<void> RevokedSessions::revoke(const std::string& id, std::int64_t expires
 
 namespace {
 
-constexpr std::string_view kHeader = R"({"alg":"HS256","typ":"JWT"})";
+constexpr std::string_view kJwtHeader = R"({"alg":"HS256","typ":"JWT"})";
 constexpr std::size_t kSessionBytesMax = 2048;
 
 std::optional<SessionClaims> parse_claims(BytesView text) {
@@ -265,7 +265,7 @@ std::string sign_session(const SessionClaims& claims, BytesView key) {
                        {"jti", claims.id}};
   if (!claims.secret_mark.empty()) members["sec"] = claims.secret_mark;
   const std::string text = json::serialize(members);
-  const std::string token = base64url_encode(kHeader) + '.' + base64url_encode(text);
+  const std::string token = base64url_encode(kJwtHeader) + '.' + base64url_encode(text);
   return token + '.' + base64url_encode(hmac_sha256(key, token));
 }
 
@@ -276,7 +276,7 @@ std::optional<SessionClaims> verify_session(std::string_view token, const AdminK
   if (token.size() > kSessionBytesMax || first == std::string_view::npos || first == last) {
     return std::nullopt;
   }
-  if (token.substr(0, first) != base64url_encode(kHeader)) return std::nullopt;
+  if (token.substr(0, first) != base64url_encode(kJwtHeader)) return std::nullopt;
   const std::string_view signed_text = token.substr(0, last);
   const auto signature = base64url_decode(token.substr(last + 1));
   if (!signature || !(is_signed_with(signed_text, *signature, keys.session_key) ||

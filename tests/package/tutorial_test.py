@@ -76,7 +76,7 @@ class Tutorial(unittest.TestCase):
 
     def test_the_counter_which_needs_no_archive_of_the_node(self):
         self.prepare(COUNTER)
-        next(self.home.glob("keelson/**/libkeelson_node_unit.a")).unlink()
+        next(self.home.glob("keelson/**/libkeelson_node*.a")).unlink()
         self.follow_page(COUNTER)
 
     def test_the_election(self):

@@ -36,6 +36,7 @@ def can_trace():
 
 
 def needless_skips(output, code):
+    output = re.sub(r"\x1b\[[\d;]*m", "", output)  # Many CIs ask for colours.
     reasons = [first or second for first, second in REASON.findall(output)]
     if SKIP_OF_GOOGLETEST in output:
         reasons.append(f"no {NO_TRACING} runs")

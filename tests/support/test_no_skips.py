@@ -27,7 +27,7 @@ def exit_code(folder, text, ci="true"):
     (folder / "test_a.py").write_text(text)
     runner = [f"{ROOT}/tools/pytest"] if "import pytest" in text else []
     return run(sys.executable, no_skips.__file__, sys.executable, "-B", *runner, folder / "test_a.py", expect=None,
-               env={**os.environ, "CI": ci, "PYTHONPATH": ROOT}).returncode
+               env={**os.environ, "CI": ci, "PYTHONPATH": ROOT, "PY_COLORS": "1"}).returncode
 
 
 @pytest.mark.parametrize("form", FORMS)

@@ -37,7 +37,7 @@ FILES = {
     ".gitignore": "/build/\n/out/\n__pycache__/\n",
     "tools/lint": '#!/bin/sh\necho "linted $*"\n! grep -qs LINT "$2"\n',
     "tools/setup": "#!/bin/sh\n",
-    "tools/build": "#!/bin/sh\ncmake --preset release && touch build/left_out.txt && cmake --build build -t $*\n",
+    "tools/build": "#!/bin/sh\ncmake --preset release && : >build/left_out.txt && cmake --build build -t ${*#-D*=}\n",
     "tools/mutants": "#!/bin/sh\necho all killed\n",
     "lib/low/a.h": "int low();\n",
     "lib/low/a.cc": '#include "lib/low/a.h"\nint low() { return 0; }\n',

@@ -20,7 +20,7 @@ def configure(folder, *options, **variables):
 
 @pytest.mark.parametrize("options, variables, levels", [
     ([], {}, "221"),
-    (["-DKEELSON_QUICK=ON"], {}, "2g1"),
+    (["-DKEELSON_QUICK=ON"], {}, "2g0"),
     (["-DKEELSON_QUICK=ON"], {"CXXFLAGS": "-O3"}, "333"),
     ([], {"CXXFLAGS": "-Os"}, "sss"),
     (["-DCMAKE_CXX_FLAGS_RELEASE=-O3 -DNDEBUG"], {}, "333"),

@@ -23,7 +23,7 @@ class Host:
         for path in ("tools/setup", "tools/fuzz", "tools/build", "tools/compile/versions",
                      "tools/compile/compilers.cmake", "CMakeLists.txt"):
             shutil.copy(pathlib.Path(ROOT, path), folder / path)
-        for name in ("bash", "python3", "dirname", "readlink", "awk", "grep", "rm", "mkdir", "sort", "head"):
+        for name in ("bash", "python3", "dirname", "readlink", "awk", "grep", "rm", "mkdir", "sort", "head", "git"):
             (folder / "bin" / name).symlink_to(shutil.which(name, path="/usr/bin:/bin"))
         self.cmake("exit 0")
         self.compiler("c++", __GNUC__=16)
@@ -121,18 +121,20 @@ def test_a_failed_build_shows_the_compilers_message(host):
     assert host.run("build", expect=1) == "a.cc:1: error\n"
 
 
-@pytest.mark.parametrize("before, edited, after", [
-    ([], [], []), ([], [3], [3]), ([3], [], [3]), ([3, 4], [3, 5], [4, 3, 5]),
-    (range(16), [19], [*range(1, 16), 19]), ([3], range(17), [])])
-def test_the_files_that_were_edited_last_are_compiled_alone(host, before, edited, after):
+@pytest.mark.parametrize("before, edited, pulled, after", [
+    ([], [], [], []), ([], [3], [], [3]), ([3], [], [], [3]), ([3, 4], [3, 5], [], [4, 3, 5]), ([1], [2], [3], [1, 2]),
+    (range(16), [19], [], [*range(1, 16), 19]), ([3], range(17), [], [])])
+def test_the_files_that_were_edited_last_are_compiled_alone(host, before, edited, pulled, after):
     host.cmake('[ "$1" != --preset ] || echo "$3" >&2')
     sources = [host.folder / f"{number}.cc" for number in range(20)]
     (host.folder / "build/units.txt").write_text(";".join(map(str, sources)) + "\n/deleted.cc\n")
     (host.folder / "build/CMakeCache.txt").write_text("KEELSON_ALONE:STRING=" + ";".join(f"{n}.cc" for n in before))
     for path, time in [*((each, 1) for each in sources), (host.folder / "build/private_names.checked", 2),
-                       *((sources[number], 3) for number in edited)]:
+                       *((sources[number], 3) for number in [*edited, *pulled])]:
         path.touch()
         os.utime(path, (time, time))
+    for command in ("init", f"add {' '.join(f'{number}.cc' for number in pulled)}", "commit -m a") if pulled else ():
+        run("git", "-c", "user.name=a", "-c", "user.email=a@b.invalid", *command.split(), cwd=host.folder)
     assert host.run("build") == "-DKEELSON_ALONE=" + ";".join(f"{number}.cc" for number in after) + "\n"
 
 

@@ -1,5 +1,6 @@
 """The stored machine code is what its source gives, and neither can change unnoticed."""
 import pathlib
+import platform
 import shutil
 import subprocess
 
@@ -23,7 +24,8 @@ def kernel(tmp_path):
 def prebuild(kernel, *flags):
     done = subprocess.run([kernel / "../../tools/compile/prebuild", *flags], capture_output=True, text=True)
     if done.returncode == 77:
-        pytest.skip(f"this host has another toolchain: {done.stderr}")
+        system = platform.freedesktop_os_release().get("VERSION_CODENAME"), platform.machine()
+        pytest.skip(done.stderr if system == ("bookworm", "x86_64") else "this host is no Debian 12 on x86-64")
     return done
 
 

@@ -4,7 +4,8 @@
 
 The files of a unit are compiled as one, so each sees the anonymous namespaces of the others. The compiler
 would take two functions of one name for overloads, and would let a name hide another in an outer namespace.
-A file could then do something else than it does when compiled alone.
+A file could then do something else than it does when compiled alone. This reads the text, and so knows neither
+macros nor operators.
 
 Each line of UNITS has the sources of one unit, with semicolons between them. If no names clash, this writes
 STAMP, and lists the files that it has read in STAMP.d.
@@ -24,7 +25,11 @@ INCLUDE = re.compile(r'^#include (?:"|<(?=keelson/))([^">]+)', re.MULTILINE)
 NO_CODE = re.compile(r'''//.*|/\*(?s:.*?)\*/|R"(\w*)\((?s:.*?)\)\1"|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)\'''')
 # Our format indents everything but the declarations of namespaces. This matches such a declaration's first lines.
 OUTERMOST = re.compile(r"^[A-Za-z_\[][^;{}]*", re.MULTILINE)
-BRACKETS = re.compile(r"\[\[[^\]]*\]\]|<[^<>]*>|\b(?:decltype|alignas|requires) ?\([^()]*\)")
+BRACKETS = re.compile(r"\[\[[^\]]*\]\]|<[^<>]*>|\b(?:decltype|alignas|requires) ?\((?:[^()]|\([^()]*\))*\)")
+INTERNAL = re.compile(r"\b(?:static|constexpr)\b")  # In a .cc file, no other file means such a name.
+CALL = re.compile(r"(?<![\w.])(?<!->)(?<!::)(\w++)\(")
+ALIAS = ("using ", "namespace ")
+ENUMERATOR = re.compile(r"[{,]\s*(\w+)")
 KEYWORD_AND_NAME = re.compile(r"\s*(?:template\s+)?(?:class|struct|union|concept|enum(?: class)?)\s+([\w:]+)")
 DECLARED = re.compile(r"[\w:][\s*&]+([\w:]+)\s*(?:[(=\[]|$)")
 
@@ -37,7 +42,7 @@ class Declaration(NamedTuple):
     line: int
     namespace: Namespace
     is_private: bool
-    alias: str  # The text of an alias. Two files may have the same one.
+    text: str
 
 
 class File(NamedTuple):
@@ -83,10 +88,15 @@ def read(path: str) -> File:
             named = tuple(head.split()[-1].strip(":").split("::"))
             file.used.update(namespace[:depth] + named for depth in range(len(namespace) + 1))
         elif name := name_in(head):
-            alias = head if head.startswith(("using ", "namespace ")) else ""
-            is_private = path.endswith(".cc") and ("" in nesting or bool(alias) or head.startswith("static "))
+            specifiers = head[:head.find(name)]
+            is_function = head[len(specifiers) + len(name):].startswith("(") and "static" not in specifiers.split()
+            is_internal = head.startswith(ALIAS) or (not is_function and bool(INTERNAL.search(specifiers)))
+            is_private = path.endswith(".cc") and ("" in nesting or is_internal)
+            names = [name]
+            if re.match(r"enum (?!class )", head):
+                names += ENUMERATOR.findall(file.code, match.end(), file.code.find("}", match.end()))
             line = file.code.count("\n", 0, match.start()) + 1
-            file.declarations.append(Declaration(name, path, line, namespace, is_private, alias))
+            file.declarations.extend(Declaration(each, path, line, namespace, is_private, head) for each in names)
     return file
 
 
@@ -105,12 +115,16 @@ def with_headers(sources: list[str]) -> list[str]:
     return list(found)
 
 
-def clashes(sources: list[str]) -> Iterator[tuple[Declaration, Declaration]]:
+def clashes(sources: list[str]) -> Iterator[tuple[Declaration, str]]:
     """Yields each private name with another meaning of it, if a file that uses the name can see both."""
     meanings = defaultdict(list)
     for path in with_headers(sources):
         for declaration in read(path).declarations:
             meanings[declaration.name].append(declaration)
+    callers = defaultdict(list)
+    for path in sources:
+        for name in set(CALL.findall(read(path).code)):
+            callers[name].append(path)
     used = {namespace for path in sources for namespace in read(path).used}
 
     def sees(path: str, declaration: Declaration) -> bool:
@@ -132,7 +146,10 @@ def clashes(sources: list[str]) -> Iterator[tuple[Declaration, Declaration]]:
             others = (other for other in declarations if other.path != private.path and not is_same(private, other))
             if clash := next((other for other in others
                               if any(can_mistake(path, private, other) for path in sources)), None):
-                yield private, clash
+                yield private, f"{clash.path}:{clash.line}"
+            elif len({each.path for each in declarations}) == 1:
+                yield from ((private, f"a call in {path}") for path in callers[private.name]
+                            if path != private.path and sees(path, private) and not declares(path, private.name))
 
 
 def is_within(inner: Namespace, outer: Namespace) -> bool:
@@ -140,15 +157,23 @@ def is_within(inner: Namespace, outer: Namespace) -> bool:
 
 
 def is_same(private: Declaration, other: Declaration) -> bool:
-    """Two equal aliases mean the same, and so do `using a::b` and the b of a."""
-    if private.alias.startswith("using ") and "=" not in private.alias and not other.is_private:
-        return ("::" + "::".join([*other.namespace, other.name])).endswith("::" + private.alias.split()[-1].strip(":"))
-    return bool(private.alias) and private.alias == other.alias
+    """Two equal aliases mean the same. So do `using a::b` and the b of a, and a constant and its declaration."""
+    if private.text.startswith("using ") and "=" not in private.text and not other.is_private:
+        return ("::" + "::".join([*other.namespace, other.name])).endswith("::" + private.text.split()[-1].strip(":"))
+    if other.text.startswith("extern const "):
+        return private.namespace == other.namespace
+    return private.text.startswith(ALIAS) and private.text == other.text
 
 
 def has_use(path: str, name: str) -> bool:
     code = read(path).code
     return name in code and re.search(rf"(?<![\w.])(?<!->)(?<!::){name}\b", code) is not None
+
+
+def declares(path: str, name: str) -> bool:
+    """Returns whether a file or one of our headers declares the name in any scope. If not, a call means a library."""
+    declaration = re.compile(rf"(?<!return)(?<!else)(?<![&|]{{2}})(?<=[\w>*&])\s+(?:\w+::)*{name}\b")
+    return any(name in read(each).code and declaration.search(read(each).code) for each in with_headers([path]))
 
 
 def main(units_file: str, stamp: str) -> int:
@@ -157,7 +182,7 @@ def main(units_file: str, stamp: str) -> int:
     found = sorted({clash for unit in units for clash in clashes(unit)})
     for private, other in found:
         print(f"{private.path}:{private.line}: error: the private name '{private.name}' clashes with "
-              f"{other.path}:{other.line}, because they are compiled as one unit; rename it")
+              f"{other}, because they are compiled as one unit; rename it")
     if found:
         return 1
     inputs = " ".join(re.sub(r"[ #]", r"\\\g<0>", str(ROOT / path))

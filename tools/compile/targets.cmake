@@ -85,6 +85,8 @@ function(keelson_proto name file)
   add_library(${name} STATIC ${stem}.cc ${stem}.h)
   target_include_directories(${name} SYSTEM PUBLIC $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf-lite)
-  target_compile_options(${name} PRIVATE $<$<BOOL:${KEELSON_QUICK}>:-O0>)  # No node runs this code.
+  if(KEELSON_USUAL_LEVEL STREQUAL quick)
+    target_compile_options(${name} PRIVATE -O0)  # No node runs this code.
+  endif()
   keelson_install_library(${name})
 endfunction()

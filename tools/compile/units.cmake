@@ -15,7 +15,7 @@ keelson_unit(admin backup admin)
 
 keelson_unit(scenario stage faults)
 keelson_unit(search explore explored_cluster walk)
-keelson_unit(oracles http_clients nodes clients model oracles)
+keelson_unit(oracles nodes clients model oracles)
 keelson_unit(workloads workloads tours all_protocols requests)
 keelson_unit(engine verdict crashes show engine)
 

@@ -107,7 +107,7 @@ bool is_placeholder(std::string_view text, char sign) {
   return text.size() > 1 && text[0] == sign && has_only_letters_digits_and("_", text.substr(1));
 }
 
-Outcome<void> check_name(std::string_view member, std::string_view key, char sign) {
+Outcome<void> check_placeholder(std::string_view member, std::string_view key, char sign) {
   const std::string invalid = std::string(member) + " contains invalid key: ";
   if (key.size() > kKeyBytesMax) {
     return validation(
@@ -188,7 +188,7 @@ Outcome<Placeholders> Placeholders::of(const Members& request,
     if (names->json().empty()) return validation(std::string(kNames) + " must not be empty");
     for (const auto& [key, name] : names->json()) {
       if (!name.is_string()) return serialization(std::string(kNames) + " must have strings");
-      TRY(check_name(kNames, {key.data(), key.size()}, '#'));
+      TRY(check_placeholder(kNames, {key.data(), key.size()}, '#'));
       TRY(check_name(key, name.get_string()));
       placeholders.names_.emplace(std::string(key), std::string(name.get_string()));
     }
@@ -196,7 +196,7 @@ Outcome<Placeholders> Placeholders::of(const Members& request,
   if (values) {
     if (values->json().empty()) return validation(std::string(kValues) + " must not be empty");
     for (const auto& [key, value] : values->json()) {
-      TRY(check_name(kValues, {key.data(), key.size()}, ':'));
+      TRY(check_placeholder(kValues, {key.data(), key.size()}, ':'));
       auto parsed = parse_attribute_value(value);
       if (!parsed && parsed.error().type == ErrorType::validation) {
         return validation(std::string(kValues) + " contains invalid value: " +

@@ -5,6 +5,7 @@
 
 #include "core/aws/keys.h"
 #include "core/base/check.h"
+#include "core/base/packed.h"
 #include "core/digest/digest.h"
 #include "core/kv/spread.h"
 

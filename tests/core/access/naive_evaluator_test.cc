@@ -1,7 +1,7 @@
 // Compares decide() with the naive evaluator on generated policies and requests. One run has 4,000
 // cases; this runs 100,000 different ones:
 //
-//   access_test --gtest_filter='TwoEvaluators.*' --gtest_shuffle --gtest_random_seed=1
+//   aws_test --gtest_filter='TwoEvaluators.*' --gtest_shuffle --gtest_random_seed=1
 //   --gtest_repeat=25
 #include "tests/core/access/naive_evaluator.h"
 

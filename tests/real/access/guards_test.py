@@ -29,7 +29,6 @@ JSON = {"Content-Type": "application/json"}
 GOOD = b"GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n"
 
 
-
 def connect(address):
     host, port = address.rsplit(":", 1)
     return socket.create_connection((host, int(port)), 10)

@@ -11,7 +11,7 @@ from tests.support import ROOT, commands
 
 EXAMPLE = pathlib.Path(ROOT, "scenarios", "examples", "python-service.toml").read_text(encoding="utf-8")
 IDLE = '[[machine]]\nname = "n1"\nprogram = "/bin/sleep"\narguments = ["100000"]\n'
-NEEDS_X86 = pytest.mark.skipif(platform.machine() != "x86_64", reason="this host is no x86-64, which other programs need")
+NEEDS_X86 = pytest.mark.skipif(platform.machine() != "x86_64", reason="this host is no x86-64")
 
 
 class CommandLine(Simulator):

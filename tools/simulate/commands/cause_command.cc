@@ -22,7 +22,7 @@ struct CauseOptions : StudyOptions {
   std::uint64_t runs = 40;
 };
 
-void print_curve(const std::vector<CurvePoint>& curve) {
+void print_curve_json(const std::vector<CurvePoint>& curve) {
   boost::json::array array;
   for (const CurvePoint& point : curve) {
     array.push_back(boost::json::object{{"virtual_ns", point.virtual_ns},
@@ -81,7 +81,7 @@ Result<int> find_cause(const CauseOptions& options, const ScenarioFlags& flags) 
   });
   if (shows) fmt::print(stderr, "\r\033[K");
   if (options.json) {
-    print_curve(curve);
+    print_curve_json(curve);
   } else {
     print_curve(failing, curve);
     print_rise(failing, curve);

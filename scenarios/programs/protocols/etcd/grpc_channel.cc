@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/programs/protocols/base/wire.h"
 #include "sim/tripwire/tripwire.h"
 
 // It is null before nghttp2 1.67. The library may be newer than its header was.

@@ -22,7 +22,7 @@ namespace keelson::packaged {
 
 namespace {
 
-constexpr Duration kJiffy = std::chrono::milliseconds(10);
+constexpr Duration kUserTick = std::chrono::milliseconds(10);
 
 Duration idle_time(Kernel& kernel) {
   const Duration all = kernel.clocks.now_by(CLOCK_BOOTTIME) * kernel.resources.processors;
@@ -30,14 +30,15 @@ Duration idle_time(Kernel& kernel) {
 }
 
 std::string proc_uptime(Kernel& kernel) {
-  const std::int64_t up = kernel.clocks.now_by(CLOCK_BOOTTIME) / kJiffy;
-  const std::int64_t idle = idle_time(kernel) / kJiffy;
+  const std::int64_t up = kernel.clocks.now_by(CLOCK_BOOTTIME) / kUserTick;
+  const std::int64_t idle = idle_time(kernel) / kUserTick;
   return fmt::format("{}.{:02} {}.{:02}\n", up / 100, up % 100, idle / 100, idle % 100);
 }
 
 std::string proc_stat(Kernel& kernel) {
   const std::uint32_t processors = kernel.resources.processors;
-  const std::int64_t used = used_processor_time(kernel) / kJiffy, idle = idle_time(kernel) / kJiffy;
+  const std::int64_t used = used_processor_time(kernel) / kUserTick,
+                     idle = idle_time(kernel) / kUserTick;
   std::string text = fmt::format("cpu  {} 0 0 {} 0 0 0 0 0 0\n", used, idle);
   for (std::uint32_t i = 0; i < processors; ++i) {
     text += fmt::format("cpu{} {} 0 0 {} 0 0 0 0 0 0\n", i, used / processors, idle / processors);
