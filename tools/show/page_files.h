@@ -8,6 +8,6 @@ namespace keelson::show {
 
 extern const std::string_view kPageHtml;
 extern const std::string_view kPageCss;
-extern const std::array<std::string_view, 7> kPageScripts;  // In their order.
+extern const std::array<std::string_view, 9> kPageScripts;  // In their order.
 
 }  // namespace keelson::show

@@ -1,7 +1,7 @@
 "use strict";
-// Draws a window of the run on a canvas, and knows what is under the pointer. What would fall on one
-// pixel is drawn once; when more messages are in view than a person could tell apart, lanes show how
-// many were sent and lost instead. The code that draws a mark also puts it into the legend.
+// Draws a window of the run on a canvas, and knows what is under the pointer. It places the lanes and
+// draws their roles and operations; messages.js and events.js add the rest. What would fall on one pixel
+// is drawn once. The code that draws a mark also puts it into the legend.
 
 const MARGIN_LEFT = 92;
 const AXIS = 28;
@@ -12,40 +12,11 @@ const LANE_GAP = 58;       // Between nodes: room for arrows.
 const LANE_GAP_MIN = 30;
 const OPERATION_ROW = 15;
 const OWN_CLIENT_GAP = 40;  // Below a client of a test: room for the labels of its faults.
-const MESSAGES_MAX = 2500; // Drawn one by one.
-const NOTABLE_MAX = 300;   // Votes and the like that are drawn one by one among more messages.
-const FLAGS_MAX = 60;      // Whose lines go through all lanes.
-const MESSAGES_FEW = 20;   // Among so few, each has its text.
-const FLAG_ROWS = [14, 29];  // Where the lines of words are, in the row of faults.
-const COLUMN = 3;          // Pixels, where messages are counted.
 const FONT = "12px system-ui, sans-serif";
 const SMALL = "11px system-ui, sans-serif";
 
 // Of terms, one after the other: neighbours differ in hue and do not need red, which means broken.
 const TERM_HUES = [212, 150, 36, 285, 180, 62, 320, 245];
-
-// Which colour of the style sheet a kind of message has, and how strongly it is drawn.
-const MESSAGE_STYLE = {
-  "heartbeat": ["beat", 1], "AppendEntries": ["message", 1.4], "AppendEntriesReply": ["reply", 1],
-  "pre-vote": ["vote", 1.2], "pre-vote reply": ["vote", 1], "RequestVote": ["vote", 2.2],
-  "RequestVoteReply": ["vote", 1.6], "InstallSnapshot": ["snapshot", 1.8],
-  "InstallSnapshotReply": ["snapshot", 1], "TimeoutNow": ["warn", 2.2], "call": ["call", 1],
-  "call reply": ["call", 1], "session": ["faint", 1], "HTTP": ["call", 1], "bytes": ["faint", 1],
-};
-
-// What the legend calls the messages of each colour.
-const MESSAGE_NAMES = {
-  beat: "heartbeat", message: "AppendEntries", reply: "reply to AppendEntries", vote: "vote",
-  snapshot: "snapshot", warn: "TimeoutNow", call: "call or HTTP", faint: "message",
-};
-
-// What is worth a sign on its lane: the sign, its colour, and its name in the legend.
-const EVENT_SIGN = {
-  "start": ["▶", "good", "starts"], "end": ["✖", "bad", "ends"], "pause": ["‖", "warn", "pauses"],
-  "resume": ["▷", "warn", "resumes"], "clock": ["◷", "warn", "clock is changed"],
-  "disk fault": ["◆", "cut", "disk fault"], "failed sync": ["✖", "cut", "failed sync"],
-  "connection broken": ["⚡", "faint", "connection breaks"], "log": ["•", "faint", "log line"],
-};
 
 class Diagram {
   constructor(canvas, model, shown) {
@@ -166,6 +137,12 @@ class Diagram {
     return null;
   }
 
+  isShown(message) {
+    return this.shown.kinds.has(message.kind) && this.lanes.has(message.from) &&
+      this.lanes.has(message.to) &&
+      (this.shown.group === "all" || message.group < 0 || message.group === Number(this.shown.group));
+  }
+
   // The nearest thing within a few pixels.
   itemAt(x, y) {
     let nearest = null;
@@ -211,17 +188,17 @@ class Diagram {
     this.#violationGround();
     for (const lane of this.lanes.values()) if (lane.isNode) this.#roles(lane);
     for (const lane of this.clientLanes.values()) this.#operationGround(lane);
-    this.#messages();
+    drawMessages(this);
     for (const lane of this.clientLanes.values()) this.#operations(lane);
     for (const lane of this.lanes.values()) if (lane.isNode) drawPrograms(this, lane);
     for (const lane of this.lanes.values()) this.#absences(lane);
-    for (const lane of this.lanes.values()) this.#troubles(lane);
-    const flags = this.#flags(this.#events());
+    for (const lane of this.lanes.values()) drawTroubles(this, lane);
+    const flags = drawFlags(this, drawEvents(this));
     this.#selection();
     this.#highlights();
     this.#violation();
     drawSteps(this);
-    this.#labelFlags(flags);
+    labelFlags(this, flags);
     this.labels.write();
     c.restore();
     this.#names();
@@ -450,150 +427,6 @@ class Diagram {
     }
   }
 
-  // --- messages ---
-
-  isShown(message) {
-    return this.shown.kinds.has(message.kind) && this.lanes.has(message.from) &&
-      this.lanes.has(message.to) &&
-      (this.shown.group === "all" || message.group < 0 || message.group === Number(this.shown.group));
-  }
-
-  #messages() {
-    const inView = [];
-    this.model.messageIndex.forEachIn(this.window.from, this.window.to, (message) => {
-      if (this.isShown(message)) inView.push(message);
-    });
-    this.messagesInView = inView.length;
-    this.isAggregated = inView.length > MESSAGES_MAX;
-    if (this.isAggregated) {
-      this.#density(inView);
-      const notable = inView.filter((m) => MESSAGE_STYLE[m.kind][1] > 1.5);
-      if (notable.length <= NOTABLE_MAX) for (const message of notable) this.#arrow(message, false);
-      for (const message of this.#thinned(inView.filter((m) => this.found.has(m)))) {
-        this.#arrow(message, false);
-      }
-      return;
-    }
-    const hasWords = inView.filter((m) => MESSAGE_STYLE[m.kind][1] > 1).length < 90;
-    for (const message of inView) this.#arrow(message, hasWords);
-  }
-
-  // One of those that begin on the same pixel.
-  #thinned(messages) {
-    let last = -1;
-    return messages.filter((message) => {
-      const x = Math.round(this.x(message.sent));
-      const isNew = x !== last;
-      last = x;
-      return isNew;
-    });
-  }
-
-  // Below each node: how much it sent, and what of it was not received, by columns of pixels.
-  #density(messages) {
-    const c = this.context;
-    const columns = Math.ceil(this.width / COLUMN) + 1;
-    const counts = new Map([...this.lanes.keys()].map((machine) =>
-      [machine, {sent: new Uint32Array(columns), lost: new Uint32Array(columns)}]));
-    let most = 1;
-    this.explain("messages sent", {colour: this.colour.message});
-    for (const message of messages) {
-      const column = Math.floor(this.x(message.sent) / COLUMN);
-      if (column < 0 || column >= columns) continue;
-      const {sent, lost} = counts.get(message.from);
-      most = Math.max(most, ++sent[column]);
-      if (message.received === NEVER) ++lost[column];
-    }
-    const scale = (this.laneGap - 22) / Math.log2(1 + most);
-    for (const [machine, {sent, lost}] of counts) {
-      const lane = this.lanes.get(machine);
-      const y = lane.y + lane.height + 8;
-      for (let column = 0; column < columns; ++column) {
-        if (sent[column] === 0) continue;
-        c.fillStyle = this.colour.message;
-        c.globalAlpha = 0.55;
-        c.fillRect(column * COLUMN, y, COLUMN, Math.log2(1 + sent[column]) * scale);
-        c.globalAlpha = 1;
-        if (lost[column] === 0) continue;
-        this.explain("messages lost", {colour: this.colour.bad});
-        c.fillStyle = this.colour.bad;
-        c.fillRect(column * COLUMN, y, COLUMN, Math.log2(1 + lost[column]) * scale);
-      }
-    }
-  }
-
-  #arrow(message, hasWords) {
-    const c = this.context;
-    const from = this.lanes.get(message.from);
-    const to = this.lanes.get(message.to);
-    const isDown = to.y > from.y;
-    const isLate = message.lateBy > 0;
-    const [name, weight] = isLate ? ["cut", 2] : MESSAGE_STYLE[message.kind];
-    const isFound = this.found.has(message);
-    const x0 = this.x(message.sent);
-    const y0 = isDown ? from.y + from.height : from.y - 2;
-    let y1 = isDown ? to.y - 2 : to.y + to.height;
-    let x1 = this.x(message.received);
-    const isReceived = message.received !== NEVER;
-    if (!isReceived) {
-      // On its way, and never there.
-      x1 = x0 + 16;
-      y1 = y0 + (y1 - y0) * Math.min(0.55, 30 / Math.abs(y1 - y0));
-    }
-    c.strokeStyle = c.fillStyle = isReceived ? this.colour[name] : this.colour.bad;
-    if (!isReceived) this.explain("message that never arrives", {colour: this.colour.bad, sign: "✕"});
-    else this.explain(isLate ? "late message" : MESSAGE_NAMES[name], {colour: this.colour[name], sign: "➝"});
-    if (isReceived && message.isHeld) this.explain("message that a cut holds back", {colour: this.colour.faint, sign: "⇢"});
-    c.globalAlpha = isReceived ? (message.isHeld ? 0.5 : 1) : 0.85;
-    if (isFound) {
-      c.save();
-      c.strokeStyle = this.colour.hit;
-      c.lineWidth = 7;
-      line(c, x0, y0, x1, y1);
-      c.restore();
-    }
-    c.lineWidth = weight;
-    if (message.isHeld) c.setLineDash([2, 5]);
-    line(c, x0, y0, x1, y1);
-    c.setLineDash([]);
-    if (isReceived) arrowHead(c, x0, y0, x1, y1, 4 + weight);
-    else cross(c, x1, y1, 3.5);
-    c.globalAlpha = 1;
-    const isPlain = message.group < 0 && this.messagesInView <= MESSAGES_FEW;
-    if (isLate) this.#lateWords(message, x0, y0, x1, y1);
-    else if (isPlain) this.#messageWords(shortened(c, message.text, 200), x0, y0, x1, y1);
-    else if (hasWords && weight > 1.1) this.#messageWords(`${message.kind}${message.group >= 0 ? ` t${message.term}` : ""}`, x0, y0, x1, y1);
-    this.marks.push({x0, y0, x1, y1, item: message});
-  }
-
-  // The words stand on the part of the arrow that is in view, near its head, where no step begins.
-  #lateWords(message, x0, y0, x1, y1) {
-    const c = this.context;
-    c.font = `600 ${SMALL}`;
-    const label = shortened(c, `${sayLate(message)}: ${message.group < 0 ? message.text : message.kind}`, 200);
-    const width = c.measureText(label).width;
-    const x = Math.max(x0, MARGIN_LEFT) * 0.3 + Math.min(x1, this.width) * 0.7;
-    const y = y0 + (y1 - y0) * (x - x0) / (x1 - x0);
-    const left = Math.max(MARGIN_LEFT + 4, Math.min(x - width / 2, this.width - width - 4));
-    const isStep = this.model.steps.some((step) => step.at === message.sent && step.machine === message.from);
-    this.labels.add(label, left, y, {rank: isStep ? URGENT : 0, plate: this.colour.paper});
-    c.font = FONT;
-  }
-
-  #messageWords(label, x0, y0, x1, y1) {
-    const c = this.context;
-    c.font = SMALL;
-    const width = c.measureText(label).width;
-    const limit = this.model.violation ? this.x(this.model.failureAt) : this.width;
-    const at = x0 + (x1 - x0) * 0.35;
-    const x = at + 5 + width > limit && at < limit ? Math.min(x0, x1) - 5 - width : at + 5;
-    const y = y0 + (y1 - y0) * 0.35;
-    // An arrow may cross the lane of a client, whose bars have words of their own.
-    const isOnClient = [...this.clientLanes.values()].some((lane) => lane.y - 6 < y && y < lane.y + lane.height + 4);
-    if (!isOnClient) this.labels.add(label, x, y, {rank: -2});
-    c.font = FONT;
-  }
-
   // --- clients ---
 
   #operationGround(lane) {
@@ -653,157 +486,6 @@ class Diagram {
       this.marks.push({x0: left, y0: y + 5, x1: right, y1: y + 5, item: operation, isStrong: true});
     });
     c.font = FONT;
-  }
-
-  // --- faults and events ---
-
-  // Below a node: whom it cannot reach.
-  #troubles(lane) {
-    const c = this.context;
-    const y = lane.y + lane.height;
-    for (const trouble of this.model.troubles.get(lane.machine.index) ?? []) {
-      const left = Math.max(this.x(trouble.begin), MARGIN_LEFT);
-      const right = Math.min(this.x(trouble.end), this.width);
-      if (right < MARGIN_LEFT || left > this.width) continue;
-      const colour = trouble.cut ? this.colour.cut : this.colour.warn;
-      this.explain(trouble.cut ? "✂ cut" : "✂ slow link", {colour, isHatched: true});
-      c.fillStyle = this.hatch(colour, 3);
-      c.fillRect(left, y, Math.max(right - left, 2), 6);
-      this.marks.push({x0: left, y0: y + 3, x1: right, y1: y + 3, item: trouble});
-      c.font = `600 ${SMALL}`;
-      c.fillStyle = colour;
-      const words = `✂ ${sayTrouble(trouble)}`;
-      if (c.measureText(words).width + 8 > right - left) continue;
-      this.labels.add(words, left + 5, y + 14, {rank: 1, plate: this.colour.paper});
-    }
-    c.font = FONT;
-  }
-
-  // Draws the events of machines, and returns those of the world.
-  #events() {
-    const c = this.context;
-    const ofTheWorld = [];
-    const last = new Map();
-    this.model.eventIndex.forEachIn(this.window.from, this.window.to, (event) => {
-      if (!this.shown.events.has(event.kind) || event.kind === "output") return;
-      const x = this.x(event.at);
-      if (event.machine === 0) {
-        ofTheWorld.push(event);
-        return;
-      }
-      const lane = this.lanes.get(event.machine);
-      if (!lane?.isNode && this.model.nodes.length > 0) return;
-      if (!lane) return;
-      const key = `${event.machine} ${event.kind}`;
-      const isFound = this.found.has(event);
-      if (!isFound && x < (last.get(key) ?? -10) + 1.5) return;
-      last.set(key, x);
-      this.#eventSign(event, lane, x, isFound);
-    });
-    return ofTheWorld;
-  }
-
-  #eventSign(event, lane, x, isFound) {
-    const c = this.context;
-    if (event.kind === "sync") {
-      this.explain("sync of the disk", {colour: this.colour.good, sign: "╵"});
-      c.strokeStyle = this.colour.good;
-      c.lineWidth = 1;
-      line(c, x, lane.y - 5, x, lane.y);
-    } else {
-      const [sign, colour, name] = EVENT_SIGN[event.kind] ?? EVENT_SIGN.log;
-      this.explain(name, {colour: this.colour[colour], sign});
-      c.fillStyle = this.colour[colour];
-      this.labels.add(sign, x - c.measureText(sign).width / 2, lane.y - 8, {rank: colour === "faint" ? -1 : 1});
-    }
-    if (isFound) this.#halo(x, lane.y - 8);
-    this.marks.push({x0: x, y0: lane.y - 7, item: event, isStrong: event.kind !== "log"});
-  }
-
-  // Faults, elections and notes: flags above all lanes. A fault that began earlier and still lasts stands
-  // at the left edge. Returns the flags that were drawn, the most important first.
-  #flags(events) {
-    const c = this.context;
-    const {from, to} = this.window;
-    const elections = this.groups().flatMap((group) => this.model.elections[group])
-      .filter(({at, machine}) => at >= from && at <= to && this.lanes.has(machine));
-    // The storm's faults are among the events where they begin.
-    const faults = this.model.faults.filter(({at, end, source}) =>
-      at < from ? end > from && source !== "timing" : at <= to && source !== "storm");
-    const flags = [...faults, ...events, ...elections].sort((a, b) => this.#rankOfFlag(a) - this.#rankOfFlag(b));
-    const hasLines = flags.filter((item) => item.source !== "timing").length <= FLAGS_MAX;
-    const columns = new Set();
-    const drawn = [];
-    for (const item of flags) {
-      const x = Math.max(this.x(item.at), MARGIN_LEFT);
-      const isFault = item.type === "fault" || item.isOfNemesis;
-      const isNew = !columns.has(Math.round(x));
-      if (!isNew && !this.found.has(item) && (!isFault || !hasLines || item.source === "timing")) continue;
-      columns.add(Math.round(x));
-      const [colour, name] = this.#lookOfFlag(item);
-      this.explain(name, {colour, sign: "┆"});
-      c.strokeStyle = c.fillStyle = colour;
-      if (hasLines && isNew && item.at >= from && item.source !== "timing") {
-        c.globalAlpha = 0.6;
-        c.lineWidth = 1;
-        c.setLineDash([2, 3]);
-        line(c, x, this.worldY, x, this.height);
-        c.setLineDash([]);
-        c.globalAlpha = 1;
-      }
-      c.fillRect(x - 1, this.worldY, 3, 6);
-      if (this.found.has(item)) this.#halo(x, this.worldY + 4);
-      drawn.push({x, colour, words: `${item.at < from ? "still: " : ""}${describe(this.model, item)}`});
-      this.marks.push({x0: x, y0: this.worldY + 4, item, isStrong: true});
-    }
-    return drawn;
-  }
-
-  #rankOfFlag(item) {
-    if (item.source === "timing") return 3;
-    if (item.type === "fault" || item.isOfNemesis) return 0;
-    return item.type === "election" ? 1 : 2;
-  }
-
-  #lookOfFlag(item) {
-    if (item.type === "election") return [this.termColour(item.term, this.isDark ? "light" : "strong"), "election"];
-    const isFault = item.type === "fault" || item.kind === "network fault" || item.isOfNemesis;
-    return isFault ? [this.colour.cut, "fault"] : [this.colour.faint, "note"];
-  }
-
-  #labelFlags(flags) {
-    const rows = FLAG_ROWS.map((y) => this.labels.takenAt(this.worldY + y));
-    this.context.font = SMALL;
-    for (const {x, colour, words} of flags) {
-      this.context.fillStyle = colour;
-      this.#flagWords(words, x, rows);
-    }
-    this.context.font = FONT;
-  }
-
-  // Words go to the right of their flag or to the left. They are cut short only if neither side has room.
-  #flagWords(words, x, rows) {
-    const failure = this.model.violation ? this.x(this.model.failureAt) : Infinity;
-    const limit = x < failure ? Math.min(failure, this.width) : this.width;
-    const places = rows.flatMap((taken, row) => {
-      if (taken.some(([left, right]) => left < x && x < right)) return [];
-      const next = Math.min(limit, ...taken.map(([left]) => left).filter((left) => left >= x));
-      const previous = Math.max(MARGIN_LEFT, ...taken.map(([, right]) => right).filter((right) => right <= x));
-      return [{row, room: next - x - 12, isRight: true}, {row, room: x - previous - 12, isRight: false}];
-    });
-    const wish = Math.min(this.context.measureText(words).width, 420);
-    const place = places.find(({room}) => room >= wish) ?? places.sort((a, b) => b.room - a.room)[0];
-    if (!place || place.room < Math.min(wish, 110)) return;
-    const text = shortened(this.context, words, Math.min(wish, place.room));
-    const width = this.context.measureText(text).width;
-    rows[place.row].push(place.isRight ? [x, x + width + 8] : [x - width - 8, x]);
-    this.labels.add(text, place.isRight ? x + 4 : x - 5 - width, this.worldY + FLAG_ROWS[place.row]);
-  }
-
-  #halo(x, y) {
-    this.context.strokeStyle = this.colour.hit;
-    this.context.lineWidth = 3;
-    this.context.strokeRect(x - 7, y - 7, 14, 14);
   }
 
   // --- the failure ---
