@@ -1,6 +1,8 @@
 // Tested by tests/admin/buckets_api_test.cc.
 #include "admin/data/buckets_api.h"
 
+#include <algorithm>
+#include <array>
 #include <boost/json.hpp>
 #include <functional>
 
@@ -379,6 +381,8 @@ namespace {
 constexpr std::size_t kVersionsOnPage = 100;
 constexpr std::size_t kObjectsInRequestMax = 1000;
 constexpr std::size_t kDeletionsAtOnce = 32;
+// The other deletions of one request change the current version, too.
+constexpr int kVersionDeletionAttemptsMax = kObjectsInRequestMax;
 
 struct Deletion {
   std::string key;
@@ -405,17 +409,37 @@ OrRefusal<std::vector<Deletion>> parse_deletions(const BucketCall& call) {
   return deletions;
 }
 
-// S3 compares the If-Match of a DELETE with the current version, whichever version it names. That
-// is atomic, so it is tried first. An older version is compared by a request of its own.
+// Returns the headers of a condition that holds while the key's current version stays as it is.
+OrRefusal<api::HttpHeaders> unless_current_changes(const BucketCall& call, const std::string& key) {
+  auto current =
+      ask_s3(call.s3, call.request, {"HEAD", target_of(call.bucket, key)}, call.deadline);
+  if (current) return api::HttpHeaders{{"If-Match", std::string(current->headers.get("ETag"))}};
+  if (current.error().status == 404) return api::HttpHeaders{{"If-None-Match", "*"}};
+  return std::move(current).error();
+}
+
+// S3 compares the If-Match of a DELETE with the current version, whichever version it names. So an
+// older version is compared by a request of its own. A write that replaces it after that also
+// becomes the current version, which fails the condition of the DELETE.
 OrRefusal<S3Answer> delete_as_listed(const BucketCall& call, const Deletion& deletion) {
   const S3Request& asked = deletion.request;
-  auto answer = ask_s3(call.s3, call.request, asked, call.deadline);
-  const bool has_condition = asked.headers.find("If-Match") != nullptr;
-  if (answer || answer.error().status >= 500 || !deletion.names_version || !has_condition) {
-    return answer;
+  const auto ask = [&](S3Request request) {
+    return ask_s3(call.s3, call.request, std::move(request), call.deadline);
+  };
+  const auto is_final = [](const OrRefusal<S3Answer>& answer) {
+    return answer || !std::ranges::contains(std::array{404, 409, 412}, answer.error().status);
+  };
+  auto answer = ask(asked);
+  if (!deletion.names_version || asked.headers.find("If-Match") == nullptr) return answer;
+  for (int attempt = 0; !is_final(answer); ++attempt) {
+    if (attempt == kVersionDeletionAttemptsMax) {
+      return api::json_error(409, "conflict", "Other requests keep changing the object.");
+    }
+    TRY(api::HttpHeaders condition, unless_current_changes(call, deletion.key));
+    TRY(ask({"HEAD", asked.target, asked.headers}));
+    answer = ask({"DELETE", asked.target, std::move(condition)});
   }
-  TRY(ask_s3(call.s3, call.request, {"HEAD", asked.target, asked.headers}, call.deadline));
-  return ask_s3(call.s3, call.request, {"DELETE", asked.target}, call.deadline);
+  return answer;
 }
 
 std::string why_kept(const api::HttpResponse& refused) {

@@ -204,6 +204,33 @@ TEST_F(BucketsApiTest, AnOldVersionIsComparedWithItsOwnETag) {
   EXPECT_EQ(body_of(ask("GET", path_of("replaced"))), "second");
 }
 
+TEST_F(BucketsApiTest, AnOldVersionThatIsReplacedDuringItsDeletionIsKept) {
+  const auto set_versioning = [&](const std::string& flag) {
+    EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":)" + flag + "}").status,
+              204);
+  };
+  for (const char* key : {"replaced", "deleted"}) EXPECT_EQ(put(key, "first").status, 204);
+  const std::string etag(ask("HEAD", path_of("replaced")).headers.get("ETag"));
+  set_versioning("true");
+  EXPECT_EQ(put("replaced", "second").status, 204);
+  EXPECT_EQ(ask("DELETE", path_of("deleted")).status, 204);
+  set_versioning("false");
+  for (const std::string key : {"replaced", "deleted"}) {
+    // A client's write takes effect just before the deletion would.
+    auto rows = store.values;
+    EXPECT_EQ(put(key, "unseen").status, 204);
+    std::swap(rows, store.values);
+    store.before_execute = [&] {
+      if (!rows.empty()) store.values = std::exchange(rows, {});
+    };
+    const std::string body =
+        R"({"objects":[{"version":"null","key":")" + key + R"(","etag":)" + etag + "}]}";
+    EXPECT_EQ(json_of(ask("POST", "s3/buckets/photos/deletions", body)).at("deleted"), 0) << key;
+    store.before_execute = nullptr;
+    EXPECT_EQ(body_of(ask("GET", path_of(key))), "unseen") << key;
+  }
+}
+
 TEST_F(BucketsApiTest, VersionsComeInPages) {
   EXPECT_EQ(put("a b", "1").status, 204);
   EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":true})").status, 204);
