@@ -27,17 +27,21 @@ addEventListener("beforeunload", (event) => {
   if (running > 0 || hasUnsavedText()) event.preventDefault();
 });
 
+// The button on which the latest series of quick clicks has begun, and what it said then.
+let chosen: { button: Element | null; words: string } | undefined;
+
 // The first click of a double click may open a dialog, close one or move a list. The second one would then press a
-// button that the person has not chosen.
-addEventListener(
-  "click",
-  (event) => {
-    if (event.detail < 2 || !(event.target instanceof Element) || event.target.closest("button") === null) return;
-    event.preventDefault();
-    event.stopPropagation();
-  },
-  { capture: true },
-);
+// button that the person has not chosen. Quick clicks on one button, such as "Add a filter", all count.
+function dropStrayClick(event: MouseEvent): void {
+  const button = event.target instanceof Element ? event.target.closest("button") : null;
+  const words = button?.ariaLabel ?? button?.textContent ?? "";
+  if (event.detail < 2) chosen = { button, words };
+  if (button === null || (button === chosen?.button && words === chosen.words)) return;
+  event.preventDefault();
+  event.stopPropagation();
+}
+
+addEventListener("click", dropStrayClick, { capture: true });
 
 export interface Action {
   isBusy: boolean;

@@ -1,5 +1,5 @@
 // Objects as the API lists them, and the deletion of many: a selection, a folder, or a whole bucket.
-import { call, pagesOf, problemAfter, queryOf, unfinished } from "./api";
+import { ApiError, call, pagesOf, problemAfter, queryOf, unfinished } from "./api";
 import type { Deed } from "./forms";
 import { countText, visible } from "./parts";
 
@@ -75,9 +75,20 @@ function deleteBatch(bucket: string, batch: StoredObject[]): Promise<Outcome> {
   return call("POST", `${bucketPath(bucket)}/deletions`, { objects });
 }
 
+// A delete marker has no ETag. An upload that replaces it becomes the current object, so there must be none.
+async function deleteMarkerOnTop(bucket: string, marker: StoredObject): Promise<void> {
+  try {
+    await call("DELETE", objectPath(bucket, "objects", marker), undefined, { "If-None-Match": "*" });
+  } catch (error) {
+    const isReplaced = error instanceof ApiError && error.status === 412;
+    throw isReplaced ? unfinished("Nothing was deleted. The object was uploaded again after it was listed.") : error;
+  }
+}
+
 // Only the version "null" can have been replaced, and only a list of deletions compares its ETag.
 export async function deleteVersion(bucket: string, version: StoredObject): Promise<void> {
   if (version.version !== "null") return call("DELETE", objectPath(bucket, "objects", version));
+  if (version.is_marker === true && version.is_latest === true) return deleteMarkerOnTop(bucket, version);
   const [kept] = (await deleteBatch(bucket, [version])).kept;
   if (kept !== undefined) throw unfinished(`The version was not deleted. ${kept.message}`);
 }

@@ -47,6 +47,17 @@ def test_a_double_click_does_not_answer_the_question_that_it_opens(console):
     assert console.admin("GET", "sqs/queues/mail", {})["visible"] == 1
 
 
+def test_quick_clicks_on_one_button_all_count(console):
+    browser = console.browser
+    create_queue(console, "quick", "a", "b", "c")
+    browser.go_to("queues/quick")
+    browser.lists("#messages summary", ["a", "b", "c"])
+    browser.work("Receive a message")
+    browser.reads("Received a message.")  # The first notice moves the button.
+    browser.double_click(browser.by_text("button", "Receive a message"))
+    browser.lists(".received h3", [f"Received message {number}" for number in (1, 2, 3)])
+
+
 @pytest.mark.parametrize("then", ["replaced", "deleted"])
 def test_emptying_takes_the_object_from_before_versioning_too(console, then):
     s3 = console.client("s3")
@@ -72,6 +83,24 @@ def test_a_version_that_was_replaced_meanwhile_is_kept(console):
     console.browser.work(YES)
     console.browser.complains("The version was not deleted. It was replaced after it was listed.")
     assert s3.get_object(Bucket="paused", Key="a.txt")["Body"].read() == b"unseen"
+
+
+def test_a_delete_marker_that_was_replaced_meanwhile_takes_no_object_along(console):
+    s3, browser = console.client("s3"), console.browser
+    console.create_bucket("marked")
+    set_versioning(s3, "marked", "Suspended")
+    for key in ("replaced", "plain"):
+        s3.delete_object(Bucket="marked", Key=key)
+    browser.go_to("buckets/marked/object?key=replaced")
+    browser.work("Delete")
+    s3.put_object(Bucket="marked", Key="replaced", Body=b"unseen")
+    browser.work(YES)
+    browser.complains("Nothing was deleted. The object was uploaded again after it was listed.")
+    assert s3.get_object(Bucket="marked", Key="replaced")["Body"].read() == b"unseen"
+    browser.go_to("buckets/marked/object?key=plain")
+    browser.work("Delete", YES)
+    browser.reads("Done: Delete")
+    assert "DeleteMarkers" not in s3.list_object_versions(Bucket="marked")
 
 
 def test_placement_shows_no_size_that_it_has_not_measured(console):
