@@ -37,9 +37,10 @@ export function upload(path: string, file: File, isNew: boolean, onProgress: OnP
   });
 }
 
-export function download(path: string, onProgress: OnProgress, bytesMax?: number): Promise<Blob> {
+export function download(path: string, onProgress: OnProgress, bytesMax?: number, stop?: AbortSignal): Promise<Blob> {
   return new Promise((resolve, reject: (error: ApiError) => void) => {
     const request = open("GET", path);
+    stop?.addEventListener("abort", () => request.abort());
     if (bytesMax !== undefined) request.setRequestHeader("Range", `bytes=0-${bytesMax - 1}`);
     request.responseType = "blob";
     request.onprogress = tellOf(onProgress);
@@ -48,7 +49,7 @@ export function download(path: string, onProgress: OnProgress, bytesMax?: number
       if (isGood(request)) resolve(content);
       else void content.text().then((text) => reject(errorOf(request.status, text)));
     };
-    request.onerror = () => {
+    request.onerror = request.onabort = () => {
       reject(errorOf(0, '{"error":"broke_off","message":"The download broke off."}'));
     };
     request.send();

@@ -3,7 +3,7 @@ import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
 
 import { tell, useAction } from "./action";
-import { ApiError, hasToken, idOf, problemAfter, urlOf } from "./api";
+import { ApiError, call, hasToken, idOf, problemAfter, urlOf } from "./api";
 import { useDrop } from "./drop";
 import { useDeed } from "./forms";
 import { bucketPath, folderOf, objectPath, type StoredObject } from "./objects";
@@ -25,12 +25,18 @@ function ProgressBar(props: { of: Progress | undefined }): JSX.Element | null {
   );
 }
 
+const isMissing = (error: unknown): boolean => error instanceof ApiError && error.status === 404;
+
+// A HEAD also finds an object whose content is damaged. If it fails, only a GET can say why.
 async function isThere(path: string): Promise<boolean> {
   try {
-    await expectReadable(path);
+    await call("HEAD", path).catch((error: unknown) => {
+      if (isMissing(error)) throw error;
+      return expectReadable(path);
+    });
     return true;
   } catch (error) {
-    if (error instanceof ApiError && error.status === 404) return false;
+    if (isMissing(error)) return false;
     throw error;
   }
 }

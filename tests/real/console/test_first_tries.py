@@ -107,6 +107,35 @@ def test_a_wrong_token_is_called_wrong_and_the_right_one_saves_a_backup(console)
     console.enter()
 
 
+def test_a_large_backup_is_streamed_by_the_browser(console):
+    browser = console.browser
+    console.create_bucket("large", os.urandom(24_000_000))
+    browser.go_to("")
+    browser.save_downloads()
+    browser.work("Download a backup")
+    browser.reads("The backup is large, so the browser downloads keelson.backup by itself.")
+    browser.driver.refresh()
+    assert len(browser.downloaded("keelson.backup")) > 24_000_000
+    console.cluster.ctl("verify", str(browser.downloads / "keelson.backup"))
+
+
+def test_an_upload_replaces_an_object_whose_content_cannot_be_read(console):
+    browser = console.browser
+    console.create_bucket("damaged", b"old")
+    browser.go_to("buckets/damaged")
+    browser.shows("#upload:enabled")
+    browser.run("""
+        const {open} = XMLHttpRequest.prototype;
+        XMLHttpRequest.prototype.open = function (method, url) {
+            open.call(this, method, method === 'GET' ? url + '?version=unreadable' : url);
+        };""")
+    browser.type("#upload", console.children.write("a.txt", "new"))
+    browser.work(YES)
+    browser.reads("Done: Replace a.txt.")
+    assert console.client("s3").get_object(Bucket="damaged", Key="a.txt")["Body"].read() == b"new"
+    browser.driver.refresh()
+
+
 def test_an_upload_and_a_backup_without_a_majority_name_the_missing_nodes(console):
     browser = console.browser
     console.create_bucket("inbox")
