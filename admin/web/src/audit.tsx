@@ -8,7 +8,8 @@ import { go, hrefOf, place } from "./router";
 
 export function Audit(): JSX.Element {
   const { query } = place.value;
-  const text = query.get("text") ?? "";
+  // Links of release 0.12.0 and before have `name` and `operation`.
+  const text = query.get("text") ?? [query.get("operation"), query.get("name")].join(" ").trim();
   const who = query.get("who") ?? "";
   const { shown, rows, silent } = useAudit(text, who);
   const filter = (event: SubmitEvent): void => {

@@ -53,15 +53,19 @@ function rowOf(record: AuditRecord): Row {
   };
 }
 
-// Every word must be in some column, in any case. Quotation marks keep words and spaces together.
+// Every word must be in some column, in any case. Quotation marks keep words and spaces together. `who` is a whole
+// name, so that "ann" does not find the records of "joanna".
 function matcherOf(text: string, who: string): (row: Row) => boolean {
-  const words = [...text.toLowerCase().matchAll(/"([^"]+)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  const words = [...text.matchAll(/"([^"]+)"|\S+/g)].map(([word, quoted]) => quoted ?? word);
+  const name = who.trim().toLowerCase();
   return ({ request, ...columns }) => {
     const all = [...Object.values(columns), visible(columns.who), visible(columns.target)].join("\n").toLowerCase();
-    // Paths are not on the page, so only a word with a slash looks there.
+    // Requests are not on the page, so only a method in capitals or a word with a slash looks there.
     const has = (word: string): boolean =>
-      all.includes(word) || (word.includes("/") && request.toLowerCase().includes(word));
-    return columns.who.toLowerCase().includes(who.trim().toLowerCase()) && words.every(has);
+      all.includes(word.toLowerCase()) ||
+      request.startsWith(`${word} `) ||
+      (word.includes("/") && request.toLowerCase().includes(word.toLowerCase()));
+    return (name === "" || columns.who.toLowerCase() === name) && words.every(has);
   };
 }
 

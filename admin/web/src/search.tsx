@@ -36,14 +36,17 @@ const STEP = /\.(?:"([^"]+)"|([^.[\]"]+))|(\[\d+\])/gy;
 type Path = ({ name: string } | { position: string })[];
 
 // Returns what the text can mean. "addr.city" is a path into a map, but an attribute may have that very name too.
-function pathsOf(text: string): Path[] {
+function pathsOf(text: string, schema: Schema): Path[] {
   const found = [...`.${text}`.matchAll(STEP)];
   const isPath = found.map(([all]) => all).join("") === `.${text}` && (found.length > 1 || text.startsWith('"'));
   const path = found.map(([, quoted, plain, position = ""]) => {
     const name = quoted ?? plain;
     return name === undefined ? { position } : { name };
   });
-  return isPath ? [path, [{ name: text }]] : [[{ name: text }]];
+  // A key is no map or list, and a query refuses a filter that names one.
+  const first = found[0]?.[1] ?? found[0]?.[2];
+  const isInKey = found.length > 1 && [schema.partition_key.name, schema.sort_key?.name].includes(first);
+  return isPath && !isInKey ? [path, [{ name: text }]] : [[{ name: text }]];
 }
 
 // Returns the parameters of GET /items.
@@ -77,7 +80,7 @@ export function searchOf(schema: Schema, query: URLSearchParams): Record<string,
   const keys = ofKey("key", schema.partition_key);
   const filters = filtersIn(query).map((id) => {
     const isText = query.get(`${id}_test`) === "begins with";
-    return condition(id, pathsOf(query.get(id) ?? ""), (text) =>
+    return condition(id, pathsOf(query.get(id) ?? "", schema), (text) =>
       isText && !text.startsWith('"') ? { S: text } : guessValue(text),
     );
   });

@@ -8,7 +8,7 @@ import pytest
 ITEMS = {
     "bern": {"addr": {"M": {"city": {"S": "Bern"}, "zip.code": {"N": "3000"}}}, "tags": {"L": [{"S": "old"}]}},
     "chur": {"addr": {"M": {"city": {"S": "Chur"}}}, "tags": {"L": [{"S": "new"}, {"M": {"by": {"S": "ann"}}}]}},
-    "dotted": {"addr.city": {"S": "Bern"}, "a..b": {"N": "1"}},
+    "dotted": {"addr.city": {"S": "Bern"}, "a..b": {"N": "1"}, "id.old": {"N": "1"}},
     "none": {"addr": {"S": "unknown"}},
 }
 
@@ -41,6 +41,11 @@ def test_a_filter_follows_a_path(console, people, attribute, test, value, found)
     browser.expect(f"the table lists {found}", lambda: sorted(browser.texts("#items td:first-child")) == found)
 
 
+def test_a_query_filters_by_a_name_that_begins_like_its_key(console, people):
+    console.browser.go_to("tables/people?key_value=dotted&f1=id.old&f1_test=is&f1_value=1")
+    console.browser.lists("#items td:first-child", ["dotted"])
+
+
 def test_a_filter_without_an_attribute_is_not_left_out_silently(console, people):
     browser = console.browser
     browser.go_to("tables/people")
@@ -65,10 +70,13 @@ def test_the_audit_finds_the_words_that_it_shows(console):
     browser.reads("These are the newest 200 records.")
     user, key = "Create user\nbackup", "Create access key\nbackup"
     for text, who, found in (("Create user", "", [user, user]), ("BACKUP", "Alice", [user, key, user]),
-                             ("Alice create refused", "", [user]), ("/keys", "", [key]), ("backup", "token", [])):
+                             ("Alice create refused", "", [user]), ("/keys", "", [key]), ("backup", "ali", []),
+                             ("POST backup", "", [user, key, user]), ("backup", "token", [])):
         browser.work({"text": text, "who": who}, "Find")
         browser.lists("#records td:nth-child(3)", found)
     browser.reads("No record matches.")
+    browser.go_to("audit?name=backup&operation=/keys")
+    browser.lists("#records td:nth-child(3)", [key])
 
 
 def test_names_that_differ_in_their_spaces_look_different(console):
