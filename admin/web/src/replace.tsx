@@ -20,6 +20,7 @@ import { recall, remember } from "./memory";
 
 const LAG_MAX = 16; // Entries; what is missing then is on its way.
 const SILENCE_MS_MAX = 60_000;
+const OUTAGE_MS_MAX = 30_000; // A voter may restart, or be slow to answer once.
 const GROUP_MS_MAX = 10 * 60_000;
 const PAUSE_MS = 500;
 
@@ -36,6 +37,7 @@ const pause = (): Promise<void> =>
   });
 
 const pathOf = (id: string): string => `cluster/groups/${id}`;
+const attemptAt = (dead: string): string => `replace ${dead}`;
 const memberOf = (group: Group, node: string): Member | undefined => group.members.find(({ id }) => id === node);
 
 const groupsWith = (cluster: Cluster, node: string): Group[] =>
@@ -53,11 +55,17 @@ function obstacleIn(overview: Overview, groups: string[]): string | undefined {
 export const refusalOf = (overview: Overview, cluster: Cluster, dead: string): string | undefined =>
   obstacleIn(overview, groupsWith(cluster, dead).map((group) => group.group_id));
 
-async function expectMajority(groups: string[]): Promise<Overview> {
-  const overview = await call<Overview>("GET", "overview");
-  const obstacle = obstacleIn(overview, groups);
-  if (obstacle !== undefined) throw unfinished(obstacle);
-  return overview;
+// Returns the overview once the groups have a majority, and throws if they have none after `patienceMs`.
+async function expectMajority(groups: string[], tell: Replacement["tell"], patienceMs = 0): Promise<Overview> {
+  const end = Date.now() + patienceMs;
+  for (;;) {
+    const overview = await call<Overview>("GET", "overview");
+    const obstacle = obstacleIn(overview, groups);
+    if (obstacle === undefined) return overview;
+    if (Date.now() >= end) throw unfinished(obstacle);
+    tell(`${groups.join(", ")}: waits for a majority`);
+    await pause();
+  }
 }
 
 // Takes one step in a group that still has the dead node. Returns false if it has to wait for the new one instead.
@@ -111,7 +119,7 @@ async function replaceIn(id: string, replacement: Replacement): Promise<Group> {
         problem instanceof ApiError && (problem.status === 503 || problem.code === "configuration_changed");
       if (!isPassing) throw problem;
     }
-    if (hasActed || !isSilent(await expectMajority([id]), node)) heardAt = Date.now();
+    if (hasActed || !isSilent(await expectMajority([id], tell, OUTAGE_MS_MAX), node)) heardAt = Date.now();
     if (Date.now() > heardAt + SILENCE_MS_MAX) {
       const fate = await withdraw(id, node);
       throw unfinished(`${node} has not answered at ${address} for a minute.${fate} Start ${node}, and try again.`);
@@ -127,14 +135,15 @@ async function replaceIn(id: string, replacement: Replacement): Promise<Group> {
 }
 
 async function replace(groups: Group[], replacement: Replacement): Promise<string | undefined> {
-  const { dead, node } = replacement;
+  const { dead, node, address, tell } = replacement;
   if (node === dead || groups.every((group) => memberOf(group, node)?.role === "voter")) {
     throw badInput(`${node} is a member already. Name the node that is to take the place of ${dead}.`);
   }
+  remember(attemptAt(dead), { node, address });
   const left = groups.map((group) => group.group_id);
   const withoutVote: string[] = [];
   try {
-    await expectMajority(left);
+    await expectMajority(left, tell);
     for (const { group_id: id } of groups) {
       if (memberOf(await replaceIn(id, replacement), node)?.role !== "voter") withoutVote.push(id);
       left.shift();
@@ -142,6 +151,7 @@ async function replace(groups: Group[], replacement: Replacement): Promise<strin
   } catch (thrown) {
     throw problemAfter(`The replacement of ${dead} is not done in ${left.join(", ")}.`, thrown);
   }
+  remember(attemptAt(dead), {});
   if (withoutVote.length === 0) return undefined;
   return `${dead} is removed, but ${node} has no vote in ${withoutVote.join(", ")}. Promote it on each group's page.`;
 }
@@ -155,8 +165,7 @@ function nextName(cluster: Cluster): string {
 export function replacing(cluster: Cluster, dead: string): Deed {
   const groups = groupsWith(cluster, dead);
   // A second attempt goes on with the node of the first.
-  const attempt = `replace ${dead}`;
-  const { node = nextName(cluster), address } = (recall(attempt) ?? {}) as Partial<Replacement>;
+  const { node = nextName(cluster), address } = (recall(attemptAt(dead)) ?? {}) as Partial<Replacement>;
   const peers = (groups[0]?.members ?? []).filter((member) => member.id !== dead && member.id !== node);
   const others = peers.map((member) => `${member.id}=${member.address}`).join(",");
   return {
@@ -170,11 +179,7 @@ export function replacing(cluster: Cluster, dead: string): Deed {
       { name: "node", label: "The other node", value: node },
       { name: "address", label: "Address of its raft listener", value: address, hint: "10.0.0.4:7000" },
     ],
-    act: async (values, tell) => {
-      remember(attempt, values);
-      const result = await replace(groups, { dead, node: values["node"] ?? "", address: values["address"] ?? "", tell });
-      remember(attempt, {});
-      return result;
-    },
+    act: (values, tell) =>
+      replace(groups, { dead, node: values["node"] ?? "", address: values["address"] ?? "", tell }),
   };
 }
