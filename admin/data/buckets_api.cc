@@ -1,8 +1,6 @@
 // Tested by tests/admin/buckets_api_test.cc.
 #include "admin/data/buckets_api.h"
 
-#include <algorithm>
-#include <array>
 #include <boost/json.hpp>
 #include <functional>
 
@@ -388,6 +386,7 @@ struct Deletion {
   std::string key;
   S3Request request;
   bool names_version = false;
+  bool is_marker = false;
 };
 
 OrRefusal<std::vector<Deletion>> parse_deletions(const BucketCall& call) {
@@ -398,13 +397,18 @@ OrRefusal<std::vector<Deletion>> parse_deletions(const BucketCall& call) {
   }
   std::vector<Deletion> deletions;
   for (const json::value& each : list->get_array()) {
-    TRY(const JsonBody object, JsonBody::parse(json::serialize(each), {"key", "etag", "version"}));
+    TRY(const JsonBody object,
+        JsonBody::parse(json::serialize(each), {"key", "etag", "version", "is_marker"}));
     TRY(std::string key, object.text("key"));
     TRY(const std::string etag, object.text_or("etag", ""));
     TRY(const std::string version, object.text_or("version", ""));
+    TRY(const bool is_marker, object.find("is_marker") ? object.flag("is_marker") : false);
+    if (is_marker && (version.empty() || !etag.empty())) {
+      return bad_field("is_marker", "needs a version, and no etag");
+    }
     S3Request request{"DELETE", with_version(target_of(call.bucket, key), version)};
     if (!etag.empty()) request.headers.add("If-Match", '"' + etag + '"');
-    deletions.push_back({std::move(key), std::move(request), !version.empty()});
+    deletions.push_back({std::move(key), std::move(request), !version.empty(), is_marker});
   }
   return deletions;
 }
@@ -418,6 +422,25 @@ OrRefusal<api::HttpHeaders> unless_current_changes(const BucketCall& call, const
   return std::move(current).error();
 }
 
+// Refuses a version that is no longer what was listed.
+OrRefusal<void> check_as_listed(const BucketCall& call, const Deletion& deletion) {
+  const S3Request& asked = deletion.request;
+  if (!deletion.is_marker) {
+    TRY(ask_s3(call.s3, call.request, {"HEAD", asked.target, asked.headers}, call.deadline));
+    return {};
+  }
+  // A delete marker has no ETag. S3 answers a HEAD of it with 405, which ask_s3() would translate.
+  api::HttpRequest head = request_from_client_of(call.request);
+  head.method = "HEAD";
+  head.set_target(asked.target);
+  head.arrived = call.s3.context().clock.now();
+  head.step_time = call.deadline.at - head.arrived;
+  const api::HttpResponse found = call.s3.handle(head, call.deadline);
+  if (found.status == 405) return {};
+  if (found.status == 200) return api::json_error(412, "precondition_failed", "It is an object.");
+  return explain_s3(found);
+}
+
 // S3 compares the If-Match of a DELETE with the current version, whichever version it names. So an
 // older version is compared by a request of its own. A write that replaces it after that also
 // becomes the current version, which fails the condition of the DELETE.
@@ -427,19 +450,21 @@ OrRefusal<S3Answer> delete_as_listed(const BucketCall& call, const Deletion& del
     return ask_s3(call.s3, call.request, std::move(request), call.deadline);
   };
   const auto is_final = [](const OrRefusal<S3Answer>& answer) {
-    return answer || !std::ranges::contains(std::array{404, 409, 412}, answer.error().status);
+    const int status = answer ? 0 : answer.error().status;
+    return status != 404 && status != 409 && status != 412;
   };
-  auto answer = ask(asked);
-  if (!deletion.names_version || asked.headers.find("If-Match") == nullptr) return answer;
-  for (int attempt = 0; !is_final(answer); ++attempt) {
-    if (attempt == kVersionDeletionAttemptsMax) {
-      return api::json_error(409, "conflict", "Other requests keep changing the object.");
-    }
-    TRY(api::HttpHeaders condition, unless_current_changes(call, deletion.key));
-    TRY(ask({"HEAD", asked.target, asked.headers}));
-    answer = ask({"DELETE", asked.target, std::move(condition)});
+  if (!deletion.is_marker) {
+    auto answer = ask(asked);
+    const bool is_compared = deletion.names_version && asked.headers.find("If-Match") != nullptr;
+    if (!is_compared || is_final(answer)) return answer;
   }
-  return answer;
+  for (int attempt = 0; attempt < kVersionDeletionAttemptsMax; ++attempt) {
+    TRY(api::HttpHeaders condition, unless_current_changes(call, deletion.key));
+    TRY(check_as_listed(call, deletion));
+    auto answer = ask({"DELETE", asked.target, std::move(condition)});
+    if (is_final(answer)) return answer;
+  }
+  return api::json_error(409, "conflict", "Other requests keep changing the object.");
 }
 
 std::string why_kept(const api::HttpResponse& refused) {

@@ -31,7 +31,7 @@ json::array node_names(const std::vector<NodeId>& ids) {
 json::value bytes_held_by(NodeId machine, const placement::Survey& survey) {
   std::uint64_t bytes = 0;
   for (const placement::GroupReport& group : survey.groups) {
-    if (group.id != GroupId(0) && !std::ranges::contains(group.voters, machine)) continue;
+    if (group.id != GroupId(0) && std::ranges::count(group.voters, machine) == 0) continue;
     if (!group.bytes) return {};
     bytes += *group.bytes;
   }

@@ -371,7 +371,7 @@ std::string advice_on_silent_node(NodeId node, const std::vector<GroupStatus>& g
   std::vector<GroupId> at_risk;
   for (const GroupStatus& group : groups) {
     const std::vector<NodeId> voters = voters_of(group);
-    if (!std::ranges::contains(voters, node)) continue;
+    if (std::ranges::count(voters, node) == 0) continue;
     votes = true;
     const std::size_t left = voters.size() - missing_voters(group, reports, true).size();
     if (left == voters.size() / 2 + 1) at_risk.push_back(group.group_id);

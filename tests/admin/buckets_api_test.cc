@@ -231,6 +231,31 @@ TEST_F(BucketsApiTest, AnOldVersionThatIsReplacedDuringItsDeletionIsKept) {
   }
 }
 
+TEST_F(BucketsApiTest, AnObjectThatHasReplacedADeleteMarkerIsKept) {
+  const auto set_versioning = [&](const std::string& flag) {
+    EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":)" + flag + "}").status,
+              204);
+  };
+  set_versioning("true");
+  set_versioning("false");
+  for (const char* key : {"on top", "below", "replaced"}) {
+    EXPECT_EQ(put(key, "first").status, 204);
+    EXPECT_EQ(ask("DELETE", path_of(key)).status, 204);
+  }
+  EXPECT_EQ(put("replaced", "unseen").status, 204);
+  set_versioning("true");
+  EXPECT_EQ(put("below", "second").status, 204);
+  for (const std::string key : {"on top", "below", "replaced"}) {
+    const std::string body =
+        R"({"objects":[{"version":"null","is_marker":true,"key":")" + key + R"("}]})";
+    const bool is_kept = key == "replaced";
+    EXPECT_EQ(json_of(ask("POST", "s3/buckets/photos/deletions", body)).at("deleted"),
+              is_kept ? 0 : 1);
+    EXPECT_EQ(ask("GET", path_of(key) + "?version=null").status, is_kept ? 200 : 404) << key;
+  }
+  EXPECT_EQ(body_of(ask("GET", path_of("below"))), "second");
+}
+
 TEST_F(BucketsApiTest, VersionsComeInPages) {
   EXPECT_EQ(put("a b", "1").status, 204);
   EXPECT_EQ(ask("PUT", "s3/buckets/photos/versioning", R"({"enabled":true})").status, 204);

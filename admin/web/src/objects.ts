@@ -1,5 +1,5 @@
 // Objects as the API lists them, and the deletion of many: a selection, a folder, or a whole bucket.
-import { ApiError, call, pagesOf, problemAfter, queryOf, unfinished } from "./api";
+import { call, pagesOf, problemAfter, queryOf, unfinished } from "./api";
 import type { Deed } from "./forms";
 import { countText, visible } from "./parts";
 
@@ -68,27 +68,17 @@ async function count(batches: AsyncGenerator<StoredObject[]>): Promise<number | 
 }
 
 function deleteBatch(bucket: string, batch: StoredObject[]): Promise<Outcome> {
-  // The version "null" can be replaced like an object, so it needs its ETag too.
-  const objects = batch.map(({ key, etag, version }) =>
-    (version ?? "null") === "null" && etag !== "" ? { key, version, etag } : { key, version },
-  );
+  // The version "null" can be replaced like an object, so it needs its ETag too. A delete marker has none.
+  const objects = batch.map(({ key, etag, version, is_marker }) => {
+    if ((version ?? "null") !== "null") return { key, version };
+    return is_marker === true ? { key, version, is_marker } : { key, version, etag };
+  });
   return call("POST", `${bucketPath(bucket)}/deletions`, { objects });
-}
-
-// A delete marker has no ETag. An upload that replaces it becomes the current object, so there must be none.
-async function deleteMarkerOnTop(bucket: string, marker: StoredObject): Promise<void> {
-  try {
-    await call("DELETE", objectPath(bucket, "objects", marker), undefined, { "If-None-Match": "*" });
-  } catch (error) {
-    const isReplaced = error instanceof ApiError && error.status === 412;
-    throw isReplaced ? unfinished("Nothing was deleted. The object was uploaded again after it was listed.") : error;
-  }
 }
 
 // Only the version "null" can have been replaced, and only a list of deletions compares its ETag.
 export async function deleteVersion(bucket: string, version: StoredObject): Promise<void> {
   if (version.version !== "null") return call("DELETE", objectPath(bucket, "objects", version));
-  if (version.is_marker === true && version.is_latest === true) return deleteMarkerOnTop(bucket, version);
   const [kept] = (await deleteBatch(bucket, [version])).kept;
   if (kept !== undefined) throw unfinished(`The version was not deleted. ${kept.message}`);
 }

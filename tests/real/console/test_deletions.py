@@ -95,7 +95,7 @@ def test_a_delete_marker_that_was_replaced_meanwhile_takes_no_object_along(conso
     browser.work("Delete")
     s3.put_object(Bucket="marked", Key="replaced", Body=b"unseen")
     browser.work(YES)
-    browser.complains("Nothing was deleted. The object was uploaded again after it was listed.")
+    browser.complains("The version was not deleted. It was replaced after it was listed.")
     assert s3.get_object(Bucket="marked", Key="replaced")["Body"].read() == b"unseen"
     browser.go_to("buckets/marked/object?key=plain")
     browser.work("Delete", YES)
