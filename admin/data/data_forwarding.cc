@@ -85,7 +85,7 @@ DataForwarding::DataForwarding(const DataForwardingParts& parts, Answer answer)
       tokens_(parts.clock, parts.scheduler, parts.random, parts.store),
       bodies_(parts.clock, parts.scheduler, parts.peers) {
   parts_.peers.on_forwarded(kDataCall, [this](NodeId from, const std::string& authorization,
-                                          PeerQuestions::Message question, Deadline deadline) {
+                                              PeerQuestions::Message question, Deadline deadline) {
     return serve(from, authorization, std::move(question), deadline);
   });
 }

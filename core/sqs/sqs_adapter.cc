@@ -192,7 +192,7 @@ sqs::Answer SqsAdapter::dispatch(const HttpRequest& request, const Asked& asked,
       asked.is_for_topics ? topics_->find_action(asked.action) : sqs::find_action(asked.action);
   if (action == nullptr) {
     return sqs::Refusal{sqs::ErrorType::invalid_action,
-                   "The action " + asked.action + " is not valid for this endpoint."};
+                        "The action " + asked.action + " is not valid for this endpoint."};
   }
   if (options_.refuses_other_accounts) TRY(sqs::refuse_other_accounts(members, request.raw_path));
   // Receives wait for messages besides.
@@ -253,8 +253,8 @@ HttpResponse SqsAdapter::refuse(bool is_json, const sqs::Refusal& refusal) const
 HttpResponse SqsAdapter::refusal(const HttpRequest& head, int status,
                                  std::string_view message) const {
   const sqs::ErrorType type = status == 503   ? sqs::ErrorType::service_unavailable
-                         : status == 403 ? sqs::ErrorType::access_denied
-                                         : sqs::ErrorType::method_not_allowed;
+                              : status == 403 ? sqs::ErrorType::access_denied
+                                              : sqs::ErrorType::method_not_allowed;
   HttpResponse response = refuse(speaks_json(head), {type, std::string(message)});
   response.status = status;
   if (status != 403) allow_pages({}, response);

@@ -31,7 +31,7 @@ Refusal being_changed(const Table& table) {
 }
 
 std::string table_json(const Context& context, const Table& table, const TableSize& size,
-                     std::string_view status, std::string_view member) {
+                       std::string_view status, std::string_view member) {
   json::object answer;
   answer.emplace(member, describe_table(table, context.options.region, status, size));
   return json::serialize(answer);
