@@ -29,23 +29,25 @@ keelson_lane(foreground 2
   real_few_rights:14 real_console_actions:14 real_events:13 real_runbooks:11 keelson_sim:9 real_console_orders:7
   real_access_secrets:30 real_access_browsers:20
   real_console_placement:7 real_s3_smoke:7 real_sqs_matrix:6 real_three_copies:6 real_runbooks_placement:25
-  real_operations_day:35)
+  real_operations_day:35 real_console_claims:27 real_console_first_tries:27 real_console_searches:24
+  real_console_deletions:23 real_console_https:9 real_console_menus:6 tools_report_pages:30)
 # These shrink or measure within a span of real time, or their writes delay every sync on the disk. They need the whole
 # lane, which is only empty at the start, so their times are overstated.
 keelson_lane(foreground 4 planted_bugs:100 keelson_bench:99 real_s3_large:98)
 keelson_lane(background 1
+  short_logs:29 node_test:150 scenarios_test:50 damage_table:29 posix_test:25 tools_gtest_clients:150
   package_archive:31 tools_command:22 tools_races:60 tools_report_by_test:30 tools_power_losses:10
   tools_known_causes:15 tools_before:10 tools_kept_baselines:2
   tools_gate_verdict:40 tools_lasting_failures:20 tools_repro_files:3 tools_needed_faults:20 tools_gtest_cluster:10
   scenarios_compose_web_shop:12 scenarios_compose_manual:12 scenarios_compose_failures:6
   proof:8 proof_of_logs:4 proof_traces:15 scenarios_programs_one_leader:8 scenarios_programs_balancers:75
-  guest:58 described_programs:52 package_library:51 linux_guests:41 state_test:27 properties_test:24
-  mutants_self_test:18 packaged_test:15 packaged_servers:15 ci:14 house_rules:13 tools_changed:8 scenarios_test:9 hermetic_self_test:8 described_stores:8
+  guest:58 described_programs:52 package_library:120 linux_guests:41 state_test:27 properties_test:24
+  mutants_self_test:18 packaged_test:15 packaged_servers:15 ci:14 house_rules:13 tools_changed:8 hermetic_self_test:8 described_stores:8
   scenarios_programs_workloads:15 scenarios_programs_antithesis:15 scenarios_programs_computing:35
   scenarios_aws_examples:20 scenarios_aws_scenario_files:6 scenarios_aws_aws_flag:2
   scenarios_aws_referee:8 scenarios_aws_verdict:10 scenarios_aws_reaching_it:6
   scenarios_programs_tactics:14 scenarios_programs_scripts:9 scenarios_programs_roles:2 scenarios_programs_etcd_grpc:1
-  described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:40 release_check:3
+  described_faults:7 storage_test:5 debugger:5 lint:4 placement_test:4 package_tutorial:140 release_check:3
   scenarios_programs_upgrade_examples:15
   scenarios_programs_generated_workloads:40 scenarios_programs_zookeeper:24 house_rules_self_test:2 hermetic:2)
 

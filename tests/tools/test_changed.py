@@ -12,6 +12,7 @@ FILES = {
     "CMakeLists.txt": """
         cmake_minimum_required(VERSION 3.25)
         project(small CXX)
+        option(KEELSON_QUICK "The preset sets it")
         set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
         include_directories(.)
         enable_testing()

@@ -6,7 +6,6 @@
 #include <set>
 
 #include "core/recovery/map_repair.h"
-#include "tests/support/campaign.h"
 
 namespace keelson::recovery {
 namespace {
@@ -121,10 +120,8 @@ class Disaster {
 };
 
 TEST(MapRepairPropertiesTest, ServedRowsStayReachableAndEveryMoveCanEnd) {
-  CaseSample sample(11);
   for (const unsigned lost_percent : {0, 30, 60}) {
     for (unsigned seed = 1; seed <= 2000; ++seed) {
-      if (sample.skips_next()) continue;
       Disaster disaster(seed, lost_percent);
       for (const Bytes& key : kRowKeys) {
         ASSERT_EQ(disaster.flaw_at(key), "") << lost_percent << "%, seed " << seed << ", " << key;
