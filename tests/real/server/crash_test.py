@@ -34,7 +34,9 @@ class Crash(RealTest):
             process.send_signal(number)
             self.assertEqual(process.wait(20), -number)
             self.assertIn(f"has crashed with {number.name}", self.children.log_of(number.name))
-            self.assertRegex(self.calls_in(number.name), r"keelson::Reactor::run.* at \S*net/reactor.cc:\d+")
+            # The signal may meet the reactor, or a fiber that is still serving the last probe.
+            calls = self.calls_in(number.name)
+            self.assertRegex(calls, r"keelson::(Reactor|Fiber)::run.* at \S*/(reactor|fiber).cc:\d+")
 
     def test_a_fault_of_another_thread_has_its_backtrace_too(self):
         process = self.start("cores", "--cores", "2")
