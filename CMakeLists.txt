@@ -29,7 +29,7 @@ option(KEELSON_FUZZ "Build the parsers' fuzzers (tests/fuzz), which wants Clang;
 option(KEELSON_COVERAGE "Count the lines of core that run, which wants GCC; see bench/tester/coverage" OFF)
 # Another compiler or level has other warnings, and they must not stop a user's build.
 set(is_our_build OFF)
-if(PROJECT_IS_TOP_LEVEL AND NOT KEELSON_LEVEL_OF_USER
+if(PROJECT_IS_TOP_LEVEL AND KEELSON_QUICK AND NOT KEELSON_LEVEL_OF_USER
    AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
   set(is_our_build ON)
 endif()
