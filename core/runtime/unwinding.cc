@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdlib>
 #include <exception>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <typeinfo>
@@ -82,8 +83,10 @@ void put_first(std::terminate_handler handler) {
   }
 }
 
-[[gnu::noinline]] void excuse_leaks(const void* stack_top) {
+[[gnu::noinline]] void excuse_leaks(std::initializer_list<const void*> roots,
+                                    const void* stack_top) {
   if (__lsan_ignore_object == nullptr) return;
+  for (const void* const root : roots) __lsan_ignore_object(root);
   __builtin_unwind_init();  // This saves the registers, which may hold the only pointers.
   excuse_stack(stack_top);
   asm volatile("");  // A tail call would give the saved registers up too early.
@@ -167,11 +170,9 @@ void Unwinding::on_terminate() {
 
 void Unwinding::abandon() {
   ++kills.abandoned_stacks;
-  // The captures are abandoned too. excuse_leaks() looks only at the stack.
-  void* volatile roots[] = {ExceptionState::of_thread().caught,
-                            new Task(std::move(Fiber::current()->body_))};
-  (void)roots;
-  excuse_leaks(Fiber::current()->stack_.sp);
+  // The captures are abandoned too. They and the caught exceptions are not on the stack.
+  const Task* const captures = new Task(std::move(Fiber::current()->body_));
+  excuse_leaks({captures, ExceptionState::of_thread().caught}, Fiber::current()->stack_.sp);
   leave();
 }
 
