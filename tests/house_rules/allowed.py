@@ -5,7 +5,6 @@ from collections import namedtuple
 Allowed = namedtuple("Allowed", "rule path text reason")  # An empty text excuses every line.
 
 ALLOWED = [
-    Allowed("include_form", "tests/package/example/released_system.cc", "", "the paths of an earlier release"),
     Allowed("named_path", "tests/tools/test_changed.py", "", "the paths are those of a small project that it makes"),
     Allowed("banned_name", "core/base/immutable.h", "shared_ptr", "a shared constant behaves as a value"),
     *[Allowed("banned_name", f"core/date/{name}", ".wall_", "this folder answers the others")

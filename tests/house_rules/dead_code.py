@@ -7,7 +7,7 @@ from typing import Any
 
 from cpp_source import statements, without_preprocessor
 
-LISTS_OF_PROMISES = [f"tools/package/{kind}_headers.txt" for kind in ("released", "moved", "public")]
+DOCUMENTED_HEADERS = "tools/package/public_headers.txt"
 PRODUCT = ["core", "admin", "sim", "net", "scenarios", "tools"]
 # A type comes before the name, which tells it from a constructor, a macro or a variable's initial value.
 DECLARATOR = re.compile(r"[^=(]*?[\w>*&][\s*&]+(?:[\w:<>]+::)?([a-z]\w*)\(")
@@ -20,7 +20,7 @@ def declared_in(tree: Any, path: str) -> Iterator[tuple[str, Any]]:
 
 
 def uncalled_function(tree: Any) -> Iterator[tuple[str, int, str]]:
-    promised = {word for path in LISTS_OF_PROMISES for word in tree.files.get(path, "").split()}
+    promised = set(tree.files.get(DOCUMENTED_HEADERS, "").split())
     declared = {path: list(declared_in(tree, path)) for path, _ in tree.cpp()}
     uses: Counter[str] = Counter(["tag_invoke"])  # Boost.JSON calls it.
     for path, functions in declared.items():

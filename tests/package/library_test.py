@@ -16,7 +16,6 @@ import tempfile
 import unittest
 
 from tests.package.compiler_settings import ENVIRONMENT, RARE_COLLECTIONS
-from tests.support import releases
 from tests.support.commands import run
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -61,36 +60,13 @@ class Library(unittest.TestCase):
         digest = self.digest_of_run(os.path.join(self.build, "bin", "keelson-sim"), "leader_probe")
         self.assertEqual(output_of(os.path.join(self.installed, "storm")), f"held {digest}\n")
 
-    def test_every_released_header_is_still_installed(self):
-        with open(os.path.join(ROOT, "tools", "package", "released_headers.txt"), encoding="ascii") as file:
-            released = [line.strip() for line in file if not line.startswith("#")]
-        self.assertEqual([path for path in released if not os.path.isfile(os.path.join(self.headers, path))], [])
+    def test_the_public_headers_compile_as_installed(self):
+        with open(os.path.join(ROOT, "tools", "package", "public_headers.txt"), encoding="ascii") as file:
+            public = [line.strip() for line in file if not line.startswith("#")]
         source = os.path.join(self.folder, "all_headers.cc")
         with open(source, "w", encoding="ascii") as file:
-            file.writelines(f'#include "{path}"\n' for path in released)
+            file.writelines(f'#include "{path}"\n' for path in public)
         self.check_syntax(source)
-
-    def test_the_list_of_released_headers_loses_none(self):
-        changes = releases.git("log", "--patch", "--format=", "--", "tools/package/released_headers.txt")
-        with open(os.path.join(ROOT, "tools", "package", "released_headers.txt"), encoding="ascii") as file:
-            listed = set(file.read().split())
-        ever_listed = {line[1:] for line in changes.splitlines() if line.startswith("+") and line.endswith(".h")}
-        self.assertGreater(len(ever_listed), 1100)
-        self.assertEqual(ever_listed - listed, set())
-
-    def test_the_documented_programs_of_each_release_still_compile(self):
-        sources = releases.files("tools/simulate/tutorial/*.cc", "tests/package/example/*.cc", "tools/guests/*.cc")
-        self.assertGreaterEqual(len(sources), 4)
-        for name, text in sources.items():
-            with self.subTest(name=name):
-                source = os.path.join(self.folder, "released.cc")
-                with open(source, "w", encoding="utf-8") as file:
-                    file.write(text)
-                self.check_syntax(source)
-
-    def test_a_system_with_the_fields_of_an_earlier_release_runs(self):
-        self.assertEqual(output_of(os.path.join(self.installed, "released_system")),
-                         "by hand: port 80\nchanged after reading: port 81\n")
 
     def fetch(self, target, *options):
         commit = output_of("git", "-c", "safe.directory=*", "-C", ROOT, "rev-parse", "HEAD").strip()

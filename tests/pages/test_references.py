@@ -128,9 +128,7 @@ def test_parts_of_the_storm():
     assert set(re.findall(r"`(\w+)`", "".join(described))) == {*parts, "upheavals", "one_workload"}
 
 
-def test_only_the_reference_promises_new_headers():
-    released, public = (set(re.findall(r"(?m)^[^#\n]+", read(f"tools/package/{name}_headers.txt")))
-                        for name in ("released", "public"))
+def test_the_headers_of_the_reference_are_installed():
+    public = set(re.findall(r"(?m)^[^#\n]+", read("tools/package/public_headers.txt")))
     listed = set(re.findall(r"`<?(\S+\.h)>?`", section("docs/testing/library-reference.md", "Headers")))
-    assert len(released) == 1400, "this list was closed with 0.7.0"
-    assert listed - released == public - released
+    assert listed and listed <= public

@@ -45,24 +45,10 @@ install(SCRIPT tools/package/install_headers.cmake COMPONENT development)
 install(DIRECTORY tools/gtest/tutorial DESTINATION ${CMAKE_INSTALL_DATADIR}/keelson COMPONENT development
         PATTERN build EXCLUDE)
 
-# keelson_moved_header(OLD NEW...): makes a header OLD that includes the others, for programs that were written for an
-# earlier release.
-function(keelson_moved_header old)
-  list(TRANSFORM ARGN REPLACE ".+" "#include \"\\0\"\n")
-  string(JOIN "" includes ${ARGN})
-  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/${old} CONTENT "#pragma once\n${includes}")
-endfunction()
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS tools/package/moved_headers.txt)
-file(STRINGS tools/package/moved_headers.txt moves REGEX "^[^#]")
-foreach(move ${moves})
-  string(REPLACE " " ";" move "${move}")
-  keelson_moved_header(${move})
-endforeach()
 # A test that is compiled by hand needs only two folders of headers: the root of the tree, and this one.
 file(REMOVE_RECURSE ${PROJECT_BINARY_DIR}/generated/keelson)
+file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/generated)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/tools/include/keelson ${PROJECT_BINARY_DIR}/generated/keelson SYMBOLIC)
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/admin/tls_network.h CONTENT
-     "#pragma once\n#include \"core/transport/tls_network.h\"\nnamespace keelson::admin { using raft::TlsNetwork; }\n")
 
 install(EXPORT keelson NAMESPACE keelson:: FILE keelson-targets.cmake DESTINATION ${KEELSON_PACKAGE}
         COMPONENT development)

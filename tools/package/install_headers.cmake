@@ -1,10 +1,6 @@
-# Installs the headers of public_headers.txt, released_headers.txt and moved_headers.txt, and those that they include.
+# Installs the headers of public_headers.txt, and those that they include.
 # install.cmake sets SOURCE, GENERATED and HEADERS.
 file(STRINGS ${SOURCE}/tools/package/public_headers.txt wanted REGEX "^[^#]")
-file(STRINGS ${SOURCE}/tools/package/released_headers.txt released REGEX "^[^#]")
-file(STRINGS ${SOURCE}/tools/package/moved_headers.txt moved REGEX "^[^#]")
-list(TRANSFORM moved REPLACE " .*" "")
-list(APPEND wanted ${released} ${moved})
 while(wanted)
   list(POP_BACK wanted header)
   if(DEFINED "seen_${header}" OR header MATCHES "\\.pb\\.h$")

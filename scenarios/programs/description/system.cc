@@ -1,4 +1,3 @@
-// Tested by tests/package/example/released_system.cc.
 #include "scenarios/programs/description/system.h"
 
 #include <algorithm>
