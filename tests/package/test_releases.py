@@ -20,8 +20,8 @@ def test_a_released_example_is_read(programs, tmp_path, name):
 
 
 @pytest.mark.parametrize("name", EXAMPLES)
-def test_a_released_example_is_still_at_its_path(name):
-    assert pathlib.Path(ROOT, name.partition(":")[2]).is_file()
+def test_a_released_example_is_where_a_repro_file_looks_for_it(name):
+    assert pathlib.Path(ROOT, "scenarios", "examples", name.rpartition("/")[2]).is_file()
 
 
 @pytest.mark.parametrize("program", ["keelson", "keelson-sim"])

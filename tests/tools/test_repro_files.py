@@ -49,6 +49,23 @@ def test_a_file_of_the_last_release_does_so_too(programs, tmp_path):
     CommandLine(programs, second)("replay", f"found/{repro.name}", expect=1)
 
 
+@pytest.mark.parametrize("named", ["scenarios/programs/my.toml", "TREE/scenarios/programs/my.toml"])
+@pytest.mark.parametrize("kept_in", ["app/found", "app/checks/stored", "copy/found"])
+def test_a_file_finds_an_example_that_it_names_by_its_old_path(programs, tmp_path, named, kept_in):
+    tree = tmp_path / "app"
+    (tree / "scenarios/programs").mkdir(parents=True)
+    (tree / "scenarios/programs/my.toml").write_text('[test]\ncommand = "false"\n')
+    CommandLine(programs, tree)("run", "--jobs", "1", "--out", "found", named.replace("TREE", str(tree)), expect=1)
+    text = next((tree / "found").glob("*.repro")).read_text()
+    (tree / "scenarios/programs").rename(tree / "scenarios/examples")
+    if kept_in.startswith("copy"):
+        tree.rename(tmp_path / "copy")
+    (tmp_path / kept_in).mkdir(parents=True, exist_ok=True)
+    (tmp_path / kept_in / "kept.repro").write_text(text)
+    replay = CommandLine(programs, tmp_path)("replay", f"{kept_in}/kept.repro", expect=1)
+    assert "the same failure as recorded" in replay.stdout
+
+
 def test_a_file_beside_its_folder_does_not_test_the_folder_above(programs, tmp_path):
     repro = record(programs, tmp_path / "app", COMMAND, "../found")
     for name in ("test.sh", "my.toml"):

@@ -23,7 +23,7 @@ namespace {
 using namespace std::chrono_literals;
 using scenarios::ThreadAtLine;
 
-// bench/races checks the lines that it names.
+// bench/tester/races checks the lines that it names.
 
 // What experiments have shown about one delay, while the others stayed as they were.
 struct Boundary {

@@ -222,7 +222,7 @@ std::string_view GoLines::path_at(std::size_t function, std::uint64_t address) c
   return files.empty() ? "" : path_of(function, value_at(files, address));
 }
 
-// bench/races measures the effect of this search.
+// bench/tester/races measures the effect of this search.
 bool is_go_statement(CodeFile& file, std::uint64_t place) {
   constexpr char kCall = '\xe8';
   if (!file.is_go() || !file.code_at(place).starts_with(kCall)) return false;

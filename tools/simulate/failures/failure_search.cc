@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_lasting_failures.py. bench/lasting measures it.
+// Tested by tests/tools/test_lasting_failures.py. bench/tester/lasting measures it.
 #include "tools/simulate/failures/failure_search.h"
 
 #include <algorithm>

@@ -170,7 +170,7 @@ void thin_out_test(WorkerTrials& trials) {
 
 constexpr std::size_t kLinesOfShortScript = 3;
 
-// bench/shrinking measures it.
+// bench/tester/shrinking measures it.
 
 // The score of a script is the number of these seeds that fail.
 constexpr std::uint64_t kFirstSeedOfTuning = 500'001;

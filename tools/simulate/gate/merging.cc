@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_campaigns.py. bench/campaign measures it.
+// Tested by tests/tools/test_campaigns.py. bench/tester/campaign measures it.
 #include "tools/simulate/gate/merging.h"
 
 #include <algorithm>
@@ -16,6 +16,7 @@ namespace {
 
 Result<GateReport> report_of_run(const std::string& text) {
   Result<Summary> summary = summary_from_json(text);
+  if (!summary && summary.error().code == ErrorCode::unsupported) return summary.error();
   if (!summary) return Error{ErrorCode::corrupt, "not the output of `gate --json` or `run --json`"};
   GateReport report;
   report.scenarios.push_back(*std::move(summary));

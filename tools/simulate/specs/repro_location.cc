@@ -44,6 +44,14 @@ std::vector<fs::path> possible_trees(fs::path folder, const fs::path& original) 
   return folders;
 }
 
+// A .repro file may name an example in scenarios/programs, where releases up to 0.12.0 had them.
+fs::path present_place(const fs::path& place) {
+  const fs::path folder = folder_of_file(place);
+  std::error_code ignored;
+  if (!folder.native().ends_with("/scenarios/programs") || fs::exists(place, ignored)) return place;
+  return folder.parent_path() / "examples" / place.filename();
+}
+
 std::vector<fs::path> places_in_trees(const fs::path& named, const std::vector<fs::path>& trees) {
   std::vector<fs::path> places;
   for (const fs::path& above : trees) {
@@ -63,12 +71,12 @@ std::vector<fs::path> places_in_trees(const fs::path& named, const std::vector<f
 std::vector<fs::path> places_of(const fs::path& named, const std::string& location,
                                 const fs::path& folder) {
   std::vector<fs::path> places;
-  const fs::path located = (folder / location).lexically_normal();
+  const fs::path located = present_place((folder / location).lexically_normal());
   if (const Result<std::string> text = files::read(located)) {
     // After a move into another checkout, the location can still lead to the first one.
     places = places_in_trees(named, possible_trees(folder, located));
     std::erase_if(places, [&](const fs::path& each) {
-      const auto own = files::read(each);
+      const auto own = files::read(present_place(each));
       return !own || *own != *text;
     });
     places.push_back(located);
@@ -77,6 +85,7 @@ std::vector<fs::path> places_of(const fs::path& named, const std::string& locati
                     std::back_inserter(places));
   places.push_back(named);
   places.push_back(folder / named.filename());
+  std::ranges::transform(places, places.begin(), present_place);
   return places;
 }
 

@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_hot_code.py. `bench/races --hot` measures it.
+// Tested by tests/tools/test_hot_code.py. `bench/tester/races --hot` measures it.
 #include "scenarios/programs/run/deployment/threads/fresh_starts.h"
 
 #include <algorithm>

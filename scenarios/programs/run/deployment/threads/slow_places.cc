@@ -1,4 +1,4 @@
-// Tested by tests/tools/test_places.py and test_races.py. bench/races measures it.
+// Tested by tests/tools/test_places.py and test_races.py. bench/tester/races measures it.
 #include "scenarios/programs/run/deployment/threads/slow_places.h"
 
 #include <fmt/format.h>
