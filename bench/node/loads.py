@@ -103,9 +103,8 @@ def run(options: argparse.Namespace, measure: Callable[[argparse.Namespace], tup
         return 1
     if options.json:
         with open(options.json, "w", encoding="utf-8") as file:
-            # The first two stand here as well for those who read what earlier releases wrote.
-            json.dump({"cores": machine["cores"], "load_average": machine["load_average"], "machine": machine,
-                       "seconds": options.seconds, "clients": options.clients, "results": results}, file, indent=1)
+            json.dump({"machine": machine, "seconds": options.seconds, "clients": options.clients, "results": results},
+                      file, indent=1)
             file.write("\n")
     return 0 if is_good else 1
 

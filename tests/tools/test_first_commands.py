@@ -148,8 +148,8 @@ def test_the_build_weighs_its_estimate_by_the_size_of_the_steps(took, jobs, elap
 
 def test_keelson_gate_has_the_storms_of_keelson_sim(programs):
     def storms_of(program):
-        reports = (run(programs / program, "run", name, "--json").stdout for name in ("replaced_leader", "aws_referee"))
+        report = run(programs / program, "run", "replaced_leader", "--json").stdout
         listed = [line for line in run(programs / program, "list").stdout.splitlines() if not line.startswith("aws_")]
-        return listed, [json.loads(report)["digest"] for report in reports]
+        return listed, json.loads(report)["digest"]
 
     assert storms_of("keelson-gate") == storms_of("keelson-sim")

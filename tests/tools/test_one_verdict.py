@@ -219,13 +219,13 @@ def test_a_run_that_reaches_its_limit_names_its_faults_and_last_lines(sim):
     assert "'stuck'" in text and "write_error on n1" in text and "trying again" in text
 
 
-def test_a_report_of_an_earlier_release_is_merged_and_accepted(sim):
-    path = Path(__file__).with_name("gate-0.8.0.json")
-    old, new = json.loads(path.read_text()), report_of(sim, "merge", path, expect=1)
-    for member in "failure_count", "kinds", "known":
-        assert new[member] == old[member]
-    assert "Added 2 lines" in sim("accept", path).stdout
-    assert report_of(sim, "merge", path, expect=None)["failures"] == []
+@pytest.mark.parametrize("writer, reader", [("gate", "merge"), ("gate", "accept"), ("run", "accept")])
+def test_a_report_without_a_ledger_is_refused_with_advice(sim, writer, reader):
+    report = report_of(sim, writer, "--seeds", "1", "--", "true", expect=None)
+    for summary in report.get("scenarios", [report]):
+        del summary["ledger"]
+    (sim.folder / "old.json").write_text(json.dumps(report))
+    assert "old.json: this report has no ledger" in sim(reader, "old.json", expect=2).stderr
 
 
 def test_the_manual_has_every_rule(sim):

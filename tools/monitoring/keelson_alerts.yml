@@ -85,11 +85,10 @@ groups:
           summary: "{{ $labels.peer }} is {{ $value }} entries behind in {{ $labels.group }} and does not catch up."
           runbook: docs/node/runbooks/replace-node.md
 
-      # Restarts and placement hand the lead over, which is no fault. Nodes before 0.10.0 do not count that.
+      # Restarts and placement hand the lead over, which is no fault.
       - alert: KeelsonLeadersChange
         expr: |
-          sum by (job, group) (increase(keelson_raft_elections_total[15m]) - increase(keelson_raft_handovers_total[15m])
-                               or increase(keelson_raft_elections_total[15m])) > 5
+          sum by (job, group) (increase(keelson_raft_elections_total[15m]) - increase(keelson_raft_handovers_total[15m])) > 5
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.group }} has had more than five elections in a quarter of an hour: look at its network and disks."

@@ -50,11 +50,10 @@ tests:
       - {series: 'keelson_raft_handovers_total{job="keelson", group="g0"}', values: 0+1x15}
       - {series: 'keelson_raft_elections_total{job="keelson", group="g1"}', values: 0+2x15}
       - {series: 'keelson_raft_handovers_total{job="keelson", group="g1"}', values: 0+1x15}
-      - {series: 'keelson_raft_elections_total{job="keelson", group="g2"}', values: 0+1x15}
     promql_expr_test:
       - expr: count by (group) (ALERTS{alertname="KeelsonLeadersChange"})
         eval_time: 15m
-        exp_samples: [{labels: '{group="g1"}', value: 1}, {labels: '{group="g2"}', value: 1}]
+        exp_samples: [{labels: '{group="g1"}', value: 1}]
 
   - name: Each fault of a machine is one alert, whichever cores have it.
     interval: 1m

@@ -26,7 +26,6 @@ Finding::Finding(std::string_view promise, std::string_view kind, std::string wo
 std::string Finding::where() const {
   if (origin == Origin::baseline) return "the baseline";
   if (origin == Origin::calibration) return "the calibration";
-  if (oracle.empty()) return "the report of an earlier release";  // It has only counted those.
   return fmt::format("{}seed {}", origin == Origin::extra_run ? "the extra " : "", seed);
 }
 

@@ -209,9 +209,6 @@ Ledger::Totals Ledger::totals() const {
     (finding.is_excused() ? totals.excused[rule] : totals.red) += finding.seeds;
     if (!finding.is_excused() || finding.origin != Origin::seed) continue;
     if (finding.has(Sign::ends_run) && finding.is_first) totals.ended += finding.seeds;
-    if (!finding.oracle.empty()) continue;  // An earlier release has counted it, without its runs.
-    for (const std::string& entry : finding.decision.entries)
-      totals.by_entry[entry] += finding.seeds;
   }
   std::uint64_t excused = 0;
   for (const auto& [rule, count] : totals.excused) excused += count;
@@ -230,7 +227,7 @@ void Ledger::count_seeds(Totals& totals) const {
       if (red == nullptr && !finding.is_excused()) red = &finding;
       has_bug |= accepts_bug(finding.decision.rule);
       // The evidence of each run counts the entries of a scenario file.
-      if (finding.decision.rule != Rule::accept && !finding.oracle.empty())
+      if (finding.decision.rule != Rule::accept)
         entries.insert(finding.decision.entries.begin(), finding.decision.entries.end());
     }
     for (const std::string& entry : entries) totals.by_entry[entry] += seeds;
@@ -242,8 +239,6 @@ void Ledger::count_seeds(Totals& totals) const {
     totals.by_kind[red->fingerprint] += seeds;
     if (red->fails_anyway) totals.failing_anyway += seeds;
   }
-  // A report of an earlier release does not say which tests have failed in the same seed.
-  totals.red_seeds = std::min(totals.red_seeds, totals.red);
 }
 
 const Finding* first_red(const std::vector<Finding>& findings) {

@@ -5,7 +5,6 @@ import io
 import json
 import re
 import shutil
-import struct
 import subprocess
 import tarfile
 
@@ -133,34 +132,6 @@ def test_a_layer_is_unpacked_once(project):
         if blob.read_bytes().startswith(b"\x1f\x8b"):
             blob.unlink()
     assert project.shell("cat /hello") == ["hello"]
-
-
-def as_old_index(archive):
-    """Returns the index of a layer as the cache layers-1 has it."""
-    def text(words):
-        return struct.pack("<I", len(words.encode())) + words.encode()
-
-    kinds = {tarfile.DIRTYPE: 0o40000, tarfile.SYMTYPE: 0o120000, tarfile.CHRTYPE: 0o20000}
-    entries = tarfile.open(fileobj=io.BytesIO(archive)).getmembers()
-    return struct.pack("<Q", len(entries)) + b"".join(
-        text("/" + each.name.strip("/"))
-        + struct.pack("<3IqQ", kinds.get(each.type, 0o100000) | each.mode, each.uid, each.gid, int(each.mtime),
-                      each.size)
-        + text(each.linkname) + b"\0" for each in entries)
-
-
-def test_the_cache_of_an_earlier_release_serves_until_the_image_is_supplied_again(project, tmp_path):
-    layer = Layer().text("/d/hello", "hello\n").device("/d/zero", 1, 5)
-    project.add_image(layer)
-    assert project.shell("echo /d/*") == ["/d/hello /d/zero"]
-    (tmp_path / "cache" / "layers-1").mkdir()
-    name = digest_of(layer.archive()).removeprefix("sha256:")
-    old = (tmp_path / "cache" / "layers-2" / name).rename(tmp_path / "cache" / "layers-1" / name)
-    (old / "index").write_bytes(as_old_index(layer.archive()))
-    shutil.rmtree(project.folder / "images")
-    assert project.shell("echo /d/*; cat /d/hello") == ["/d/hello", "hello"]
-    project.add_image(layer)
-    assert project.shell("echo /d/*") == ["/d/hello /d/zero"]
 
 
 def test_links_in_an_archive_stay_inside_the_image(project, tmp_path):

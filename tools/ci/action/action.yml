@@ -46,8 +46,6 @@ runs:
         done
         sha256sum --check --ignore-missing SHA256SUMS
         tar xzf keelson-sim-linux-x86_64.tar.gz
-        # The archives up to 0.9.0 lack this script.
-        [ -e keelson-sim/bin/keelson-before ] || cp "$GITHUB_ACTION_PATH/keelson-before" keelson-sim/bin
         echo "$PWD/keelson-sim/bin" >> "$GITHUB_PATH"
         keelson-sim/bin/keelson-sim doctor
     - name: gate

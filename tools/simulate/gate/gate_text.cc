@@ -164,7 +164,7 @@ std::string say_walks(const GateReport& report) {
 std::string say_simulated(const Summary& all, const GateReport& report) {
   const Summary whole = without_walk(all, report);
   const std::size_t scenarios = report.scenarios.size() - (walk_of(report) == nullptr ? 0 : 1);
-  // A scenario may cause its faults without a plan, and reports up to 0.9.0 lack their count.
+  // A scenario may cause its faults without a plan.
   const std::string faults = whole.planned_faults() == 0
                                  ? ""
                                  : ", with " + counted(whole.planned_faults(), "planned fault");
@@ -338,13 +338,11 @@ std::string say_problems(const std::vector<std::string>& problems) {
 std::string say_self_checks(const GateReport& report, const Summary& all) {
   std::uint64_t percent = 100;
   for (const Shard& each : report.shards) percent = std::min(percent, each.percent_run_twice);
-  // Reports up to 0.8.0 do not have their share.
-  const std::string share = percent == 100 ? "some" : fmt::format("{} %", percent);
   return fmt::format(
       "self-checks: a bug planted on purpose was {}; {} repeated, and must come out the same\n",
       report.canary.empty() ? "NOT found" : "found",
       all.seeds_run_once == 0 ? "every run is"
-                              : "every failure and " + share + " of other runs are");
+                              : fmt::format("every failure and {} % of other runs are", percent));
 }
 
 // After a pass it has at most 11 lines, which a newcomer understands without the manual.

@@ -42,7 +42,7 @@ MissedTurns missed_turns(const GateReport& report) {
   for (const Summary& each : report.scenarios) {
     if (each.seeds > 0) std::erase(missed.scenarios, each.scenario.name());
     const scenarios::Deck* const deck = deck_of_mix(each);
-    if (deck == nullptr || each.parts.empty()) continue;  // Reports up to 0.8.0 have no parts.
+    if (deck == nullptr || each.parts.empty()) continue;  // Without a run, it is missed whole.
     for (const std::string& part : deck->parts) {
       if (!each.parts.contains(part)) missed.parts.push_back(part);
     }

@@ -1,4 +1,4 @@
-// A report has the ledger itself, and the views of it that releases have promised.
+// A report has the ledger itself, and the views of it that the manual shows.
 #pragma once
 
 #include <boost/json/fwd.hpp>
@@ -14,8 +14,7 @@ void add_ledger(boost::json::object& report, const scenarios::Ledger& ledger);
 // Converts a report's number of seconds, and cuts it to what fits. It throws as Boost.JSON does.
 std::int64_t nanoseconds_in(const boost::json::value& seconds);
 
-// A report of 0.8.0 or before has only the views, from which this makes a ledger.
-// It throws as Boost.JSON does. Errors: corrupt.
+// It throws as Boost.JSON does. Errors: corrupt, unsupported (the report has no ledger).
 Result<scenarios::Ledger> ledger_of_report(const boost::json::object& report);
 
 }  // namespace keelson::simulate

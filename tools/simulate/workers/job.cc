@@ -60,7 +60,7 @@ constexpr JsonForm<scenarios::Reach> kReachForm{
 
 void list_job(JsonMembers& members, Job& job) {
   const json::object* const in = members.in();
-  // With --program, the other side may be of 0.7.0 or before, and know only the name.
+  // The name is enough for a built-in scenario. A described one has its `spec` too.
   members.derived("scenario", [&] { return job.scenario.name(); });
   if (in != nullptr && !in->contains("spec"))
     job.scenario = spec_named(in->at("scenario").as_string());

@@ -76,16 +76,6 @@ void list_timed_failure(JsonMembers& members, scenarios::Failure& failure) {
   members.required("at_ns", failure.at.ns);
 }
 
-// A worker of 0.8.0 or before has read the list of known failures itself.
-void add_known_of_earlier_worker(const json::object& in, Outcome& outcome) {
-  if (in.contains("found") || !in.contains("known")) return;
-  for (const auto& entry : in.at("known").as_object()) {
-    scenarios::Finding& met = outcome.found.emplace_back();
-    met.fingerprint = entry.key();
-    met.decision = decide(met, {.list = {{met.fingerprint}}});
-  }
-}
-
 void list_outcome(JsonMembers& members, Outcome& outcome) {
   members.required("seed", outcome.seed);
   members.required("digest", outcome.digest);
@@ -104,8 +94,6 @@ void list_outcome(JsonMembers& members, Outcome& outcome) {
   members.added("script_record", outcome.script);
   members.added("played", outcome.played);
   members.added("lines", outcome.lines);
-  // A worker of 0.5.0 or before gives only the wall time.
-  if (members.in() != nullptr) outcome.processor_ns = outcome.wall_ns;
   members.added("processor_ns", outcome.processor_ns);
   members.added("command", outcome.findings, kFindingsForm);
   members.added("values", outcome.values);
@@ -119,9 +107,6 @@ void list_outcome(JsonMembers& members, Outcome& outcome) {
   members.only_if(outcome.blame != Blame::unknown, "blame", outcome.blame);
   members.added("found", outcome.found);
   members.added("diagnoses", outcome.diagnoses);
-  // Up to 0.8.0, a front reads `build` only beside this.
-  members.derived("known", [] { return json::object(); });
-  if (members.in() != nullptr) add_known_of_earlier_worker(*members.in(), outcome);
   members.if_set("line_coverage", outcome.line_coverage, kLineCoverageForm);
   members.added("build", outcome.build);
   members.only_if(!outcome.build.empty(), "parts", outcome.parts);

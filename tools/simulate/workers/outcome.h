@@ -102,7 +102,7 @@ struct Outcome {
 };
 
 // Returns `found`, with the scenario and the seed. A failure that no recorder has seen is added:
-// that of a scenario in C++, of a dead worker, or of a worker of an earlier release.
+// that of a scenario in C++, or of a dead worker.
 std::vector<scenarios::Finding> findings_of(const Outcome& outcome);
 // True if the run has failed, but only as its baseline does.
 bool fails_anyway(const Outcome& outcome);

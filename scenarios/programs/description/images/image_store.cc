@@ -117,10 +117,7 @@ Result<std::string> ImageStore::fetch(const std::string& name, const Reference& 
   }
   if (const std::optional<EngineImage> held = find_in_engines(name)) {
     const std::string key = held->engine + "\n" + held->id;
-    // The engine supplies again what the layers of an earlier release lack.
-    if (auto config = recall(key); config && has_all_layers(settings_.cache, *config)) {
-      return *std::move(config);
-    }
+    if (auto config = recall(key)) return *std::move(config);
     const ScratchFolder scratch(settings_.cache);
     TRY(save_from_engine(*held, name, scratch.path() / "saved.tar"));
     return remember(key, unpack_only_image(scratch.path() / "saved.tar", scratch.path()));
@@ -206,12 +203,7 @@ Path ImageStore::note_path(const std::string& key) const {
 
 std::optional<std::string> ImageStore::recall(const std::string& key) const {
   Result<std::string> text = read_file(note_path(key), kMaxJsonBytes);
-  if (!text) return std::nullopt;
-  const Result<ImageConfig> config = parse_config(*text);
-  const auto is_stored = [&](const std::string& layer) {
-    return has_layer(settings_.cache, layer) || has_old_layer(settings_.cache, layer);
-  };
-  if (!config || !std::ranges::all_of(config->layers, is_stored)) return std::nullopt;
+  if (!text || !has_all_layers(settings_.cache, *text)) return std::nullopt;
   return *std::move(text);
 }
 

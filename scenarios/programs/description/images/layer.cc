@@ -28,26 +28,10 @@ constexpr std::string_view kDigestPrefix = "sha256:";
 constexpr std::string_view kWhiteout = ".wh.";
 constexpr std::string_view kOpaque = ".wh..wh..opq";
 constexpr std::string_view kLayers = "layers-2";
-constexpr std::string_view kOldLayers = "layers-1";
 
-Path layer_folder(const Path& cache, std::string_view layers, const std::string& digest) {
+Path layer_folder(const Path& cache, const std::string& digest) {
   CHECK(is_digest(digest));
-  return cache / layers / digest.substr(kDigestPrefix.size());
-}
-
-bool unpack_old_index(BytesView index, std::vector<TarEntry>& entries) {
-  std::uint64_t count = 0;
-  if (!take_packed(index, count)) return false;
-  for (; count > 0; --count) {
-    TarEntry& entry = entries.emplace_back();
-    if (!take_packed(index, entry.path, entry.mode, entry.user, entry.group, entry.modified,
-                     entry.size, entry.target, entry.is_hard_link)) {
-      return false;
-    }
-    // A device without its number is left out, as it was then.
-    if (S_ISCHR(entry.mode) || S_ISBLK(entry.mode)) entry.mode = 0;
-  }
-  return index.empty();
+  return cache / kLayers / digest.substr(kDigestPrefix.size());
 }
 
 Error too_large() {
@@ -187,17 +171,13 @@ bool is_digest(std::string_view text) {
 }
 
 bool has_layer(const Path& cache, const std::string& digest) {
-  return is_file(layer_folder(cache, kLayers, digest) / "index");
-}
-
-bool has_old_layer(const Path& cache, const std::string& digest) {
-  return is_file(layer_folder(cache, kOldLayers, digest) / "index");
+  return is_file(layer_folder(cache, digest) / "index");
 }
 
 Result<void> unpack_layer(const Path& cache, const std::string& digest, ByteSource compressed,
                           ImageBudget budget) {
   constexpr std::uint64_t kBytesPerHeader = 2048;  // With padding, and a long name.
-  const Path folder = layer_folder(cache, kLayers, digest);
+  const Path folder = layer_folder(cache, digest);
   const ScratchFolder scratch(folder.parent_path());
   TRY(const ByteSource plain, TarReader::decompress(std::move(compressed)));
   api::Digests digests({api::DigestKind::sha256});
@@ -222,13 +202,10 @@ Result<void> unpack_layer(const Path& cache, const std::string& digest, ByteSour
 
 Result<void> apply_layer(const Path& cache, const std::string& digest, FileTree& files,
                          ImageBudget& budget) {
-  const bool is_old = !has_layer(cache, digest) && has_old_layer(cache, digest);
-  const Path folder = layer_folder(cache, is_old ? kOldLayers : kLayers, digest);
+  const Path folder = layer_folder(cache, digest);
   TRY(const std::string index, read_file(folder / "index", std::uint64_t{1} << 30));
   std::vector<TarEntry> entries;
-  if (!(is_old ? unpack_old_index(index, entries) : unpack(index, entries))) {
-    return invalid(folder.string() + " is damaged: remove it");
-  }
+  if (!unpack(index, entries)) return invalid(folder.string() + " is damaged: remove it");
   apply_whiteouts(entries, files);
   for (std::size_t i = 0; i < entries.size(); ++i) {
     TRY(spend(entries[i], budget));

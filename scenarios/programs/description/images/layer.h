@@ -3,8 +3,6 @@
 //   layers-2/DIGEST/index   the entries of the layer's archive, packed (core/base/packed.h)
 //   layers-2/DIGEST/N       the bytes of the entry number N, if it is a regular file
 //
-// Earlier releases wrote layers-1, whose index has no device numbers and no extended attributes.
-//
 // No name from an archive becomes a name on this computer, so an archive cannot write outside the
 // cache. Owners and modes are only in the index, so any user can unpack any image.
 #pragma once
@@ -28,8 +26,6 @@ bool is_digest(std::string_view text);
 
 // `digest` is that of the layer's archive without compression. REQUIRES: is_digest(digest).
 bool has_layer(const Path& cache, const std::string& digest);
-// True if an earlier release has stored it. apply_layer() takes that copy when there is no other.
-bool has_old_layer(const Path& cache, const std::string& digest);
 // Stores the layer, unless it exceeds the budget or has another digest.
 Result<void> unpack_layer(const Path& cache, const std::string& digest, ByteSource compressed,
                           ImageBudget budget);

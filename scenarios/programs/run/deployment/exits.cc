@@ -212,8 +212,7 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
   finding.note(Sign::exit);
   finding.note(Sign::after_fault, exit.follows_fault);
   finding.note(Sign::restart_policy, exit.service.has_restart_policy());
-  // The sign goes, because `merge` of 0.11.0 would take it for an excuse.
-  if (!finding.has(Sign::restart_policy) && finding.signs.erase(Sign::disturbed) > 0) {
+  if (!finding.has(Sign::restart_policy) && finding.has(Sign::disturbed)) {
     add_to_message(finding,
                    "\n  Its machine was just paused or slow, or its clock has jumped. If it exits "
                    "on purpose then, set `restart`.");
