@@ -70,8 +70,6 @@ class Policy {
   bool has_denials() const;
   // Whether it allows something to everyone, from everywhere.
   bool is_public() const;
-  // Whether a decision may need facts about the tags of an object.
-  bool asks_for_tags() const { return asks_for(keys::kObjectTags); }
   // True if a condition has a key of one of these groups.
   bool asks_for(KeyGroups groups) const;
   // True if an Allow names buckets or topics that may send, by their service or as its source.

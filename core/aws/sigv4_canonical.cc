@@ -113,27 +113,10 @@ std::string canonical_query(const std::vector<QueryParameter>& parameters) {
   return out;
 }
 
-std::string canonical_headers(const HttpHeaders& headers, const std::vector<std::string>& names) {
-  return header_lines(headers, join_names(names));
-}
-
 std::string join_names(const std::vector<std::string>& names) {
   std::string out;
   for (const std::string& name : names) out.append(out.empty() ? 0 : 1, ';').append(name);
   return out;
-}
-
-std::string signature_of(const Canonical& canonical, std::string_view amz_date,
-                         std::string_view scope, const Bytes& key) {
-  HmacSha256 keyed(key);
-  return signature_of(canonical, amz_date, scope, keyed);
-}
-
-std::string signature_of(const Canonical& canonical, std::string_view amz_date,
-                         std::string_view scope, HmacSha256& key) {
-  return sign_lines({canonical.method, canonical.path, canonical.query, canonical.headers,
-                     canonical.signed_headers, canonical.payload_hash},
-                    amz_date, scope, key);
 }
 
 std::string signature_of_parts(const SignedParts& parts, std::string_view amz_date,

@@ -24,26 +24,11 @@ struct SignedParts {
   std::string_view payload_hash;
 };
 
-// The same parts, with the headers as canonical_headers() gives them.
-struct Canonical {
-  std::string_view method;
-  std::string path;
-  std::string query;
-  std::string headers;
-  std::string signed_headers;
-  std::string payload_hash;
-};
-
 std::string canonical_query(const std::vector<QueryParameter>& parameters);
-std::string canonical_headers(const HttpHeaders& headers, const std::vector<std::string>& names);
 // "host;x-amz-date".
 std::string join_names(const std::vector<std::string>& names);
 
 // In hex. `amz_date` is "20130524T000000Z", `scope` "20130524/us-east-1/s3/aws4_request".
-std::string signature_of(const Canonical& canonical, std::string_view amz_date,
-                         std::string_view scope, const Bytes& key);
-std::string signature_of(const Canonical& canonical, std::string_view amz_date,
-                         std::string_view scope, HmacSha256& key);
 std::string signature_of_parts(const SignedParts& parts, std::string_view amz_date,
                                std::string_view scope, HmacSha256& key);
 

@@ -141,39 +141,4 @@ inline bool take_varint(BytesView& rest, std::uint64_t& value) {
 std::optional<ReadField> take_field(BytesView& rest);
 std::optional<std::uint64_t> take_varint(BytesView& rest);
 
-// For programs that were written for earlier releases.
-inline void append_varint(Bytes& out, std::uint64_t value) {
-  FieldWriter(out).varint(value);
-}
-inline void append_number(Bytes& out, int field, std::uint64_t value) {
-  FieldWriter(out).number(field, value);
-}
-inline void append_octets(Bytes& out, int field, BytesView octets) {
-  FieldWriter(out).octets(field, octets);
-}
-inline void append_present(Bytes& out, int field, BytesView octets) {
-  FieldWriter(out).octets(field, octets, true);
-}
-inline void begin_message(Bytes& out, int field, std::size_t size) {
-  FieldWriter(out).begin_message(field, size);
-}
-inline std::size_t size_of_varint(std::uint64_t value) {
-  FieldWriter counted;
-  counted.varint(value);
-  return counted.size();
-}
-inline std::size_t size_of_number(int field, std::uint64_t value) {
-  FieldWriter counted;
-  counted.number(field, value);
-  return counted.size();
-}
-inline std::size_t size_of_present(int field, std::size_t size) {
-  FieldWriter counted;
-  counted.begin_message(field, size);
-  return counted.size() + size;
-}
-inline std::size_t size_of_octets(int field, std::size_t size) {
-  return size == 0 ? 0 : size_of_present(field, size);
-}
-
 }  // namespace keelson::protobuf

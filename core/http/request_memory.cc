@@ -86,11 +86,6 @@ bool RequestMemory::Account::admit_streamed_body(const HttpRequest& /*head*/,
   return memory_.admit(*body_, std::min(size.value_or(UINT64_MAX), kStreamedChunkBytes));
 }
 
-bool RequestMemory::Account::admit_whole_body(std::optional<std::uint64_t> /*size*/,
-                                              std::uint64_t bytes_received) {
-  return memory_.admit(*body_, kCopiesOfData * bytes_received);
-}
-
 bool RequestMemory::admit_body(std::size_t bytes) {
   return bytes <= kSmallBytes || admit_last_chunk(kCopiesOfData * bytes);
 }

@@ -56,10 +56,8 @@ class RequestMemory {
     void begin_request(const HttpHandler& handler) {
       if (pools_->handler != &handler) use_pools(memory_.pools_of(&handler));
     }
-    // These two are for servers without a ClientBuffer. They count only what has arrived, or the
-    // next chunk of a streamed body.
+    // For servers without a ClientBuffer. It counts only the next chunk of the body.
     bool admit_streamed_body(const HttpRequest& head, std::optional<std::uint64_t> size);
-    bool admit_whole_body(std::optional<std::uint64_t> size, std::uint64_t bytes_received);
     // Comes before the handler parses a whole body. Each turn of the loop admits only a few MiB.
     bool admit_to_handler(const HttpRequest& request) {
       return request.body.empty() || admit_to_parser(request);

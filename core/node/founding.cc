@@ -34,25 +34,6 @@ std::vector<NodeId> with_callers(std::vector<NodeId> peers, const CallingMembers
 
 }  // namespace
 
-std::optional<ClusterIdentity> cluster_of_most(const std::set<NodeId>& nodes,
-                                               const std::map<NodeId, ClusterIdentity>& foreign) {
-  std::map<ClusterIdentity, std::size_t> counts;
-  for (const auto& [id, cluster] : foreign) counts[cluster] += nodes.count(id);
-  for (const auto& [cluster, count] : counts) {
-    if (2 * count > nodes.size()) return cluster;
-  }
-  return std::nullopt;
-}
-
-Error directory_is_foreign(const std::string& cluster_id, ClusterIdentity ours,
-                           ClusterIdentity theirs) {
-  return {ErrorCode::invalid_argument,
-          fmt::format("data-dir: the data directory is of another cluster that is called '{}', "
-                      "too: its identity is {}, and that of the peers is {}; give the node its own "
-                      "directory, or an empty one",
-                      cluster_id, to_string(ours), to_string(theirs))};
-}
-
 Founding::Founding(Env& env, kv::PeerCaller& peers, NodeId self, Incarnation incarnation,
                    Founders founders)
     : env_(env), peers_(peers), self_(self), incarnation_(incarnation),

@@ -46,15 +46,6 @@ using Founders = std::map<NodeId, Incarnation>;
 // While a file of this name is in its data directory, a node may bootstrap.
 inline constexpr const char* kBootstrapRequest = "BOOTSTRAP";
 
-// Returns the other cluster that most of the nodes were found in, if there is one. The node itself
-// uses neither this nor directory_is_foreign(): a head count does not say where the data is.
-std::optional<ClusterIdentity> cluster_of_most(const std::set<NodeId>& nodes,
-                                               const std::map<NodeId, ClusterIdentity>& foreign);
-
-// The error for a data directory of another cluster, as its operator reads it.
-Error directory_is_foreign(const std::string& cluster_id, ClusterIdentity ours,
-                           ClusterIdentity theirs);
-
 // How a new data directory hears of members that are not among its configured peers.
 struct CallingMembers {
   Duration wait = {};  // How long to listen before a bootstrap.

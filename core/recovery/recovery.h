@@ -110,11 +110,7 @@ class Recovery {
                                          const std::set<NodeId>& lost_machines, Deadline deadline) {
     return run({groups, lost_machines}, deadline);
   }
-  // These two only do what the nodes may do unasked.
-  Result<std::vector<Recovered>> recover_without_loss(const std::set<GroupId>& groups,
-                                                      Deadline deadline) {
-    return resume(groups, {}, deadline);
-  }
+  // Does only what the nodes may do unasked.
   Result<std::vector<Recovered>> resume(const std::set<GroupId>& groups,
                                         const std::set<NodeId>& absent, Deadline deadline) {
     return run({groups, absent, /*is_unasked=*/true}, deadline);

@@ -5,33 +5,12 @@
 
 #include <algorithm>
 #include <set>
-#include <sstream>
 #include <utility>
 
-#include "core/base/number.h"
 #include "scenarios/base/scenario.h"
 #include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
-
-namespace {
-
-constexpr std::string_view kPrefix = "contradiction: ";
-constexpr const char* kUnknownServer = "?";
-
-// Reads "2.2991s", which a colon may follow.
-std::optional<sim::TrueTime> time_in(const std::string& word) {
-  constexpr std::size_t kDigits = 9;
-  const std::size_t point = word.find('.');
-  const std::size_t end = word.find('s');
-  if (end == std::string::npos || point > end || end - point - 1 > kDigits) return std::nullopt;
-  std::string fraction = word.substr(point + 1, end - point - 1);
-  fraction.resize(kDigits, '0');
-  const auto ns = parse_number<std::int64_t>(word.substr(0, point) + fraction);
-  return ns ? std::optional(sim::TrueTime{*ns}) : std::nullopt;
-}
-
-}  // namespace
 
 void fail_with_contradiction(RunContext& context, std::string_view promise, std::string_view kind,
                              std::string message, const Contradiction& operations) {
@@ -46,23 +25,10 @@ void fail_with_contradiction(RunContext& context, std::string_view promise, std:
   }
 }
 
-std::string to_note(const ContradictingOperation& operation) {
-  return fmt::format("{}{} asked {} from {} to {}: {}", kPrefix, operation.client,
-                     operation.server.empty() ? kUnknownServer : operation.server,
-                     say(operation.called), say(operation.returned), operation.label);
-}
-
-std::optional<ContradictingOperation> contradiction_in(std::string_view note) {
-  if (!note.starts_with(kPrefix)) return std::nullopt;
-  std::istringstream words{std::string(note.substr(kPrefix.size()))};
-  std::string client, server, called, returned, skipped, label;
-  words >> client >> skipped >> server >> skipped >> called >> skipped >> returned >> std::ws;
-  std::getline(words, label);
-  const auto begin = time_in(called);
-  const auto end = time_in(returned);
-  if (!begin || !end) return std::nullopt;
-  return ContradictingOperation{client, server == kUnknownServer ? "" : server, *begin, *end,
-                                label};
+std::string sentence_of(const ContradictingOperation& operation) {
+  return fmt::format("contradiction: {} asked {} from {} to {}: {}", operation.client,
+                     operation.server.empty() ? "?" : operation.server, say(operation.called),
+                     say(operation.returned), operation.label);
 }
 
 std::string say_in_order(Contradiction operations) {

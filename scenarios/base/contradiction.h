@@ -4,7 +4,6 @@
 //   contradiction: clients asked n1 from 2.2991s to 2.300s: n1 acknowledged `x = 17`
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,12 +30,8 @@ using Contradiction = std::vector<ContradictingOperation>;
 void fail_with_contradiction(RunContext& context, std::string_view promise, std::string_view kind,
                              std::string message, const Contradiction& operations);
 
-std::string to_note(const ContradictingOperation& operation);
-inline std::string sentence_of(const ContradictingOperation& operation) {
-  return to_note(operation);
-}
-// Reads the line of a stored trace. Returns nothing for any other line.
-std::optional<ContradictingOperation> contradiction_in(std::string_view note);
+// Returns its line in the trace.
+std::string sentence_of(const ContradictingOperation& operation);
 
 // Returns "n1 acknowledged `x = 17` at 2.300 s; at 2.500 s a read from n1 found nothing".
 std::string say_in_order(Contradiction operations);

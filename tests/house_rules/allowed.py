@@ -26,7 +26,6 @@ ALLOWED = [
     Allowed("dropped_failure", "tools/simulate/workers/test_worker.cc", "failure.reset",
             "a skipped test has not failed, and its verdict is vacuous"),
     Allowed("machine_path", "scenarios/programs/command/suite/built_files.cc", "tmp", "a folder of the simulated machine"),
-    Allowed("dropped_failure", "tools/simulate/reports/ledger_json.cc", "= rule", "an earlier release has decided that"),
     *[Allowed("mutable_static", "tools/simulate/" + path, text, reason) for path, text, reason in [
         ("crashes/crashes.cc", "", "what a signal's handler can reach"),
         ("crashes/watchdog.cc", "state", "the same"),
@@ -126,8 +125,6 @@ ALLOWED = [
     Allowed("macros", "tests/sim/posix/guest.h", "EXPECT", "a program for Linux has neither CHECK nor GoogleTest"),
     Allowed("heavy_header", "core/aws/json_members_impl.h", "boost/json.hpp",
             "the functions of a template, for the two .cc files that instantiate it"),
-    Allowed("header_shape", "core/s3/former_names.h", "using namespace s3;",
-            "programs of earlier releases know all of it without the namespace"),
     Allowed("machine_path", "scenarios/programs/description/compose/emulators.cc", "tmp",
             "LocalStack keeps its state there, inside its container."),
     *(Allowed("macros", "core/base/toml.h", f"TOML_{name}", "toml++ is configured by macros")

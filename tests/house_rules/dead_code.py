@@ -29,4 +29,4 @@ def uncalled_function(tree: Any) -> Iterator[tuple[str, int, str]]:
     for path, _ in tree.cpp(PRODUCT, endings=(".h",)):
         for name, statement in [] if path in promised else declared[path]:
             if uses[name] == 0 and not re.search(r"\boverride\b", statement.text):
-                yield path, statement.line, f"{name} has no caller, and no release has promised it; delete it"
+                yield path, statement.line, f"{name} has no caller, and the manual does not show it; delete it"

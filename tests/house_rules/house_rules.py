@@ -18,7 +18,7 @@ from allowed import ALLOWED
 from cpp_source import comments, statements, types_of, without_preprocessor
 from dead_code import uncalled_function
 from source_tree import CODE_FOLDERS, Tree, is_in
-from tester_rules import dropped_failure, engine_layers, read_sentence, scenario_name, stored_mark, stream_name
+from tester_rules import dropped_failure, engine_layers, scenario_name, stored_mark, stream_name
 from wording import replaced_words
 
 Breach = namedtuple("Breach", "path line rule message")
@@ -545,7 +545,7 @@ RULES = [
     include_direction, include_cycle, include_form, heavy_header, wrapped_library, outside_header,
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
     sizes, function_size, check_density, top_level, folder_size, readme, machine_path, wording,
-    dropped_failure, engine_layers, read_sentence, scenario_name, stored_mark, stream_name, uncalled_function,
+    dropped_failure, engine_layers, scenario_name, stored_mark, stream_name, uncalled_function,
     job_batch,
 ]
 

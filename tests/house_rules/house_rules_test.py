@@ -50,7 +50,6 @@ OFFENDERS = [
     ("stored_mark", "tests/regressions/a.repro", "keelson-repro 1\n#+ reaches: raft: a path\n", 2),
     ("stored_mark", "tests/regressions/a.repro", "keelson-repro 1\n#+ must reach: raft: no such path\n", 2),
     ("mutable_static", "tools/simulate/runs/a.cc", "static int count;\n", 1),
-    ("read_sentence", "scenarios/programs/run/a.cc", "bool f() { return is_lag(a); }\n", 1),
     ("stream_name", "scenarios/programs/run/a.cc", 'auto f() { return g("plan/slot/1"); }\n', 1),
     ("stream_name", "tools/show/a.cc", 'bool f() { return stream.starts_with("net/"); }\n', 1),
     ("scenario_name", "tools/simulate/gate/a.cc", "auto f() { return file_of_scenario(a); }\n", 1),

@@ -20,15 +20,9 @@ STREAM_NAME = re.compile(r'"(plan|given|preempt|preemption|places|nemesis)/'
 KNOW_THE_FORM = ["scenarios/base/fault_selection", "scenarios/programs/run/scenario_file",
                  ENGINE + "specs/scenario_name"]
 FORM_OF_NAME = re.compile(r'\b(file_of_scenario|selection_in|suffix_of)\(|"\+(faults|with|antithesis)|"command --')
-# A name comes in with a .repro file, an argument, a stored report, or the job of an earlier release.
+# A name comes in with a .repro file, an argument, a stored report, or a worker's job.
 GET_NAMES = [ENGINE + stem for stem in ("specs/scenario_name", "specs/repro_location", "runs/scenario_flags",
                                         "reports/summary", "workers/job")]
-
-# These released functions take our own sentences apart.
-RELEASED_READER = re.compile(r"\b(is_lag|with_times|contradiction_in)\(")
-DEFINE_READERS = ["scenarios/base/contradiction", "scenarios/programs/protocols/base/store",
-                  "scenarios/programs/protocols/base/timed_operations",
-                  "scenarios/programs/protocols/base/released_with_times"]
 
 # These take a failure back, or decide about one without the table of excuses.
 DROPS_FAILURE = re.compile(
@@ -69,10 +63,6 @@ def stream_name(tree: Any) -> Breaches:
 def scenario_name(tree: Any) -> Breaches:
     yield from matches(tree, FORM_OF_NAME, KNOW_THE_FORM, "use the fields of ScenarioSpec")
     yield from matches(tree, re.compile(r"\bspec_named\("), GET_NAMES, "pass the ScenarioSpec, and not its name")
-
-
-def read_sentence(tree: Any) -> Breaches:
-    return matches(tree, RELEASED_READER, DEFINE_READERS, "this is kept for released programs; read a field")
 
 
 def stored_mark(tree: Any) -> Breaches:

@@ -7,7 +7,6 @@
 
 #include "scenarios/base/run.h"
 #include "scenarios/node/storms/catalogue.h"
-#include "scenarios/node/storms/released_names.h"
 #include "scenarios/node/storms/user/user_storm.h"
 
 namespace keelson::scenarios {
@@ -230,19 +229,9 @@ TEST(ScriptTest, ClientsPauseInAStormWithManyEvents) {
   EXPECT_LT(entries_of_run(true), entries_of_run(false) * 3 / 4);
 }
 
-TEST(ScriptTest, ReleasedFunctionsFindTheirRows) {
+TEST(ScriptTest, NoTwoScenariosHaveOneName) {
   std::set<std::string_view> names;
   for (const Scenario& scenario : all_scenarios()) EXPECT_TRUE(names.insert(scenario.name).second);
-  const std::pair<std::vector<Scenario>, std::size_t> lists[] = {
-      {storms(), 10},         {disk_storms(), 9},   {membership_storms(), 7},
-      {shard_storms(), 2},    {growth_storms(), 8}, {transaction_storms(), 3},
-      {dynamodb_storms(), 6}, {s3_storms(), 4},     {sqs_storms(), 3}};
-  for (const auto& [list, size] : lists) EXPECT_EQ(list.size(), size);
-  for (const auto released : {admin_storm, bootstrap_storm, deleted_space, event_storm,
-                              foreign_directory, full_disks, lost_disks, lost_majority, lost_writes,
-                              probe_bounds, s3_upgrade, wandering_groups, without_leader}) {
-    EXPECT_EQ(names.erase(released().name), 1U);
-  }
 }
 
 }  // namespace

@@ -31,9 +31,4 @@ bool is_of_signature(std::string_view parameter);
 // parameter is none of those.
 std::string_view overridden_header(std::string_view parameter);
 
-// Refuses requests with a session token, as there are no sessions. Call it only where requests must
-// be signed: an open listener ignores the token. Errors: InvalidToken.
-Outcome<void> check_no_session(const HttpRequest& http,
-                               const std::vector<QueryParameter>& parameters);
-
 }  // namespace keelson::api::s3

@@ -64,7 +64,6 @@ class QueueReceiver {
 
   const Queue& queue() const { return queue_; }
   bool is_outdated() const { return is_outdated_; }
-  std::size_t requests_waiting() const { return requests_.size(); }
   bool is_idle() const { return requests_.empty() && !is_running_; }
 
  protected:

@@ -130,9 +130,4 @@ Outcome<bool> check_feed_of_queue(const Context& context, const access::Identity
   return queue.has_value();
 }
 
-Outcome<bool> is_feed_denied(const Context& context, const Feed& feed) {
-  TRY(const access::Decision decision, decide_feed(context, service_of_feed(feed), feed));
-  return decision.is_explicit_deny;
-}
-
 }  // namespace keelson::api::sqs

@@ -75,8 +75,6 @@ Outcome<bool> check_feed_of_queue(const Context& context, const access::Identity
                                   const std::string& source_arn, const std::string& name,
                                   Deadline deadline);
 
-// True if the target's policy has a Deny for the feed's service.
-Outcome<bool> is_feed_denied(const Context& context, const Feed& feed);
 // Returns the queue that a feed delivers to; nothing if the queue is missing or refuses the feed.
 // The queue may be a cached one, but a cached policy never refuses. Suspends.
 Outcome<std::optional<Queue>> find_fed_queue(const Context& context, const std::string& source_arn,

@@ -8,7 +8,7 @@
 
 namespace keelson::scenarios {
 
-// In the order in which they are listed to people.
+// Those of one subject follow each other.
 const std::vector<Scenario>& all_scenarios();
 
 // Null when there is none of this name.

@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -31,24 +30,6 @@ class Search;
 }  // namespace keelson::scenarios
 
 namespace keelson::programs {
-
-// StormFaults: which faults a storm may use, and how likely each is.
-
-// It is both a list of fault_names() and a profile, because programs of different releases use it
-// as the one or the other. A fault strikes only if the list has it.
-struct StormFaults : std::vector<std::string>, scenarios::FaultProfile {
-  StormFaults(std::vector<std::string> names = {}) : vector(std::move(names)) {}
-  StormFaults(std::initializer_list<std::string> names) : vector(names) {}
-  // The profile alone says how likely damage is.
-  StormFaults(const FaultProfile& profile);
-
-  // Also adds the kind to the list.
-  StormFaults& set(scenarios::FaultKind kind, std::uint32_t per_thousand);
-  StormFaults& none();
-};
-
-// Returns the profile for the list, with the shares that the caller has changed.
-scenarios::FaultProfile profile_of(const StormFaults& faults);
 
 // The settings for a harness that follows Antithesis's conventions (docs/testing/antithesis.md).
 
@@ -144,8 +125,7 @@ struct Host {
   std::string name;
   std::string address;  // IPv4, by which programs know the machine.
   // The machine's kernel starts from this: its `root`, `files` and so on. The user, environment and
-  // working directory are the defaults for commands. A client runs its `path`, and so does a
-  // machine without services (short_forms.h).
+  // working directory are the defaults for commands. A client runs its `path`.
   packaged::Program program = {};
   // A command and its arguments that has made the machine's disk before the run, without faults.
   std::vector<std::string> prepare = {};
@@ -156,10 +136,6 @@ struct Host {
   bool has_faults = true;  // False: the storm treats the machine like a client's.
   // Extensions will run these here. The machine sees the files of this computer that they name.
   std::vector<packaged::Program> commands = {};
-  // More files for `program`, by their paths without the first "/".
-  std::map<std::string, Bytes> files = {};
-  // A reader keeps `program` here, so that a caller's later changes to it reach the service.
-  std::shared_ptr<const packaged::Program> program_as_read = {};
   std::string image_digest = {};  // Set for a container.
   // Machines with the same name here count as replicas of each other, whatever they run.
   std::string replica_group = {};
@@ -289,7 +265,7 @@ struct System {
   std::shared_ptr<std::set<std::string>> count_names = std::make_shared<std::set<std::string>>();
   Duration start_within = std::chrono::seconds(30);  // For services, then for clients.
   Duration storm = std::chrono::seconds(10);
-  StormFaults faults = default_faults();
+  std::vector<std::string> faults = default_faults();
   Duration shortest_fault = {};
   Duration longest_fault = std::chrono::seconds(3);
   Duration longest_clock_jump = std::chrono::hours(24 * 90);

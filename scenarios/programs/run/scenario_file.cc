@@ -8,7 +8,6 @@
 #include "scenarios/base/fault_selection.h"
 #include "scenarios/base/search.h"
 #include "scenarios/base/verdict/recorder.h"
-#include "scenarios/programs/description/short_forms.h"
 #include "scenarios/programs/description/toml/system_file.h"
 #include "scenarios/programs/description/variants.h"
 #include "scenarios/programs/run/calibrator.h"
@@ -95,7 +94,6 @@ Result<scenarios::Scenario> scenario_of(const std::string& name, System system,
   if (system.aws && !system.aws->is_served) {
     return Error{ErrorCode::unsupported, "only keelson-sim can run a file with [aws]"};
   }
-  system = without_short_forms(std::move(system));
   TRY(select_faults(faults, system));
   const auto abilities = packaged::check_abilities();
   if (!packaged::are_enough(abilities)) {

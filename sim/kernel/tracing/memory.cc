@@ -5,7 +5,6 @@
 #include <sys/syscall.h>
 
 #include <algorithm>
-#include <climits>
 
 #include "core/base/check.h"
 #include "sim/kernel/vdso/clock_page.h"
@@ -71,16 +70,6 @@ std::optional<std::vector<std::string>> read_texts(const Tracee& tracee, std::ui
     texts.push_back(*text);
     address += sizeof *place;
   }
-}
-
-std::optional<std::vector<iovec>> read_parts(const Tracee& tracee, std::uint64_t address,
-                                             std::uint64_t count) {
-  if (count > IOV_MAX) return std::nullopt;
-  std::vector<iovec> parts(count);
-  const std::size_t size = count * sizeof(iovec);
-  if (!tracee.read(address, {reinterpret_cast<char*>(parts.data()), size})) return std::nullopt;
-  CHECK(parts.size() == count);
-  return parts;
 }
 
 bool lay_out_memory(Tracee& tracee, bool is_randomised) {

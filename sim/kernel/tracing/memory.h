@@ -37,10 +37,6 @@ std::optional<std::string> read_text(const Tracee& tracee, std::uint64_t address
 // A list of addresses that ends with a null one, and the texts that they lead to.
 std::optional<std::vector<std::string>> read_texts(const Tracee& tracee, std::uint64_t address);
 
-// The parts of readv() and the like.
-std::optional<std::vector<iovec>> read_parts(const Tracee& tracee, std::uint64_t address,
-                                             std::uint64_t count);
-
 // The layout of a simulated process's memory. It is the same on every host, whether or not the real
 // kernel randomises addresses.
 //

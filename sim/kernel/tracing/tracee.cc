@@ -201,12 +201,6 @@ bool Tracee::set_breakpoints(const std::vector<std::uint64_t>& addresses) {
   return true;
 }
 
-std::uint64_t Tracee::fault_address() const {
-  siginfo_t about = {};
-  if (ptrace(PTRACE_GETSIGINFO, id_, nullptr, &about) != 0) return 0;
-  return reinterpret_cast<std::uint64_t>(about.si_addr);
-}
-
 std::uint64_t Tracee::blocked_signals() const {
   if (blocked_signals_) return *blocked_signals_;
   stop_for_ptrace();

@@ -68,8 +68,6 @@ class Tracee {
   const user_regs_struct& registers() const;
   void set_registers(const user_regs_struct& registers);
   int stop_signal() const { return stop_signal_; }
-  // Where and why, for a signal that an instruction caused.
-  std::uint64_t fault_address() const;
 
   std::uint64_t blocked_signals() const;
   void block_signals(std::uint64_t mask) const;

@@ -69,15 +69,5 @@ TEST(ProtobufFields, WhatIsNoFieldIsNotTaken) {
   }
 }
 
-TEST(ProtobufFields, FunctionsOfEarlierReleasesSayTheSame) {
-  Bytes out;
-  append_number(out, 1, 150);
-  append_octets(out, 2, "testing");
-  append_present(out, 3, "");
-  EXPECT_EQ(out, Bytes("\x08\x96\x01\x12\x07testing\x1a\x00", 14));
-  EXPECT_EQ(size_of_number(1, 150) + size_of_octets(2, 7) + size_of_present(3, 0), out.size());
-  EXPECT_EQ(size_of_octets(2, 0), 0u);
-}
-
 }  // namespace
 }  // namespace keelson::protobuf

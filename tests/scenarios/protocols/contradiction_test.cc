@@ -24,19 +24,6 @@ TimedOperations history_of(std::initializer_list<const char*> lines) {
   return operations;
 }
 
-TEST(ContradictionTest, ANoteKeepsTheOperationToTheNanosecond) {
-  const scenarios::ContradictingOperation table[] = {
-      {"c", "n1", {2'299'100'001}, {2'300'000'000}, "n1 acknowledged `x = 17`"},
-      {"my-client", "", {0}, {120'000'000'000}, "`read` returned \"a: b from 1s to 2s\""}};
-  for (const auto& operation : table) {
-    EXPECT_EQ(scenarios::contradiction_in(to_note(operation)), operation);
-  }
-  for (const char* const other : {"nemesis: 1.000s: crash n1", "contradiction: ",
-                                  "contradiction: c asked n1 from soon to 1.0s: x"}) {
-    EXPECT_EQ(scenarios::contradiction_in(other), std::nullopt) << other;
-  }
-}
-
 TEST(ContradictionTest, AStoresOperationIsAClause) {
   using enum checker::Kind;
   using enum checker::Outcome;
@@ -74,20 +61,6 @@ TEST(ContradictionTest, BothFormatsOfAHistoryGiveLabels) {
   for (const auto& [first, second, label] : table) {
     EXPECT_EQ(history_of({first, second}).describe(0).label, label);
   }
-}
-
-TEST(ContradictionTest, LinesOfAnExplanationBecomeTimes) {
-  const TimedOperations operations =
-      history_of({R"({"event":"invoke","process":1,"op":"add","value":7})",
-                  R"({"event":"invoke","process":2,"op":"add","value":8})",
-                  R"({"event":"ok","process":1})", R"({"event":"invoke","process":1,"op":"read"})",
-                  R"({"event":"ok","process":1,"value":[]})"});
-  const std::pair<const char*, const char*> table[] = {
-      {"the read in line 5 returns 1", "the read at 5.000 s returns 1"},
-      {"T3 (line 3): x", "T3 (at 3.000 s): x"},
-      {"add 7 (lines 1 and 3)", "add 7 (1.000 s to 3.000 s)"},
-      {R"("in \" line 5" is in line 9)", R"("in \" line 5" is in line 9)"}};
-  for (const auto& [before, after] : table) EXPECT_EQ(operations.with_times(before), after);
 }
 
 struct SerialOperation {

@@ -15,17 +15,5 @@ TEST(TroubleTest, MoreWordsKeepTheFields) {
   EXPECT_FALSE(as_lag("").may_be_lag);
 }
 
-TEST(TroubleTest, AStoreThatReturnsSentencesStillWorks) {
-  struct ReleasedStore : Store {
-    std::string perform(checker::Operation& /*operation*/, Deadline /*deadline*/) override {
-      return as_lag(unexpected_reply("n1:1", "no") + " again");
-    }
-  };
-  checker::Operation operation;
-  const FinalStep step{.trouble = ReleasedStore().attempt(operation, Deadline::never())};
-  EXPECT_TRUE(step.trouble.ends_with("n1:1 answered 'no' again"));
-  EXPECT_TRUE(is_lag(step.trouble));
-}
-
 }  // namespace
 }  // namespace keelson::programs

@@ -183,11 +183,6 @@ void refuse_others(const Keys& keys, const Texts& meant_for_others, std::string_
 
 }  // namespace
 
-const Texts& client_keys() {
-  static const Texts kKeys = key_table("client").names();
-  return kKeys;
-}
-
 Client read_client(const Keys& keys, std::size_t position, const std::vector<Host>& machines,
                    const std::filesystem::path& beside) {
   Client client{.host = read_host(keys, position, beside)};

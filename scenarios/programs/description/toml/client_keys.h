@@ -9,8 +9,6 @@
 
 namespace keelson::programs {
 
-const Texts& client_keys();
-
 // It may ask `machines`. The other arguments are those of read_host().
 Client read_client(const Keys& keys, std::size_t position, const std::vector<Host>& machines,
                    const std::filesystem::path& beside);

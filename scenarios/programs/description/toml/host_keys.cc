@@ -251,11 +251,6 @@ class FileReader {
 
 }  // namespace
 
-const Texts& host_keys() {
-  static const Texts kKeys = key_table("host").names();
-  return kKeys;
-}
-
 bool is_name(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](char letter) {
     return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||

@@ -12,8 +12,6 @@
 
 namespace keelson::programs {
 
-const Texts& host_keys();
-
 // `position`, from 1, is that among all machines and clients. Folders are looked for `beside` the
 // description.
 Host read_host(const Keys& keys, std::size_t position, const std::filesystem::path& beside);

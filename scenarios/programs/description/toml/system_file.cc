@@ -510,9 +510,6 @@ void extend_system(const Keys& given, const std::filesystem::path& beside, Syste
   read_known_failures(keys, system);
   read_harness(keys, beside, system);
   read_aws(keys, system);
-  for (Host& host : system.machines) {
-    host.program_as_read = std::make_shared<const packaged::Program>(host.program);
-  }
 }
 
 Result<toml::table> read_toml(const std::string& path) {

@@ -56,7 +56,7 @@ std::string padded_to(std::size_t bytes, const std::string& number) {
   return value;
 }
 
-class PaddedValues::PaddedStore : public TypedStore {
+class PaddedValues::PaddedStore : public Store {
  public:
   PaddedStore(PaddedValues& values, std::unique_ptr<Store> store)
       : values_(values), store_(std::move(store)) {}
@@ -167,7 +167,7 @@ class StoreWorkload : public GeneratedWorkload {
     return values_.around(make_store_(env, setting_.client.store, server));
   }
 
-  class StoreSession : public TypedSession {
+  class StoreSession : public Session {
    public:
     StoreSession(StoreHistory& history, Env& env, std::size_t number,
                  std::vector<StoreHistory::Link> links)

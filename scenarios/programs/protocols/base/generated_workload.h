@@ -20,19 +20,10 @@ class GeneratedWorkload {
    public:
     virtual ~Session() = default;
     // Performs the next request. Suspends. Returns why it did not succeed, or an empty text.
-    virtual std::string ask() = 0;
-    // Called again and again when ask() has succeeded in all sessions after the storm, so a write
-    // can no longer hide a loss. It shows that the system takes writes again. Suspends.
+    virtual Trouble attempt() = 0;
+    // Called again and again when attempt() has succeeded in all sessions after the storm, so a
+    // write can no longer hide a loss. It shows that the system takes writes again. Suspends.
     virtual FinalStep finish() { return {}; }
-    // Callers use this, which adds the fields of a Trouble to ask().
-    virtual Trouble attempt() { return ask(); }
-  };
-
-  // A new session derives from this class, for the same reason as with TypedStore.
-  class TypedSession : public Session {
-   public:
-    Trouble attempt() override = 0;
-    std::string ask() final { return attempt(); }
   };
 
   // The references outlive the workload.

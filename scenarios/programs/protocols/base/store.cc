@@ -9,12 +9,6 @@
 
 namespace keelson::programs {
 
-namespace {
-
-constexpr std::string_view kLagMark = "a replica has not caught up: ";
-
-}  // namespace
-
 const std::string& next_server(const StoreRequests& requests, const std::string& server) {
   const auto found = std::find(requests.servers.begin(), requests.servers.end(), server);
   const auto position = static_cast<std::size_t>(found - requests.servers.begin());
@@ -31,13 +25,9 @@ std::vector<std::string> servers_of_session(const StoreRequests& requests, std::
 }
 
 Trouble as_lag(const Trouble& trouble) {
-  Trouble lag = trouble.prefixed(kLagMark);
+  Trouble lag = trouble.prefixed("a replica has not caught up: ");
   lag.may_be_lag = !lag.empty();
   return lag;
-}
-
-bool is_lag(std::string_view trouble) {
-  return trouble.starts_with(kLagMark);
 }
 
 std::string difference_at(const std::string& replica, const checker::Operation& read,

@@ -20,8 +20,8 @@
 namespace keelson::programs {
 
 // Trouble: why a request did not succeed. It is empty if the request did.
-// The string is a sentence for people, and programs read the fields. It is the base class because
-// released headers have a string in each place of a Trouble. A copy into a string loses the fields.
+// The string is a sentence for people, and programs read the fields. A copy into a string loses the
+// fields.
 struct Trouble : std::string {
   Trouble() = default;
   Trouble(const char* sentence) : std::string(sentence) {}
@@ -56,41 +56,17 @@ class Store {
 
   // Performs `operation`, and fills in its outcome and what was read. Suspends, until `deadline` at
   // most. Returns why it was not answered well; empty: it was.
-  virtual std::string perform(checker::Operation& operation, Deadline deadline) = 0;
+  virtual Trouble attempt(checker::Operation& operation, Deadline deadline) = 0;
 
-  // Repeats a read that has just succeeded at the replicas that perform() does not ask. Suspends.
+  // Repeats a read that has just succeeded at the replicas that attempt() does not ask. Suspends.
   // Returns why one has no or another result; empty: none has. A replica may lag, so the caller
   // tries again, and keeps these reads out of the history.
-  virtual std::string compare_replicas(const checker::Operation& /*read*/, Deadline /*deadline*/) {
-    return "";
-  }
-
-  // Returns the server that perform() asked last. Empty if it always asks the one it was made for.
-  virtual std::string last_server() const { return ""; }
-
-  // Callers use these two, which add the fields of a Trouble to perform() and compare_replicas().
-  virtual Trouble attempt(checker::Operation& operation, Deadline deadline) {
-    return perform(operation, deadline);
-  }
-  virtual Trouble attempt_at_replicas(const checker::Operation& read, Deadline deadline) {
-    return compare_replicas(read, deadline);
-  }
-};
-
-// A new store derives from this class. Store itself is released, and must go on taking sentences.
-class TypedStore : public Store {
- public:
-  Trouble attempt(checker::Operation& operation, Deadline deadline) override = 0;
-  Trouble attempt_at_replicas(const checker::Operation& /*read*/, Deadline /*deadline*/) override {
+  virtual Trouble attempt_at_replicas(const checker::Operation& /*read*/, Deadline /*deadline*/) {
     return {};
   }
 
-  std::string perform(checker::Operation& operation, Deadline deadline) final {
-    return attempt(operation, deadline);
-  }
-  std::string compare_replicas(const checker::Operation& read, Deadline deadline) final {
-    return attempt_at_replicas(read, deadline);
-  }
+  // Returns the server that attempt() asked last. Empty if it always asks the one it was made for.
+  virtual std::string last_server() const { return ""; }
 };
 
 // Makes a session with `server`. `env` and `requests` outlive the store.
@@ -113,8 +89,6 @@ std::vector<std::string> servers_of_session(const StoreRequests& requests, std::
 
 // Marks the trouble of a read at a replica, which may only lag. An empty one stays empty.
 Trouble as_lag(const Trouble& trouble);
-// This is kept for programs that were written for 0.7.0. Read Trouble::may_be_lag instead.
-bool is_lag(std::string_view trouble);
 
 // Returns a sentence if the replica has another value than `read` returned, or else an empty text.
 std::string difference_at(const std::string& replica, const checker::Operation& read,

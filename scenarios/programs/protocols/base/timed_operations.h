@@ -35,8 +35,6 @@ class TimedOperations {
   scenarios::Contradiction named_in(const checker::Anomaly& anomaly) const;
   // Returns options with which a checker explains by times. This object outlives them.
   checker::CheckOptions telling_times(checker::CheckOptions options) const;
-  // This is kept for programs that were written for 0.7.0. It turns "in line 12" into "at 2.300 s".
-  std::string with_times(std::string_view explanation) const;
 
  private:
   struct Operation {

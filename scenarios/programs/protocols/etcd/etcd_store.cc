@@ -100,7 +100,7 @@ std::optional<Fields> parse(BytesView message) {
 
 }  // namespace pb
 
-class EtcdGrpcStore : public TypedStore {
+class EtcdGrpcStore : public Store {
  public:
   EtcdGrpcStore(Env& env, const std::string& server) : channel_(env, server) {}
 

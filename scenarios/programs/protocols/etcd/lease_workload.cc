@@ -12,7 +12,7 @@ namespace keelson::programs {
 
 namespace {
 
-class LeaseSession : public GeneratedWorkload::TypedSession {
+class LeaseSession : public GeneratedWorkload::Session {
  public:
   LeaseSession(const GeneratedWorkload::Setting& setting, const bool& is_last_look, Env& env,
                std::size_t number)

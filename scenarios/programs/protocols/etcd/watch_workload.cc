@@ -31,7 +31,7 @@ class WatchWorkload : public GeneratedWorkload {
   }
 
  private:
-  class WatchSession : public TypedSession {
+  class WatchSession : public Session {
    public:
     WatchSession(WatchWorkload& workload, Env& env, std::size_t number)
         : workload_(workload),

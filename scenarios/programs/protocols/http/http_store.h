@@ -10,7 +10,7 @@
 
 namespace keelson::programs {
 
-class HttpStore : public TypedStore {
+class HttpStore : public Store {
  public:
   HttpStore(Env& env, const StoreRequests& requests, const std::string& server)
       : env_(env), requests_(requests), own_(server), next_(server) {}

@@ -21,7 +21,7 @@ namespace {
 
 using checker::Kind;
 
-class RedisStore : public TypedStore {
+class RedisStore : public Store {
  public:
   RedisStore(Env& env, const StoreRequests& requests, const std::string& server)
       : client_(env, requests, server) {}
@@ -93,7 +93,7 @@ class SetWorkload : public GeneratedWorkload {
   }
 
  private:
-  class SetSession : public TypedSession {
+  class SetSession : public Session {
    public:
     SetSession(SetWorkload& workload, Env& env, std::size_t number)
         : workload_(workload),

@@ -11,7 +11,7 @@ namespace {
 
 using checker::Kind;
 
-class S3Store : public TypedStore {
+class S3Store : public Store {
  public:
   S3Store(Env& env, const StoreRequests& requests, const std::string& server)
       : server_(server),

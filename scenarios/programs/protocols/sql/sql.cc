@@ -22,7 +22,7 @@ namespace keelson::programs {
 
 namespace {
 
-class SqlStore : public TypedStore {
+class SqlStore : public Store {
  public:
   SqlStore(Env& env, const StoreRequests& requests, const std::string& server)
       : client_(env, requests, server, "pairs"),
@@ -113,7 +113,7 @@ class ListWorkload : public GeneratedWorkload {
   void check() override { history_.check(is_last_look_); }
 
  private:
-  class ListSession : public TypedSession {
+  class ListSession : public Session {
    public:
     ListSession(ListWorkload& workload, Env& env, std::size_t number)
         : workload_(workload),

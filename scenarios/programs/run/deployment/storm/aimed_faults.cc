@@ -158,7 +158,6 @@ void AimedFaults::carry_out(const Blow& blow, std::size_t node) {
   ++counts_[kind];
   world_.ledger().injected("aimed");
   world_.ledger().effective("aimed");
-  if (kind == kAimedError) failed_on_.insert(nodes_[node]->machine().name());
   if (kind == kAimedPark) park(nodes_[node]->machine(), length);
   if (const auto plain = scenarios::fault_named(kind).carried_out_as) strike(node, *plain, length);
 }

@@ -47,7 +47,6 @@ class AimedFaults {
   // must fail. With `own_park`, the caller parks the thread for the time that it gets there.
   bool visit(sim::Machine& machine, const packaged::Site& site, bool is_after,
              Duration* own_park = nullptr);
-  bool has_failed_call_on(const std::string& machine) const { return failed_on_.contains(machine); }
   const std::map<std::string, std::uint64_t>& counts() const { return counts_; }
 
  private:
@@ -93,7 +92,6 @@ class AimedFaults {
   Duration interval_ = {};               // The mean time between two strikes in this run.
   std::map<std::string, Visits> sites_;  // By "n1 after fsync /data/log".
   std::vector<std::uint32_t> weights_;   // By kind. One that has not struck yet comes first.
-  std::set<std::string> failed_on_;
   std::map<std::string, std::uint64_t> counts_;  // How often each kind has struck.
   const Roles* roles_ = nullptr;
   ScriptWriter* writer_ = nullptr;

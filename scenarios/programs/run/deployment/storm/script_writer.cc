@@ -32,7 +32,6 @@ void ScriptWriter::add(ScriptStep step, sim::TrueTime last_visit) {
   }
   awaits_action_ = scenarios::fault_named(step.fault).carried_out_as.has_value();
   lines_.push_back(to_line(step));
-  titles_.push_back(has_victim ? step.fault + " " + victim : step.fault);
   faults_.push_back({step.fault, std::move(victim)});
   last_at_ = now;
 }

@@ -33,8 +33,7 @@ class ScriptWriter {
   void set_length(std::size_t line, Duration length);
 
   const std::vector<std::string>& lines() const { return lines_; }
-  // Returns the fault of each line with the name of its first machine, such as "crash n1".
-  const std::vector<std::string>& titles() const { return titles_; }
+  // Returns the fault of each line, with its first machine.
   const std::vector<scenarios::NeededFault>& faults() const { return faults_; }
 
  private:
@@ -44,7 +43,6 @@ class ScriptWriter {
   const Roles& roles_;
   const OnStep on_step_;
   std::vector<std::string> lines_;
-  std::vector<std::string> titles_;
   std::vector<scenarios::NeededFault> faults_;  // By line.
   sim::TrueTime last_at_;
   bool awaits_action_ = false;

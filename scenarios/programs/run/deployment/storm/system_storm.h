@@ -77,7 +77,6 @@ class SystemStorm {
   scenarios::Evidence::Counts tried_faults() const;
   // Returns the faults so far as the lines of a script.
   const std::vector<std::string>& script() const { return script_writer_.lines(); }
-  const std::vector<std::string>& fault_titles() const { return script_writer_.titles(); }
   const std::vector<scenarios::NeededFault>& faults() const { return script_writer_.faults(); }
 
   // These serve those that add faults of their own.
