@@ -1,6 +1,9 @@
-foreach(folder base node programs)
+foreach(folder base clients node programs aws)
   add_subdirectory(${folder})
 endforeach()
+if(KEELSON_TESTS)
+  add_subdirectory(examples/guests)
+endif()
 
 # What other projects link. keelson::scenario is for any system, and needs the simulator alone; keelson::cluster is
 # for scenarios about Keelson's own nodes.

@@ -137,7 +137,7 @@ target_link_libraries(rerun-specimens PRIVATE keelson_main)
 keelson_test_options(rerun-specimens)
 keelson_tests(show_test tools/show keelson_show keelson_scenarios)
 keelson_tests(simulate_test tools/simulate keelson_main keelson_checker boost_json)
-target_sources(simulate_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/simulate/keelson_sim/recorded_faults.cc)
+target_sources(simulate_test PRIVATE ${PROJECT_SOURCE_DIR}/tools/tester/recorded_faults.cc)
 add_executable(gtest-specimens tools/gtest/specimens.cc tools/gtest/situations.cc tools/gtest/fixture_specimens.cc
                tools/gtest/settings_specimens.cc tools/gtest/habit_specimens.cc)
 target_link_libraries(gtest-specimens PRIVATE keelson_gtest keelson_main GTest::gmock)

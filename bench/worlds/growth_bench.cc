@@ -18,8 +18,8 @@
 #include "core/placement/placement.h"
 #include "core/s3/store/bucket_keys.h"
 #include "scenarios/base/scenario.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/choices.h"
 #include "tools/common/command_line.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/programs/description/toml/system_file.h"
+#include "scenarios/programs/readers/toml/system_file.h"
 #include "scenarios/programs/run/deployment/prepared.h"
 #include "sim/choices.h"
 #include "sim/disk/sim_disk.h"

@@ -1,7 +1,7 @@
 // CHECK: an invariant of the program, on in every build. A failed CHECK is a bug, never an input.
 //
 // The failure handler prints the expression and the place and ends the process. A simulated run
-// installs its own handler (tools/simulate/workers/worker.cc), which adds the line that repeats the
+// installs its own handler (tools/engine/workers/worker.cc), which adds the line that repeats the
 // run.
 //
 // CHECK, TRY and SOMETIMES are short for KEELSON_CHECK and so on. A short name is left alone if the

@@ -1,6 +1,7 @@
 // The names that earlier releases gave to parts of the tester, for programs that use them.
 #pragma once
 
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/programs/description/short_forms.h"
 #include "scenarios/programs/description/system.h"
 #include "scenarios/programs/protocols/base/store_history.h"
@@ -9,7 +10,6 @@
 #include "scenarios/programs/protocols/protocols.h"
 #include "scenarios/programs/protocols/redis/redis.h"
 #include "scenarios/programs/protocols/s3/s3.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "scenarios/programs/protocols/sql/sql.h"
 #include "scenarios/programs/run/clients/clients.h"
 #include "scenarios/programs/run/system_run.h"

@@ -7,6 +7,9 @@
 #include "core/base/check.h"
 #include "sim/posix/image.h"
 #include "sim/posix/process.h"
+#include "sim/tripwire/simulated_linux.h"
+
+void keelson::sim::simulated_linux_is_linked() {}
 
 namespace keelson::posix {
 

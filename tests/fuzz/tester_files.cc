@@ -8,15 +8,15 @@
 #include "scenarios/base/checker/messages/message_rules.h"
 #include "scenarios/base/checker/reading/json_values.h"
 #include "scenarios/base/faults/fault_script.h"
-#include "scenarios/programs/protocols/http/tolerant_parser.h"
+#include "scenarios/clients/tolerant_parser.h"
 #include "sim/shrinking/repro.h"
 #include "tests/fuzz/checks.h"
+#include "tools/engine/specs/scenario_name.h"
+#include "tools/engine/workers/event_trace.h"
+#include "tools/engine/workers/known_failures.h"
 #include "tools/show/diagram.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/seed_source.h"
-#include "tools/simulate/specs/scenario_name.h"
-#include "tools/simulate/workers/event_trace.h"
-#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::fuzz {
 namespace {

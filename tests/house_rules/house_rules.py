@@ -9,7 +9,6 @@ nothing any more is a breach itself. house_rules_test.py shows that each rule ca
 
 import graphlib
 import os
-import pathlib
 import re
 import sys
 from collections import Counter, namedtuple
@@ -17,8 +16,9 @@ from collections import Counter, namedtuple
 from allowed import ALLOWED
 from cpp_source import comments, statements, types_of, without_preprocessor
 from dead_code import uncalled_function
+from rooms import MAY_INCLUDE, may_include, room_of
 from source_tree import CODE_FOLDERS, Tree, is_in
-from tester_rules import dropped_failure, engine_layers, read_sentence, scenario_name, stored_mark, stream_name
+from tester_rules import dropped_failure, read_sentence, scenario_name, stored_mark, stream_name
 from wording import replaced_words
 
 Breach = namedtuple("Breach", "path line rule message")
@@ -30,121 +30,6 @@ TOP_LEVEL = {
 DETERMINISTIC = ["core", "admin", "sim", "scenarios"]
 HERMETIC = ["core", "admin"]
 PRODUCT = ["core", "admin", "sim", "net", "scenarios"]
-
-BASE = ["core/base"]
-RUNTIME = BASE + ["core/runtime"]
-# What an adapter sees of the store.
-STORE = ["core/date", "core/kv/store.h", "core/kv/full_disk.h", "core/kv/hlc.h", "core/kv/key_range.h", "core/kv/spread.h",
-         "core/kv/begun_transfers.h"]
-ADAPTER = RUNTIME + ["core/digest", "core/http", "core/access", "core/aws"] + STORE
-CORE = RUNTIME + ["core/digest", "core/storage", "core/raft", "core/transport", "core/kv", "core/state", "core/coordinator", "core/date",
-                  "core/http", "core/access", "core/aws", "core/probe", "core/s3", "core/dynamodb", "core/sqs",
-                  "core/sns", "core/events", "core/placement", "core/recovery", "core/repair", "core/node"]
-STAGE = CORE + ["admin", "admin/backup", "sim"]
-# Each may include those before it.
-KERNEL = ["sim/kernel"] + [f"sim/kernel/{layer}" for layer in ("tracing", "code", "core", "descriptors", "files", "network",
-                                                               "processes", "time", "calls", "instruments", "debugger", "start")]
-ANY_SYSTEM = ["sim", "scenarios/base", "scenarios/base/faults", "scenarios/base/checker"]
-# The tester of other people's programs knows nothing of the node.
-TESTER = RUNTIME + ANY_SYSTEM + ["sim/kernel", "sim/kernel/files/root_folder.h", "sim/kernel/tracing/abilities.h",
-                                 "sim/kernel/code", "scenarios/programs/description", "scenarios/base/verdict", "core/aws_faults/fault.h"]
-PROTOCOLS = [f"scenarios/programs/protocols/{folder.name}"
-             for folder in sorted((pathlib.Path(__file__).resolve().parents[2] / "scenarios/programs/protocols").iterdir())
-             if folder.is_dir() and folder.name != "base"]
-STORMS = STAGE + ANY_SYSTEM + ["scenarios/node/cluster", "scenarios/programs/protocols/http", "scenarios/programs/protocols/s3",
-                               "scenarios/node/model"]
-# Folder -> folders and files whose headers it may include, itself aside. Every folder is named.
-MAY_INCLUDE = {
-    "core/base": [],
-    "core/digest": BASE,
-    "core/runtime": BASE,
-    "core/storage": RUNTIME + ["core/raft/types.h"],
-    "core/raft": RUNTIME,
-    "core/transport": RUNTIME + ["core/digest", "core/raft", "core/date"],
-    "core/kv": RUNTIME + ["core/raft/types.h"],
-    "core/date": RUNTIME + ["core/kv", "core/raft/types.h", "core/raft/quorum.h"],
-    "core/state": RUNTIME + ["core/storage", "core/raft", "core/kv"],
-    "core/coordinator": RUNTIME + ["core/raft", "core/kv", "core/date", "core/state"],
-    "core/repair": ADAPTER + ["core/storage", "core/raft", "core/kv", "core/state", "core/coordinator", "core/placement",
-                              "core/recovery", "core/s3", "core/dynamodb", "core/sqs", "core/sns"],
-    "core/recovery": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
-    "core/placement": RUNTIME + ["core/raft", "core/kv", "core/state", "core/coordinator"],
-    "core/http": RUNTIME + ["core/date/dates.h"],
-    "core/access": RUNTIME + ["core/digest", "core/http", "core/aws"] + STORE,
-    "core/aws": RUNTIME + ["core/digest", "core/http", "core/kv/accepted_loss.h", "core/kv/lost_value.h"] + STORE,
-    "core/probe": RUNTIME + ["core/http", "core/kv/store.h"],
-    "core/s3": ADAPTER,
-    "core/dynamodb": ADAPTER,
-    "core/sqs": ADAPTER,
-    "core/sns": ADAPTER + ["core/sqs"],
-    "core/events": ADAPTER + ["core/s3", "core/sqs", "core/sns"],
-    "core/node": CORE,
-    # The node may not include this folder, so `keelson serve` cannot reach it.
-    "core/aws_faults": ADAPTER + ["core/s3", "core/dynamodb", "core/sqs", "core/sns"],
-    "admin": CORE + ["admin/backup"],
-    "admin/backup": CORE,
-    "sim": RUNTIME,
-    "sim/explore": BASE,
-    "sim/posix": RUNTIME + ["sim", "sim/tripwire"],
-    **{folder: RUNTIME + ["sim", "sim/tripwire", "sim/kernel/vdso", "sim/kernel/sdk", *KERNEL[:layer]]
-       for layer, folder in enumerate(KERNEL)},
-    "sim/kernel/agents": [],
-    "sim/kernel/sdk": [],
-    "sim/kernel/vdso": [],
-    "sim/tripwire": RUNTIME,
-    "net": RUNTIME,
-    "net/recorder": RUNTIME + ["net/signals_held.h"],
-    "net/tls": RUNTIME,
-    "scenarios/base/checker": BASE,
-    "scenarios/node/explore": RUNTIME + ["core/raft", "sim/explore"],
-    "scenarios/node/walk": RUNTIME + ["core/raft", "sim", "scenarios/base", "scenarios/node/explore"],
-    "scenarios/base": RUNTIME + ["sim"],
-    "scenarios/base/verdict": RUNTIME + ["sim", "scenarios/base"],
-    "scenarios/base/faults": RUNTIME + ["sim", "scenarios/base"],
-    "scenarios/base/property": RUNTIME + ["sim", "scenarios/base", "scenarios/base/faults"],
-    "scenarios/node/cluster": STAGE + ["scenarios/base", "scenarios/node/walk/raft_narration.h",
-                                       "scenarios/programs/description/signing_keys.h"],
-    "scenarios/node/model": STAGE + ["scenarios/base", "scenarios/node/cluster"],
-    "scenarios/programs/guests/c_raft": RUNTIME + ["sim", "scenarios/base", "scenarios/base/faults"],
-    "scenarios/programs/guests/linux": RUNTIME + ["sim", "sim/posix", "scenarios/base", "scenarios/base/faults"],
-    "scenarios/programs/description": TESTER,
-    "scenarios/programs/description/images": RUNTIME + ["core/digest/checksums.h", "sim/kernel/file_tree.h"],
-    "scenarios/programs/description/compose": TESTER + ["scenarios/programs/description/images", "scenarios/programs/description/toml", "scenarios/programs/run/deployment"],
-    "scenarios/programs/description/toml": TESTER + ["scenarios/programs/protocols", "scenarios/programs/run/harness", "scenarios/programs/command"],
-    "scenarios/programs/protocols/base": TESTER,
-    **{folder: TESTER + ["core/digest", "core/http", "sim/tripwire", "scenarios/programs/protocols/base", "scenarios/programs/protocols/http"]
-       for folder in PROTOCOLS},
-    "scenarios/programs/protocols": TESTER + ["scenarios/programs/protocols/base", *PROTOCOLS],
-    "scenarios/programs/run/deployment": TESTER + ["sim/tripwire", "sim/kernel/code/dwarf_lines.h"],
-    "scenarios/programs/run/harness": TESTER + ["scenarios/programs/run/deployment", "scenarios/programs/protocols/base"],
-    "scenarios/programs/command": TESTER + ["scenarios/programs/run/deployment", "scenarios/programs/run/harness", "sim/tripwire"],
-    "scenarios/programs/run/clients": TESTER + ["scenarios/programs/protocols", "scenarios/programs/protocols/base", "scenarios/programs/protocols/http",
-                                       "scenarios/programs/run/deployment"],
-    "scenarios/programs/run": TESTER + ["scenarios/programs/description/toml", "scenarios/programs/run/clients", "scenarios/programs/run/deployment",
-                               "scenarios/programs/run/harness", "scenarios/programs/command/processes.h"],
-    "scenarios/programs": TESTER + ["scenarios/programs/description/toml", "scenarios/programs/protocols", "scenarios/programs/protocols/base", *PROTOCOLS,
-                                    "scenarios/programs/run", "scenarios/programs/run/clients"],
-    "scenarios/programs/aws": CORE + ["core/aws_faults", "net/tls", "sim", "sim/tripwire", "scenarios/base", "scenarios/base/faults"],
-    "scenarios/programs/aws/extension": TESTER + ["core/aws", "core/http", "scenarios/programs/aws", "scenarios/programs/run/deployment"],
-    # The referee shares no code with the faults that it checks.
-    "scenarios/programs/aws/referee": RUNTIME + ["core/digest", "core/http", "sim", "scenarios/base", "scenarios/programs/aws/simulated_aws.h"],
-    "scenarios/programs/aws/promises": STORMS + ["core/aws_faults", "scenarios/programs/aws", "scenarios/node/oracles", "scenarios/node/workloads"],
-    "scenarios/node/clients": STORMS,
-    "scenarios/node/oracles": STORMS + ["scenarios/node/clients"],
-    "scenarios/node/workloads": STORMS + ["scenarios/node/clients", "scenarios/node/oracles"],
-    "scenarios/node/routines": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads"],
-    "scenarios/node/tours": STORMS + ["scenarios/node/clients", "scenarios/node/workloads", "scenarios/programs/description/signing_keys.h"],
-    "scenarios/node/requests": STORMS + ["scenarios/node/clients", "scenarios/node/tours", "scenarios/node/workloads",
-                                         "scenarios/programs/description/signing_keys.h"],
-    "scenarios/node/storms": STORMS + ["scenarios/node/clients", "scenarios/node/oracles", "scenarios/node/workloads",
-                                       "scenarios/node/routines", "scenarios/node/tours", "scenarios/node/walk",
-                                       "scenarios/node/requests", "scenarios/base/property/fault_plans.h"],
-}
-# These folders are one module each. Their subfolders without a rule above are their parts, and share their rule.
-WITH_PARTS = ["admin", "core/dynamodb", "core/node", "core/s3", "core/sqs", "scenarios/base/checker", "scenarios/programs/run/deployment",
-              "sim", "scenarios/programs/command", "scenarios/node/storms", "sim/kernel/files", "tools/simulate"]
-# These may include anything but what is above them.
-ABOVE = {"tools": ["bench", "tests"], "bench": ["tests"], "tests": []}
 
 # Libraries that cost every reader of a header too much: only in .cc files.
 HEAVY = re.compile(
@@ -160,8 +45,8 @@ WRAPPED = {
     r"pugixml": ["core/http", "scenarios/programs/command"],
     r"nghttp2": ["scenarios/programs/protocols/etcd"],
     r"elfutils/|gelf\.h|dwarf\.h|Zydis/": ["sim/kernel/code"],
-    r"archive": ["scenarios/programs/description/images"],
-    r"yaml\.h": ["scenarios/programs/description/compose"],
+    r"archive": ["scenarios/programs/readers/images"],
+    r"yaml\.h": ["scenarios/programs/readers/compose"],
 }
 # What gives a clock, a socket, a file, a thread or hashed order: not in a hermetic folder.
 OUTSIDE_HEADERS = re.compile(
@@ -219,46 +104,27 @@ MACHINE_PATHS = re.compile(r"(?<![\w.~$}*-])/(?:" + MACHINES + ")/")
 NAMED_PATH = re.compile(r"(?<![\w/.$}*%-])(?:" + "|".join([*CODE_FOLDERS, "docs"]) + r")/[\w-]+(?:[/.][\w-]+)*(?![\w/*{<>$-])")
 
 
-def folder_of(path):
-    """The folder that a file is in, or the one above if that folder is a part of it."""
-    folder = os.path.dirname(path)
-    is_part = folder not in MAY_INCLUDE and os.path.dirname(folder) in WITH_PARTS
-    return os.path.dirname(folder) if is_part else folder
-
-
-def module_of(path):
-    """The folder that a file is in; for those of ABOVE the topmost one."""
-    top, _, _ = path.partition("/")
-    return top if top in ABOVE else folder_of(path)
-
-
 # --- Includes ---
 
 
 def include_direction(tree):
     for path, _ in tree.cpp():
-        module = module_of(path)
-        allowed = MAY_INCLUDE.get(module)
-        if module in ABOVE:
-            allowed = [folder for folder in CODE_FOLDERS if folder not in ABOVE[module]]
-        if allowed is None:
-            yield path, 1, f"no rule says what {module} may include; add it to the README and here"
+        room = room_of(path)
+        if room not in MAY_INCLUDE:
+            yield path, 1, f"no rule says what {room} may include; add it to the README and to rooms.py"
             continue
         for line, target, _ in tree.includes(path):
-            target_module = target.split("/")[0] if module in ABOVE else module_of(target)
-            if target.split("/")[0] not in CODE_FOLDERS or "/" not in target:
-                continue
-            if target_module != module and target_module not in allowed and target not in allowed:
-                yield path, line, f"{module} may not include {target}"
+            if target.split("/")[0] in CODE_FOLDERS and "/" in target and not may_include(room, target):
+                yield path, line, f"{room} may not include {target}"
 
 
 def include_cycle(tree):
-    """No folder reaches itself through includes. Tests are free."""
+    """No room reaches itself through includes. Tests are free."""
     edges = {}
     for path, _ in tree.cpp([folder for folder in CODE_FOLDERS if folder != "tests"]):
         for line, target, in_angles in tree.includes(path):
-            if not in_angles and folder_of(target) != folder_of(path):
-                edges.setdefault(folder_of(path), {}).setdefault(folder_of(target), (path, line))
+            if not in_angles and room_of(target) != room_of(path):
+                edges.setdefault(room_of(path), {}).setdefault(room_of(target), (path, line))
     try:
         graphlib.TopologicalSorter(edges).prepare()
     except graphlib.CycleError as error:
@@ -296,7 +162,7 @@ def wrapped_library(tree):
     for path, _ in tree.cpp(PRODUCT):
         for line, target, _ in tree.includes(path):
             for pattern, homes in WRAPPED.items():
-                if re.match(pattern, target) and module_of(path) not in homes:
+                if re.match(pattern, target) and room_of(path) not in homes:
                     yield path, line, f"{target} is wrapped by {', '.join(homes)}"
     # CLI11 is slow to compile, so this holds for programs, tests and benchmarks too.
     for path, _ in tree.cpp():
@@ -339,7 +205,7 @@ def mutable_static(tree):
         r"(\[\[[^\]]*\]\]\s*|__extension__\s+)?(using|typedef|class|struct|union|enum|template|namespace|extern|static_assert|friend|"
         r"concept|public|private|protected|goto)\b"
     )
-    for path, _ in tree.cpp([*DETERMINISTIC, "tools/simulate"]):
+    for path, _ in tree.cpp([*DETERMINISTIC, "tools/engine", "tools/simulate", "tools/tester"]):
         for s in statements(without_preprocessor(tree.code(path))):
             is_constant = re.search(r"\b(const|constexpr)\b", s.text.split("=")[0])
             message = "mutable state outlives the run; make it a member"
@@ -520,7 +386,7 @@ def readme(tree):
         parts = path.split("/")
         if parts[0] in CODE_FOLDERS and len(parts) > 1:
             folders.add(parts[0])
-            if parts[0] in ("core", "admin") and len(parts) > 2 and folder_of(path) != "admin":
+            if parts[0] in ("core", "admin") and len(parts) > 2 and room_of(path) != "admin":
                 folders.add("/".join(parts[:2]))
     for folder in sorted(folders):
         if folder + "/README.md" not in tree.files:
@@ -545,7 +411,7 @@ RULES = [
     include_direction, include_cycle, include_form, heavy_header, wrapped_library, outside_header,
     banned_name, mutable_static, one_definition, two_draws, macros, header_shape, todo, named_path,
     sizes, function_size, check_density, top_level, folder_size, readme, machine_path, wording,
-    dropped_failure, engine_layers, read_sentence, scenario_name, stored_mark, stream_name, uncalled_function,
+    dropped_failure, read_sentence, scenario_name, stored_mark, stream_name, uncalled_function,
     job_batch,
 ]
 

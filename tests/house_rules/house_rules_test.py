@@ -9,7 +9,8 @@ import unittest
 
 from allowed import Allowed
 from cpp_source import without_comments_and_literals
-from house_rules import BANNED, FUNCTION_LINES_MAX, MAY_INCLUDE, RULES, Tree, breaches, include_direction
+from house_rules import BANNED, FUNCTION_LINES_MAX, RULES, Tree, breaches, include_direction
+from rooms import MAY_INCLUDE, PRODUCT, room_of
 
 HEADER = "// What it is.\n#pragma once\n"
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
@@ -33,7 +34,7 @@ OFFENDERS = [
     ("include_direction", "admin/a.cc", '#include "scenarios/base/scenario.h"\n', 1),
     ("include_direction", "scenarios/node/storms/a.cc", '#include "net/reactor.h"\n', 1),
     ("include_direction", "scenarios/node/storms/a.cc", '#include "tests/core/clock.h"\n', 1),
-    ("include_direction", "tools/a.cc", '#include "bench/recording/a.h"\n', 1),
+    ("include_direction", "tools/server/a.cc", '#include "bench/recording/a.h"\n', 1),
     ("include_direction", "bench/a.cc", '#include "tests/core/clock.h"\n', 1),
     ("include_direction", "core/s3/a.cc", '#include "core/kv/shard_map.h"\n', 1),
     ("include_direction", "core/s3/a.cc", '#include "core/sqs/sqs_adapter.h"\n', 1),
@@ -42,20 +43,25 @@ OFFENDERS = [
     ("include_direction", "core/extra/a.cc", "int f();\n", 1),
     ("include_direction", "sim/kernel/core/a.cc", '#include "sim/kernel/files/inode.h"\n', 1),
     ("include_direction", "scenarios/programs/run/a.cc", '#include "scenarios/node/cluster/cluster.h"\n', 1),
-    ("engine_layers", "tools/simulate/workers/a.cc", '#include "tools/simulate/reports/summary.h"\n', 1),
-    ("engine_layers", "tools/simulate/extra.cc", "int f();\n", 1),
+    ("include_direction", "tools/engine/workers/a.cc", '#include "tools/engine/reports/summary.h"\n', 1),
+    ("include_direction", "tools/engine/runs/a.cc", '#include "tools/simulate/command.h"\n', 1),
+    ("include_direction", "tools/engine/workers/a.cc", '#include "sim/kernel/program.h"\n', 1),
+    ("include_direction", "tools/simulate/gate/a.cc", '#include "tools/simulate/program.h"\n', 1),
+    ("include_direction", "scenarios/node/storms/parts/a.cc", '#include "scenarios/programs/run/system_run.h"\n', 1),
+    ("include_direction", "scenarios/programs/run/a.cc", '#include "scenarios/programs/command/verdict.h"\n', 1),
+    ("include_direction", "tools/extra.cc", "int f();\n", 1),
     *[("dropped_failure", "scenarios/programs/run/a.cc", f"void f() {{ {code}; }}\n", 1)
       for code in ("report.withdraw_failure()", "run.failure.reset()", "run.failure = {}", "std::erase_if(run.found, g)",
                    "each.decision.rule = Rule::list")],
     ("stored_mark", "tests/regressions/a.repro", "keelson-repro 1\n#+ reaches: raft: a path\n", 2),
     ("stored_mark", "tests/regressions/a.repro", "keelson-repro 1\n#+ must reach: raft: no such path\n", 2),
-    ("mutable_static", "tools/simulate/runs/a.cc", "static int count;\n", 1),
+    ("mutable_static", "tools/engine/runs/a.cc", "static int count;\n", 1),
     ("read_sentence", "scenarios/programs/run/a.cc", "bool f() { return is_lag(a); }\n", 1),
     ("stream_name", "scenarios/programs/run/a.cc", 'auto f() { return g("plan/slot/1"); }\n', 1),
     ("stream_name", "tools/show/a.cc", 'bool f() { return stream.starts_with("net/"); }\n', 1),
     ("scenario_name", "tools/simulate/gate/a.cc", "auto f() { return file_of_scenario(a); }\n", 1),
     ("scenario_name", "tools/simulate/gate/a.cc", "auto f() { return spec_named(a); }\n", 1),
-    ("include_cycle", "tools/show/a.cc", '#include "tools/simulate/workers/job.h"\n', 1),
+    ("include_cycle", "tools/show/a.cc", '#include "tools/engine/workers/job.h"\n', 1),
     ("include_form", "core/raft/a.cc", '#include "types.h"\n', 1),
     ("include_form", "core/raft/a.cc", "#include <core/raft/types.h>\n", 1),
     ("include_form", "core/raft/a.cc", '#include "core/raft/raft.cc"\n', 1),
@@ -176,7 +182,7 @@ def tree_of(path, text):
         "core/runtime/clock.h": HEADER, "core/http/http.h": HEADER, "core/node/node.h": HEADER,
         "admin/admin_router.h": HEADER, "sim/world.h": HEADER + "namespace keelson::sim {\nclass World {};\n}\n", "net/reactor.h": HEADER,
         "scenarios/base/scenario.h": HEADER, "tests/core/clock.h": HEADER, "CMakeLists.txt": "",
-        "tools/simulate/workers/job.h": HEADER + '#include "tools/show/story.h"\n', "tools/show/story.h": HEADER,
+        "tools/engine/workers/job.h": HEADER + '#include "tools/show/story.h"\n', "tools/show/story.h": HEADER,
         "LICENSE": None, ".gitignore": "",
     }
     for folder in ["core", "core/extra", "tests", "tools", "scenarios", *MAY_INCLUDE]:
@@ -203,10 +209,11 @@ class HouseRules(unittest.TestCase):
     def test_no_folder_of_the_tree_is_without_a_rule_for_its_includes(self):
         tree = Tree.of_folder(ROOT)
         self.assertEqual(list(include_direction(tree)), [])
-        for folder in MAY_INCLUDE:
+        for folder in MAY_INCLUDE.keys() - {"tests"}:
             with self.subTest(folder=folder):
-                path = next(path for path, _ in tree.cpp() if os.path.dirname(path) == folder)
+                path = next(path for path, _ in tree.cpp() if room_of(path) == folder)
                 foreign = "sim/world.h" if folder == "net" else "net/reactor.h"
+                foreign = "tests/core/clock.h" if PRODUCT in MAY_INCLUDE[folder] else foreign
                 planted = Tree({path: f'#include "{foreign}"\n'})
                 self.assertEqual([(p, line) for p, line, _ in include_direction(planted)], [(path, 1)])
 

@@ -6,10 +6,7 @@ from typing import Any
 
 Breaches = Iterator[tuple[str, int, str]]
 
-ENGINE = "tools/simulate/"
-# Each folder or file may include those before it.
-LAYERS = ["this_program", "subprocess", "crashes", "specs", "workers", "reports", "reruns", "runs",
-          "failures", "command", "gate", "commands", "program", "keelson_sim", "tutorial"]
+ENGINE = "tools/engine/"
 
 STREAM_TABLE = "sim/stream_table"
 # The other beginnings, such as "net/", are also paths. They count only where a stream is looked up or told apart.
@@ -17,7 +14,7 @@ STREAM_NAME = re.compile(r'"(plan|given|preempt|preemption|places|nemesis)/'
                          r'|stream(\.starts_with)?\(\s*(fmt::format\()?"(aws|net|disk|client|random|schedule|clock)/')
 
 # A released function takes a name with a suffix, so the suffix has its own files below the engine.
-KNOW_THE_FORM = ["scenarios/base/fault_selection", "scenarios/programs/run/scenario_file",
+KNOW_THE_FORM = ["scenarios/base/fault_selection", "scenarios/programs/readers/scenario_file",
                  ENGINE + "specs/scenario_name"]
 FORM_OF_NAME = re.compile(r'\b(file_of_scenario|selection_in|suffix_of)\(|"\+(faults|with|antithesis)|"command --')
 # A name comes in with a .repro file, an argument, a stored report, or the job of an earlier release.
@@ -37,20 +34,6 @@ DROPS_FAILURE = re.compile(
     r"|\.end = CommandResult::End::cancelled|\w(\.|->)decision(\.rule)? = (?!decide\()")
 
 STORED_RUNS = "tests/regressions/"
-
-
-def layer_of(path: str) -> str:
-    return re.split(r"[/.]", path.removeprefix(ENGINE))[0]
-
-
-def engine_layers(tree: Any) -> Breaches:
-    for path, _ in tree.cpp([ENGINE.rstrip("/")]):
-        if layer_of(path) not in LAYERS:
-            yield path, 1, f"{layer_of(path)} is no layer; add it to the README and to tester_rules.py"
-            continue
-        for line, target, _ in tree.includes(path):
-            if target.startswith(ENGINE) and layer_of(target) in LAYERS[LAYERS.index(layer_of(path)) + 1:]:
-                yield path, line, f"{layer_of(path)} is below {target}"
 
 
 def matches(tree: Any, pattern: re.Pattern[str], allowed: list[str], advice: str) -> Breaches:
@@ -91,7 +74,8 @@ def stored_mark(tree: Any) -> Breaches:
 
 
 def dropped_failure(tree: Any) -> Breaches:
-    tester = ("scenarios/base/", "scenarios/programs/", ENGINE, "tools/gtest/")
+    tester = ("scenarios/base/", "scenarios/programs/", "scenarios/aws/", ENGINE, "tools/simulate/", "tools/tester/",
+              "tools/gtest/")
     advice = "record the failure, and give its excuse a row in scenarios/base/verdict/excuse_table.cc"
     return (each for each in matches(tree, DROPS_FAILURE, [], advice)
             if each[0].startswith(tester) and not each[0].startswith("scenarios/base/verdict/"))

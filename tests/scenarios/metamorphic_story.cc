@@ -7,8 +7,8 @@
 
 #include "core/base/check.h"
 #include "scenarios/base/scenario.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"

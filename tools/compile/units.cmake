@@ -20,7 +20,7 @@ keelson_unit(workloads workloads tours all_protocols requests)
 keelson_unit(engine verdict crashes show engine)
 
 keelson_unit(deployments system deployment protocols harness)
-keelson_unit(programs tested_command toml programs)
+keelson_unit(programs run tested_command toml programs)
 keelson_unit(clouds images compose simulated_aws aws_promises aws_referee aws_extension)
 
 # The quick build optimises these too, because storms spend much of their time in them.

@@ -14,9 +14,9 @@
 #include "scenarios/base/promise_table.h"
 #include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
+#include "tools/engine/workers/worker.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/watched_fork.h"
-#include "tools/simulate/workers/worker.h"
 
 namespace keelson::gtest {
 

@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <new>
 
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/workers/processors.h"
+#include "tools/engine/workers/worker.h"
 #include "tools/gtest/settings.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/workers/processors.h"
-#include "tools/simulate/workers/worker.h"
 
 namespace keelson::gtest {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "scenarios/base/scenario.h"
-#include "tools/simulate/workers/outcome.h"
+#include "tools/engine/workers/outcome.h"
 
 namespace keelson::gtest {
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "tools/simulate/runs/campaign.h"
+#include "tools/engine/runs/campaign.h"
 
 namespace keelson::gtest {
 

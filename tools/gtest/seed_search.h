@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <optional>
 
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/workers/job.h"
 #include "tools/gtest/fixture_plan.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/workers/job.h"
 
 namespace keelson::gtest {
 

@@ -11,7 +11,7 @@
 #include "core/base/number.h"
 #include "core/base/text.h"
 #include "scenarios/base/time_grammar.h"
-#include "tools/simulate/this_program.h"
+#include "tools/engine/this_program.h"
 
 namespace keelson::gtest {
 

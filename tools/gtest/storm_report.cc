@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/base/number.h"
-#include "scenarios/node/storms/user/script_failure.h"
+#include "scenarios/base/script_failure.h"
 #include "sim/machine.h"
 
 namespace keelson::gtest {

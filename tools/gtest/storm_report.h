@@ -4,7 +4,7 @@
 #pragma once
 
 #include "scenarios/base/scenario.h"
-#include "tools/simulate/workers/outcome.h"
+#include "tools/engine/workers/outcome.h"
 
 namespace keelson::gtest {
 

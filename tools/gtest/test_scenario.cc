@@ -24,16 +24,16 @@
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
 #include "sim/tripwire/tripwire.h"
+#include "tools/engine/runs/run_source.h"
+#include "tools/engine/workers/job.h"
+#include "tools/engine/workers/outcome.h"
+#include "tools/engine/workers/worker.h"
+#include "tools/engine/workers/world_evidence.h"
 #include "tools/gtest/own_marks.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/storm_report.h"
 #include "tools/gtest/storm_values.h"
 #include "tools/gtest/watched_fork.h"
-#include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/workers/job.h"
-#include "tools/simulate/workers/outcome.h"
-#include "tools/simulate/workers/worker.h"
-#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::gtest {
 

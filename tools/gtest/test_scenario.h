@@ -1,9 +1,9 @@
 // Makes a test's body a scenario of the engine (tools/simulate), and its assertions failures.
 #pragma once
 
+#include "tools/engine/this_program.h"
 #include "tools/gtest/fixture_of_run.h"
 #include "tools/gtest/simulation.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::gtest {
 

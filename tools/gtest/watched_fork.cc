@@ -13,7 +13,7 @@
 #include <thread>
 #include <utility>
 
-#include "tools/simulate/subprocess.h"
+#include "tools/engine/subprocess.h"
 
 namespace keelson::gtest {
 

@@ -8,10 +8,10 @@
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/time_grammar.h"
 #include "tools/common/files.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/scenario_flags.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/processors.h"
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/runs/scenario_flags.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/processors.h"
 
 namespace keelson::simulate {
 

@@ -14,11 +14,11 @@
 
 #include "scenarios/base/scenario.h"
 #include "tools/common/command_line.h"
-#include "tools/simulate/crashes/watchdog.h"
-#include "tools/simulate/runs/scenario_flags.h"
-#include "tools/simulate/subprocess.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/job.h"
+#include "tools/engine/crashes/watchdog.h"
+#include "tools/engine/runs/scenario_flags.h"
+#include "tools/engine/subprocess.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/job.h"
 
 namespace keelson::simulate {
 

@@ -12,9 +12,9 @@
 #include "core/http/http.h"
 #include "core/http/xml.h"
 #include "scenarios/base/words.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/json_clients.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

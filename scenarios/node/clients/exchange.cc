@@ -8,8 +8,8 @@
 
 #include "core/http/date.h"
 #include "scenarios/base/client_trace.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios {
 

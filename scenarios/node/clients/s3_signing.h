@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "core/aws/credentials.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
+#include "scenarios/clients/s3_client.h"
 
 namespace keelson::scenarios {
 

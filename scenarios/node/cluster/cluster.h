@@ -14,7 +14,7 @@
 #include "core/raft/replica_observer.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/task_group.h"
-#include "scenarios/programs/description/signing_keys.h"
+#include "scenarios/clients/signing_keys.h"
 #include "sim/machine.h"
 #include "sim/world.h"
 

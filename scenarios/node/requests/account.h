@@ -4,9 +4,9 @@
 
 #include <optional>
 
+#include "scenarios/clients/signing_keys.h"
 #include "scenarios/node/requests/items.h"
 #include "scenarios/node/requests/policies.h"
-#include "scenarios/programs/description/signing_keys.h"
 
 namespace keelson::scenarios::requests {
 

@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/base/script_failure.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
-#include "scenarios/node/storms/user/script_failure.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
 
 namespace keelson::scenarios {

@@ -12,9 +12,9 @@
 #include "core/http/http.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/tours/tour_text.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::scenarios::tours {
 

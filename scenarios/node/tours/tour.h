@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/programs/description/signing_keys.h"
-#include "scenarios/programs/protocols/http/http_response.h"
+#include "scenarios/clients/http_response.h"
+#include "scenarios/clients/signing_keys.h"
 
 namespace keelson::scenarios::tours {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/programs/description/signing_keys.h"
+#include "scenarios/clients/signing_keys.h"
 
 namespace keelson::scenarios {
 

@@ -12,10 +12,10 @@
 
 #include "scenarios/base/faults/calendar.h"
 #include "scenarios/base/history.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/clients/admin_client.h"
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/workloads/s3_versions_workload.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/true_time.h"
 
 namespace keelson::scenarios {

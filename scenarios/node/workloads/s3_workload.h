@@ -13,8 +13,8 @@
 #include "core/runtime/env.h"
 #include "scenarios/base/history.h"
 #include "scenarios/base/report.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/workloads/staged_workload.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/choices.h"
 #include "sim/world.h"
 

@@ -1,1 +1,1 @@
-keelson_library(keelson_tested_command keelson_harness PRIVATE pugixml boost_json PARTS suite)
+keelson_library(keelson_tested_command keelson_run PRIVATE pugixml boost_json PARTS suite)

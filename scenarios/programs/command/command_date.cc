@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "scenarios/programs/command/processes.h"
+#include "scenarios/programs/run/processes.h"
 #include "sim/world.h"
 
 namespace keelson::programs {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/programs/command/processes.h"
+#include "scenarios/programs/run/processes.h"
 #include "sim/kernel/program.h"
 
 namespace keelson::programs {

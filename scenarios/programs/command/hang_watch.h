@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "scenarios/programs/command/processes.h"
 #include "scenarios/programs/run/deployment/threads/hang_report.h"
+#include "scenarios/programs/run/processes.h"
 
 namespace keelson::programs {
 

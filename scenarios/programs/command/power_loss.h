@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "scenarios/base/chances.h"
-#include "scenarios/programs/command/processes.h"
 #include "scenarios/programs/run/deployment/deployment.h"
+#include "scenarios/programs/run/processes.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/kernel/caller.h"
 

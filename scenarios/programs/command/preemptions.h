@@ -13,7 +13,7 @@
 
 #include "scenarios/base/chances.h"
 #include "scenarios/base/scenario.h"
-#include "scenarios/programs/command/processes.h"
+#include "scenarios/programs/run/processes.h"
 
 namespace keelson::programs {
 

@@ -8,8 +8,8 @@
 #include <map>
 #include <set>
 
-#include "scenarios/programs/command/processes.h"
 #include "scenarios/programs/run/deployment/file_name.h"
+#include "scenarios/programs/run/processes.h"
 
 namespace keelson::programs {
 

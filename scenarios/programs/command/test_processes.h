@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "scenarios/base/failure.h"
-#include "scenarios/programs/command/processes.h"
 #include "scenarios/programs/command/tested_command.h"
+#include "scenarios/programs/run/processes.h"
 #include "sim/kernel/places.h"
 
 namespace keelson::programs {

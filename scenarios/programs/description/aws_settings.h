@@ -1,4 +1,4 @@
-// AwsSettings: what a description says of the simulated AWS. scenarios/programs/aws has the
+// AwsSettings: what a description says of the simulated AWS. scenarios/aws has the
 // service.
 #pragma once
 

@@ -20,8 +20,8 @@
 #include "scenarios/base/faults/fault_plan.h"
 #include "scenarios/base/faults/fault_script.h"
 #include "scenarios/base/verdict/allowances.h"
+#include "scenarios/clients/signing_keys.h"
 #include "scenarios/programs/description/aws_settings.h"
-#include "scenarios/programs/description/signing_keys.h"
 #include "sim/disk/file_system_type.h"
 #include "sim/kernel/program.h"
 

@@ -1,3 +1,3 @@
 add_subdirectory(deployment)
 add_subdirectory(harness)
-keelson_library(keelson_programs keelson_toml keelson_harness keelson_protocols PARTS clients)
+keelson_library(keelson_run keelson_harness keelson_protocols PARTS clients)

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "scenarios/base/printed_text.h"
-#include "scenarios/programs/command/processes.h"
+#include "scenarios/programs/run/processes.h"
 #include "sim/kernel/code/authors.h"
 #include "sim/kernel/code/code_file.h"
 #include "sim/kernel/code/instructions.h"

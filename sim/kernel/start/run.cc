@@ -20,7 +20,10 @@
 #include "sim/kernel/processes/users.h"
 #include "sim/kernel/program.h"
 #include "sim/machine.h"
+#include "sim/tripwire/simulated_linux.h"
 #include "sim/world.h"
+
+void keelson::sim::simulated_linux_is_linked() {}
 
 namespace keelson::packaged {
 

@@ -7,7 +7,7 @@
 
 #include "core/runtime/env.h"
 #include "scenarios/base/scenario.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
+#include "scenarios/clients/s3_client.h"
 #include "sim/machine.h"
 #include "sim/network/sim_network.h"
 

@@ -1,4 +1,4 @@
-#include "scenarios/programs/protocols/http/http_response.h"
+#include "scenarios/clients/http_response.h"
 
 #include <gtest/gtest.h>
 

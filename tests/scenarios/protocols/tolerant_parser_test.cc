@@ -1,4 +1,4 @@
-#include "scenarios/programs/protocols/http/tolerant_parser.h"
+#include "scenarios/clients/tolerant_parser.h"
 
 #include <gtest/gtest.h>
 

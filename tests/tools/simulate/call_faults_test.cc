@@ -1,4 +1,4 @@
-#include "tools/simulate/reruns/trials.h"
+#include "tools/engine/reruns/trials.h"
 
 #include <gtest/gtest.h>
 

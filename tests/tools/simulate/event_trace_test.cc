@@ -1,4 +1,4 @@
-#include "tools/simulate/workers/event_trace.h"
+#include "tools/engine/workers/event_trace.h"
 
 #include <gtest/gtest.h>
 

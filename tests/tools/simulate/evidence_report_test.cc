@@ -1,13 +1,13 @@
-#include "tools/simulate/reports/evidence_report.h"
+#include "tools/engine/reports/evidence_report.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <functional>
 
+#include "tools/engine/reports/summary_text.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
-#include "tools/simulate/reports/summary_text.h"
 
 namespace keelson::simulate {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/simulate/workers/moment.h"
+#include "tools/engine/workers/moment.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The default number of workers follows a container's limits.
-#include "tools/simulate/workers/processors.h"
+#include "tools/engine/workers/processors.h"
 
 #include <gtest/gtest.h>
 #include <sched.h>

@@ -1,6 +1,6 @@
 #include <sstream>
 
-#include "tools/simulate/reports/wording.h"
+#include "tools/engine/reports/wording.h"
 
 #include <gtest/gtest.h>
 

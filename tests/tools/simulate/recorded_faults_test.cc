@@ -1,4 +1,4 @@
-#include "tools/simulate/keelson_sim/recorded_faults.h"
+#include "tools/tester/recorded_faults.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

@@ -1,9 +1,9 @@
-#include "tools/simulate/specs/scenario_name.h"
+#include "tools/engine/specs/scenario_name.h"
 
 #include <gtest/gtest.h>
 
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/job.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/job.h"
 
 namespace keelson::simulate {
 namespace {

@@ -1,4 +1,4 @@
-#include "tools/simulate/runs/seed_plan.h"
+#include "tools/engine/runs/seed_plan.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "tools/simulate/workers/struck_faults.h"
+#include "tools/engine/workers/struck_faults.h"
 
 #include <gtest/gtest.h>
 

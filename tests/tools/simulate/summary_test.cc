@@ -1,4 +1,4 @@
-#include "tools/simulate/reports/summary.h"
+#include "tools/engine/reports/summary.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Runs that never end by themselves, or end their process late.
-#include "tools/simulate/crashes/watchdog.h"
+#include "tools/engine/crashes/watchdog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,8 +14,8 @@
 #include "scenarios/base/checker/linearizability/check_history.h"
 #include "sim/machine.h"
 #include "sim/tripwire/tripwire.h"
-#include "tools/simulate/crashes/places.h"
-#include "tools/simulate/workers/worker.h"
+#include "tools/engine/crashes/places.h"
+#include "tools/engine/workers/worker.h"
 
 namespace keelson::simulate {
 

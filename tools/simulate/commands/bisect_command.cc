@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/subprocess.h"
+#include "tools/engine/workers/event_trace.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/subprocess.h"
-#include "tools/simulate/workers/event_trace.h"
 
 namespace keelson::simulate {
 

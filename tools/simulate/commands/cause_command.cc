@@ -6,10 +6,10 @@
 #include <memory>
 
 #include "tools/common/files.h"
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/reruns/inevitability.h"
+#include "tools/engine/runs/run_source.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/reruns/inevitability.h"
-#include "tools/simulate/runs/run_source.h"
 
 namespace keelson::simulate {
 

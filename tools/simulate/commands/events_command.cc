@@ -11,11 +11,11 @@
 #include <memory>
 #include <optional>
 
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/reruns/divergence.h"
+#include "tools/engine/runs/run_source.h"
+#include "tools/engine/this_program.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/reruns/divergence.h"
-#include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 

@@ -19,12 +19,12 @@
 #include "sim/disk/sim_disk.h"
 #include "sim/machine.h"
 #include "tools/common/files.h"
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/reports/wording.h"
+#include "tools/engine/runs/run_source.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/workers/worker.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/reports/wording.h"
-#include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 

@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "scenarios/base/dealer.h"
+#include "tools/engine/specs/catalogue.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/specs/catalogue.h"
 
 namespace keelson::simulate {
 

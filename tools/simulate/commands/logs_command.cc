@@ -7,12 +7,12 @@
 #include <set>
 
 #include "sim/tripwire/tripwire.h"
+#include "tools/engine/runs/run_source.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/worker.h"
 #include "tools/show/timeline.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "tools/common/command_line.h"
-#include "tools/simulate/runs/scenario_flags.h"
+#include "tools/engine/runs/scenario_flags.h"
 
 namespace keelson::simulate {
 

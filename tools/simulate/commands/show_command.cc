@@ -4,16 +4,16 @@
 #include <memory>
 
 #include "tools/common/files.h"
+#include "tools/engine/failures/explaining.h"
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/runs/run_source.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/run_telling.h"
+#include "tools/engine/workers/worker.h"
 #include "tools/show/diagram.h"
 #include "tools/show/perfetto.h"
 #include "tools/simulate/command.h"
-#include "tools/simulate/failures/explaining.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/run_telling.h"
-#include "tools/simulate/workers/worker.h"
 
 namespace keelson::simulate {
 

@@ -8,11 +8,11 @@
 #include <memory>
 
 #include "tools/common/files.h"
+#include "tools/engine/reports/turns.h"
+#include "tools/engine/reports/wording.h"
+#include "tools/engine/workers/known_failures.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/merging.h"
-#include "tools/simulate/reports/turns.h"
-#include "tools/simulate/reports/wording.h"
-#include "tools/simulate/workers/known_failures.h"
 
 namespace keelson::simulate {
 

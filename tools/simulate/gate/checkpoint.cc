@@ -13,9 +13,9 @@
 
 #include "core/base/bytes.h"
 #include "tools/common/files.h"
-#include "tools/simulate/reruns/ordered_runs.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/this_program.h"
+#include "tools/engine/reruns/ordered_runs.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/this_program.h"
 
 namespace keelson::simulate {
 

@@ -10,10 +10,10 @@
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/search.h"
 #include "sim/shrinking/shrink.h"
+#include "tools/engine/reports/turns.h"
+#include "tools/engine/reruns/diagnoses.h"
+#include "tools/engine/specs/catalogue.h"
 #include "tools/simulate/gate/other_checkout.h"
-#include "tools/simulate/reports/turns.h"
-#include "tools/simulate/reruns/diagnoses.h"
-#include "tools/simulate/specs/catalogue.h"
 
 namespace keelson::simulate {
 

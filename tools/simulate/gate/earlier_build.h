@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
+#include "tools/engine/reports/summary.h"
 #include "tools/simulate/gate/experiment.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/source_edit.h"
-#include "tools/simulate/reports/summary.h"
 
 namespace keelson::simulate {
 

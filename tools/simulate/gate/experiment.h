@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "scenarios/base/verdict/ledger.h"
-#include "tools/simulate/reruns/ordered_runs.h"
+#include "tools/engine/reruns/ordered_runs.h"
 
 namespace keelson::simulate {
 

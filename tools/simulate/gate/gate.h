@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "scenarios/base/verdict/policy.h"
-#include "tools/simulate/crashes/watchdog.h"
-#include "tools/simulate/specs/scenario_spec.h"
+#include "tools/engine/crashes/watchdog.h"
+#include "tools/engine/specs/scenario_spec.h"
 
 namespace keelson::simulate {
 

@@ -7,19 +7,19 @@
 #include <sstream>
 
 #include "tools/common/files.h"
+#include "tools/engine/reports/coverage_report.h"
+#include "tools/engine/runs/run_source.h"
+#include "tools/engine/runs/scenario_flags.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/subprocess.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/test_worker.h"
+#include "tools/engine/workers/time_limit.h"
 #include "tools/simulate/command.h"
 #include "tools/simulate/gate/gate.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 #include "tools/simulate/gate/merging.h"
-#include "tools/simulate/reports/coverage_report.h"
-#include "tools/simulate/runs/run_source.h"
-#include "tools/simulate/runs/scenario_flags.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/subprocess.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/test_worker.h"
-#include "tools/simulate/workers/time_limit.h"
 
 namespace keelson::simulate {
 

@@ -12,13 +12,13 @@
 
 #include "core/base/version.h"
 #include "scenarios/base/printed_text.h"
+#include "tools/engine/reports/evidence_report.h"
+#include "tools/engine/reports/known_text.h"
+#include "tools/engine/reports/summary_text.h"
+#include "tools/engine/reports/test_report.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/json_forms.h"
 #include "tools/simulate/gate/missed_turns.h"
-#include "tools/simulate/reports/evidence_report.h"
-#include "tools/simulate/reports/known_text.h"
-#include "tools/simulate/reports/summary_text.h"
-#include "tools/simulate/reports/test_report.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/json_forms.h"
 
 namespace keelson::simulate {
 

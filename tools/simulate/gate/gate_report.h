@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "tools/simulate/failures/regressions.h"
+#include "tools/engine/failures/regressions.h"
+#include "tools/engine/reports/summary.h"
 #include "tools/simulate/gate/shards.h"
-#include "tools/simulate/reports/summary.h"
 
 namespace keelson::simulate {
 

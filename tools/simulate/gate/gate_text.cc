@@ -7,16 +7,16 @@
 #include <functional>
 #include <set>
 
+#include "tools/engine/reports/coverage_report.h"
+#include "tools/engine/reports/evidence_report.h"
+#include "tools/engine/reports/known_text.h"
+#include "tools/engine/reports/summary_text.h"
+#include "tools/engine/reports/test_report.h"
+#include "tools/engine/reports/wording.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/failure_text.h"
+#include "tools/engine/workers/world_evidence.h"
 #include "tools/simulate/gate/missed_turns.h"
-#include "tools/simulate/reports/coverage_report.h"
-#include "tools/simulate/reports/evidence_report.h"
-#include "tools/simulate/reports/known_text.h"
-#include "tools/simulate/reports/summary_text.h"
-#include "tools/simulate/reports/test_report.h"
-#include "tools/simulate/reports/wording.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/failure_text.h"
-#include "tools/simulate/workers/world_evidence.h"
 
 namespace keelson::simulate {
 

@@ -7,8 +7,8 @@
 
 #include "core/base/text.h"
 #include "tools/common/files.h"
+#include "tools/engine/this_program.h"
 #include "tools/simulate/gate/checkpoint.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 

@@ -7,9 +7,9 @@
 #include <cstddef>
 
 #include "scenarios/base/dealer.h"
-#include "tools/simulate/reports/wording.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/this_program.h"
+#include "tools/engine/reports/wording.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/this_program.h"
 
 namespace keelson::simulate {
 

@@ -15,10 +15,10 @@
 #include <sstream>
 
 #include "tools/common/files.h"
-#include "tools/simulate/specs/catalogue.h"
-#include "tools/simulate/specs/repro_location.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/inputs.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/specs/repro_location.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/inputs.h"
 
 namespace keelson::simulate {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/base/result.h"
-#include "tools/simulate/specs/scenario_spec.h"
+#include "tools/engine/specs/scenario_spec.h"
 
 namespace keelson::simulate {
 

@@ -13,7 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/base/number.h"
 #include "scenarios/base/search.h"
-#include "tools/simulate/specs/catalogue.h"
+#include "tools/engine/specs/catalogue.h"
 
 namespace keelson::simulate {
 

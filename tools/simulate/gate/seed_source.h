@@ -11,11 +11,11 @@
 
 #include "core/base/result.h"
 #include "scenarios/base/dealer.h"
+#include "tools/engine/reports/summary.h"
+#include "tools/engine/runs/seed_plan.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/job.h"
 #include "tools/simulate/gate/gate.h"
-#include "tools/simulate/reports/summary.h"
-#include "tools/simulate/runs/seed_plan.h"
-#include "tools/simulate/this_program.h"
-#include "tools/simulate/workers/job.h"
 
 namespace keelson::simulate {
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <tuple>
 
-#include "tools/simulate/reports/wording.h"
+#include "tools/engine/reports/wording.h"
 
 namespace keelson::simulate {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "tools/common/files.h"
-#include "tools/simulate/workers/inputs.h"
+#include "tools/engine/workers/inputs.h"
 
 namespace keelson::simulate {
 

@@ -9,11 +9,11 @@
 
 #include "core/kv/lost_value.h"
 #include "scenarios/base/words.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/oracles/member_checks.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {

@@ -5,7 +5,7 @@
 
 #include <utility>
 
-#include "scenarios/programs/command/processes.h"
+#include "scenarios/programs/run/processes.h"
 
 namespace keelson::programs {
 

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/programs/command/processes.h"
 #include "scenarios/programs/command/suite/built_files.h"
 #include "scenarios/programs/command/suite/test_list.h"
 #include "scenarios/programs/command/tested_command.h"
+#include "scenarios/programs/run/processes.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::programs {

@@ -3,6 +3,7 @@
 //
 // What matters to an oracle is the difference between "surely not received" and "may have been":
 // only a call whose connection was never made, or on which no byte was accepted, is never_sent.
+// This header belongs to scenarios/clients. It is here, because users include it by this path.
 #pragma once
 
 #include <functional>
@@ -13,7 +14,7 @@
 
 #include "core/runtime/network.h"
 #include "core/runtime/scheduler.h"
-#include "scenarios/programs/protocols/http/http_response.h"
+#include "scenarios/clients/http_response.h"
 
 namespace keelson::scenarios {
 

@@ -2,8 +2,8 @@
 // Tested by tests/scenarios/programs/stores_test.py.
 #include <fmt/format.h>
 
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/programs/protocols/s3/s3.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 
 namespace keelson::programs {
 

@@ -7,12 +7,12 @@
 #include "core/runtime/fiber.h"
 #include "scenarios/base/faults/nemesis.h"
 #include "scenarios/base/scenario.h"
+#include "scenarios/clients/s3_client.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/oracles/log_tap.h"
 #include "scenarios/node/oracles/probe_protocol.h"
 #include "scenarios/node/oracles/store_models.h"
 #include "scenarios/node/oracles/wire_tap.h"
-#include "scenarios/programs/protocols/s3/s3_client.h"
 #include "sim/network/sim_network.h"
 
 namespace keelson::scenarios {

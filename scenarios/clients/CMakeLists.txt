@@ -1,0 +1,1 @@
+keelson_library(keelson_http_clients keelson_stage keelson_http keelson_digest)

@@ -1,0 +1,88 @@
+#include "tools/engine/runs/run_source.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "sim/stream_table.h"
+#include "tools/common/files.h"
+#include "tools/engine/specs/catalogue.h"
+#include "tools/engine/specs/repro_location.h"
+#include "tools/engine/this_program.h"
+#include "tools/engine/workers/inputs.h"
+
+namespace keelson::simulate {
+
+namespace {
+
+bool is_storm_up_to_0_10(const sim::Repro& repro, const ScenarioSpec& scenario) {
+  const auto is_of_storm = [](const auto& stream) {
+    return sim::row_of_stream(stream.first).kind == sim::StreamKind::node_storm;
+  };
+  if (scenario.source != kStorm && std::ranges::none_of(repro.choices, is_of_storm)) return false;
+  for (int minor = 1; minor <= 10; ++minor) {
+    if (repro.build_id.starts_with("keelson 0." + std::to_string(minor) + ".")) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named) {
+  TRY(const std::string text, files::read(path));
+  auto repro = sim::parse_repro(text);
+  if (!repro) return bad_input(path + ": " + repro.error().message);
+  const ScenarioSpec located = locate_scenario(*repro, path, named);
+  repro->scenario = located.name();
+  // A test reads this choice (tools/gtest/simulation.h).
+  for (const auto& [release, value] :
+       {std::pair("keelson 0.8.", kTestOf08), std::pair("keelson 0.9.", kTestOf09),
+        std::pair("keelson 0.10.", kTestOf010), std::pair("keelson 0.11.", kTestOf011)}) {
+    if (!located.is_test() || !repro->build_id.starts_with(release)) continue;
+    // 0.9.0 has kept the choice when it shrank a file of 0.8.
+    repro->choices.try_emplace(stream_name(sim::StreamKind::former_rules),
+                               std::vector<sim::Choice>{{.nth = 0, .value = value}});
+  }
+  if (const auto scenario = look_up_scenario(located); !scenario) {
+    return bad_input(path + ": " + scenario.error().message);
+  }
+  const bool is_up_to_0_8 = repro->rules.empty() || repro->rules == "2";
+  if (!is_up_to_0_8 && repro->rules != sim::kPresentRules) {
+    return bad_input(path + ": its 'rules' are those of a later release");
+  }
+  // As a choice, the former rules reach every worker, and `shrink` drops them if it can.
+  if (repro->rules.empty() && located.kind == ScenarioSpec::Kind::file) {
+    repro->choices[stream_name(sim::StreamKind::former_rules)] = {{.nth = 0, .value = 1}};
+  }
+  if (is_up_to_0_8 && located.is_described())
+    repro->choices[stream_name(sim::StreamKind::rules_of_0_8)] = {{.nth = 0, .value = 1}};
+  if (is_storm_up_to_0_10(*repro, located))
+    repro->choices[stream_name(sim::StreamKind::rules_of_0_10)] = {{.nth = 0, .value = 1}};
+  return repro;
+}
+
+Result<Job> find_run(const std::string& what, std::optional<std::uint64_t> seed,
+                     const ScenarioFlags& flags) {
+  if (seed || flags.describes_scenario(what)) {
+    TRY(const ScenarioSpec chosen, flags.one_scenario(what));
+    const auto scenario = look_up_scenario(chosen);
+    if (!scenario) return scenario.error();
+    if (!seed) return bad_input(chosen.name() + " is a scenario: add --seed N");
+    return Job{.scenario = chosen, .seed = *seed, .wants_choices = true, .policy = flags.policy};
+  }
+  if (find_scenario(built_in(what)) != nullptr) {
+    return bad_input(what + " is a scenario: add --seed N");
+  }
+  TRY(auto repro, read_repro(what));
+  TRY(const ScenarioSpec limited, flags.applied_to(scenario_of(repro)));
+  if (limited != scenario_of(repro)) {
+    return bad_input(what + " was recorded with other --faults");
+  }
+  warn_of_other_inputs(what, repro);
+  Job job = job_of_repro(repro);
+  job.wants_choices = true;
+  job.policy = flags.policy;
+  return job;
+}
+
+}  // namespace keelson::simulate
