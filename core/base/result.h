@@ -1,16 +1,15 @@
-// Result<T>: a value, or the reason there is none. The spelling is that of std::expected. It is no
-// alias, because users include this header from C++20.
+// Result<T>: a value, or the reason there is none. It is a std::expected that an error converts to,
+// and that fails like a CHECK if the caller takes what it does not hold.
 //
 // Three kinds of trouble are never mixed: a bug is a CHECK; an expected failure is a Result; the
 // death of a node is no value at all: its fibers unwind.
 #pragma once
 
-#include <new>
+#include <expected>
 #include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <variant>  // Programs that were written for earlier releases may rely on it.
 
 #include "core/base/check.h"
 
@@ -48,101 +47,61 @@ template <typename E>
   ::keelson::fail_without_value(text);
 }
 
-template <typename T, typename E>
-concept BothCopyable = std::is_copy_constructible_v<T> && std::is_copy_constructible_v<E>;
-
-// A value, or why there is none. `E` is another type than Error where a protocol has errors of its
-// own.
+// `E` is another type than Error where a protocol has errors of its own.
 template <typename T, typename E = Error>
-class [[nodiscard]] Result {
+class [[nodiscard]] Result : public std::expected<std::remove_const_t<T>, E> {
+  using Expected = std::expected<std::remove_const_t<T>, E>;
+
  public:
   using Value = T;
 
   // These take references, because a parameter would be one more copy on the caller's stack.
-  Result(const T& value) : value_(value), has_value_(true) {}
-  Result(T&& value) : value_(std::move(value)), has_value_(true) {}
-  Result(const E& error) : error_(error), has_value_(false) {}
-  Result(E&& error) : error_(std::move(error)), has_value_(false) {}
+  Result(const T& value) : Expected(std::in_place, value) {}
+  Result(T&& value) : Expected(std::in_place, std::move(value)) {}
+  Result(const E& error) : Expected(std::unexpect, error) {}
+  Result(E&& error) : Expected(std::unexpect, std::move(error)) {}
   // Holds a T with its defaults, for a function that fills a large value in place.
-  explicit Result(std::in_place_t) : value_(), has_value_(true) {}
-
-  Result(const Result& other) requires BothCopyable<T, E> { construct_from(other); }
-  Result(Result&& other) noexcept { construct_from(std::move(other)); }
-  Result& operator=(const Result& other) requires BothCopyable<T, E> {
-    return *this = Result(other);
-  }
-  Result& operator=(Result&& other) noexcept {
-    if (this == &other) return *this;
-    destroy();
-    construct_from(std::move(other));
-    return *this;
-  }
-  ~Result() { destroy(); }
-
-  bool has_value() const { return has_value_; }
-  explicit operator bool() const { return has_value_; }
+  explicit Result(std::in_place_t) : Expected(std::in_place) {}
 
   // REQUIRES: has_value().
-  T& operator*() & { require_value(); return value_; }
-  const T& operator*() const& { require_value(); return value_; }
-  T&& operator*() && { require_value(); return std::move(value_); }
+  T& operator*() & { require_value(); return Expected::operator*(); }
+  const T& operator*() const& { require_value(); return Expected::operator*(); }
+  T&& operator*() && { require_value(); return std::move(Expected::operator*()); }
   T* operator->() { return &**this; }
   const T* operator->() const { return &**this; }
+  void value() const = delete;  // It would throw. Use operator*.
 
   // REQUIRES: !has_value().
-  const E& error() const& { KEELSON_CHECK(!has_value()); return error_; }
-  E&& error() && { KEELSON_CHECK(!has_value()); return std::move(error_); }
+  const E& error() const& { KEELSON_CHECK(!this->has_value()); return Expected::error(); }
+  E&& error() && { KEELSON_CHECK(!this->has_value()); return std::move(Expected::error()); }
 
  private:
   void require_value() const {
-    if (!has_value_) [[unlikely]] ::keelson::fail_without_value(&error_);
+    if (!this->has_value()) [[unlikely]] ::keelson::fail_without_value(&Expected::error());
   }
-
-  template <typename Other>
-  void construct_from(Other&& other) {
-    has_value_ = other.has_value_;
-    if (has_value_) {
-      new (&value_) T(std::forward<Other>(other).value_);
-    } else {
-      new (&error_) E(std::forward<Other>(other).error_);
-    }
-  }
-
-  void destroy() { has_value_ ? value_.~T() : error_.~E(); }
-
-  // A std::variant would make the compiler generate dozens of functions for each T. They would be
-  // a third of all functions in a typical file.
-  union {
-    std::remove_const_t<T> value_;
-    E error_;
-  };
-  bool has_value_;
 };
 
 template <typename E>
-class [[nodiscard]] Result<void, E> {
+class [[nodiscard]] Result<void, E> : public std::expected<void, E> {
+  using Expected = std::expected<void, E>;
+
  public:
   using Value = void;
 
   // With a defaulted constructor, each `return {}` would fill the room of an error with zeros.
-  Result() : error_(std::nullopt) {}
-  Result(const E& error) : error_(error) {}
-  Result(E&& error) : error_(std::move(error)) {}
-
-  bool has_value() const { return !error_.has_value(); }
-  explicit operator bool() const { return has_value(); }
+  Result() : Expected() {}
+  Result(const E& error) : Expected(std::unexpect, error) {}
+  Result(E&& error) : Expected(std::unexpect, std::move(error)) {}
 
   // REQUIRES: has_value().
   void operator*() const {
-    if (!has_value()) [[unlikely]] ::keelson::fail_without_value(&*error_);
+    if (!this->has_value()) [[unlikely]] ::keelson::fail_without_value(&Expected::error());
   }
+  void value() const = delete;  // It would throw. Use operator*.
 
   // REQUIRES: !has_value().
-  const E& error() const& { KEELSON_CHECK(!has_value()); return *error_; }
-  E&& error() && { KEELSON_CHECK(!has_value()); return std::move(*error_); }
-
- private:
-  std::optional<E> error_;
+  const E& error() const& { KEELSON_CHECK(!this->has_value()); return Expected::error(); }
+  E&& error() && { KEELSON_CHECK(!this->has_value()); return std::move(Expected::error()); }
 };
 
 }  // namespace keelson

@@ -50,7 +50,7 @@ class Library(unittest.TestCase):
         return build
 
     def check_syntax(self, source):
-        output_of("c++", "-std=c++20", "-fsyntax-only", RARE_COLLECTIONS, "-I", self.headers, source)
+        output_of("c++", "-std=c++23", "-fsyntax-only", RARE_COLLECTIONS, "-I", self.headers, source)
 
     def digest_of_run(self, program, scenario):
         command = [program, "run", scenario, "--seed", "1", "--trace", os.path.join(self.folder, "trace"), "--json"]

@@ -7,8 +7,8 @@
 #
 # profile.cmake adds the level of the production build.
 
-set(KEELSON_COMMON_HEADERS <algorithm> <array> <charconv> <chrono> <cstring> <deque> <functional> <map> <memory> <optional>
-                           <set> <span> <string> <variant> <vector> <fmt/format.h>)
+set(KEELSON_COMMON_HEADERS <algorithm> <array> <charconv> <chrono> <cstring> <deque> <expected> <functional> <map>
+                           <memory> <optional> <set> <span> <string> <variant> <vector> <fmt/format.h>)
 if(KEELSON_LIBRARY_boost_json)
   list(APPEND KEELSON_COMMON_HEADERS <boost/json.hpp>)
 endif()

@@ -54,8 +54,7 @@ function(keelson_options name)
   target_include_directories(${name} PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
                                             $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>
                                             $<INSTALL_INTERFACE:${KEELSON_HEADERS}>)
-  # Users' tests that were written in C++20 include the installed headers.
-  target_compile_features(${name} PRIVATE cxx_std_23 INTERFACE cxx_std_20)
+  target_compile_features(${name} PUBLIC cxx_std_23)  # CMake raises the standard of a user's project by itself.
   target_compile_options(${name} PRIVATE -Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor
                          $<$<BOOL:${KEELSON_WERROR}>:-Werror>)
   keelson_use_level(${name} ${ARGN})

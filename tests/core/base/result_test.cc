@@ -89,6 +89,13 @@ TEST(ResultTest, TakingWhatIsNotThereIsABug) {
   EXPECT_DEATH(*must_be_even(1), "CHECK failed: has_value");
 }
 
+TEST(ResultTest, IsAStandardExpected) {
+  const Result<int> held = 2;
+  const Result<int> failed = Error{ErrorCode::not_found, "gone"};
+  EXPECT_EQ(held.transform([](int n) { return n + 1; }).value_or(0), 3);
+  EXPECT_EQ(failed.value_or(7), 7);
+}
+
 TEST(ResultTest, EveryCodeHasItsName) {
   EXPECT_STREQ(name_of(ErrorCode::timed_out), "timed_out");
   EXPECT_STREQ(name_of(ErrorCode::corrupt), "corrupt");
