@@ -3,8 +3,8 @@
 
 # keelson_bring_runtime(PROGRAM COMPONENT): the library is in lib/COMPONENT, in the build folder as in the package.
 function(keelson_bring_runtime program component)
-  if(CMAKE_CROSSCOMPILING OR NOT PROJECT_IS_TOP_LEVEL)
-    return()  # The cross compiler is Debian's own, and a parent project ships what it likes.
+  if(NOT PROJECT_IS_TOP_LEVEL)
+    return()  # A parent project ships what it likes.
   endif()
   set(folder lib/${component})
   set(copy ${PROJECT_BINARY_DIR}/${folder}/libstdc++.so.6)
