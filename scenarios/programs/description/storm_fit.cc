@@ -35,8 +35,8 @@ Duration fault_for_pace(const StormFit& fit) {
   return std::max(2 * fit.failover, fit.recovery);
 }
 
-void scale_storm(System& system) {
-  Duration longest = fault_for_pace(system.fit);
+void scale_storm(System& system, const StormFit& fit) {
+  Duration longest = fault_for_pace(fit);
   if (system.has_storm_length) longest = std::min(longest, system.storm / 3);
   if (!has_open_times(system) || longest <= system.longest_fault) return;
   system.longest_fault = longest;
@@ -68,8 +68,7 @@ std::uint32_t rate_of_kinds_from(KindOfStorm first, const System& system,
 }
 
 // Short, dense storms find other bugs than those that let the system recover, so both stay.
-void draw_kind_of_storm(System& system, sim::Choices& choices) {
-  StormFit& fit = system.fit;
+void draw_kind_of_storm(System& system, StormFit& fit, sim::Choices& choices) {
   if (may_fail_over(system)) {
     fit.forces_failovers = can_force_failovers(system) &&
                            choices.stream(stream_name(sim::StreamKind::fit, "failovers"))
@@ -82,7 +81,7 @@ void draw_kind_of_storm(System& system, sim::Choices& choices) {
   }
   if (choices.stream(stream_name(sim::StreamKind::fit, "scale"))
           .chance(fit.forces_failovers ? 1'000'000 : 333'333)) {
-    scale_storm(system);
+    scale_storm(system, fit);
   }
 }
 
@@ -97,19 +96,19 @@ std::size_t draw_value_bytes(const Client& client, sim::Choices& choices) {
                   store.largest_value.value_or(has_text_column ? 65'535 : 80 << 10));
 }
 
-void fit_client(Client& client, const System& system, const Calibration& calibration,
-                sim::Choices& choices) {
+void fit_client(Client& client, const System& system, const ControlOfRun& control,
+                const StormFit& fit, const Calibration& calibration, sim::Choices& choices) {
   StoreRequests& store = client.store;
   bool takes_text = store.model == "kv" || store.model == "register" || store.model == "queue";
   if (store.protocol == "http") {
     store.followers_refuse = as_choice(choices, "refusals", calibration.followers_refuse) != 0;
     takes_text = store.largest_value || as_choice(choices, "text", !calibration.keeps_only_numbers);
   }
-  if (!system.control.empty()) return;
+  if (!control.name.empty()) return;
   if (takes_text) store.value_bytes = draw_value_bytes(client, choices);
   store.writes_cold_after_outage = store.model == "kv" && may_fail_over(system) &&
                                    choices.stream(stream_name(sim::StreamKind::fit, "cold"))
-                                       .chance(system.fit.has_tour ? 900'000 : 250'000);
+                                       .chance(fit.has_tour ? 900'000 : 250'000);
 }
 
 }  // namespace
@@ -141,13 +140,13 @@ std::optional<scenarios::FaultKind> fault_that_removes(const System& system) {
   return std::nullopt;
 }
 
-Duration expected_failover(const System& system) {
-  return system.fit.failover > 0s ? system.fit.failover : system.longest_fault / 2;
+Duration expected_failover(const System& system, const StormFit& fit) {
+  return fit.failover > 0s ? fit.failover : system.longest_fault / 2;
 }
 
 // Retries back off for about as long as a fault has lasted, and an election may follow.
-Duration allowance_for_recovery(const System& system) {
-  const Duration longest = fault_for_pace(system.fit);
+Duration allowance_for_recovery(const System& system, const StormFit& fit) {
+  const Duration longest = fault_for_pace(fit);
   return system.has_answer_limit || longest <= System().longest_fault ? Duration() : 2 * longest;
 }
 
@@ -161,27 +160,29 @@ scenarios::Deck deck_of_storms(const System& system) {
                                           random_faults, rounds_around_quorum});
 }
 
-bool draw_aim_at_quorums(const System& system, sim::Choices& choices) {
-  return system.fit.forces_failovers && can_force_failovers(system) && can_aim_at_quorums(system) &&
+bool draw_aim_at_quorums(const System& system, const StormFit& fit, sim::Choices& choices) {
+  return fit.forces_failovers && can_force_failovers(system) && can_aim_at_quorums(system) &&
          choices.stream(stream_name(sim::StreamKind::tactics, "quorum"))
              .chance(rate_of_kinds_from(rounds_around_quorum, system, choices));
 }
 
-System fitted(System system, const Calibration& calibration, sim::Choices& choices) {
-  if (system.search) return system;  // Its baseline must see the system that the seeds see.
-  StormFit& fit = system.fit;
+StormFit fit_run(System& system, const ControlOfRun& control, const Calibration& calibration,
+                 sim::Choices& choices) {
+  if (system.search) return {};  // Its baseline must see the system that the seeds see.
+  StormFit fit;
   fit.awaits_leader = system.leader && as_choice(choices, "leader", 1) != 0;
   if (shows_service(system)) {
     fit.failover = time_as_choice(choices, "failover", calibration.failover);
     fit.recovery = time_as_choice(choices, "recovery", calibration.recovery);
-    if (draws_own_faults(system)) draw_kind_of_storm(system, choices);
+    if (draws_own_faults(system)) draw_kind_of_storm(system, fit, choices);
   }
   if (!system.faults.empty()) {
     fit.processors =
         1U << choices.stream(stream_name(sim::StreamKind::processors)).rarely(250'000, 3);
   }
-  for (Client& client : system.clients) fit_client(client, system, calibration, choices);
-  return system;
+  for (Client& client : system.clients)
+    fit_client(client, system, control, fit, calibration, choices);
+  return fit;
 }
 
 }  // namespace keelson::programs

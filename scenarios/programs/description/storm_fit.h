@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "scenarios/base/dealer.h"
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/description/system.h"
 #include "sim/choices.h"
 
@@ -38,17 +39,18 @@ bool has_open_times(const System& system);
 // Returns an allowed fault that takes a server away, and one that restarts it if possible.
 std::optional<scenarios::FaultKind> fault_that_removes(const System& system);
 // Returns the measured time of a failover, or else what the longest fault suggests.
-Duration expected_failover(const System& system);
+Duration expected_failover(const System& system, const StormFit& fit);
 // Returns what a slow system gets on top of `answer_within`.
-Duration allowance_for_recovery(const System& system);
+Duration allowance_for_recovery(const System& system, const StormFit& fit);
 
 // The seeds take turns with the kinds of storm that the system allows. The deck is empty if it
 // allows only random faults.
 scenarios::Deck deck_of_storms(const System& system);
 // Returns true if the run's forced failovers are to aim at the smallest quorum.
-bool draw_aim_at_quorums(const System& system, sim::Choices& choices);
+bool draw_aim_at_quorums(const System& system, const StormFit& fit, sim::Choices& choices);
 
-// Call it before the run begins.
-System fitted(System system, const Calibration& calibration, sim::Choices& choices);
+// Call it before the run begins. It also scales the times of `system`, and fits its clients.
+StormFit fit_run(System& system, const ControlOfRun& control, const Calibration& calibration,
+                 sim::Choices& choices);
 
 }  // namespace keelson::programs

@@ -8,7 +8,6 @@
 namespace keelson::programs {
 
 bool System::has_fault(std::string_view name) const {
-  if (name == kPreemption && !preempts) return false;
   return std::find(faults.begin(), faults.end(), name) != faults.end();
 }
 

@@ -1,5 +1,6 @@
 // System: machines with packaged programs, clients, faults and promises. Every format that
 // describes a system is read into this. docs/testing/scenario-file.md explains the TOML format.
+// What a single run adds to it is in run_settings.h.
 #pragma once
 
 #include <chrono>
@@ -188,10 +189,10 @@ struct StoreRequests {
   bool uses_grpc = false;                          // etcd: and not the JSON gateway.
   std::optional<std::uint32_t> read_percent = {};  // kv and register. Default: four in nine.
   bool has_default_sessions = false;
-  bool has_former_rules = false;                  // See System.
   std::optional<std::size_t> largest_value = {};  // In bytes, if the file sets it.
 
-  // Each run sets these, as it does System::fit.
+  // Each run sets these in its own copy, since a protocol sees nothing else of the run.
+  bool has_former_rules = false;  // See FormerRules::of_0_5.
   std::size_t value_bytes = 0;   // Some values are padded, up to this size.
   bool pads_all_values = false;  // All are, to just that size.
   bool followers_refuse = false;
@@ -231,19 +232,6 @@ struct LeaderSign {
 // This machine sends the HTTP probes of that promise.
 inline constexpr const char* kLeaderProbeMachine = "keelson-probe";
 
-// How one run fits its storm to the system. The defaults change nothing.
-struct StormFit {
-  // The measured times until another server takes over, and until a restarted one serves. 0 means
-  // unknown.
-  Duration failover = {};
-  Duration recovery = {};
-  bool awaits_leader = false;
-  bool forces_failovers = false;
-  bool skips_random_faults = false;
-  bool has_tour = false;
-  std::uint32_t processors = 1;  // For the servers whose number the file leaves open.
-};
-
 // The limits of [tolerates] that do more than leave faults out.
 struct Tolerance {
   std::optional<std::size_t> power_losses = {};  // So many machines at a time.
@@ -261,8 +249,6 @@ struct System {
   // Each makes a part of a run that is defined elsewhere (deployment/extension.h).
   std::vector<std::function<std::unique_ptr<Extension>(Deployment&)>> extensions;
   AntithesisSettings antithesis;
-  // Owns the names of counts that runs make up, since a Report keeps only views of them.
-  std::shared_ptr<std::set<std::string>> count_names = std::make_shared<std::set<std::string>>();
   Duration start_within = std::chrono::seconds(30);  // For services, then for clients.
   Duration storm = std::chrono::seconds(10);
   std::vector<std::string> faults = default_faults();
@@ -275,7 +261,6 @@ struct System {
   std::vector<std::string> log_files;                 // Paths of files that count as printed, too.
   Duration answer_within = std::chrono::seconds(10);  // After the storm, for each client.
   sim::FileSystemType file_system = sim::FileSystemType::ext4;
-  bool preempts = true;  // False leaves out the fault "preemption".
   // The file has asked for these by name. Those among `faults` strike in nearly every run.
   std::vector<std::string> named_faults = {};
   // The services run this long before the setup, if some cannot tell when they are ready.
@@ -292,26 +277,20 @@ struct System {
   // With a script, no faults are drawn, except for the conditions. `faults` lists those it has.
   std::vector<ScriptStep> script = {};
   std::optional<AwsSettings> aws = {};
-  std::shared_ptr<scenarios::Search> search = {};  // Set if the system has a tested command.
   std::vector<BlindSpot> blind_spots = {};
   bool has_storm_length = false;  // The file sets `storm`, so a script does not prolong it.
-
-  // These belong to variants.h.
-  std::string control = {};  // The name of the control that this run is, if any.
-  std::string control_machine = {};
-  bool has_former_rules = false;
-  std::vector<std::string> former_faults = {};  // Those rules add these to `faults`.
-  bool omits_damage = false;                    // The control does everything else.
-
   bool has_fault_length = false;  // The file sets `shortest_fault` or `longest_fault`.
   bool has_answer_limit = false;  // The file sets `answer_within`.
   bool has_own_history = false;   // A workload records its operations.
-  StormFit fit = {};
   Tolerance tolerates = {};
-  std::shared_ptr<scenarios::Recorder> recorder = {};  // Without one, a run makes its own.
-  // An older .repro file needs the same process id after each restart, loops at full speed, and a
-  // command without the caches of its baseline.
-  bool has_rules_of_0_8 = false;
+  // The default faults of 0.5.0 that the file does not leave out (former_rules.h).
+  std::vector<std::string> former_faults = {};
+
+  // All runs of the scenario share these.
+  std::shared_ptr<scenarios::Search> search = {};      // Set if the system has a tested command.
+  std::shared_ptr<scenarios::Recorder> recorder = {};  // It is set before the first run.
+  // Owns the names of counts that runs make up, since a Report keeps only views of them.
+  std::shared_ptr<std::set<std::string>> count_names = std::make_shared<std::set<std::string>>();
 
   bool has_fault(std::string_view name) const;
   bool has_named_fault(std::string_view name) const;

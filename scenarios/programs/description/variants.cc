@@ -1,4 +1,4 @@
-// Tested by tests/scenarios/programs/test_controls.py and test_former_rules.py.
+// Tested by tests/scenarios/programs/test_controls.py.
 // Tested by tests/tools/test_fronts.py, tests/scenarios/programs/test_antithesis.py,
 // tests/scenarios/programs/test_scripts.py and tests/tools/test_lasting_failures.py.
 #include "scenarios/programs/description/variants.h"
@@ -170,24 +170,11 @@ std::vector<scenarios::Control> controls_for(const System& system) {
   return controls;
 }
 
-System with_control(System system, const scenarios::Control& control) {
-  system.control = control.name;
-  system.control_machine = control.machine;
+System without_faults(System system) {
   system.faults.clear();
   system.occasional_faults.clear();
   system.script.clear();
   if (system.aws) system.aws->faults.clear();
-  return system;
-}
-
-System with_former_rules(System system) {
-  system.has_former_rules = true;
-  for (const std::string& fault : system.former_faults) system.faults.push_back(fault);
-  for (Client& client : system.clients) {
-    StoreRequests& store = client.store;
-    store.has_former_rules = true;
-    if (store.has_default_sessions) store.sessions = std::max<std::size_t>(3, store.servers.size());
-  }
   return system;
 }
 

@@ -1,5 +1,5 @@
-// Variants of a described system: for controls (scenarios/base/controls.h), for replays of the
-// .repro files of earlier releases, for flags that select faults, and for scripts.
+// Variants of a described system: for controls (scenarios/base/controls.h), for flags that select
+// faults, and for scripts.
 #pragma once
 
 #include <optional>
@@ -23,12 +23,7 @@ inline constexpr const char* kRefusedWrites = "refused_writes";
 std::vector<scenarios::Control> controls_for(const System& system);
 
 // A control's run has no other fault, so only the control can be the cause of its failure.
-System with_control(System system, const scenarios::Control& control);
-
-// The choices of a .repro file of 0.5.0 or before have their meaning only under the rules of then.
-// Damage was a default fault, clocks stayed wrong, and only containers backed off. Built-in clients
-// had fewer sessions, no cold keys and no final writes, and a workload did not have to finish.
-System with_former_rules(System system);
+System without_faults(System system);
 
 // Applies --faults, --with and --without to a system, as the same keys of [storm] and [aws] would.
 // Errors: invalid_argument, with the flag.

@@ -8,6 +8,7 @@
 #include "scenarios/base/fault_selection.h"
 #include "scenarios/base/search.h"
 #include "scenarios/base/verdict/recorder.h"
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/description/variants.h"
 #include "scenarios/programs/readers/toml/system_file.h"
 #include "scenarios/programs/run/calibrator.h"
@@ -44,7 +45,8 @@ struct Described {
 
   void run_variant(scenarios::RunContext& context, const System& base) {
     using scenarios::given_choice;
-    const bool is_former =
+    RunSettings settings;
+    settings.former_rules.of_0_5 =
         given_choice(context.choices, stream_name(sim::StreamKind::former_rules), 2) != 0;
     const std::uint64_t control =
         given_choice(context.choices, stream_name(sim::StreamKind::control), controls.size() + 1);
@@ -52,26 +54,30 @@ struct Described {
     const bool is_cut =
         !base.script.empty() &&
         given_choice(context.choices, stream_name(sim::StreamKind::script_cut), 2) != 0;
-    System variant = is_former ? with_former_rules(base) : base;
-    variant.has_rules_of_0_8 =
+    settings.former_rules.of_0_8 =
         given_choice(context.choices, stream_name(sim::StreamKind::rules_of_0_8), 2) != 0;
+    System variant = base;
+    restore_former_defaults(settings.former_rules, variant);
     if (is_cut) variant.script.pop_back();
     if (is_baseline) variant.script.clear();  // Its faults would strike without a choice.
     // Without a control, this choice asks for a run without any fault.
-    variant.omits_damage =
+    settings.control.omits_damage =
         given_choice(context.choices, stream_name(sim::StreamKind::no_damage), 2) != 0;
-    if (control != 0 || variant.omits_damage) {
-      variant = with_control(std::move(variant),
-                             control != 0 ? controls[control - 1] : scenarios::Control());
+    if (control != 0) {
+      settings.control.name = controls[control - 1].name;
+      settings.control.machine = controls[control - 1].machine;
+    }
+    if (control != 0 || settings.control.omits_damage) {
+      variant = without_faults(std::move(variant));
       // The choices of the first instant are fixed, and a seed draws the later ones.
       (void)context.run_for(std::chrono::milliseconds(1));
     }
-    variant = fitted(std::move(variant), calibrator.calibration(), context.choices);
+    settings.fit = fit_run(variant, settings.control, calibrator.calibration(), context.choices);
     if (context.choices.fixed_count() == 0) calibrator.add_warnings(context.report);
     if (context.script != nullptr && variant.longest_fault != base.longest_fault) {
       context.script->record.bounds = bounds_of(variant);
     }
-    run_system(context, variant, disks);
+    run_system(context, variant, settings, disks);
   }
 };
 

@@ -10,6 +10,7 @@
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/verdict/recorder.h"
 #include "scenarios/programs/description/variants.h"
+#include "scenarios/programs/run/outage_times.h"
 #include "scenarios/programs/run/system_run.h"
 
 namespace keelson::programs {
@@ -18,6 +19,11 @@ namespace {
 
 // A store that cannot keep even this was made for numbers. Any other must keep all that it accepts.
 constexpr std::size_t kBytesOfShortText = 32;
+
+// A run of calibration counts as a control, so it draws no tactics.
+RunSettings calm_settings(const System& system) {
+  return {.control = {.name = "calibration"}, .fit = {.awaits_leader = system.leader.has_value()}};
+}
 
 }  // namespace
 
@@ -32,7 +38,7 @@ void Calibrator::calibrate(const Run& run) {
   const bool is_asked_for = system_.has_fault("crash") && system_.script.empty();
   (void)carry_out(run, [&](scenarios::RunContext& context) {
     calibration_ = before;  // The simulator may begin a run again.
-    time_system(context, calm, disks_, calibration_, is_asked_for);
+    time_system(context, calm, calm_settings(system_), disks_, calibration_, is_asked_for);
   });
   // Only the servers must bear an outage, since it is too long for clients.
   std::vector<scenarios::Finding> found = system_.recorder->found();
@@ -61,7 +67,7 @@ void Calibrator::learn_http_habits(const Run& run) {
   const auto failure_with = [&](std::size_t value_bytes) {
     auto failure =
         carry_out(run, [this, calm = calm_system(value_bytes)](scenarios::RunContext& context) {
-          run_system(context, calm, disks_);
+          run_system(context, calm, calm_settings(system_), disks_);
         });
     system_.recorder->keep(system_.recorder->found(), scenarios::Origin::calibration,
                            {scenarios::Sign::trial});
@@ -80,9 +86,8 @@ void Calibrator::learn_http_habits(const Run& run) {
 }
 
 System Calibrator::calm_system(std::size_t value_bytes) const {
-  System calm = with_control(system_, {.name = "calibration", .damage = "", .advice = ""});
+  System calm = without_faults(system_);
   calm.storm = std::chrono::milliseconds(100);
-  calm.fit.awaits_leader = calm.leader.has_value();
   for (Client& client : calm.clients) {
     StoreRequests& store = client.store;
     if (store.protocol != "http") continue;

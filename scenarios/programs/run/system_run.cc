@@ -1,14 +1,10 @@
 #include "scenarios/programs/run/system_run.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <deque>
 #include <functional>
 #include <map>
-#include <numeric>
 #include <optional>
-#include <sstream>
 #include <vector>
 
 #include "scenarios/base/clean_stop.h"
@@ -34,6 +30,9 @@
 #include "scenarios/programs/run/deployment/storm/system_storm.h"
 #include "scenarios/programs/run/deployment/threads/service_threads.h"
 #include "scenarios/programs/run/harness/antithesis.h"
+#include "scenarios/programs/run/replica_tour.h"
+#include "scenarios/programs/run/running_system.h"
+#include "scenarios/programs/run/unanswered.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/stream_table.h"
 
@@ -44,175 +43,13 @@ namespace {
 using namespace std::chrono_literals;
 using scenarios::RunContext;
 
-// Two procedures that take the servers of a healthy system away, one at a time: calibration times
-// what follows, and the tour reads what the others have.
-
-struct RunningSystem {
-  scenarios::RunContext& context;
-  const System& system;
-  std::vector<Supervisor*> nodes;  // Those of `storm` and `roles`.
-  SystemStorm& storm;
-  const Roles& roles;
-  const FailoverWatch& watch;
-  Clients& clients;
-  std::vector<Extension*> readers = {};  // They take the tour, beside the clients.
-};
-
-// Tested by tests/scenarios/programs/test_calibration.py and test_failovers.py.
-
-// At most this many machines are taken away, however large the system is.
-constexpr std::size_t kMostOutages = 5;
-
-// Lets the world run. The condition gets the time at which the wait began.
-std::optional<Duration> time_until(scenarios::RunContext& context,
-                                   const std::function<bool(sim::TrueTime)>& condition) {
-  const sim::TrueTime since = context.world.now();
-  while (!condition(since)) {
-    const bool is_late = context.world.now() - since >= kLongestCalibratedWait;
-    if (is_late || !context.run_for(20ms)) return std::nullopt;
-  }
-  return context.world.now() - since;
-}
-
-// Replicas come first, and their leader before all.
-std::vector<std::size_t> likeliest_leaders(const Roles& roles) {
-  std::vector<std::size_t> nodes(roles.size());
-  std::iota(nodes.begin(), nodes.end(), 0);
-  std::ranges::stable_sort(nodes, std::greater(), [&](std::size_t node) {
-    bool may_lead = roles.has_had_claim();
-    for (std::size_t other = 0; other < roles.size(); ++other) {
-      may_lead = may_lead || roles.are_replicas(node, other);
-    }
-    return std::pair(may_lead, roles.leader() == node);
-  });
-  nodes.resize(std::min(nodes.size(), kMostOutages));
-  return nodes;
-}
-
-// Only the trial may excuse the crash. One that the user allows leaves the times worth measuring.
-bool any_crashed(const System& system, sim::TrueTime since) {
-  return std::ranges::any_of(system.recorder->found(), [&](scenarios::Finding each) {
-    if (each.oracle != scenarios::promise::kProgram || each.at < since) return false;
-    each.signs.erase(scenarios::Sign::trial);
-    return decide(each, system.recorder->policy()).rule == scenarios::Rule::none;
-  });
-}
-
-std::optional<Duration> time_recovery(const RunningSystem& running, std::size_t node,
-                                      bool ends_at_crash) {
-  const auto listens = [](const Supervisor::Status& status) {
-    return status.noted_ports.empty() || !status.ports.empty();
-  };
-  return time_until(running.context, [&](sim::TrueTime since) {
-    return (ends_at_crash && any_crashed(running.system, since)) ||
-           (running.watch.has_served(since) &&
-            std::ranges::all_of(running.nodes[node]->statuses(), listens));
-  });
-}
-
-// Returns false if the system did not answer in time, or wrongly.
-bool read_and_check(const RunningSystem& running, const std::string& away, Duration within) {
-  const sim::TrueTime limit = running.context.world.now() + within;
-  bool is_complete = !running.clients.can_read_all() || running.clients.read_all(away, within);
-  running.clients.check();
-  for (Extension* const reader : running.readers) {
-    const Duration left = limit - running.context.world.now();
-    const bool may_read = left > 0s && !running.context.report.failed();
-    is_complete = may_read && reader->read_all(away, left) && is_complete;
-  }
-  if (is_complete) running.context.report.reached("tour: all keys were read again");
-  return is_complete && !running.context.report.failed();
-}
-
-// Fills in the times and the vital machines.
-void time_outages(const RunningSystem& running, bool ends_at_crash, Calibration& calibration) {
-  scenarios::RunContext& context = running.context;
-  const FailoverWatch& watch = running.watch;
-  if (running.nodes.size() > 1 && !context.run_for(600ms)) return;  // The roles need some traffic.
-  // The clients' own pauses are no outage.
-  Duration usual = {};
-  for (int write = 0; write < 3; ++write) {
-    const auto gap = time_until(context, [&](auto since) { return watch.has_served(since); });
-    if (!gap) return;
-    usual = std::max(usual, *gap);
-  }
-  for (const std::size_t node : likeliest_leaders(running.roles)) {
-    // A power loss is silent, so the others must wait for their timeouts.
-    const auto end = running.storm.strike_until(scenarios::FaultKind::crash, node, "to calibrate");
-    std::optional<Duration> outage;
-    if (may_fail_over(running.system)) {
-      outage = time_until(context, [&](auto since) { return watch.is_replaced(node, since); });
-      if (context.report.failed()) return;
-      if (!outage) calibration.vital_machines.push_back(running.roles.name(node));
-    }
-    if (outage && *outage > 2 * usual + 100ms) {
-      calibration.failover = std::max(calibration.failover, *outage);
-    }
-    const sim::TrueTime restarted_at = context.world.now();
-    end();
-    const std::optional<Duration> recovery = time_recovery(running, node, ends_at_crash);
-    calibration.has_crashed = ends_at_crash && any_crashed(running.system, restarted_at);
-    if (!recovery || calibration.has_crashed) return;
-    calibration.recovery = std::max(calibration.recovery, *recovery - usual);
-    // A shorter outage may have been a client that tried the lost machine first.
-    if (calibration.failover > kPatience + 2 * usual || running.roles.has_had_claim()) return;
-    if (running.nodes.size() > 1 && !context.run_for(calibration.failover + 500ms)) return;
-  }
-}
-
-// A follower that passes reads on hides its own data until it leads. The tour demands no answer,
-// but checks those that it gets.
-void tour_replicas(const RunningSystem& running) {
-  scenarios::RunContext& context = running.context;
-  const System& system = running.system;
-  const std::optional<scenarios::FaultKind> kind = fault_that_removes(system);
-  if (!kind || (!running.clients.can_read_all() && running.readers.empty())) return;
-  const Duration failover = expected_failover(system);
-  const Duration patience = 3 * failover + system.fit.recovery + kPatience;
-  constexpr auto kRestart = scenarios::FaultKind::crash_all;
-  if (running.storm.allows(kRestart) &&
-      context.choices.stream(stream_name(sim::StreamKind::tour, "all")).chance(500'000)) {
-    const auto end = running.storm.strike_until(kRestart, 0, "to read the disks");
-    (void)context.run_for(system.shortest_fault);
-    end();
-    if (!read_and_check(running, "", patience)) return;
-  }
-  const std::size_t nodes = running.nodes.size();
-  std::vector<bool> was_away(nodes);
-  for (std::size_t turn = 0; turn < std::min(nodes, kMostOutages); ++turn) {
-    if (!context.choices.stream(stream_name(sim::StreamKind::tour, turn)).chance(1'000'000))
-      continue;
-    if (!context.run_for(system.fit.recovery + failover / 2)) return;
-    std::size_t node = running.roles.leader().value_or(0);
-    while (was_away[node]) node = (node + 1) % nodes;
-    was_away[node] = true;
-    const sim::TrueTime earliest_end = context.world.now() + system.shortest_fault;
-    const auto end = running.storm.strike_until(*kind, node, "while the others are read");
-    (void)read_and_check(running, running.roles.name(node),
-                         system.has_fault_length ? system.longest_fault : patience);
-    if (context.report.failed()) return;
-    (void)context.run_until(std::max(earliest_end, context.world.now()));
-    end();
-  }
-}
-
 using Counts = scenarios::Evidence::Counts;
-
-// The last line or reply of a client that failed, without the words that have digits. It is part of
-// the failure's fingerprint, so that shrinking does not trade one error of the client for another.
-std::string error_of_client(const std::string& said) {
-  std::istringstream words(said);
-  std::string kept;
-  for (std::string word; words >> word;) {
-    if (word.find_first_of("0123456789") == std::string::npos) kept += " " + word;
-  }
-  return kept.empty() ? "" : ":" + kept;
-}
 
 class SystemRun : public Deployment {
  public:
-  SystemRun(RunContext& context, const System& system, PreparedDisks& disks)
-      : context_(context), system_(system), disks_(disks) {}
+  SystemRun(RunContext& context, const System& system, const RunSettings& settings,
+            PreparedDisks& disks)
+      : context_(context), system_(system), settings_(settings), disks_(disks) {}
   ~SystemRun() override {
     for (const Supervisor& node : nodes_) node.machine().disk().set_tap(nullptr);
   }
@@ -221,7 +58,7 @@ class SystemRun : public Deployment {
 
   void run() {
     system_.recorder->explain_interruption = std::bind_front(&SystemRun::explain, this);
-    if (boot() && get_ready() && run_storm() && recover() && system_.fit.has_tour) take_tour();
+    if (boot() && get_ready() && run_storm() && recover() && settings_.fit.has_tour) take_tour();
     for (const scenarios::Finding& each : std::vector(system_.recorder->found())) {
       if (!each.is_excused() && !context_.report.failed())  // The recorder has deferred it.
         context_.fail(each.oracle, each.kind(), each.message, each.facts);
@@ -237,15 +74,15 @@ class SystemRun : public Deployment {
     if (scenarios::CleanStop::is_wanted(context_)) stop_cleanly();
   }
 
-  void calibrate(bool ends_at_crash, Calibration& calibration) {
+  void run_trial(const Trial& trial) {
     if (!boot() || !get_ready()) return;
     system_.recorder->note(scenarios::Sign::trial);
     begin_storm();
     if (!storm_) return;
-    time_outages(running(*storm_), ends_at_crash, calibration);
+    const bool must_be_alive = trial(running(*storm_));
     // A server that never returns would otherwise look like a system without a failover.
     supervision_.phase = Phase::healed;
-    if (!context_.report.failed() && !calibration.has_crashed)
+    if (!context_.report.failed() && must_be_alive)
       check_alive_after_storm(*this, nodes_, [](const Supervisor&) { return false; });
     note_states_of_machines();
   }
@@ -264,6 +101,7 @@ class SystemRun : public Deployment {
 
   RunContext& context() override { return context_; }
   const System& system() const override { return system_; }
+  const RunSettings& settings() const override { return settings_; }
   sim::Machine& machine(std::string_view name) override { return context_.world.machine(name); }
 
   std::shared_ptr<RunningCommand> start(std::string_view name, Command command) override {
@@ -282,8 +120,8 @@ class SystemRun : public Deployment {
   bool are_faults_held() const override { return context_.world.now() < held_until_; }
 
   Duration time_to_recover() const override {
-    return system_.answer_within + allowance_for_recovery(system_) + clients_.aftermath() +
-           (storm_ ? storm_->aftermath() : Duration());
+    return system_.answer_within + allowance_for_recovery(system_, settings_.fit) +
+           clients_.aftermath() + (storm_ ? storm_->aftermath() : Duration());
   }
   const AimedResets* aimed_resets() const override {
     return storm_ ? &storm_->aimed_resets() : nullptr;
@@ -338,7 +176,7 @@ class SystemRun : public Deployment {
     for (const Host& host : system_.machines) nodes_.emplace_back(supervision_, host, *add(host));
     for (const Client& client : system_.clients) client_machines_.push_back(add(client.host));
     if (context_.report.failed()) return false;
-    roles_ = std::make_shared<Roles>(context_.world, system_, nodes_with_faults());
+    roles_ = std::make_shared<Roles>(context_.world, system_, settings_.fit, nodes_with_faults());
     leader_watch_ = std::make_unique<LeaderWatch>(*this, runner_, *roles_);
     failover_watch_ = std::make_unique<FailoverWatch>(*this, *roles_);
     extensions_.push_back(run_antithesis(*this));
@@ -367,7 +205,7 @@ class SystemRun : public Deployment {
     clients_.tell_writes_to(std::bind_front(&SystemRun::on_write, this));
     clients_.start(client_machines_);
     leader_watch_->start(tactics_.prefers_roles || !system_.script.empty() ||
-                         system_.fit.forces_failovers);
+                         settings_.fit.forces_failovers);
     if (!all_are_answered(&Clients::wait_for_answers, system_.start_within)) return false;
     for (const auto& extension : extensions_) {
       extension->on_ready();
@@ -382,7 +220,7 @@ class SystemRun : public Deployment {
 
   // If none comes, the storm begins all the same, and the verdict has a warning.
   bool await_first_leader() {
-    if (system_.fit.awaits_leader && roles_->size() > 0) {
+    if (settings_.fit.awaits_leader && roles_->size() > 0) {
       (void)wait_until([this] { return roles_->has_had_claim(); },
                        context_.world.now() + system_.start_within);
     }
@@ -395,7 +233,8 @@ class SystemRun : public Deployment {
   }
 
   RunningSystem running(SystemStorm& storm) {
-    return {context_, system_, nodes_with_faults(), storm, *roles_, *failover_watch_, clients_};
+    return {context_, system_, settings_.fit,    nodes_with_faults(),
+            storm,    *roles_, *failover_watch_, clients_};
   }
 
   void take_tour() {
@@ -551,8 +390,9 @@ class SystemRun : public Deployment {
       context_.fail(scenarios::promise::kPrepare, host.name, content.error().message,
                     {.machines = {host.name}});
     if (content && *content != sim::DiskContent{}) return target.disk().fill(*content);
+    const bool has_caches = !settings_.former_rules.of_0_8;
     const sim::DiskContent* const built =
-        system_.search ? system_.search->built_for(host.name, !system_.has_rules_of_0_8) : nullptr;
+        system_.search ? system_.search->built_for(host.name, has_caches) : nullptr;
     if (built != nullptr) target.disk().fill(*built);
   }
 
@@ -585,7 +425,7 @@ class SystemRun : public Deployment {
     storm_.emplace(*this, std::move(targets));
     hold_storm();
     failover_watch_->start();
-    if (system_.fit.forces_failovers) force_failovers(*storm_);
+    if (settings_.fit.forces_failovers) force_failovers(*storm_);
     if (!system_.has_fault(kPreemption) || tactics_.skips_preemption) return;
     // The least is not 0, so that a shrunk run can have a single preemption.
     constexpr std::uint32_t kPerMillion[] = {1'000, 200, 5'000, 25'000};
@@ -641,20 +481,8 @@ class SystemRun : public Deployment {
     const bool are_ready = wait_until(are_all, since + within);
     if (context_.report.evidence().health_checks > 0)
       context_.report.checked(scenarios::promise::kReady);
-    if (are_ready) return true;
-    std::optional<Supervisor::NotReady> cause;
-    for (const Supervisor& node : nodes_) {
-      if (!node.is_ready() && (!cause || cause->is_waiting)) cause = node.not_ready();
-    }
-    if (!cause) return false;
-    const bool is_start = supervision_.phase == Phase::starting;
-    context_.fail(
-        scenarios::promise::kReady,
-        fmt::format("{} after the {}{}", cause->service, is_start ? "start" : "storm", cause->gist),
-        fmt::format("{} after the {}, {}{}", scenarios::say(within),
-                    is_start ? "start" : "fault phase", cause->why, cause->last_lines),
-        cause->facts);
-    return false;
+    if (!are_ready) report_unready_service(supervision_, nodes_, within);
+    return are_ready;
   }
 
   // What a store has lost is told before who was not answered.
@@ -663,34 +491,17 @@ class SystemRun : public Deployment {
     const sim::TrueTime since = context_.world.now();
     const auto unanswered = (clients_.*wait)(within);
     if (supervision_.phase != Phase::starting) clients_.check();
-    if (unanswered) report_silence(*unanswered, supervision_.last_exit_at > since);
+    if (unanswered) report_silence(*this, supervision_, *unanswered, since);
     return !context_.report.failed();
-  }
-
-  void report_silence(const Clients::Unanswered& unanswered, bool has_service_exited) {
-    const bool is_start = supervision_.phase == Phase::starting;
-    scenarios::FailureFacts facts{.reason = unanswered.said};
-    if (has_service_exited) facts.machines = supervision_.facts_of_last_exit.machines;
-    if (has_service_exited && facts.reason.empty())
-      facts.reason = supervision_.facts_of_last_exit.reason;
-    if (!unanswered.server.empty() && std::ranges::count(facts.machines, unanswered.server) == 0)
-      facts.machines.push_back(unanswered.server);
-    const std::string kind = (is_start ? "a healthy system: " : "after the storm, the system: ") +
-                             unanswered.client + error_of_client(unanswered.said);
-    context_.fail(
-        scenarios::promise::kAnswerWithin, kind,
-        fmt::format("{} {}{}{}",
-                    is_start ? "a healthy system" : "after the fault phase, the system",
-                    unanswered.message, has_service_exited ? "; " + supervision_.last_exit : "",
-                    is_start ? last_lines() : ""),
-        std::move(facts));
   }
 
   RunContext& context_;
   const System& system_;
+  const RunSettings& settings_;
   PreparedDisks& disks_;
-  const Tactics tactics_ = draw_tactics(context_.choices, system_);
-  Runner runner_{context_, system_, [this](const sim::Machine& host, packaged::Program& program) {
+  const Tactics tactics_ = draw_tactics(context_.choices, system_, settings_);
+  Runner runner_{context_, system_, settings_,
+                 [this](const sim::Machine& host, packaged::Program& program) {
                    for (const auto& extension : extensions_) extension->prepare(host, program);
                    leader_watch_->prepare(host, program);
                    threads_.prepare(host);
@@ -699,7 +510,7 @@ class SystemRun : public Deployment {
   Supervision supervision_{context_, runner_,
                            [this](const Dependency& each) { return is_satisfied(each); }};
   std::deque<Supervisor> nodes_;
-  Sabotage sabotage_{context_, system_, nodes_};
+  Sabotage sabotage_{context_, system_, settings_.control, nodes_};
   std::vector<sim::Machine*> client_machines_;
   std::map<std::string, LostFiles> logs_;  // The key is the machine's name.
   Clients clients_{context_, system_, runner_};
@@ -721,20 +532,21 @@ class SystemRun : public Deployment {
 
 }  // namespace
 
-void run_system(RunContext& context, const System& system, PreparedDisks& disks) {
-  with_recorder(context, system, [&](const System& recorded) {
-    SystemRun system_run(context, recorded, disks);
+void run_system(RunContext& context, const System& system, const RunSettings& settings,
+                PreparedDisks& disks) {
+  with_recorder(context, system, [&] {
+    SystemRun system_run(context, system, settings, disks);
     system_run.run();
     scenarios::stop_machines(context.world);
     system_run.note_struck_faults();
   });
 }
 
-void time_system(RunContext& context, const System& system, PreparedDisks& disks,
-                 Calibration& calibration, bool ends_at_crash) {
-  with_recorder(context, system, [&](const System& recorded) {
-    SystemRun system_run(context, recorded, disks);
-    system_run.calibrate(ends_at_crash, calibration);
+void try_system(RunContext& context, const System& system, const RunSettings& settings,
+                PreparedDisks& disks, const Trial& trial) {
+  with_recorder(context, system, [&] {
+    SystemRun system_run(context, system, settings, disks);
+    system_run.run_trial(trial);
     scenarios::stop_machines(context.world);
   });
 }

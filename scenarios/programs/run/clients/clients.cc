@@ -222,7 +222,7 @@ std::optional<Clients::Unanswered> Clients::wait_for_answers(Duration within) {
 }
 
 std::optional<Clients::Unanswered> Clients::finish(Duration within) {
-  if (system_.has_former_rules) return std::nullopt;
+  if (runner_.former_rules().of_0_5) return std::nullopt;
   const FinalSteps::Progress* const stuck = final_steps_.wait(within, kReplicasCatchUp);
   if (stuck == nullptr) return std::nullopt;
   const std::string& name = stuck->client.host.name;

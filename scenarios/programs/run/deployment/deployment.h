@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "scenarios/base/scenario.h"
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/description/system.h"
 #include "scenarios/programs/run/deployment/command.h"
 #include "sim/machine.h"
@@ -22,6 +23,7 @@ class Deployment {
 
   virtual scenarios::RunContext& context() = 0;
   virtual const System& system() const = 0;
+  virtual const RunSettings& settings() const = 0;
   // REQUIRES: `name` is that of a machine or a client.
   virtual sim::Machine& machine(std::string_view name) = 0;
 
@@ -40,17 +42,17 @@ class Deployment {
   virtual std::string last_lines() const = 0;
 
   // True while the span of hold_faults() lasts.
-  virtual bool are_faults_held() const { return false; }
+  virtual bool are_faults_held() const = 0;
   // Returns how long the system may take to answer after the storm.
-  virtual Duration time_to_recover() const { return system().answer_within; }
+  virtual Duration time_to_recover() const = 0;
   // Returns null unless a storm has begun.
-  virtual const AimedResets* aimed_resets() const { return nullptr; }
+  virtual const AimedResets* aimed_resets() const = 0;
   // Call it when a fault of an extension strikes that machine.
-  virtual void note_fault(const std::string& /*machine*/) {}
+  virtual void note_fault(const std::string& machine) = 0;
   // Call it when a workload has recorded an acknowledged write.
-  virtual void note_write() {}
+  virtual void note_write() = 0;
   // Call it too if that write had a value to store, and the history has its invocation.
-  virtual void note_stored_value(sim::TrueTime /*invoked_at*/) {}
+  virtual void note_stored_value(sim::TrueTime invoked_at) = 0;
 };
 
 }  // namespace keelson::programs

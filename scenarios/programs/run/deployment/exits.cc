@@ -217,7 +217,7 @@ void report_exit(scenarios::RunContext& context, const ErrorExit& exit, const Sy
                    "\n  Its machine was just paused or slow, or its clock has jumped. If it exits "
                    "on purpose then, set `restart`.");
   }
-  const scenarios::Rule rule = record_finding(context, system, finding);
+  const scenarios::Rule rule = record_finding(system, finding);
   // Without a signal, only the moment says that an action has stopped it.
   const bool is_unsure = rule == scenarios::Rule::action && !finding.has(Sign::killed);
   if (rule != scenarios::Rule::restart && !is_unsure) return;

@@ -70,8 +70,7 @@ void demand_of_all(Deployment& deployment, const std::deque<Supervisor>& nodes, 
   }
   if (found.empty()) return;
   // Only one failure ends the run, and an excused one must not take the place of another.
-  const System& system = deployment.system();
-  const scenarios::Policy policy = system.recorder ? system.recorder->policy() : policy_of(system);
+  const scenarios::Policy policy = deployment.system().recorder->policy();
   const scenarios::Finding& worst = *std::ranges::min_element(
       found, {}, [&](const auto& each) { return decide(each, policy).rule; });
   deployment.context().fail(worst.oracle, worst.kind(), worst.message, worst.facts);
@@ -139,7 +138,7 @@ void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor
     for (const Status& status : node.statuses()) {
       if (!is_excused(node) || !status.has_exited || why_down(status).empty()) continue;
       (void)record_finding(
-          deployment.context(), system,
+          system,
           {scenarios::promise::kAlive,
            fmt::format("{} after the storm: {}", status.name, why_down(status)),
            fmt::format("{} after the fault phase: {}", status.name, why_down(status)),

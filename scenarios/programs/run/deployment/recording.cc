@@ -21,32 +21,7 @@ void observe_complaint(sim::World& world, const System& system, scenarios::Findi
                is_recent(packaged::disk_error_of_caller(*world.running()), world.now(), system));
 }
 
-}  // namespace
-
-void with_recorder(scenarios::RunContext& context, const System& system,
-                   const std::function<void(const System&)>& run) {
-  if (!system.recorder) {
-    System recorded = system;
-    recorded.recorder = std::make_shared<scenarios::Recorder>();
-    return with_recorder(context, recorded, run);
-  }
-  scenarios::Recorder& recorder = *system.recorder;
-  recorder.begin(context, policy_of(system, recorder.policy_of_job),
-                 [&](scenarios::Finding& each) { observe_complaint(context.world, system, each); });
-  if (system.tolerates.power_losses == 1U) recorder.note(scenarios::Sign::one_power_loss);
-  run(system);
-  recorder.end();
-}
-
-scenarios::Rule record_finding(scenarios::RunContext& context, const System& system,
-                               scenarios::Finding finding) {
-  if (system.recorder) return system.recorder->record(std::move(finding)).decision.rule;
-  const scenarios::Rule rule = decide(finding, policy_of(system)).rule;
-  if (rule == scenarios::Rule::none)
-    context.fail(finding.oracle, finding.kind(), finding.message, finding.facts);
-  return rule;
-}
-
+// Returns what the system's own keys allow, added to `policy`.
 scenarios::Policy policy_of(const System& system, scenarios::Policy policy) {
   if (!system.search) policy.accepted.clear();  // The flag --accept names tests.
   std::ranges::copy(system.accepted, std::back_inserter(policy.accepted));
@@ -54,6 +29,22 @@ scenarios::Policy policy_of(const System& system, scenarios::Policy policy) {
   policy.allowed_crashes = system.allowed_crashes;
   policy.stops_at_disk_error = system.tolerates.stops_at_disk_error;
   return policy;
+}
+
+}  // namespace
+
+void with_recorder(scenarios::RunContext& context, const System& system,
+                   const std::function<void()>& run) {
+  scenarios::Recorder& recorder = *system.recorder;
+  recorder.begin(context, policy_of(system, recorder.policy_of_job),
+                 [&](scenarios::Finding& each) { observe_complaint(context.world, system, each); });
+  if (system.tolerates.power_losses == 1U) recorder.note(scenarios::Sign::one_power_loss);
+  run();
+  recorder.end();
+}
+
+scenarios::Rule record_finding(const System& system, scenarios::Finding finding) {
+  return system.recorder->record(std::move(finding)).decision.rule;
 }
 
 bool is_recent(std::optional<sim::TrueTime> error_at, sim::TrueTime now, const System& system) {

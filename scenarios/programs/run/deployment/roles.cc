@@ -23,17 +23,18 @@ std::optional<std::size_t> clearly_largest(const std::vector<std::uint64_t>& num
 }
 
 // A look must span a few heartbeats, and still see a new leader soon.
-Duration time_between_looks(const System& system) {
-  if (system.fit.failover == Duration() || !system.script.empty()) return system.longest_fault / 6;
-  return std::max<Duration>(system.fit.failover / 8, std::chrono::milliseconds(250));
+Duration time_between_looks(const System& system, const StormFit& fit) {
+  if (fit.failover == Duration() || !system.script.empty()) return system.longest_fault / 6;
+  return std::max<Duration>(fit.failover / 8, std::chrono::milliseconds(250));
 }
 
 }  // namespace
 
-Roles::Roles(sim::World& world, const System& system, std::vector<Supervisor*> nodes)
+Roles::Roles(sim::World& world, const System& system, const StormFit& fit,
+             std::vector<Supervisor*> nodes)
     : world_(world),
       longest_fault_(system.longest_fault),
-      between_looks_(time_between_looks(system)),
+      between_looks_(time_between_looks(system, fit)),
       nodes_(std::move(nodes)),
       recovers_until_(nodes_.size()),
       traffic_(nodes_.size()) {

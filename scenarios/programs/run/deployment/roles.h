@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/run/deployment/supervisor.h"
 
 namespace keelson::programs {
@@ -19,7 +20,8 @@ namespace keelson::programs {
 class Roles {
  public:
   // `nodes` are those of the nemesis, in its order. The arguments outlive this object.
-  Roles(sim::World& world, const System& system, std::vector<Supervisor*> nodes);
+  Roles(sim::World& world, const System& system, const StormFit& fit,
+        std::vector<Supervisor*> nodes);
 
   // `source` says that `machine` leads. Repeating a claim does not make it newer.
   void claim(const std::string& source, std::string_view machine);

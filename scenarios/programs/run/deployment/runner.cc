@@ -42,10 +42,12 @@ bool may_draw_processors(const Host& host) {
          !has.max_threads && has.limits.empty();
 }
 
-packaged::Program kernel_settings(const Host& host, const System& system) {
+packaged::Program kernel_settings(const Host& host, const System& system,
+                                  const RunSettings& of_run) {
   packaged::Program settings = host.program;
-  if (!settings.container && !system.has_rules_of_0_8) settings.used_ids = std::make_shared<int>();
-  if (may_draw_processors(host)) settings.resources.processors = system.fit.processors;
+  if (!settings.container && !of_run.former_rules.of_0_8)
+    settings.used_ids = std::make_shared<int>();
+  if (may_draw_processors(host)) settings.resources.processors = of_run.fit.processors;
   for (const Service& service : host.services) {
     add_named_paths(service.program, settings);
     if (service.check) add_named_paths(service.check->command, settings);
@@ -108,11 +110,16 @@ bool names_call(const std::string& line, const std::string& what) {
 
 }  // namespace
 
-Runner::Runner(scenarios::RunContext& context, const System& system, OnProgram on_program)
-    : context_(context), system_(system), on_program_(std::move(on_program)) {
-  for (const Host& host : system.machines) settings_[host.name] = kernel_settings(host, system);
+Runner::Runner(scenarios::RunContext& context, const System& system, const RunSettings& of_run,
+               OnProgram on_program)
+    : context_(context),
+      system_(system),
+      former_rules_(of_run.former_rules),
+      on_program_(std::move(on_program)) {
+  for (const Host& host : system.machines)
+    settings_[host.name] = kernel_settings(host, system, of_run);
   for (const Client& client : system.clients) {
-    settings_[client.host.name] = kernel_settings(client.host, system);
+    settings_[client.host.name] = kernel_settings(client.host, system, of_run);
   }
   const auto volumes = packaged::make_shared_volumes();
   for (auto& [name, settings] : settings_) settings.shared_volumes = volumes;
@@ -199,7 +206,7 @@ void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash,
   finding.note(Sign::disk_error, is_recent(crash.disk_error_at, context_.world.now(), system_));
   finding.note(Sign::inside_command, system_.may_crash && system_.search && host.services.empty());
   hide_secrets(host, finding);
-  if (record_finding(context_, system_, std::move(finding)) == scenarios::Rule::none)
+  if (record_finding(system_, std::move(finding)) == scenarios::Rule::none)
     return unsupported_.on_failed_program(host.name, last_line, context_.world.now());
   printed.forget();  // Its words must not make the next crash look like this one.
 }

@@ -10,6 +10,7 @@
 #include "core/runtime/env.h"
 #include "scenarios/base/report.h"
 #include "scenarios/base/scenario.h"
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/description/system.h"
 #include "sim/true_time.h"
 
@@ -44,9 +45,11 @@ class Runner {
   // Called before each program starts. It may change the program.
   using OnProgram = std::function<void(const sim::Machine& machine, packaged::Program& program)>;
 
-  // `context` and `system` outlive this object.
-  Runner(scenarios::RunContext& context, const System& system, OnProgram on_program = {});
+  // The references outlive this object.
+  Runner(scenarios::RunContext& context, const System& system, const RunSettings& of_run,
+         OnProgram on_program);
   const System& system() const { return system_; }
+  const FormerRules& former_rules() const { return former_rules_; }
 
   struct End {
     int exit_code = 0;
@@ -76,6 +79,7 @@ class Runner {
 
   scenarios::RunContext& context_;
   const System& system_;
+  const FormerRules& former_rules_;
   const OnProgram on_program_;
   std::map<std::string, packaged::Program> settings_;  // For the kernels, by machine.
   UnsupportedCalls unsupported_;

@@ -33,16 +33,16 @@ class HangingService final : public packaged::Observer {
 }  // namespace
 
 void Sabotage::prepare(sim::Machine& machine, packaged::Program& service) const {
-  if (machine.name() != system_.control_machine || system_.omits_damage) return;
+  if (machine.name() != control_.machine || control_.omits_damage) return;
   service.observer = std::make_shared<HangingService>(*this, machine);
 }
 
 void Sabotage::after_setup() {
-  if (system_.control == kLostData) copy_disks();
+  if (control_.name == kLostData) copy_disks();
 }
 
 void Sabotage::before_storm() {
-  if (system_.control != kRolledBackDisks) return;
+  if (control_.name != kRolledBackDisks) return;
   copy_disks();  // A harness can end the storm early.
   context_.world.at(context_.world.now() + system_.storm / 2, [this] { copy_disks(); });
 }
@@ -55,7 +55,7 @@ void Sabotage::copy_disks() {
 }
 
 bool Sabotage::is_victim(const Supervisor& node) const {
-  const std::string& only = system_.control_machine;
+  const std::string& only = control_.machine;
   return node.host().has_faults && (only.empty() || only == node.host().name) &&
          !std::ranges::all_of(node.statuses(), &Supervisor::Status::has_completed);
 }
@@ -63,7 +63,7 @@ bool Sabotage::is_victim(const Supervisor& node) const {
 void Sabotage::note_write(sim::TrueTime asked_at) {
   if (!has_struck_ || asked_at < struck_at_) return;
   context_.report.count(scenarios::kWriteAfterControl);
-  if (system_.control != kRefusedWrites) return;
+  if (control_.name != kRefusedWrites) return;
   const sim::FaultLedger& ledger = context_.world.ledger();
   const bool has_met_error = row_of(scenarios::FaultKind::write_error).had_effect(ledger) ||
                              row_of(scenarios::FaultKind::sync_error).had_effect(ledger);
@@ -76,20 +76,20 @@ void Sabotage::note_last_exit(sim::TrueTime at) {
 }
 
 void Sabotage::strike() {
-  if (system_.control.empty() || context_.report.failed()) return;
+  if (control_.name.empty() || context_.report.failed()) return;
   for (const Supervisor& node : nodes_) {
     if (!is_victim(node)) continue;
     sim::Machine& machine = node.machine();
     has_struck_ = true;
     struck_at_ = context_.world.now();
     context_.report.count(scenarios::kControlStruck);
-    if (system_.control == kRefusedWrites && !system_.omits_damage) {
+    if (control_.name == kRefusedWrites && !control_.omits_damage) {
       constexpr std::uint32_t kAll = 1'000'000;
       machine.disk().set_conditions(
           {.write_error_per_million = kAll, .sync_error_per_million = kAll});
     } else if (copies_.contains(machine.name())) {
       scenarios::end_process(machine);
-      if (!system_.omits_damage) machine.disk().fill(copies_.at(machine.name()));
+      if (!control_.omits_damage) machine.disk().fill(copies_.at(machine.name()));
       machine.restart();
     }
   }

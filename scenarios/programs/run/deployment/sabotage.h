@@ -1,4 +1,4 @@
-// Sabotage: breaks the system after the storm, as System::control says. In any other run it does
+// Sabotage: breaks the system after the storm, as the run's control says. In any other run it does
 // nothing.
 #pragma once
 
@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/run/deployment/supervisor.h"
 
 namespace keelson::programs {
@@ -13,9 +14,9 @@ namespace keelson::programs {
 class Sabotage {
  public:
   // The arguments outlive this object, and the world does not run after it is gone.
-  Sabotage(scenarios::RunContext& context, const System& system,
+  Sabotage(scenarios::RunContext& context, const System& system, const ControlOfRun& control,
            const std::deque<Supervisor>& nodes)
-      : context_(context), system_(system), nodes_(nodes) {}
+      : context_(context), system_(system), control_(control), nodes_(nodes) {}
 
   // Call it before each start of a service.
   void prepare(sim::Machine& machine, packaged::Program& service) const;
@@ -38,6 +39,7 @@ class Sabotage {
 
   scenarios::RunContext& context_;
   const System& system_;
+  const ControlOfRun& control_;
   const std::deque<Supervisor>& nodes_;
   std::map<std::string, sim::DiskContent> copies_;  // By machine.
   bool has_struck_ = false;

@@ -294,7 +294,7 @@ bool Supervisor::handle_exit(Env& env, State& state, const Exit& exit) {
 bool Supervisor::back_off(Env& env, const State& state) const {
   const int steps = (1 << std::clamp(state.short_lives - 1, 0, 5)) - 1;
   if (state.service.program.container) return sleep_unless_stopped(env, kRestartDelay * steps);
-  if (state.service.restart_delay || shared_.runner.system().has_former_rules) return true;
+  if (state.service.restart_delay || shared_.runner.former_rules().of_0_5) return true;
   // Other services have tighter limits than containers, so the end of the storm ends their wait.
   const Phase phase = shared_.phase;
   for (int step = 0; step < steps && shared_.phase == phase; ++step) {
@@ -328,7 +328,7 @@ void Supervisor::record_exit(State& state, const Exit& exit, bool has_forked) {
         fmt::format("{} before any fault{}{}", what, hint, last_lines), facts, {Sign::early_exit});
     finding.note(Sign::may_retry_start,
                  service.may_exit_at_start && service.restart != Restart::never && !has_forked);
-    (void)record_finding(context, system, std::move(finding));
+    (void)record_finding(system, std::move(finding));
     return;
   }
   if (exit.exit_code == 0 || exit.is_excused) return;

@@ -52,7 +52,7 @@ std::shared_ptr<RunningCommand> start_check(Deployment& deployment, const std::s
     // The caller records every other failure, in the words that users' entries know.
     if (const Rule rule = decide(finding, {.stops_at_disk_error = may_stop}).rule;
         rule != Rule::none) {
-      (void)record_finding(deployment.context(), deployment.system(), finding);
+      (void)record_finding(deployment.system(), finding);
       result.end = CommandResult::End::cancelled;
       result.passed_on_error = rule == Rule::reset;
       if (result.passed_on_error) warn_of_reset(deployment.context().report, machine);

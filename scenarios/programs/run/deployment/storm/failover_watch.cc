@@ -54,13 +54,13 @@ void FailoverWatch::count_by_claims() {
 // before it is back.
 void FailoverWatch::count_by_writes() {
   const sim::TrueTime now = world_.now();
-  const System& system = deployment_.system();
-  const Duration shortest_stop = expected_failover(system) / 8;
+  const StormFit& fit = deployment_.settings().fit;
+  const Duration shortest_stop = expected_failover(deployment_.system(), fit) / 8;
   for (std::size_t node = 0; node < roles_.size(); ++node) {
     if (is_away(node)) all_present_since_ = now;
   }
   // Of two machines, the busier one may just pass requests on.
-  const bool can_guess = roles_.size() > 2 || system.fit.failover > Duration();
+  const bool can_guess = roles_.size() > 2 || fit.failover > Duration();
   if (can_guess && has_served(all_present_since_ + shortest_stop)) {
     guessed_leader_ = roles_.leader();
   }

@@ -62,9 +62,10 @@ std::vector<std::uint32_t> weights_of_patterns(const SystemStorm& storm, bool is
 
 ForcedFailovers::ForcedFailovers(Deployment& deployment, Means means)
     : system_(deployment.system()),
+      fit_(deployment.settings().fit),
       world_(deployment.context().world),
       means_(std::move(means)),
-      failover_(std::max<Duration>(expected_failover(system_), 400ms)) {
+      failover_(std::max<Duration>(expected_failover(system_, fit_), 400ms)) {
   if (std::ranges::max(weights_of_patterns(means_.storm, false)) == 0) return;
   steps_.after(failover_ / 8, [this] { begin_round(); });
   steps_.start(means_.watch, failover_ / 32);
@@ -107,7 +108,7 @@ void ForcedFailovers::begin_round() {
   if (round_.victim == Victim::none) return steps_.after(failover_, [this] { begin_round(); });
   switch (round_.moment) {
     case Moment::recovered:
-      return steps_.after(std::max(system_.fit.recovery, failover_ / 2), [this] { await_write(); });
+      return steps_.after(std::max(fit_.recovery, failover_ / 2), [this] { await_write(); });
     case Moment::at_once:
       return strike();
     case Moment::catching_up:
@@ -184,7 +185,7 @@ void ForcedFailovers::release() {
 bool ForcedFailovers::has_missed_leader() const {
   const Duration outage = world_.now() - struck_at_;
   return round_.victim == Victim::leader && !means_.roles.has_had_claim() &&
-         outage < system_.fit.failover / 8;
+         outage < fit_.failover / 8;
 }
 
 std::size_t ForcedFailovers::choose_victim() const {

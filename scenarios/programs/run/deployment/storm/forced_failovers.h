@@ -65,6 +65,7 @@ class ForcedFailovers {
   Duration time_left() const;
 
   const System& system_;
+  const StormFit& fit_;
   sim::World& world_;
   const Means means_;
   const Duration failover_;

@@ -57,7 +57,8 @@ QuorumRounds::QuorumRounds(Deployment& deployment, ForcedFailovers::Means means)
     : deployment_(deployment),
       world_(deployment.context().world),
       means_(std::move(means)),
-      failover_(std::max<Duration>(expected_failover(deployment.system()), 400ms)) {
+      failover_(std::max<Duration>(
+          expected_failover(deployment.system(), deployment.settings().fit), 400ms)) {
   begin_round();
   steps_.start(means_.watch, failover_ / 32);
 }
@@ -136,7 +137,7 @@ void QuorumRounds::give_parts() {
 void QuorumRounds::begin_round() {
   round_ = draw_round();
   if (round_.decision == Decision::none) return steps_.after(failover_, [this] { begin_round(); });
-  steps_.after(std::max(deployment_.system().fit.recovery, failover_ / 2), [this] {
+  steps_.after(std::max(deployment_.settings().fit.recovery, failover_ / 2), [this] {
     await_write(2 * failover_,
                 [this] { steps_.after(failover_ / 64, [this] { shut_outsiders_out(); }); });
   });

@@ -64,14 +64,14 @@ bool cuts_power(scenarios::FaultKind kind) {
 
 SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
     : system_(deployment.system()),
+      settings_(deployment.settings()),
       world_(deployment.context().world),
       began_(world_.now()),
       targets_(std::move(targets)),
       replica_groups_(groups_of(system_, targets_.nodes)),
       replicated_(replicated_nodes(targets_.nodes.size(), replica_groups_)),
       profile_(storm_profile(system_, targets_.nodes.size(), !replicated_.empty())),
-      roles_(targets_.roles ? targets_.roles
-                            : std::make_shared<Roles>(world_, system_, targets_.nodes)),
+      roles_(targets_.roles),
       targeting_(*roles_),
       hearing_order_(world_, targets_.clients, system_.longest_fault,
                      targets_.tactics.reorders_connections),
@@ -91,7 +91,7 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
                                   &aimed_resets_}) {
   // The check of a lone command must not find files from the future.
   const bool is_lone_command = system_.search && system_.machines.size() == 1;
-  if (!system_.has_former_rules && !is_lone_command) {
+  if (!settings_.former_rules.of_0_5 && !is_lone_command) {
     clocks_.emplace(targets_.nodes, nemesis_.plan().conditions);
   }
   operator_faults_.attach(script_writer_);
@@ -110,7 +110,7 @@ SystemStorm::SystemStorm(Deployment& deployment, Targets targets)
 scenarios::FaultPlan SystemStorm::draw_plan() {
   scenarios::FaultPlan plan = scenarios::draw_fault_plan_in_time(
       world_.choices(), targets_.nodes.size(), system_.storm, profile_);
-  if (!system_.script.empty() || system_.fit.skips_random_faults) {
+  if (!system_.script.empty() || settings_.fit.skips_random_faults) {
     plan.draw_later = {};
     plan.slots = 0;
   }
@@ -350,7 +350,7 @@ void SystemStorm::refill_disk(const Supervisor& node) {
 
 bool PowerBudget::allows(const scenarios::FaultAction& action) {
   const std::optional<std::size_t> most = system_.tolerates.power_losses;
-  if (!most || !system_.control.empty()) return true;  // Calibration judges nothing.
+  if (!most || !control_.name.empty()) return true;  // Calibration judges nothing.
   if (faults_under_way_ == 0 && world_.now() >= calm_since_ + system_.longest_fault) weak_.clear();
   if (!cuts_power(action.kind)) return true;
   return action.kind != scenarios::FaultKind::crash_all &&

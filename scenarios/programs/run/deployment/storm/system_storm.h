@@ -11,6 +11,7 @@
 
 #include "scenarios/base/faults/fault_plan.h"
 #include "scenarios/base/faults/nemesis.h"
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/description/system.h"
 #include "scenarios/programs/run/deployment/storm/aimed_faults.h"
 #include "scenarios/programs/run/deployment/storm/aimed_resets.h"
@@ -31,7 +32,8 @@ namespace keelson::programs {
 class PowerBudget {
  public:
   // The arguments outlive this object.
-  PowerBudget(sim::World& world, const System& system) : world_(world), system_(system) {}
+  PowerBudget(sim::World& world, const System& system, const ControlOfRun& control)
+      : world_(world), system_(system), control_(control) {}
 
   bool allows(const scenarios::FaultAction& action);
   void note_begin(const scenarios::FaultAction& action);
@@ -41,6 +43,7 @@ class PowerBudget {
  private:
   sim::World& world_;
   const System& system_;
+  const ControlOfRun& control_;
   std::set<std::size_t> weak_;  // These nodes may still lack what they have lost.
   std::size_t faults_under_way_ = 0;
   sim::TrueTime calm_since_;
@@ -55,7 +58,7 @@ class SystemStorm {
     std::function<std::uint64_t(const Supervisor& node)> syncs;
     // Fills the node's empty disk as it was before the run.
     std::function<void(const Supervisor& node)> install;
-    std::shared_ptr<Roles> roles = {};  // For `nodes`. Null: no leader is known.
+    std::shared_ptr<Roles> roles;  // For `nodes`. REQUIRES: it is not null.
     Tactics tactics = {};
   };
 
@@ -121,6 +124,7 @@ class SystemStorm {
   std::optional<std::size_t> position_of(const Supervisor& node) const;
 
   const System& system_;
+  const RunSettings& settings_;
   sim::World& world_;
   const sim::TrueTime began_;
   const Targets targets_;
@@ -132,7 +136,7 @@ class SystemStorm {
   Targeting targeting_;
   HearingOrder hearing_order_;
   ScriptWriter script_writer_;
-  PowerBudget power_budget_{world_, system_};
+  PowerBudget power_budget_{world_, system_, settings_.control};
   scenarios::Nemesis nemesis_;
   FaultReach reach_;
   OperatorFaults operator_faults_;

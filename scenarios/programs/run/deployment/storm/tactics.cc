@@ -26,23 +26,25 @@ Duration draw_rolling_period(sim::ChoiceStream& stream, const System& system) {
 
 }  // namespace
 
-Tactics draw_tactics(sim::Choices& choices, const System& system) {
+Tactics draw_tactics(sim::Choices& choices, const System& system, const RunSettings& settings) {
   const auto stream = [&](const char* name) -> sim::ChoiceStream& {
     return choices.stream(stream_name(sim::StreamKind::tactics, name));
   };
   Tactics tactics;
   // Linux itself adds 50 us of timer slack, and the time to wake up.
   constexpr Duration kSlack = std::chrono::microseconds(100);
-  if (!system.control.empty()) return {.shortest_sleep = kSlack, .shortest_calm_sleep = kSlack};
+  if (!settings.control.name.empty())
+    return {.shortest_sleep = kSlack, .shortest_calm_sleep = kSlack};
   if (system.faults.empty()) return tactics;
-  if (system.script.empty() && !system.fit.skips_random_faults) {
+  const StormFit& fit = settings.fit;
+  if (system.script.empty() && !fit.skips_random_faults) {
     tactics.prefers_roles = stream("roles").chance(750'000);
     constexpr std::uint32_t kFollowUps[] = {0, 500'000, 0, 900'000};
     tactics.follow_ups_per_million = sim::pick(stream("follow"), kFollowUps);
     tactics.rolling_period = draw_rolling_period(stream("rolling"), system);
   }
-  tactics.aims_at_quorums = draw_aim_at_quorums(system, choices);
-  if (system.has_own_history && (system.fit.forces_failovers || system.fit.has_tour)) {
+  tactics.aims_at_quorums = draw_aim_at_quorums(system, fit, choices);
+  if (system.has_own_history && (fit.forces_failovers || fit.has_tour)) {
     tactics.drives_workloads = stream("workloads").chance(1'000'000);
   }
   tactics.reorders_connections = stream("order").chance(750'000);
@@ -50,7 +52,7 @@ Tactics draw_tactics(sim::Choices& choices, const System& system) {
       system.machines.size() >= 3) {
     tactics.pauses_after_broadcasts = stream("broadcast").chance(750'000);
   }
-  tactics.aims_at_calls = !system.occasional_faults.empty() && !system.fit.skips_random_faults &&
+  tactics.aims_at_calls = !system.occasional_faults.empty() && !fit.skips_random_faults &&
                           stream("calls").chance(333'333);
   // One late or lost vote spoils a whole round around a quorum.
   const std::uint32_t rarer = tactics.aims_at_quorums ? 4 : 1;

@@ -9,6 +9,7 @@
 
 #include "scenarios/base/faults/fault_plan.h"
 #include "scenarios/base/faults/nemesis.h"
+#include "scenarios/programs/description/run_settings.h"
 #include "scenarios/programs/description/system.h"
 #include "scenarios/programs/run/deployment/roles.h"
 #include "sim/choices.h"
@@ -33,7 +34,7 @@ struct Tactics {
   bool drives_workloads = false;         // Users' workloads take part in bursts and in the tour.
 };
 
-Tactics draw_tactics(sim::Choices& choices, const System& system);
+Tactics draw_tactics(sim::Choices& choices, const System& system, const RunSettings& settings);
 
 // RollingIsolation: cuts off one machine after another, without a gap. A deposed leader then
 // returns just when its successor disappears, so an election must choose between logs that differ.

@@ -85,7 +85,7 @@ void ServiceThreads::prepare(const sim::Machine& machine) {
   const std::vector<Host>& hosts = deployment_.system().machines;
   const auto host = std::ranges::find(hosts, machine.name(), &Host::name);
   if (host == hosts.end()) return;
-  if (!host->services.empty() && !deployment_.system().has_rules_of_0_8)
+  if (!host->services.empty() && !deployment_.settings().former_rules.of_0_8)
     packaged::watch_loops(machine, *this);
   if (!host->has_faults) return;
   if (scripted_.is_needed()) packaged::watch_places(machine, scripted_);
