@@ -1,10 +1,20 @@
-// Decides whether a failure is one that was recorded before, perhaps with another build.
+// Makes the lasting words of a failure, and decides whether it is one that was recorded before,
+// perhaps with another build.
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace keelson::scenarios {
+
+// True for "/srv/state" and "data/log.txt", but not for "I/O".
+bool looks_like_path(std::string_view word);
+
+// Returns `line` without what varies between runs and builds with the same bug: numbers, times,
+// addresses, paths, quoted values and line numbers. An assertion's condition stays. A place in the
+// source becomes its function, if the line names that, or else is like "server.c:*".
+std::string gist_of(std::string_view line);
 
 enum class Likeness : std::uint8_t {
   different,

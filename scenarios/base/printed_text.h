@@ -1,8 +1,10 @@
 // Makes what programs print fit for reports. They may print any bytes, in any encoding.
+// stated_reason.h finds why a program has failed, and fingerprint.h drops what varies from that.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "scenarios/base/failure.h"
 
@@ -13,21 +15,13 @@ namespace keelson::scenarios {
 // and control characters other than line ends and tabs, are written as in "caf\xe9".
 std::string printable_text(std::string_view bytes);
 
-// Returns the line of `output` that says why a program failed: the last failed assertion, panic or
-// exception, with the place in the source if a traceback has it. Empty if there is none.
-std::string stated_reason(std::string_view output);
+// Returns the parts between `separators` that are not blank, without their margins.
+std::vector<std::string_view> nonblank_parts(std::string_view text, std::string_view separators);
 
-struct StatedReason {
-  std::string words = {};  // They lack the place and the statement that a traceback has added.
-  std::string place = {};  // "server.c:41".
-  std::string text = {};   // It is the result of stated_reason().
-};
-StatedReason reason_in(std::string_view output);
+inline constexpr std::string_view kDecimalDigits = "0123456789";
 
-// Returns what the output of a failed program says: its reason or else its last line, and the place
-// of that.
-FailureFacts facts_in(std::string_view output);
-
+// Returns "server.c:41" for "(src/server.c:41:7):", or an empty text.
+std::string_view place_in_word(std::string_view word);
 // Returns the first place that the line names, such as "server.c:41", or an empty text.
 std::string place_in_line(std::string_view line);
 
@@ -39,17 +33,5 @@ std::string in_lower_case(std::string text);
 
 // Returns the last line of `output` that is not blank, as printable text.
 std::string last_line_of(std::string_view output);
-
-// True for "/srv/state" and "data/log.txt", but not for "I/O".
-bool looks_like_path(std::string_view word);
-
-// Returns `line` without what varies between runs and builds with the same bug: numbers, times,
-// addresses, paths, quoted values and line numbers. An assertion's condition stays. A place in the
-// source becomes its function, if the line names that, or else is like "server.c:*".
-std::string gist_of(std::string_view line);
-
-// Returns ": " and the gist of the stated reason, or else of the last line. Empty if there is no
-// gist. Append it to the kind of a failure, so that different errors are different failures.
-std::string reason_suffix(std::string_view output);
 
 }  // namespace keelson::scenarios

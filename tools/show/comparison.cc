@@ -7,6 +7,7 @@
 #include <set>
 #include <span>
 
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/printed_text.h"
 #include "tools/show/timeline.h"
 

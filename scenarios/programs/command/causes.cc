@@ -11,7 +11,9 @@
 #include <sstream>
 
 #include "core/base/text.h"
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/printed_text.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/base/verdict/policy.h"
 #include "scenarios/programs/command/test_output.h"
 #include "sim/kernel/code/authors.h"

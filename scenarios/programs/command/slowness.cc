@@ -8,6 +8,7 @@
 
 #include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/command/test_output.h"
 
 namespace keelson::programs {

@@ -10,9 +10,11 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/secrets.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/command/command_run.h"
 #include "scenarios/programs/command/slowness.h"
 #include "scenarios/programs/run/deployment/exits.h"

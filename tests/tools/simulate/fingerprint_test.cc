@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "scenarios/base/printed_text.h"
+#include "scenarios/base/stated_reason.h"
 
 namespace keelson::scenarios {
 namespace {

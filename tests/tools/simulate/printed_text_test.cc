@@ -7,6 +7,9 @@
 #include <set>
 #include <utility>
 
+#include "scenarios/base/fingerprint.h"
+#include "scenarios/base/stated_reason.h"
+
 namespace keelson::scenarios {
 namespace {
 

@@ -7,7 +7,7 @@
 #include <charconv>
 
 #include "core/runtime/env.h"
-#include "scenarios/base/printed_text.h"
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/words.h"
 #include "scenarios/programs/protocols/base/wire.h"

@@ -9,8 +9,10 @@
 #include <sstream>
 #include <vector>
 
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/run/deployment/recording.h"
 #include "scenarios/programs/run/deployment/threads/hang_report.h"
 

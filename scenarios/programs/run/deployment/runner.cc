@@ -11,6 +11,7 @@
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/secrets.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/run/deployment/deployment.h"
 #include "scenarios/programs/run/deployment/exits.h"
 #include "scenarios/programs/run/deployment/output/printed.h"

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "core/runtime/task_group.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/description/dependencies.h"
 #include "scenarios/programs/run/deployment/command.h"
 #include "scenarios/programs/run/deployment/recording.h"

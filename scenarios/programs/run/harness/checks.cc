@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/run/deployment/exits.h"
 #include "scenarios/programs/run/deployment/output/printed.h"
 #include "scenarios/programs/run/deployment/recording.h"

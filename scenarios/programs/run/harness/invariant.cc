@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/run/deployment/output/printed.h"
 #include "scenarios/programs/run/harness/checks.h"
 #include "scenarios/programs/run/harness/json_lines.h"

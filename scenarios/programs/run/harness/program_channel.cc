@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/run/harness/checks.h"
 #include "scenarios/programs/run/harness/json_lines.h"
 #include "sim/kernel/channel.h"

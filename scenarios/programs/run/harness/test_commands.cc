@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/description/host_files.h"
 #include "scenarios/programs/run/deployment/output/printed.h"
 #include "scenarios/programs/run/harness/checks.h"

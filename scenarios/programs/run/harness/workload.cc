@@ -18,6 +18,7 @@
 #include "scenarios/base/checker/history_checker.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/protocols/base/timed_operations.h"
 #include "scenarios/programs/run/deployment/output/printed.h"
 #include "scenarios/programs/run/harness/checks.h"

@@ -10,8 +10,10 @@
 #include <vector>
 
 #include "core/base/text.h"
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/stated_reason.h"
 
 namespace keelson::programs {
 
