@@ -5,7 +5,7 @@
 #include <boost/json.hpp>
 #include <boost/mp11/algorithm.hpp>
 
-#include "scenarios/base/baseline_fields.h"
+#include "scenarios/base/verdict/baseline_fields.h"
 
 // These names are members in the output of --json.
 namespace keelson::sim {

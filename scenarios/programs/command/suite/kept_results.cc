@@ -9,7 +9,7 @@
 #include <boost/json.hpp>
 
 #include "core/base/bytes.h"
-#include "scenarios/base/baseline_fields.h"
+#include "scenarios/base/verdict/baseline_fields.h"
 #include "scenarios/base/verdict/finding_json.h"
 #include "sim/kernel/host_stamps.h"
 
