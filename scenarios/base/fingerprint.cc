@@ -42,8 +42,11 @@ std::string_view condition_in(std::string_view line) {
       {"Assertion `", "' failed"}, {"Assertion '", "' failed"}, {"`assert", "`"}};
   for (const auto& [opening, closing] : kMarks) {
     const std::size_t begin = line.find(opening);
-    const std::size_t close = begin == std::string_view::npos ? std::string_view::npos : line.find(closing, begin + opening.size());
-    if (close != std::string_view::npos) return line.substr(begin, line.find(' ', close + closing.size()) - begin);
+    const std::size_t close = begin == std::string_view::npos
+                                  ? std::string_view::npos
+                                  : line.find(closing, begin + opening.size());
+    if (close != std::string_view::npos)
+      return line.substr(begin, line.find(' ', close + closing.size()) - begin);
   }
   return {};
 }
@@ -76,7 +79,8 @@ std::vector<std::string> lasting_words(const std::vector<std::string_view>& word
       continue;
     }
     const bool is_route = i > 0 && std::ranges::count(kMethods, words[i - 1]) > 0;
-    const bool is_value = word.find_first_of(kDecimalDigits) != std::string_view::npos || !has_letter(word);
+    const bool is_value =
+        word.find_first_of(kDecimalDigits) != std::string_view::npos || !has_letter(word);
     if (!is_value && (is_route || !looks_like_path(word))) kept.emplace_back(word);
   }
   return kept;

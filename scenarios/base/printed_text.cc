@@ -69,10 +69,13 @@ std::vector<std::string_view> nonblank_parts(std::string_view text, std::string_
 // An address has no letter after its last dot, and a host's name with a port is as constant as a
 // place.
 std::string_view place_in_word(std::string_view word) {
-  for (std::size_t colon = word.find(':'); colon != std::string_view::npos; colon = word.find(':', colon + 1)) {
-    const std::size_t end = std::min(word.find_first_not_of(kDecimalDigits, colon + 1), word.size());
+  for (std::size_t colon = word.find(':'); colon != std::string_view::npos;
+       colon = word.find(':', colon + 1)) {
+    const std::size_t end =
+        std::min(word.find_first_not_of(kDecimalDigits, colon + 1), word.size());
     const std::size_t dot = word.substr(0, colon).find_last_not_of("abcdefghijklmnopqrstuvwxyz");
-    if (end == colon + 1 || dot == std::string_view::npos || word[dot] != '.' || dot + 1 == colon) continue;
+    if (end == colon + 1 || dot == std::string_view::npos || word[dot] != '.' || dot + 1 == colon)
+      continue;
     const std::size_t begin = word.find_last_of("/([\"'=", dot) + 1;  // 0 without one.
     return word.substr(begin, end - begin);
   }

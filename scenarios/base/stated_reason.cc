@@ -56,8 +56,8 @@ StatedReason reason_in_traceback(std::span<const std::string_view> lines) {
     }
     const std::string_view name = line.substr(0, line.find(':'));
     const auto is_capital = [](char letter) { return letter >= 'A' && letter <= 'Z'; };
-    const bool is_class =
-        name.find_first_of(" ([=") == std::string_view::npos && std::ranges::any_of(name, is_capital);
+    const bool is_class = name.find_first_of(" ([=") == std::string_view::npos &&
+                          std::ranges::any_of(name, is_capital);
     if (is_class) {
       return {std::string(line), file_and_line.substr(file_and_line.rfind('/') + 1),
               fmt::format("{}{}{}", line, place, quoted_statement(statement, line))};
@@ -125,7 +125,8 @@ std::string stated_reason(std::string_view output) {
 
 StatedReason reason_in(std::string_view output) {
   const std::string text = printable_text(output);
-  const std::vector<std::string_view> lines = without_backtraces_of_rust(nonblank_parts(text, "\n"));
+  const std::vector<std::string_view> lines =
+      without_backtraces_of_rust(nonblank_parts(text, "\n"));
   // The lines of a traceback may have marks of their own, such as AssertionError.
   std::size_t found = lines.size();
   for (std::size_t i = lines.size(); i-- > 0;) {

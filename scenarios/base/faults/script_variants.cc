@@ -1,4 +1,5 @@
-// Tested by tests/scenarios/faults/script_variants_test.cc. bench/tester/shrinking measures the edits.
+// Tested by tests/scenarios/faults/script_variants_test.cc.
+// bench/tester/shrinking measures the edits.
 #include "scenarios/base/faults/script_variants.h"
 
 #include <fmt/format.h>

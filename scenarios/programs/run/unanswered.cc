@@ -58,8 +58,7 @@ void report_silence(Deployment& deployment, const Supervision& supervision,
                            unanswered.client + error_of_client(unanswered.said);
   supervision.context.fail(
       scenarios::promise::kAnswerWithin, kind,
-      fmt::format("{} {}{}{}",
-                  is_start ? "a healthy system" : "after the fault phase, the system",
+      fmt::format("{} {}{}{}", is_start ? "a healthy system" : "after the fault phase, the system",
                   unanswered.message, has_service_exited ? "; " + supervision.last_exit : "",
                   is_start ? deployment.last_lines() : ""),
       std::move(facts));

@@ -138,12 +138,11 @@ void check_alive_after_storm(Deployment& deployment, const std::deque<Supervisor
     for (const Status& status : node.statuses()) {
       if (!is_excused(node) || !status.has_exited || why_down(status).empty()) continue;
       (void)record_finding(
-          system,
-          {scenarios::promise::kAlive,
-           fmt::format("{} after the storm: {}", status.name, why_down(status)),
-           fmt::format("{} after the fault phase: {}", status.name, why_down(status)),
-           {.machines = {node.host().name}},
-           {scenarios::Sign::damaged_disk}});
+          system, {scenarios::promise::kAlive,
+                   fmt::format("{} after the storm: {}", status.name, why_down(status)),
+                   fmt::format("{} after the fault phase: {}", status.name, why_down(status)),
+                   {.machines = {node.host().name}},
+                   {scenarios::Sign::damaged_disk}});
     }
   }
 }

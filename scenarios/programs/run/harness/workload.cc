@@ -271,8 +271,7 @@ class WorkloadRun final : public Extension {
       return all(&Copy::is_done);
     };
     (void)context_.run_until(are_done, began + within);
-    const bool must_finish =
-        !deployment_.settings().former_rules.of_0_5 && all(&Copy::has_worked);
+    const bool must_finish = !deployment_.settings().former_rules.of_0_5 && all(&Copy::has_worked);
     const auto still_reads = [&](const Copy& copy) {
       const sim::TrueTime half = began + within / 2;
       return !copy.is_done && (copy.wrote_at < half || !is_steady(copy, half));
