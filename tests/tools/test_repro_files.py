@@ -11,6 +11,7 @@ from tests.scenarios.programs.harness_support import NEEDS_X86, CommandLine
 
 pytestmark = NEEDS_X86
 COMMAND = ["--", "sh", "test.sh"]
+OLD_EXAMPLES = "scenarios/programs"
 
 
 def record(programs, tree, scenario, out):
@@ -49,15 +50,15 @@ def test_a_file_of_the_last_release_does_so_too(programs, tmp_path):
     CommandLine(programs, second)("replay", f"found/{repro.name}", expect=1)
 
 
-@pytest.mark.parametrize("named", ["scenarios/programs/my.toml", "TREE/scenarios/programs/my.toml"])
+@pytest.mark.parametrize("named", [f"{OLD_EXAMPLES}/my.toml", f"TREE/{OLD_EXAMPLES}/my.toml"])
 @pytest.mark.parametrize("kept_in", ["app/found", "app/checks/stored", "copy/found"])
 def test_a_file_finds_an_example_that_it_names_by_its_old_path(programs, tmp_path, named, kept_in):
     tree = tmp_path / "app"
-    (tree / "scenarios/programs").mkdir(parents=True)
-    (tree / "scenarios/programs/my.toml").write_text('[test]\ncommand = "false"\n')
+    (tree / OLD_EXAMPLES).mkdir(parents=True)
+    (tree / OLD_EXAMPLES / "my.toml").write_text('[test]\ncommand = "false"\n')
     CommandLine(programs, tree)("run", "--jobs", "1", "--out", "found", named.replace("TREE", str(tree)), expect=1)
     text = next((tree / "found").glob("*.repro")).read_text()
-    (tree / "scenarios/programs").rename(tree / "scenarios/examples")
+    (tree / OLD_EXAMPLES).rename(tree / "scenarios/examples")
     if kept_in.startswith("copy"):
         tree.rename(tmp_path / "copy")
     (tmp_path / kept_in).mkdir(parents=True, exist_ok=True)
