@@ -21,123 +21,18 @@
 #include "scenarios/node/cluster/batch_holds.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/cluster/cluster_narrator.h"
+#include "scenarios/node/storms/course/apply_broadcast.h"
 #include "scenarios/node/storms/course/cluster_oracles.h"
+#include "scenarios/node/storms/course/episode.h"
 #include "scenarios/node/storms/course/healed_core.h"
 #include "scenarios/node/storms/course/storm_options.h"
+#include "scenarios/node/storms/course/workload_set.h"
 #include "scenarios/node/workloads/operator.h"
 #include "scenarios/node/workloads/probe_workload.h"
 #include "scenarios/node/workloads/s3_workload.h"
 #include "scenarios/node/workloads/workload.h"
 
 namespace keelson::scenarios {
-
-// WorkloadSet: takes the workloads of a storm from their set-up to their checks.
-
-// The functions that return a bool run the world, and return false if the run has failed.
-class WorkloadSet {
- public:
-  explicit WorkloadSet(RunContext& context) : context_(context) {}
-
-  // `owned` is the same workload, or null if the caller keeps it.
-  void add(Workload& workload, WorkloadDemands demands, std::unique_ptr<Workload> owned = nullptr) {
-    all_.push_back({&workload, std::move(demands), std::move(owned)});
-  }
-  bool is_empty() const { return all_.empty(); }
-
-  bool start();
-  void set_resting(bool do_rest);
-  void stop();
-  // REQUIRES: they were stopped, and the cluster is healthy.
-  bool settle();
-  void check();
-  // Stops, settles and checks those that cannot go on after a loss of data.
-  bool finish_before_loss();
-
- private:
-  struct Clients {
-    Workload* workload;
-    WorkloadDemands demands;
-    std::unique_ptr<Workload> owned;
-  };
-
-  bool demand_of(const Clients& clients, const std::string& what,
-                 const std::function<bool()>& condition);
-
-  RunContext& context_;
-  std::vector<Clients> all_;
-  std::unique_ptr<WorkloadSet> finished_;  // Their machines may still refer to them.
-};
-
-// ApplyBroadcast: lets several observers hear one cluster, in the order in which they were added.
-class ApplyBroadcast : public ApplyObserver {
- public:
-  // REQUIRES: `observer` outlives the nodes' processes.
-  void add_observer(ApplyObserver& observer) { observers_.push_back(&observer); }
-  void remove_observer(ApplyObserver& observer) { std::erase(observers_, &observer); }
-
- protected:
-  void on_starting(const sim::Machine& machine, const NodeConfig& config) override {
-    for (ApplyObserver* const each : observers_) each->on_starting(machine, config);
-  }
-  void on_started(const sim::Machine& machine) override {
-    for (ApplyObserver* const each : observers_) each->on_started(machine);
-  }
-  void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override {
-    for (ApplyObserver* const each : observers_) each->on_applied(machine, group, entry);
-  }
-  void on_result(GroupId group, const raft::Entry& entry, BytesView result) override {
-    for (ApplyObserver* const each : observers_) each->on_result(group, entry, result);
-  }
-  void on_installed(const sim::Machine& machine, GroupId group,
-                    const raft::StateLabel& label) override {
-    for (ApplyObserver* const each : observers_) each->on_installed(machine, group, label);
-  }
-  void on_appointed(const sim::Machine& machine, GroupId group,
-                    const raft::Configuration& members) override {
-    for (ApplyObserver* const each : observers_) each->on_appointed(machine, group, members);
-  }
-  void on_founded(const sim::Machine& machine, GroupId group,
-                  const raft::Configuration& founders) override {
-    for (ApplyObserver* const each : observers_) each->on_founded(machine, group, founders);
-  }
-  void on_removed(const sim::Machine& machine, GroupId group) override {
-    for (ApplyObserver* const each : observers_) each->on_removed(machine, group);
-  }
-  void on_row(const sim::Machine& machine) override {
-    for (ApplyObserver* const each : observers_) each->on_row(machine);
-  }
-  void on_state(const sim::Machine& machine, GroupId group, raft::LogIndex index,
-                std::uint64_t digest) override {
-    for (ApplyObserver* const each : observers_) each->on_state(machine, group, index, digest);
-  }
-
- private:
-  std::vector<ApplyObserver*> observers_;
-};
-
-// Episode: something that happens in a storm beside its random faults and its workloads, such as an
-// outage or a recovery. Its steps are plain blocking code, and may use a ClusterScript.
-class Episode {
- public:
-  virtual ~Episode() = default;
-
-  // Episodes play at the same time, unless one needs the storm to itself, as for calm_down(). Those
-  // play one after another, before or after the rest.
-  enum class Turn { first, together, last };
-  virtual Turn turn() const { return Turn::first; }
-
-  // The cluster serves, and no fault has struck yet.
-  virtual void before_faults() {}
-  // Faults strike, and clients work.
-  virtual void play() {}
-  // The faults are over, but nothing was demanded of the cluster yet.
-  virtual void after_healing() {}
-  // The cluster serves, and all workloads have ended.
-  virtual void at_rest() {}
-
-  // A node has applied this entry. It must not run the world.
-  virtual void on_applied(GroupId /*group*/, const raft::Entry& /*entry*/) {}
-};
 
 class Storm : public ApplyBroadcast {
  public:
