@@ -10,8 +10,8 @@
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
+#include "scenarios/node/storms/user/chosen_faults.h"
 #include "scenarios/node/storms/user/script_failure.h"
-#include "scenarios/node/storms/user/storm_recipe.h"
 
 namespace keelson::scenarios {
 

@@ -12,6 +12,7 @@
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/storm.h"
+#include "scenarios/node/storms/user/chosen_faults.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
 #include "scenarios/node/storms/user/user_client.h"
 #include "sim/network/sim_network.h"
