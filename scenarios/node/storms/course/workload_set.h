@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "scenarios/base/scenario.h"
+#include "scenarios/node/storms/course/storm_options.h"
 #include "scenarios/node/workloads/workload.h"
 
 namespace keelson::scenarios {
