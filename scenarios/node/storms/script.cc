@@ -7,11 +7,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "scenarios/base/script_failure.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
 #include "scenarios/node/storms/user/chosen_faults.h"
-#include "scenarios/node/storms/user/script_failure.h"
 
 namespace keelson::scenarios {
 
