@@ -18,7 +18,7 @@ RunResult run_seed(std::uint64_t seed, const std::function<void(RunContext&)>& r
   return run_scenario({.name = "test", .promise = {}, .must_reach = {}, .run = run}, choices);
 }
 
-RunResult run_steps(const std::function<void(ClusterScript&)>& steps) {
+RunResult run_steps(const std::function<void(BuiltInScript&)>& steps) {
   return run_seed(1, [&](RunContext& context) {
     StormDraft(context, {.nodes = 3, .groups = 1, .plan = FaultPlan()}, {}).run(steps);
   });
@@ -29,7 +29,7 @@ std::string message_of(const RunResult& result) {
 }
 
 TEST(ScriptTest, AFailureOfProgressEndsWithTheLastRefusal) {
-  const RunResult result = run_steps([](ClusterScript& s) {
+  const RunResult result = run_steps([](BuiltInScript& s) {
     s.start();
     s.kill(NodeId(s.leader() % 3 + 1));
     s.sleep(std::chrono::seconds(1));
@@ -50,7 +50,7 @@ TEST(ScriptTest, TheOperatorSettlesADefaultGroupInWhichASiblingVotes) {
   };
   const RunResult result = run_seed(1, [&](RunContext& context) {
     StormDraft draft(context, small_storm(), {.odds = {{"two_cores"}, {"member_changes"}}});
-    draft.run([&](ClusterScript& s) {
+    draft.run([&](BuiltInScript& s) {
       s.start();
       s.achieve(kLeader, "the sibling got no vote", give_vote);
     });
@@ -60,38 +60,38 @@ TEST(ScriptTest, TheOperatorSettlesADefaultGroupInWhichASiblingVotes) {
 
 TEST(ScriptTest, AFailureUnwindsTheScriptAfterAllMachinesHaveStopped) {
   constexpr Duration kSecond = std::chrono::seconds(1);
-  const std::pair<const char*, std::function<void(ClusterScript&)>> failures[] = {
-      {"test/required", [](ClusterScript& s) { s.require(false, "test", "required"); }},
+  const std::pair<const char*, std::function<void(BuiltInScript&)>> failures[] = {
+      {"test/required", [](BuiltInScript& s) { s.require(false, "test", "required"); }},
       {"liveness/never",
-       [&](ClusterScript& s) { s.await("never", "nothing", kSecond, [] { return false; }); }},
+       [&](BuiltInScript& s) { s.await("never", "nothing", kSecond, [] { return false; }); }},
       {"test/in a client",
-       [&](ClusterScript& s) {
+       [&](BuiltInScript& s) {
          s.as_client("no end", kSecond, [&](ClusterClient&) { s.fail("test", "in a client"); });
        }},
       {"test/of an oracle",
-       [&](ClusterScript& s) {
+       [&](BuiltInScript& s) {
          s.after(kSecond, [&s] { s.context().fail("test", "of an oracle"); });
          s.sleep_until(s.now() + 2 * kSecond);
        }},
       {"test/in an action",
-       [&](ClusterScript& s) {
+       [&](BuiltInScript& s) {
          s.after(kSecond, [&s] { s.fail("test", "in an action"); });
          s.sleep_until(s.now() + 2 * kSecond);
        }},
       {"test/in a condition",
-       [&](ClusterScript& s) {
+       [&](BuiltInScript& s) {
          s.holds_by(s.now() + kSecond, [&s] {
            s.fail("test", "in a condition");
            return false;
          });
        }},
-      {"liveness/a group did not change its members", [](ClusterScript& s) {
+      {"liveness/a group did not change its members", [](BuiltInScript& s) {
          for (const std::size_t node : {1, 2}) s.strike_until(FaultKind::kill, {node}, "for good");
          s.set_role(GroupId(0), 1, MemberRole::none);
        }}};
   for (const auto& [fingerprint, step] : failures) {
     std::optional<bool> did_a_node_run;
-    const RunResult result = run_steps([&, &step = step](ClusterScript& s) {
+    const RunResult result = run_steps([&, &step = step](BuiltInScript& s) {
       const std::shared_ptr<void> on_exit(
           nullptr, [&](void*) { did_a_node_run = s.machine(3).is_running(); });
       s.start();
@@ -105,7 +105,7 @@ TEST(ScriptTest, AFailureUnwindsTheScriptAfterAllMachinesHaveStopped) {
 
 TEST(ScriptTest, ANodeGetsAnyRoleFromAnyOther) {
   using enum MemberRole;
-  const RunResult result = run_steps([](ClusterScript& s) {
+  const RunResult result = run_steps([](BuiltInScript& s) {
     s.start();
     s.hand_over(GroupId(0), 1);
     for (const MemberRole role : {learner, none, learner, voter, voter, none, none, voter}) {
@@ -139,12 +139,24 @@ TEST(ScriptTest, ATestsScriptChangesMembersAndTheStormGoesOn) {
   }
 }
 
+TEST(ScriptDeathTest, AnEpisodeMayNotRunItsStorm) {
+  const std::pair<const char*, void (*)(BuiltInScript&)> mistakes[] = {
+      {"may not call start", [](BuiltInScript& s) { s.start(); }},
+      {"may not call rage", [](BuiltInScript& s) { s.rage(); }},
+      {"may not call finish", [](BuiltInScript& s) { s.finish(); }}};
+  for (const auto& mistake : mistakes) {
+    const auto run = [&](RunContext& context) {
+      StormDraft draft(context, small_storm(), {});
+      draft.add_script("episode", Episode::Turn::first, mistake.second);
+      draft.run();
+    };
+    EXPECT_DEATH(run_seed(1, run), mistake.first);
+  }
+}
+
 TEST(ScriptDeathTest, AMistakeOfATestsScriptIsNamed) {
   using Steps = void (*)(ClusterScript&);
   const std::pair<const char*, Steps> mistakes[] = {
-      {"may not call start", [](ClusterScript& s) { s.start(); }},
-      {"may not call rage", [](ClusterScript& s) { s.rage(); }},
-      {"may not call finish", [](ClusterScript& s) { s.finish(); }},
       {"names node 4", [](ClusterScript& s) { s.set_role(GroupId(0), 4, MemberRole::voter); }},
       {"names node 0",
        [](ClusterScript& s) {

@@ -134,7 +134,7 @@ class Witness {
   void look_at(ClusterScript& s, NodeId node) {
     sim::Machine& machine = s.machine(node);
     const Seen& seen = seen_[node];
-    sim::Machine& client = s.world().machine("user1");
+    sim::Machine& client = machine.world().machine("user1");
     const std::pair<Sign, bool> found[] = {
         {Sign::no_client, s.network().is_cut(client, machine)},
         {Sign::ended, !machine.is_running() || machine.incarnation() != seen.starts},
@@ -330,7 +330,8 @@ TEST(VerbsTest, AllWaysToNameMachinesStrikeTheSame) {
         s.after(1s, s.strike_until(kCrash, {n1, n2}, "for a second"));
       },
       [](ClusterScript& s) {
-        s.storm().nemesis().strike({.kind = kCrash, .duration = 1s, .targets = {0, 1}});
+        Nemesis& nemesis = static_cast<BuiltInScript&>(s).storm().nemesis();
+        nemesis.strike({.kind = kCrash, .duration = 1s, .targets = {0, 1}});
       }};
   for (const Steps& strike : ways) {
     const Played played = play_steps(quiet(3), [&](ClusterScript& s) {

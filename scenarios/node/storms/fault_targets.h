@@ -20,7 +20,7 @@ struct FaultTarget {
   // A word of a script's line: the name of a machine, or a role.
   template <std::convertible_to<std::string> Word>
   FaultTarget(const Word& word) : name(std::string(word)) {}
-  // Release 0.10.0 named a node by its number, from 1.
+  // The number of a node, from 1.
   template <std::integral Number>
   FaultTarget(Number number) : name(static_cast<std::size_t>(number)) {}
 

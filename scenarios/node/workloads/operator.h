@@ -14,6 +14,7 @@
 #include "scenarios/base/report.h"
 #include "scenarios/base/scenario.h"
 #include "scenarios/node/cluster/cluster.h"
+#include "scenarios/node/cluster/member_role.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/oracles/raft_checks.h"
 #include "scenarios/node/workloads/victims.h"
@@ -21,14 +22,6 @@
 #include "sim/world.h"
 
 namespace keelson::scenarios {
-
-// Operator: changes who belongs to a cluster, and hands leadership over, while a storm goes on.
-//
-// It knows what an operator's console shows, and asks the node that leads. What it asks for may be
-// refused, be lost, or happen although nobody says so: it looks again and goes on. When the storm
-// is over it makes the membership of every group that of the default group, so that a majority of
-// the cluster means something again; a healed cluster must carry that out.
-enum class MemberRole : std::uint8_t { none, learner, voter };
 
 // Returns the next change that brings the node to this role, or nothing if it has the role. Without
 // an `address`, a new member has that of its simulated machine.
@@ -47,6 +40,12 @@ struct OperatorOptions {
   std::size_t voters_most = 5;
 };
 
+// Operator: changes who belongs to a cluster, and hands leadership over, while a storm goes on.
+//
+// It knows what an operator's console shows, and asks the node that leads. What it asks for may be
+// refused, be lost, or happen although nobody says so: it looks again and goes on. When the storm
+// is over it makes the membership of every group that of the default group, so that a majority of
+// the cluster means something again; a healed cluster must carry that out.
 class Operator {
  public:
   // The arguments outlive the operator, which must outlive the cluster's processes.
@@ -171,7 +170,7 @@ class ShardOperator {
 };
 
 // What an operator does inside the nodes' processes. These functions run the world, and return
-// false if the run has failed. Scripts use them through ClusterScript.
+// false if the run has failed. Scripts use them through BuiltInScript.
 
 // These two stand for the number of a node.
 inline constexpr std::size_t kAnyNode = 0;        // Each attempt goes to the next one.

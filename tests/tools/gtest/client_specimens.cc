@@ -163,7 +163,7 @@ KEELSON_TEST(Scripts, ReplaceAMemberBesideAPart) {
   const auto replace_leader = [](ClusterScript& s) {
     const std::size_t old_leader = s.leader();
     s.strike(FaultKind::isolate, {old_leader}, 1s);
-    s.set_role(GroupId(0), s.size(), MemberRole::voter);
+    s.set_role(GroupId(0), s.nodes().back(), MemberRole::voter);
     s.set_role(GroupId(0), old_leader, MemberRole::none);
   };
   storm.add_script(replace_leader, /*spare_nodes=*/1);

@@ -100,7 +100,7 @@ KEELSON_TEST(Verbs, StrikeByHand) {
   storm.add_script_under_load([](ClusterScript& s) {
     sim::SimNetwork& network = s.network();
     sim::Machine& leader = s.machine(s.latest_leader());
-    const sim::Machine& prober = s.world().machine("p" + leader.name().substr(1));
+    const sim::Machine& prober = leader.world().machine("p" + leader.name().substr(1));
     const sim::LinkConditions far{.tail_per_million = 1'000'000, .tail_unit = 500ms};
     const std::map<std::string, std::function<void()>> faults = {
         {"isolate", [&] { network.isolate(leader); }},

@@ -1,5 +1,5 @@
 // Episode: something that happens in a storm beside its random faults and its workloads, such as an
-// outage or a recovery. Its steps are plain blocking code, and may use a ClusterScript.
+// outage or a recovery. Its steps are plain blocking code, and may use a BuiltInScript.
 #pragma once
 
 #include "core/raft/types.h"

@@ -18,7 +18,7 @@ namespace keelson::scenarios {
 class ReturnedMachines : public PartialObserver {
  public:
   // REQUIRES: no node has started, and this object outlives their processes.
-  explicit ReturnedMachines(ClusterScript& script) : s_(script) {}
+  explicit ReturnedMachines(BuiltInScript& script) : s_(script) {}
 
   // These machines take no part in the recovery that follows.
   void give_up(std::set<NodeId> machines) { lost_ = std::move(machines); }
@@ -48,7 +48,7 @@ class ReturnedMachines : public PartialObserver {
   NodeId id_of(const sim::Machine& machine) const;
   const raft::Raft* replica(NodeId id, GroupId group) const;
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   std::set<NodeId> lost_;
   raft::Epoch epoch_;               // The latest that a node has begun.
   std::set<NodeId> without_forks_;  // Their peer protocol has no room for them.

@@ -14,7 +14,7 @@ void add_wiped_machine(StormDraft& draft);
 void add_joining_machine(StormDraft& draft);
 void add_drain(StormDraft& draft);
 // The planner leaves the members and the shards of a pinned group alone.
-void pin_groups(ClusterScript& s, bool are_pinned);
+void pin_groups(BuiltInScript& s, bool are_pinned);
 
 // growth_orders.cc
 void add_growth_orders(StormDraft& draft);
@@ -30,7 +30,7 @@ void add_lost_keys(StormDraft& draft);
 // Both dial a node as a peer that proves the first secret, and accepts any. The visitor pauses
 // before its hello, and stays for some seconds. It returns whether the node began a session.
 bool visit_as_peer(Env& env, std::size_t node, const std::vector<Bytes>& secrets, Duration pause);
-void demand_peer_refused(ClusterScript& s, std::size_t node, const std::vector<Bytes>& secrets);
+void demand_peer_refused(BuiltInScript& s, std::size_t node, const std::vector<Bytes>& secrets);
 
 // lost_answers.cc
 void add_lost_answers(StormDraft& draft);

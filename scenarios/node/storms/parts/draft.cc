@@ -36,7 +36,7 @@ PartsEvent list_of(const std::vector<const StormPart*>& parts) {
 class ScriptEpisode : public DrawnEpisode {
  public:
   ScriptEpisode(StormDraft& draft, const std::string& name, Turn turn,
-                void (*script)(ClusterScript&))
+                void (*script)(BuiltInScript&))
       : DrawnEpisode(draft, name), turn_(turn), script_(script) {}
 
   Turn turn() const override { return turn_; }
@@ -44,7 +44,7 @@ class ScriptEpisode : public DrawnEpisode {
 
  private:
   const Turn turn_;
-  void (*const script_)(ClusterScript&);
+  void (*const script_)(BuiltInScript&);
 };
 
 // Returns the oldest peer protocol that has what the parts need, or nothing if any will do.
@@ -112,9 +112,9 @@ Storm& StormDraft::storm() {
   return storm;
 }
 
-void StormDraft::run(const std::function<void(ClusterScript&)>& script) {
+void StormDraft::run(const std::function<void(BuiltInScript&)>& script) {
   if (script) {
-    ClusterScript verbs(*this, "script", /*runs_storm=*/true);
+    BuiltInScript verbs(*this, "script", /*runs_storm=*/true);
     run_script([&] {
       script(verbs);
       verbs.finish();
@@ -149,7 +149,7 @@ void StormDraft::follow_logs(std::function<void(GroupId, const raft::Entry&)> on
 }
 
 void StormDraft::add_script(const std::string& name, Episode::Turn turn,
-                            void (*script)(ClusterScript&)) {
+                            void (*script)(BuiltInScript&)) {
   additions.emplace_back([=, this](Storm& made) {
     made.add(std::make_unique<ScriptEpisode>(*this, name, turn, script));
   });

@@ -12,7 +12,7 @@
 namespace keelson::scenarios {
 
 class ChosenFaults;
-class ClusterScript;
+class BuiltInScript;
 
 struct StormDraft {
   // Adds the parts. A wish that cannot be met ends the run as a misuse.
@@ -23,7 +23,7 @@ struct StormDraft {
   // The first call makes the storm from the fields below. Its nodes do not run yet.
   Storm& storm();
   // A script takes the place of Storm::run(). No machine runs afterwards.
-  void run(const std::function<void(ClusterScript&)>& script = {});
+  void run(const std::function<void(BuiltInScript&)>& script = {});
 
   // REQUIRES: the table has a part of this name.
   bool has(std::string_view part) const;
@@ -39,7 +39,7 @@ struct StormDraft {
     additions.emplace_back([this](Storm& made) { made.add(std::make_unique<Kind>(*this)); });
   }
   // An episode that only plays. `name` is that of its stream of choices and its client machine.
-  void add_script(const std::string& name, Episode::Turn turn, void (*script)(ClusterScript&));
+  void add_script(const std::string& name, Episode::Turn turn, void (*script)(BuiltInScript&));
   void add_workload(WorkloadDemands demands, std::function<std::unique_ptr<Workload>(Storm&)> make);
   // An episode will call Storm::calm_down().
   void allow_calm() { options.profile.set(FaultKind::freeze_clock, 0); }
@@ -58,7 +58,7 @@ struct StormDraft {
   std::vector<std::function<void(NodeConfig&)>> flags;  // These are called at each start of a node.
   std::vector<std::function<void(Storm&)>> additions;   // These are called before the nodes start.
   DataLoss loss;
-  bool may_end_logs = false;                 // See ClusterScript::end_logs().
+  bool may_end_logs = false;                 // See BuiltInScript::end_logs().
   std::unique_ptr<Storm> made_storm;         // It refers to the fields above.
   std::shared_ptr<ChosenFaults> own_faults;  // The first verb of Keelson's scripts makes it.
 };

@@ -67,7 +67,7 @@ class LostAnswers {
 
   static constexpr Duration kLongest = std::chrono::seconds(1);
 
-  ClusterScript s_;
+  BuiltInScript s_;
   sim::TrueTime next_;
 };
 

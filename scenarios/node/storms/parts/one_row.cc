@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kFreshBytes = 2000;
 
 // The operators and the planner wait, so that the row stays on its replicas.
-void hold_replicas(ClusterScript& s, bool are_held) {
+void hold_replicas(BuiltInScript& s, bool are_held) {
   if (ShardOperator* const mover = s.storm().shard_operator()) mover->set_paused(are_held);
   if (s.storm_options().changes_members()) {
     s.storm().member_operator()->set_resting(are_held);
@@ -47,7 +47,7 @@ std::optional<RowPlace> place_of_row(Cluster& cluster, const Bytes& key) {
 }  // namespace
 
 // Orders that are under way get a second to show.
-RowPlace settle_row(ClusterScript& s, const Bytes& key) {
+RowPlace settle_row(BuiltInScript& s, const Bytes& key) {
   s.sleep_up_to(std::chrono::seconds(1));
   s.calm_down();
   hold_replicas(s, true);
@@ -64,7 +64,7 @@ RowPlace settle_row(ClusterScript& s, const Bytes& key) {
   return place.value_or(RowPlace());
 }
 
-void await_row(ClusterScript& s, const RowPlace& place, const Bytes& key, const Bytes& value,
+void await_row(BuiltInScript& s, const RowPlace& place, const Bytes& key, const Bytes& value,
                const char* otherwise) {
   const auto has_row = [&](Node& node, Deadline) {
     // The planner replaces a node that stays down, even in a pinned group.
@@ -84,7 +84,7 @@ namespace {
 
 // A new value is damaged on every disk. Its only good copies are then in the logs in memory. Other
 // faults wait, because a restart would lose those copies.
-void damage_fresh_value(ClusterScript& s) {
+void damage_fresh_value(BuiltInScript& s) {
   const Bytes key = kv::spread("fresh") + "fresh";
   const Bytes value = "fresh" + Bytes(kFreshBytes, 'f');
   const RowPlace place = settle_row(s, key);
@@ -105,7 +105,7 @@ void damage_fresh_value(ClusterScript& s) {
   s.storm().rage_on(std::chrono::milliseconds(500));
 }
 
-void change_stored_row(ClusterScript& s, NodeId victim, const Bytes& key) {
+void change_stored_row(BuiltInScript& s, NodeId victim, const Bytes& key) {
   const auto end_outage = s.strike_until(FaultKind::kill, victim, "while one of its rows changes");
   // The node's own machine would repeat this program at its restart, so a copy is changed.
   sim::SimDisk& disk = s.disk(victim);
@@ -131,7 +131,7 @@ bool has_all_states(Node* node) {
 // wrong row too, and no node can tell which side of the vote is right.
 class SpreadWatch final : ApplyObserver {
  public:
-  SpreadWatch(ClusterScript& s, const RowPlace& place, NodeId victim)
+  SpreadWatch(BuiltInScript& s, const RowPlace& place, NodeId victim)
       : s_(s), place_(place), victim_(s.number_of(victim)) {
     s_.storm().add_observer(*this);
   }
@@ -162,7 +162,7 @@ class SpreadWatch final : ApplyObserver {
   }
   void on_state(const sim::Machine&, GroupId, raft::LogIndex, std::uint64_t) override {}
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   const RowPlace place_;
   const std::size_t victim_;
   std::set<raft::LogIndex> led_at_;
@@ -171,7 +171,7 @@ class SpreadWatch final : ApplyObserver {
 };
 
 // Returns the row's value once all its present voters have the same one.
-Bytes await_one_value(ClusterScript& s, const Bytes& key) {
+Bytes await_one_value(BuiltInScript& s, const Bytes& key) {
   for (CatchUpWait wait(s.context(), std::chrono::seconds(20));;) {
     s.require(!wait.is_over(), "damage", "the scrub did not repair a wrong row");
     s.sleep(std::chrono::milliseconds(50));
@@ -193,7 +193,7 @@ Bytes await_one_value(ClusterScript& s, const Bytes& key) {
 // scrub's comparison with the majority can find that. Other faults wait, because a wrong replica
 // that sends a snapshot would win the vote.
 template <bool kLeads>
-void forge_row(ClusterScript& s) {
+void forge_row(BuiltInScript& s) {
   constexpr std::size_t kBallastRows = 12;
   constexpr std::size_t kRowBytes = 32 << 10;
   const Bytes key = kv::spread("decoy") + "decoy";

@@ -14,9 +14,9 @@ struct RowPlace {
 };
 
 // Ends the faults and the moves, and waits until the row stays where it is.
-RowPlace settle_row(ClusterScript& s, const Bytes& key);
+RowPlace settle_row(BuiltInScript& s, const Bytes& key);
 // Waits until each voter has the value on its disk. Otherwise the run fails with that message.
-void await_row(ClusterScript& s, const RowPlace& place, const Bytes& key, const Bytes& value,
+void await_row(BuiltInScript& s, const RowPlace& place, const Bytes& key, const Bytes& value,
                const char* otherwise);
 
 }  // namespace keelson::scenarios

@@ -12,7 +12,7 @@ namespace {
 using std::chrono::milliseconds;
 
 // All nodes of a machine lose their disks, and start with the same flags.
-void wipe_a_machine(ClusterScript& s) {
+void wipe_a_machine(BuiltInScript& s) {
   s.sleep_up_to(milliseconds(800));
   if (s.has_damaged_node() || s.storm().oracles().has_rolled_back()) return;
   std::vector<NodeId> founders = s.nodes();
@@ -98,7 +98,7 @@ class PinnedGroups : public DrawnEpisode {
 };
 
 // The operator asks a node to stop, which it refuses if a group needs its machine.
-void drain_a_node(ClusterScript& s) {
+void drain_a_node(BuiltInScript& s) {
   s.sleep_up_to(milliseconds(1500));
   const HttpResponse answer =
       s.ask_admin(s.draw_victim_of(s.nodes()), {"POST", "/admin/api/v1/cluster/drain", {}, "{}"});
@@ -108,7 +108,7 @@ void drain_a_node(ClusterScript& s) {
 
 }  // namespace
 
-void pin_groups(ClusterScript& s, bool are_pinned) {
+void pin_groups(BuiltInScript& s, bool are_pinned) {
   for (GroupId group(0); group.value < s.storm().group_count(); group = group.next()) {
     s.achieve(kAnyNode, "a healthy cluster did not take an operator's order",
               [=, &s](Node& node, Deadline end) {

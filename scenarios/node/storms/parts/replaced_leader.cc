@@ -11,8 +11,8 @@ namespace keelson::scenarios {
 namespace {
 
 // `replace` gets the leader, and returns the time at which its faults end.
-template <sim::TrueTime (*replace)(ClusterScript&, NodeId leader)>
-void replace_twice(ClusterScript& s) {
+template <sim::TrueTime (*replace)(BuiltInScript&, NodeId leader)>
+void replace_twice(BuiltInScript& s) {
   const Duration timeout = s.config().election_timeout;
   for (int round = 0; round < 2; ++round) {
     // The fault falls anywhere between two heartbeats, and into rounds that are under way.
@@ -24,7 +24,7 @@ void replace_twice(ClusterScript& s) {
 }
 
 // The leader hears no replies any more, so the order is still under way when it is replaced.
-void give_last_order(ClusterScript& s) {
+void give_last_order(BuiltInScript& s) {
   Operator* const human = s.storm().member_operator();
   const auto& operations = s.storm_options().operations;
   if (!operations || !s.choices().chance(800'000)) return;
@@ -34,7 +34,7 @@ void give_last_order(ClusterScript& s) {
 }
 
 // Returns false if no other node has become leader by then.
-bool probe_when_replaced(ClusterScript& s, NodeId leader, sim::TrueTime limit) {
+bool probe_when_replaced(BuiltInScript& s, NodeId leader, sim::TrueTime limit) {
   const std::size_t position = s.number_of(leader) - 1;
   if (!s.holds_by(limit, [&] { return s.storm().latest_leader() != position; })) return false;
   s.reached("stale leader: it was replaced unawares");
@@ -42,7 +42,7 @@ bool probe_when_replaced(ClusterScript& s, NodeId leader, sim::TrueTime limit) {
   return true;
 }
 
-sim::TrueTime replace_unawares(ClusterScript& s, NodeId leader) {
+sim::TrueTime replace_unawares(BuiltInScript& s, NodeId leader) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime end =
       s.now() + timeout +
@@ -67,7 +67,7 @@ sim::TrueTime replace_unawares(ClusterScript& s, NodeId leader) {
 
 // The followers echo one last round, and then elect another leader. Their echoes arrive when new
 // probes wait at the old leader, and before it hears of its successor.
-sim::TrueTime replace_with_late_replies(ClusterScript& s, NodeId leader) {
+sim::TrueTime replace_with_late_replies(BuiltInScript& s, NodeId leader) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime release =
       s.now() + timeout +

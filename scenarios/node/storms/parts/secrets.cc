@@ -141,7 +141,7 @@ bool visit_as_peer(Env& env, std::size_t node, const std::vector<Bytes>& secrets
   }
 }
 
-void demand_peer_refused(ClusterScript& s, std::size_t node, const std::vector<Bytes>& secrets) {
+void demand_peer_refused(BuiltInScript& s, std::size_t node, const std::vector<Bytes>& secrets) {
   s.run_client("a handshake did not end", std::chrono::seconds(20), [&](Env& env) {
     s.require(!visit_as_peer(env, node, secrets, {}), "revocation", "the old peer secret works");
   });

@@ -19,7 +19,7 @@ inline constexpr const char* kNoGrant = "no grant";  // It is revoked from the s
 class AccessCheck {
  public:
   // The `nodes` are behind the balancer, and may change. Its probes are up to 100 ms old.
-  AccessCheck(ClusterScript& s, const std::vector<NodeId>& nodes) : s_(s), nodes_(nodes) {
+  AccessCheck(BuiltInScript& s, const std::vector<NodeId>& nodes) : s_(s), nodes_(nodes) {
     machine_.start([this](Env& env) {
       Connections idle;
       for (idle_ = &idle; true;) send_balanced(env, pick(chance_, {20, 50, 100}));
@@ -129,7 +129,7 @@ class AccessCheck {
     s_.report().count(is_served ? "planned requests served" : "planned requests refused");
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   const std::vector<NodeId>& nodes_;
   sim::ChoiceStream& chance_ = s_.stream("planned/clients");
   sim::Machine& machine_ = s_.world().add_machine("clients");

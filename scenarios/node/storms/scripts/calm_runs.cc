@@ -83,7 +83,7 @@ NodeConfig draw_calm_config(sim::ChoiceStream& chance, std::size_t nodes) {
   return config;
 }
 
-void await_service(ClusterScript& s, const TourOptions& options) {
+void await_service(BuiltInScript& s, const TourOptions& options) {
   s.run_client(kCalmClient, kCalmBound, [&](Env& env) {
     tours::TourClient probe(s.world(), s.report(), options, env, s.client_machine(),
                             requests::kNever);
@@ -98,7 +98,7 @@ void await_service(ClusterScript& s, const TourOptions& options) {
 // The client and the operator take turns, so no request meets a fault.
 class CalmRequests {
  public:
-  explicit CalmRequests(ClusterScript& s) : s_(s) {}
+  explicit CalmRequests(BuiltInScript& s) : s_(s) {}
 
   void run() {
     s_.options().own_cluster = draw_config();
@@ -359,7 +359,7 @@ class CalmRequests {
     }
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   sim::ChoiceStream& chance_ = s_.stream("requests/cluster");
   const Course course_ =
       static_cast<Course>(s_.stream("requests/course").choose_weighted({2, 2, 1}));
@@ -377,12 +377,12 @@ class CalmRequests {
   sim::TrueTime end_;
 };
 
-void calm_requests(ClusterScript& s) {
+void calm_requests(BuiltInScript& s) {
   CalmRequests(s).run();
 }
 
 // The nodes found two clusters, one without keys and one with them.
-void calm_tours(ClusterScript& s) {
+void calm_tours(BuiltInScript& s) {
   s.options().own_cluster = draw_calm_config(s.stream("requests/cluster"), 2);
   TourOptions options = calm_options(2, /*has_keys=*/false);
   s.set_flags([&](NodeConfig& config) {

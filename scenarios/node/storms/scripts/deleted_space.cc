@@ -45,12 +45,12 @@ constexpr const char* kFilled = "filled";  // The bucket, the table and the queu
 using BytesByNode = std::map<NodeId, std::uint64_t>;
 
 // Returns the bytes in use, without the reserve, which a node takes and releases by itself.
-std::uint64_t used_bytes(ClusterScript& s, NodeId node) {
+std::uint64_t used_bytes(BuiltInScript& s, NodeId node) {
   const sim::FileBytes* const reserve = s.disk(node).visible_file("RESERVED");
   return s.disk(node).used_bytes() - (reserve != nullptr ? reserve->size() : 0);
 }
 
-BytesByNode used_bytes(ClusterScript& s) {
+BytesByNode used_bytes(BuiltInScript& s) {
   BytesByNode all;
   for (const NodeId node : s.nodes()) all[node] = used_bytes(s, node);
   return all;
@@ -87,7 +87,7 @@ void delete_all(ClusterClient& client, std::size_t objects) {
     client.sleep_for(100ms);
 }
 
-void demand_space(ClusterScript& s, const BytesByNode& before, const BytesByNode& filled) {
+void demand_space(BuiltInScript& s, const BytesByNode& before, const BytesByNode& filled) {
   // A leader that takes very few calls drops some of a job's, and each such pass times out.
   const bool drops_calls = s.config().peer_calls_max < NodeConfig().peer_calls_max;
   const Duration bound = kSpaceBound * (drops_calls ? 10 : 1);
@@ -105,7 +105,7 @@ void demand_space(ClusterScript& s, const BytesByNode& before, const BytesByNode
   s.reached("deleted space: the disks have it back");
 }
 
-void fill_and_delete(ClusterScript& s, bool fills_disks) {
+void fill_and_delete(BuiltInScript& s, bool fills_disks) {
   sim::ChoiceStream& chance = s.stream("deleted_space/story");
   s.options().adjust = short_logs;
   s.start();
@@ -140,11 +140,11 @@ void fill_and_delete(ClusterScript& s, bool fills_disks) {
   });
 }
 
-void deleted_space(ClusterScript& s) {
+void deleted_space(BuiltInScript& s) {
   fill_and_delete(s, /*fills_disks=*/false);
 }
 
-void full_disks(ClusterScript& s) {
+void full_disks(BuiltInScript& s) {
   fill_and_delete(s, /*fills_disks=*/true);
 }
 

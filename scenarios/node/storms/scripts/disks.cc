@@ -16,7 +16,7 @@ constexpr std::size_t kOldObjects = 8;
 constexpr NodeId kSurvivor(3);
 constexpr std::array kPeers{NodeId(1), NodeId(2)};
 
-void lose_some_disks(ClusterScript& s, std::size_t count) {
+void lose_some_disks(BuiltInScript& s, std::size_t count) {
   sim::ChoiceStream& chance = s.stream("lost_disks/story");
   std::vector<NodeId> order = s.nodes();
   for (std::size_t i = 0; i < count; ++i) {
@@ -42,7 +42,7 @@ sim::SimDisk::WriteFilter draw_lost_writes(sim::ChoiceStream& chance) {
 }
 
 // Returns the body, which no other object has.
-Bytes put_new_object(ClusterScript& s, const std::string& name, std::size_t bytes) {
+Bytes put_new_object(BuiltInScript& s, const std::string& name, std::size_t bytes) {
   Bytes body;
   while (body.size() < bytes) append_u64(body, hash64(name, body.size()));
   s.require(s.insist({"PUT", "/data/" + name, {}, body}).status == 200, "damage", "a write failed");
@@ -50,7 +50,7 @@ Bytes put_new_object(ClusterScript& s, const std::string& name, std::size_t byte
 }
 
 // Waits until the running nodes have all rows in their states, and cuts their logs.
-void cut_logs(ClusterScript& s) {
+void cut_logs(BuiltInScript& s) {
   s.sleep(120ms);
   for (const NodeId node : s.nodes()) {
     if (s.serving_node(node) != nullptr) s.compact(node);
@@ -84,7 +84,7 @@ void damage_large_value(sim::SimDisk& disk, const Bytes& body, bool fails_repair
 }
 
 // In some runs only n3 keeps a good copy of an old object, and its peers may fail to store theirs.
-void draw_damage_to_old_object(ClusterScript& s, const std::map<std::string, Bytes>& bodies) {
+void draw_damage_to_old_object(BuiltInScript& s, const std::map<std::string, Bytes>& bodies) {
   sim::ChoiceStream& chance = s.stream("last_copy/values");
   if (!chance.chance(300'000)) return;
   const Bytes& body = bodies.at(fmt::format("old-{:02}", chance.choose(kOldObjects)));
@@ -96,7 +96,7 @@ void draw_damage_to_old_object(ClusterScript& s, const std::map<std::string, Byt
 
 // The fault budget from both sides: a minority of lost disks costs nothing, and a majority ends all
 // answers.
-void lost_disks(ClusterScript& s) {
+void lost_disks(BuiltInScript& s) {
   const std::size_t minority = (s.size() - 1) / 2;
   s.start();
   s.sleep(500ms);
@@ -125,7 +125,7 @@ void lost_disks(ClusterScript& s) {
 
 // One node's disk drops writes to its state. The node goes down soon after the loss, or it would
 // find it by what it has in memory. It is always the same, so that the damage stays in a minority.
-void lost_writes(ClusterScript& s) {
+void lost_writes(BuiltInScript& s) {
   sim::ChoiceStream& chance = s.stream("lost_writes/script");
   // The state has many pages, and is copied to the database file often.
   s.options().adjust = [has_scrub = chance.chance(500'000)](NodeConfig& config) {
@@ -163,7 +163,7 @@ void lost_writes(ClusterScript& s) {
 
 // n3 returns with little space to a snapshot that may not fit, or that its peers cannot read to the
 // end. Then they are lost.
-void last_copy(ClusterScript& s) {
+void last_copy(BuiltInScript& s) {
   constexpr std::size_t kBytes = 48 << 10;
   sim::ChoiceStream& chance = s.stream("last_copy/script");
   NodeConfig& config = s.options().own_cluster.emplace(scenario_config(3, 1));

@@ -29,7 +29,7 @@ struct GrowthStory {
 // rest, with every group in a right place.
 class GrowthStorm {
  public:
-  GrowthStorm(ClusterScript& s, const GrowthStory& story) : s_(s), story_(story) {}
+  GrowthStorm(BuiltInScript& s, const GrowthStory& story) : s_(s), story_(story) {}
 
   void run() {
     set_options(s_.options());
@@ -212,7 +212,7 @@ class GrowthStorm {
     }
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   const GrowthStory story_;
   const NodeId chosen_{1 + s_.stream("growth/machine").choose(story_.founders)};
   const std::size_t first_groups_ = draw_groups();
@@ -221,8 +221,8 @@ class GrowthStorm {
   std::uint64_t small_capacity_ = 0;
 };
 
-std::function<void(ClusterScript&)> growth(const GrowthStory& story) {
-  return [story](ClusterScript& s) { GrowthStorm(s, story).run(); };
+std::function<void(BuiltInScript&)> growth(const GrowthStory& story) {
+  return [story](BuiltInScript& s) { GrowthStorm(s, story).run(); };
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ struct SplitVotes {
 
   Duration up_to(Duration most) { return most * static_cast<int>(chance.choose(101)) / 100; }
 
-  ClusterScript& s;
+  BuiltInScript& s;
   sim::ChoiceStream& chance = s.stream("split_votes/script");
   std::map<raft::Term, std::set<NodeId>> candidates = {};
 };
@@ -93,7 +93,7 @@ struct SplitVotes {
 using Greens = std::set<sim::TrueTime>;
 
 // Asks as a balancer does: every node, over and over. A probe that hangs holds up no other.
-void probe_all(ClusterScript& s, Env& env, Greens& greens) {
+void probe_all(BuiltInScript& s, Env& env, Greens& greens) {
   const Duration timeout = s.config().election_timeout;
   for (TaskGroup probes(env.scheduler);; env.scheduler.sleep_for(timeout / 25)) {
     for (const NodeId node : s.nodes()) {
@@ -108,7 +108,7 @@ void probe_all(ClusterScript& s, Env& env, Greens& greens) {
 
 // From now on, and for some election timeouts, there is never no leader for half of one. `before`
 // is the reign that the fault has struck.
-void demand_leader(ClusterScript& s, Greens& greens, const Reign& before, const char* since_when) {
+void demand_leader(BuiltInScript& s, Greens& greens, const Reign& before, const char* since_when) {
   const Duration timeout = s.config().election_timeout;
   const sim::TrueTime begin = s.now();
   greens = {begin};
@@ -133,7 +133,7 @@ void demand_leader(ClusterScript& s, Greens& greens, const Reign& before, const 
                         say(longest), since_when, say(bound)));
 }
 
-void split_votes(ClusterScript& s) {
+void split_votes(BuiltInScript& s) {
   SplitVotes story{s};
   StormOptions& options = s.options();
   options.operations_per_thousand = story.chance.chance(300'000) ? 1000 : 0;
@@ -161,7 +161,7 @@ void split_votes(ClusterScript& s) {
 // Three ways to lose a leader that need not cost an election timeout, in a drawn order: it is cut
 // off from its peers for about as long as it takes to give up, its disk fills up, or it is told to
 // stop.
-void without_leader(ClusterScript& s) {
+void without_leader(BuiltInScript& s) {
   sim::ChoiceStream& chance = s.stream("without_leader/story");
   const Duration timeout = s.config().election_timeout;
   Greens greens;

@@ -84,7 +84,7 @@ struct Churn {
 
 class LivenessStorm {
  public:
-  explicit LivenessStorm(ClusterScript& s) : s_(s) {}
+  explicit LivenessStorm(BuiltInScript& s) : s_(s) {}
 
   void run() {
     draw_options(s_.options());
@@ -267,7 +267,7 @@ class LivenessStorm {
     return NodeId(1 + (victim_.value - 1 + steps) % nodes_);
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   sim::ChoiceStream& choices_ = s_.stream("liveness/shape");
   // A cluster of five loses a second node besides the victim.
   const std::size_t nodes_ = choices_.chance(150'000) ? 5 : 3;
@@ -283,7 +283,7 @@ class LivenessStorm {
   Churn churn_{s_.stream("churn/requests"), after_victim(2).value};
 };
 
-void liveness(ClusterScript& s) {
+void liveness(BuiltInScript& s) {
   LivenessStorm(s).run();
 }
 

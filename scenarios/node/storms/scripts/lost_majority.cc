@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 
 class LostMajority {
  public:
-  explicit LostMajority(ClusterScript& s) : s_(s) {}
+  explicit LostMajority(BuiltInScript& s) : s_(s) {}
 
   void run() {
     s_.options().own_cluster = config();
@@ -431,7 +431,7 @@ class LostMajority {
     }
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   sim::ChoiceStream& chance_ = s_.stream("lost_majority/story");
   const Fate fate_ = static_cast<Fate>(chance_.choose_weighted({3, 2, 1}));
   const Twist twist_ =
@@ -452,7 +452,7 @@ class LostMajority {
   ReturnedMachines returned_{s_};
 };
 
-void lost_majority(ClusterScript& s) {
+void lost_majority(BuiltInScript& s) {
   LostMajority(s).run();
 }
 

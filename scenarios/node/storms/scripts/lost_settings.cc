@@ -21,7 +21,7 @@ namespace {
 
 class LostSettings {
  public:
-  explicit LostSettings(ClusterScript& s) : s_(s) {}
+  explicit LostSettings(BuiltInScript& s) : s_(s) {}
 
   void run() {
     if (one_in(3)) knobs_.emplace(s_.context(), /*differ=*/true, CostlyKnobs{.losses = true});
@@ -287,14 +287,14 @@ class LostSettings {
     demand("a node saves its state when it stops", get_event("last") + " | has last");
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   ManualCheck manual_{s_};
   std::optional<DrawnKnobs> knobs_;
   const std::size_t lost_items_ = 1 + s_.choices().choose(5);
   std::list<Overwrite> overwrites_;
 };
 
-void lost_settings(ClusterScript& s) {
+void lost_settings(BuiltInScript& s) {
   const auto nodes = pick<std::size_t>(s.choices(), {1, 1, 1, 3});
   NodeConfig& config =
       s.options().own_cluster.emplace(scenario_config(nodes, 1 + s.choices().choose(2)));

@@ -17,7 +17,7 @@ class ManualCheck {
   using Text = const std::string&;
   using Nodes = std::vector<NodeId>;
 
-  explicit ManualCheck(ClusterScript& s) : s_(s) {}
+  explicit ManualCheck(BuiltInScript& s) : s_(s) {}
 
   // Sends the request once, and leaves its answer to the caller.
   tours::Answer ask(NodeId node, Text step);
@@ -34,7 +34,7 @@ class ManualCheck {
   tours::Step read_step(Text step) const;
   void repeat(Text promise, NodeId node, Text step, bool waits);
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   tours::Variables variables_;
 };
 

@@ -31,7 +31,7 @@ struct WanderingGroup {
     remove_a_follower();
   }
 
-  ClusterScript& s;
+  BuiltInScript& s;
   GroupId id;
   NodeId leader = {};
   std::set<NodeId> outside = {};
@@ -40,7 +40,7 @@ struct WanderingGroup {
 // Groups of three voters move over six nodes, one replica at a time, and return to nodes that they
 // have left. Clients are quiet meanwhile, because each request would refresh a node's hints. After
 // some moves, one node must serve everything. Then a storm follows.
-void wandering_groups(ClusterScript& s) {
+void wandering_groups(BuiltInScript& s) {
   s.start();
   WanderingGroup groups[] = {{s, GroupId(1)}, {s, GroupId(2)}};
   for (WanderingGroup& group : groups) {
@@ -62,7 +62,7 @@ void wandering_groups(ClusterScript& s) {
 }
 
 // The cut falls anywhere between the first entry of the change and its commit.
-void cut_while_adding(ClusterScript& s) {
+void cut_while_adding(BuiltInScript& s) {
   s.start();
   s.sleep_up_to(500ms);
   const NodeId leader = s.latest_leader();

@@ -12,7 +12,7 @@ namespace {
 
 class Runbooks {
  public:
-  explicit Runbooks(ClusterScript& s) : s_(s) {}
+  explicit Runbooks(BuiltInScript& s) : s_(s) {}
 
   void run() {
     using R = Runbooks;
@@ -393,7 +393,7 @@ class Runbooks {
     if (one_in(2)) s_.change_shards(kv::SplitShard{fmt::format("{}~{}", shard.from, ++serial_)});
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   const bool has_placement_ = s_.config().group_count > 1 && one_in(3);
   const bool spare_joins_ = has_placement_ && one_in(2);
   std::vector<NodeId> members_ = {NodeId(1), NodeId(2), NodeId(3)};
@@ -407,7 +407,7 @@ class Runbooks {
   int serial_ = 0;
 };
 
-void planned_operations(ClusterScript& s) {
+void planned_operations(BuiltInScript& s) {
   auto& config = s.options().own_cluster.emplace(scenario_config(3, 1 + s.choices().choose(2)));
   config.shared_listen = Cluster::address(1, kSharedPort);
   if (s.choices().chance(300'000)) config.lease = config.election_timeout * 9 / 10;

@@ -24,7 +24,7 @@ struct Burst {
 };
 
 // All of a burst begins at one true instant, each on a connection of its own.
-void send_burst(ClusterScript& s, Env& env, NodeId node, Burst& burst) {
+void send_burst(BuiltInScript& s, Env& env, NodeId node, Burst& burst) {
   TaskGroup callers(env.scheduler);
   for (std::size_t i = 0; i < burst.probes; ++i) {
     callers.spawn("burst probe", [&, i, start = s.now()] {
@@ -40,14 +40,14 @@ void send_burst(ClusterScript& s, Env& env, NodeId node, Burst& burst) {
   (void)callers.join(Deadline::never());
 }
 
-Burst run_burst(ClusterScript& s, NodeId node, std::size_t probes) {
+Burst run_burst(BuiltInScript& s, NodeId node, std::size_t probes) {
   Burst burst{probes};
   s.run_client("a burst of probes did not end", 6s,
                [&](Env& env) { send_burst(s, env, node, burst); });
   return burst;
 }
 
-std::uint64_t messages_from(ClusterScript& s, NodeId node) {
+std::uint64_t messages_from(BuiltInScript& s, NodeId node) {
   std::uint64_t messages = 0;
   for (const NodeId peer : s.nodes()) {
     if (peer != node) messages += s.network().sent(s.machine(node), s.machine(peer)).messages;
@@ -57,7 +57,7 @@ std::uint64_t messages_from(ClusterScript& s, NodeId node) {
 
 // Claim 5. A burst may add nothing but noise to what the node sends without being asked. That is
 // measured before and after, because it grows when the node comes to lead another group.
-void follower_sends_nothing(ClusterScript& s, NodeId follower) {
+void follower_sends_nothing(BuiltInScript& s, NodeId follower) {
   s.sleep(1s);
   const auto before_idle = messages_from(s, follower);
   s.sleep(500ms);
@@ -79,7 +79,7 @@ void follower_sends_nothing(ClusterScript& s, NodeId follower) {
   s.reached("bounds: a follower was asked by many");
 }
 
-void leader_shares_rounds(ClusterScript& s, NodeId leader) {
+void leader_shares_rounds(BuiltInScript& s, NodeId leader) {
   const auto before = messages_from(s, leader);
   const Burst burst = run_burst(s, leader, 400);
   const auto messages = messages_from(s, leader) - before;
@@ -92,7 +92,7 @@ void leader_shares_rounds(ClusterScript& s, NodeId leader) {
   s.reached("bounds: a leader was asked by many");
 }
 
-Burst answer_in_time(ClusterScript& s, NodeId node, std::size_t probes, const char* when) {
+Burst answer_in_time(BuiltInScript& s, NodeId node, std::size_t probes, const char* when) {
   const Burst burst = run_burst(s, node, probes);
   const Duration bound = s.config().probe_timeout + 100ms;
   const std::size_t answered = burst.answered_200 + burst.answered_503;
@@ -102,7 +102,7 @@ Burst answer_in_time(ClusterScript& s, NodeId node, std::size_t probes, const ch
   return burst;
 }
 
-void stuck_disk_does_not_hold_probes(ClusterScript& s, NodeId leader) {
+void stuck_disk_does_not_hold_probes(BuiltInScript& s, NodeId leader) {
   s.disk(leader).stick();
   s.sleep(300ms);  // Writes are waiting for it.
   answer_in_time(s, leader, 200, "with its disk stuck");
@@ -111,7 +111,7 @@ void stuck_disk_does_not_hold_probes(ClusterScript& s, NodeId leader) {
   s.sleep(3s);
 }
 
-void unreachable_peers_do_not_hold_probes(ClusterScript& s, NodeId leader) {
+void unreachable_peers_do_not_hold_probes(BuiltInScript& s, NodeId leader) {
   const sim::Machine& alone = s.machine(leader);
   for (const sim::Machine* const peer : s.cluster().machines()) {
     if (peer == &alone) continue;
@@ -133,7 +133,7 @@ void unreachable_peers_do_not_hold_probes(ClusterScript& s, NodeId leader) {
 }
 
 // Claim 6, and the bound of an orderly stop.
-void stop_with_probes_in_flight(ClusterScript& s, NodeId node, Duration head_start) {
+void stop_with_probes_in_flight(BuiltInScript& s, NodeId node, Duration head_start) {
   Burst in_flight{100};
   s.client_machine().start([&](Env& env) { send_burst(s, env, node, in_flight); });
   s.sleep(head_start);
@@ -154,7 +154,7 @@ void stop_with_probes_in_flight(ClusterScript& s, NodeId node, Duration head_sta
   if (after.answered_503 > 0) s.reached("bounds: red before it stopped serving");
 }
 
-void probe_bounds(ClusterScript& s) {
+void probe_bounds(BuiltInScript& s) {
   sim::ChoiceStream& chance = s.stream("bounds/story");
   s.start();
   s.client_machine("burst");

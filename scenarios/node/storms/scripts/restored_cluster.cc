@@ -18,7 +18,7 @@ namespace {
 
 class RestoredCluster {
  public:
-  explicit RestoredCluster(ClusterScript& s) : s_(s) {}
+  explicit RestoredCluster(BuiltInScript& s) : s_(s) {}
 
   void run() {
     using R = RestoredCluster;
@@ -282,7 +282,7 @@ class RestoredCluster {
 
   static constexpr std::array kBuckets{"bucket-a", "bucket-b", "bucket-c"};
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   ManualCheck manual_{s_};
   std::optional<DrawnKnobs> knobs_;
   const Duration timeout_ = s_.config().election_timeout;
@@ -293,7 +293,7 @@ class RestoredCluster {
   int writes_ = 1000;
 };
 
-void restored_cluster(ClusterScript& s) {
+void restored_cluster(BuiltInScript& s) {
   NodeConfig& config =
       s.options().own_cluster.emplace(scenario_config(3, 1 + s.choices().choose(2)));
   config.admin_token = kOperatorToken;

@@ -24,7 +24,7 @@ struct ScenarioRow {
   // It lets a seed choose other options or parts.
   void (*vary)(sim::Choices& choices, ScenarioRow& row) = nullptr;
   // Without one, the storm starts, rages and finishes.
-  std::function<void(ClusterScript&)> script = {};
+  std::function<void(BuiltInScript&)> script = {};
   std::vector<OracleOff> without = {};
   Deal deal = Deal::named_pair;  // It matters only with `draws_parts`.
 };

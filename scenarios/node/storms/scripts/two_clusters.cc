@@ -15,7 +15,7 @@ constexpr Duration kJoinBound = 20s;
 constexpr std::size_t kObjects = 8;
 
 // Each object has the name of its bucket as its body.
-void fill_bucket(ClusterScript& s, const std::string& bucket) {
+void fill_bucket(BuiltInScript& s, const std::string& bucket) {
   s.insist({"PUT", "/" + bucket});
   for (std::size_t key = 0; key < kObjects; ++key) {
     const HttpResponse put = s.insist({"PUT", fmt::format("/{}/key-{}", bucket, key), {}, bucket});
@@ -24,7 +24,7 @@ void fill_bucket(ClusterScript& s, const std::string& bucket) {
 }
 
 // The first nodes start again with empty disks.
-void wipe_nodes(ClusterScript& s, std::size_t count) {
+void wipe_nodes(BuiltInScript& s, std::size_t count) {
   for (NodeId node(1); node.value <= count; node = node.next()) {
     s.kill(node);
     s.disk(node).wipe();
@@ -34,7 +34,7 @@ void wipe_nodes(ClusterScript& s, std::size_t count) {
 
 // --- foreign_directory ---
 
-void replace_disk(ClusterScript& s, NodeId node, const sim::DiskContent& content) {
+void replace_disk(BuiltInScript& s, NodeId node, const sim::DiskContent& content) {
   s.kill(node);
   s.disk(node).wipe();
   s.disk(node).fill(content);
@@ -42,7 +42,7 @@ void replace_disk(ClusterScript& s, NodeId node, const sim::DiskContent& content
 }
 
 // The others restart, one after the other, and leadership is offered to the victim.
-void disturb_and_look(ClusterScript& s, NodeId victim, std::string_view when) {
+void disturb_and_look(BuiltInScript& s, NodeId victim, std::string_view when) {
   s.sleep(2s);
   for (const NodeId node : s.nodes()) {
     if (node == victim || s.stream("foreign_directory/story").choose(2) == 0) continue;
@@ -68,21 +68,21 @@ void disturb_and_look(ClusterScript& s, NodeId victim, std::string_view when) {
 
 // --- bootstrap_again ---
 
-void make_all_vote(ClusterScript& s) {
+void make_all_vote(BuiltInScript& s) {
   for (const NodeId node : s.nodes()) {
     for (const GroupId group : s.groups()) s.set_role(group, node, MemberRole::voter);
   }
 }
 
 // Returns the line of the node's identity file that names its cluster, or "" if it has none.
-Bytes founders_on_disk(ClusterScript& s, NodeId node) {
+Bytes founders_on_disk(BuiltInScript& s, NodeId node) {
   const Bytes text = s.disk(node).read_visible("IDENTITY").value_or("");
   const std::size_t begin = text.find("founder ");
   return begin == Bytes::npos ? Bytes() : text.substr(begin, text.find('\n', begin) - begin);
 }
 
 // A member can reach the only founder, which must rejoin, between two spells of faults.
-void rejoin_between_faults(ClusterScript& s) {
+void rejoin_between_faults(BuiltInScript& s) {
   s.options().adjust = [](NodeConfig& config) {
     config.bootstrap_wait = NodeConfig().bootstrap_wait;
     config.balance_interval = Duration::zero();  // n1 leads while it admits the others.
@@ -120,7 +120,7 @@ void rejoin_between_faults(ClusterScript& s) {
 }
 
 // Cuts or heals the links to the founders of the members up to `last`.
-void set_links(ClusterScript& s, NodeId last, bool are_cut) {
+void set_links(BuiltInScript& s, NodeId last, bool are_cut) {
   sim::SimNetwork& network = s.network();
   const std::size_t founders = s.config().peers.size();
   for (NodeId member(founders + 1); member <= last; member = member.next()) {
@@ -132,7 +132,7 @@ void set_links(ClusterScript& s, NodeId last, bool are_cut) {
 }
 
 // The members go on, and no founder says that the first cluster's object does not exist.
-void demand_one_cluster(ClusterScript& s) {
+void demand_one_cluster(BuiltInScript& s) {
   for (const NodeId node : s.nodes()) {
     if (s.config().peers.contains(node)) {
       s.require(s.ask(node, {"GET", "/old/key-0"}).status != 404, "bootstrap",
@@ -147,7 +147,7 @@ void demand_one_cluster(ClusterScript& s) {
 
 // No member can reach the founders, so they cannot tell this start from their first one. When any
 // one member is back, the second cluster must end for good, and the members must go on.
-void found_second_cluster(ClusterScript& s) {
+void found_second_cluster(BuiltInScript& s) {
   sim::ChoiceStream& chance = s.stream("bootstrap/second cluster");
   const std::size_t founders = 1 + chance.choose(3);
   StormOptions& options = s.options();
@@ -198,7 +198,7 @@ void found_second_cluster(ClusterScript& s) {
 // have one. Then a node of the second starts with its disk of the first. Whatever the others do
 // meanwhile, and whoever is asked to lead: what the second has acknowledged is there, and nothing
 // of the first. In the end the node is given an empty disk, and is a voter again.
-void foreign_directory(ClusterScript& s) {
+void foreign_directory(BuiltInScript& s) {
   sim::ChoiceStream& chance = s.stream("foreign_directory/story");
   s.options().own_cluster = scenario_config(3, 1 + chance.choose(2));
   const NodeId victim = s.draw_node(chance);
@@ -223,7 +223,7 @@ void foreign_directory(ClusterScript& s) {
 
 // A cluster grows beyond its founders. Then all founders lose their disks, and start as they did
 // the first time: with --bootstrap, and with no peers but each other.
-void bootstrap_again(ClusterScript& s) {
+void bootstrap_again(BuiltInScript& s) {
   s.stream("bootstrap/kind").choose(2) == 0 ? rejoin_between_faults(s) : found_second_cluster(s);
 }
 

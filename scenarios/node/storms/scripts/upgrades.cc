@@ -48,7 +48,7 @@ std::vector<NewSetting> new_settings() {
   };
 }
 
-void try_settings(ClusterScript& s, NodeId old_node, std::string_view when, bool is_upgraded) {
+void try_settings(BuiltInScript& s, NodeId old_node, std::string_view when, bool is_upgraded) {
   // Asks either of the two new nodes.
   const auto ask = [&](const HttpRequest& request) {
     const std::uint64_t skipped = s.stream("s3_upgrade/story").choose(2);
@@ -68,7 +68,7 @@ void try_settings(ClusterScript& s, NodeId old_node, std::string_view when, bool
 
 // One of three nodes speaks the peer protocol of an earlier release. The other two must refuse each
 // setting that it would violate, also while it is down, and accept them all once it is upgraded.
-void s3_upgrade(ClusterScript& s) {
+void s3_upgrade(BuiltInScript& s) {
   sim::ChoiceStream& chance = s.stream("s3_upgrade/story");
   s.options().own_cluster = scenario_config(3, 1 + chance.choose(2));
   const NodeId old_node = s.draw_node(chance);

@@ -18,7 +18,7 @@ namespace {
 
 class WatchedCluster {
  public:
-  explicit WatchedCluster(ClusterScript& s) : s_(s) {}
+  explicit WatchedCluster(BuiltInScript& s) : s_(s) {}
 
   void run() {
     if (one_in(3)) knobs_.emplace(s_.context(), /*differ=*/true);
@@ -288,14 +288,14 @@ class WatchedCluster {
                    "s3 GET /?bucket-region=us-east-1 | gets 503");
   }
 
-  ClusterScript& s_;
+  BuiltInScript& s_;
   ManualCheck manual_{s_};
   std::optional<DrawnKnobs> knobs_;
   const Duration timeout_ = s_.config().election_timeout;
   std::set<NodeId> moved_;  // These listen to their peers at another port.
 };
 
-void watched_cluster(ClusterScript& s) {
+void watched_cluster(BuiltInScript& s) {
   NodeConfig& config = s.options().own_cluster.emplace(scenario_config(3, 2));
   config.cores = 1 + s.choices().choose(2);
   config.admin_token = kOperatorToken;

@@ -336,7 +336,7 @@ class UserStorm::Scripts : public Episode {
   State& state_;
   RunContext& context_;
   CallRecorder calls_of_verbs_{context_.world, state_.ground.totals, "script", kScriptsWithVerbs};
-  ClusterScript verbs_{*state_.draft, "script"};
+  BuiltInScript verbs_{*state_.draft, "script"};
 };
 
 // It keeps the storm going until each chosen fault and a long pause have had their whole length.

@@ -13,11 +13,11 @@
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/user/cluster_options.h"
+#include "scenarios/node/storms/user/cluster_script.h"
 
 namespace keelson::scenarios {
 
 class Cluster;
-class ClusterScript;
 
 class UserStorm {
  public:
@@ -35,7 +35,7 @@ class UserStorm {
   void before_faults(Script script);
   void add_client(Script script);  // It begins with the faults, and again if it is killed.
   void after_faults(Script script);
-  // This script has the verbs of <keelson/cluster.h>. It follows those of before_faults(), and the
+  // This script has the verbs of a ClusterScript. It follows those of before_faults(), and the
   // random faults wait for its end. `spare_nodes` more machines run, and wait to be added.
   void add_script(std::function<void(ClusterScript&)> script, std::size_t spare_nodes = 0);
   // The same, but it begins with the clients and the random faults. The healing waits for its end.
