@@ -124,17 +124,16 @@ MAY_INCLUDE = {
                                         "scenarios/aws/simulated_aws.h"],
     "scenarios/aws/promises": STORMS + ["core/aws_faults", "scenarios/aws", "scenarios/node/oracles",
                                         "scenarios/node/workloads"],
-    "scenarios/examples": RUNTIME + SHARED + ["sim/posix", "tools/simulate/program.h"],
+    # Examples include only their own files and <keelson/...>.
+    **dict.fromkeys(["scenarios/examples", "tools/simulate/tutorial", "tools/gtest/tutorial"], []),
 
     "tools/common": RUNTIME,
     "tools/show": ANY_SYSTEM,
     **layers(ENGINE, FRONT),
     **layers(["tools/simulate", *below("tools/simulate", "gate", "commands", "program")], FRONT + ENGINE),
-    "tools/simulate/tutorial": RUNTIME + SHARED + ["tools/simulate/program"],
     # With KEELSON_TEST_COMMANDS, a test program has the subcommands too.
     "tools/gtest": FRONT + ENGINE + ["scenarios/base/property", "tools/simulate/command.h"],
-    **dict.fromkeys(below("tools", "include", "gtest/tutorial", "tester", "server", "ctl", "load", "check", "training"),
-                    [PRODUCT]),
+    **dict.fromkeys(below("tools", "include", "tester", "server", "ctl", "load", "check", "training"), [PRODUCT]),
     "bench": [PRODUCT],
     "tests": [ANYTHING],
 }

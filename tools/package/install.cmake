@@ -45,7 +45,8 @@ install(SCRIPT tools/package/install_headers.cmake COMPONENT development)
 install(DIRECTORY tools/gtest/tutorial DESTINATION ${CMAKE_INSTALL_DATADIR}/keelson COMPONENT development
         PATTERN build EXCLUDE)
 
-# A test that is compiled by hand needs only two folders of headers: the root of the tree, and this one.
+# Every library gives its users two folders of headers: the root of the tree, and generated. This link lets them all find
+# <keelson/...> in a build or with FetchContent. A test that is compiled by hand needs no third folder either.
 file(REMOVE_RECURSE ${PROJECT_BINARY_DIR}/generated/keelson)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/generated)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/tools/include/keelson ${PROJECT_BINARY_DIR}/generated/keelson SYMBOLIC)

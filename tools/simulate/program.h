@@ -1,6 +1,6 @@
 // A program that runs scenarios of your own, and can do with them whatever keelson-sim can:
 //
-//   #include "tools/simulate/program.h"
+//   #include <keelson/main.h>
 //
 //   void run(keelson::scenarios::RunContext& context) { ... }
 //

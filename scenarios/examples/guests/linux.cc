@@ -1,7 +1,7 @@
 // linux-sim: programs that were written for Linux, on simulated machines (sim/posix).
+#include <keelson/main.h>
+
 #include "scenarios/examples/guests/linux/scenarios.h"
-#include "sim/posix/addresses.h"
-#include "tools/simulate/program.h"
 
 int main(int argc, char** argv) {
   keelson::posix::fix_addresses(argv);

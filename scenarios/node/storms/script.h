@@ -150,10 +150,6 @@ class BuiltInScript : public ClusterScript {
 
   // --- these name a node by its number, from 1 ---
 
-  HttpResponse ask_admin(std::size_t node, HttpRequest request,
-                         const std::function<void()>& meanwhile) {
-    return ask_admin(id_of(node), std::move(request), meanwhile);
-  }
   HttpResponse recover(std::size_t node, const std::vector<GroupId>& groups,
                        const std::set<std::size_t>& lost,
                        const std::function<void()>& meanwhile = {});

@@ -4,13 +4,12 @@
 //   GET /leader   A load balancer's probe. 200 if the node is the leader, and otherwise 503.
 #pragma once
 
+#include <keelson/env.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <string>
 #include <vector>
-
-#include "core/runtime/env.h"
-#include "core/runtime/task_group.h"
 
 using namespace keelson;
 using namespace std::chrono_literals;

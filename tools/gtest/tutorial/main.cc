@@ -1,7 +1,7 @@
 // Runs one node of the election on real sockets and files.
-#include "core/base/number.h"
+#include <keelson/real_env.h>
+
 #include "election.h"
-#include "net/real_env.h"
 
 int main(int argc, char** argv) {
   const auto number = parse_number<int>(argc > 1 ? argv[1] : "");

@@ -1,4 +1,4 @@
-#include <keelson/cluster.h>
+#include <keelson/storm.h>
 using namespace keelson;
 using namespace keelson::scenarios;
 

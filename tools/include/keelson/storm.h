@@ -1,12 +1,19 @@
 // Simulated tests of Keelson's own cluster. Link keelson::gtest, keelson::cluster and GoogleTest.
 // docs/testing/cluster.md is the manual.
 //
-// Every test compiles this file, so it includes no header of the node, and its templates only hand
-// their values to the libraries. cluster.h adds the rest.
+// * A test makes one ClusterStorm, adds its clients and scripts, and then calls run() once.
+// * Keelson's own checks of the nodes always stay on.
+// * Any call of a client can fail, even after the faults.
+//
+// Every test compiles this file, so it includes none of the node's classes, and its templates only
+// hand their values to the libraries. <keelson/cluster.h> adds those classes.
 #pragma once
 
-#include "scenarios/node/storms/user/user_storm.h"
-#include "tools/gtest/macros.h"
+#include "scenarios/node/clients/cluster_client.h"       // ClusterClient
+#include "scenarios/node/storms/user/cluster_options.h"  // ClusterOptions
+#include "scenarios/node/storms/user/cluster_script.h"   // ClusterScript
+#include "scenarios/node/storms/user/user_storm.h"       // The calls of ClusterStorm
+#include "tools/gtest/macros.h"                          // KEELSON_TEST and its siblings
 #include "tools/gtest/storm_values.h"
 
 namespace keelson::scenarios {

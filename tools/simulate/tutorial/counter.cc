@@ -1,7 +1,5 @@
 // A server that counts what it is asked, and a client that sees the count go back.
-#include "core/runtime/env.h"
-#include "scenarios/base/faults/nemesis.h"
-#include "tools/simulate/program.h"
+#include <keelson/main.h>
 
 using namespace keelson;
 using namespace keelson::scenarios;

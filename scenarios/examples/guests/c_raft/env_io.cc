@@ -1,9 +1,9 @@
 #include "scenarios/examples/guests/c_raft/env_io.h"
 
+#include <keelson/env.h>
+
 #include <array>
 #include <utility>
-
-#include "core/base/check.h"
 
 namespace keelson::c_raft {
 

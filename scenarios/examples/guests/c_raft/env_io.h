@@ -7,14 +7,14 @@
 // itself; all others are carried out by fibers that come back with a task.
 #pragma once
 
+#include <keelson/env.h>
+
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 
-#include "core/runtime/env.h"
-#include "core/runtime/task_group.h"
 #include "scenarios/examples/guests/c_raft/library.h"
 #include "scenarios/examples/guests/c_raft/storage.h"
 

@@ -1,10 +1,10 @@
 // What C-Raft's servers say to each other, as octets: the library leaves that to its user.
 #pragma once
 
+#include <keelson/env.h>
+
 #include <string>
 
-#include "core/base/bytes.h"
-#include "core/base/result.h"
 #include "scenarios/examples/guests/c_raft/library.h"
 
 namespace keelson::c_raft {

@@ -1,8 +1,7 @@
 #include "scenarios/examples/guests/c_raft/narrator.h"
 
 #include <fmt/format.h>
-
-#include "sim/machine.h"
+#include <keelson/main.h>
 
 namespace keelson::c_raft {
 

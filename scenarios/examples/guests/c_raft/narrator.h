@@ -1,11 +1,12 @@
 // ServerNarrator: tells a person what C-Raft's servers say to each other, and who leads.
 #pragma once
 
+#include <keelson/main.h>
+
 #include <cstdint>
 #include <map>
 #include <utility>
 
-#include "scenarios/base/narrator.h"
 #include "scenarios/examples/guests/c_raft/server.h"
 
 namespace keelson::c_raft {

@@ -1,6 +1,6 @@
 #include "scenarios/examples/guests/c_raft/promises.h"
 
-#include "sim/machine.h"
+#include <keelson/main.h>
 
 namespace keelson::c_raft {
 

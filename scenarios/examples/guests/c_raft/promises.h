@@ -5,14 +5,14 @@
 // that is broken, and the most frequent bug would hide all others.
 #pragma once
 
+#include <keelson/main.h>
+
 #include <cstdint>
 #include <map>
 #include <set>
 #include <string>
 
-#include "scenarios/base/scenario.h"
 #include "scenarios/examples/guests/c_raft/library.h"
-#include "sim/disk/sim_disk.h"
 
 namespace keelson::c_raft {
 

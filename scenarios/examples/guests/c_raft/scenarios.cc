@@ -1,14 +1,13 @@
 #include "scenarios/examples/guests/c_raft/scenarios.h"
 
 #include <fmt/format.h>
+#include <keelson/main.h>
 
 #include <cstring>
 
-#include "scenarios/base/faults/nemesis.h"
 #include "scenarios/examples/guests/c_raft/narrator.h"
 #include "scenarios/examples/guests/c_raft/promises.h"
 #include "scenarios/examples/guests/c_raft/server.h"
-#include "sim/heap.h"
 
 namespace keelson::c_raft {
 namespace {

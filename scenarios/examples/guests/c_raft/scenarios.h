@@ -1,9 +1,9 @@
 // A scenario for each promise of the library.
 #pragma once
 
-#include <vector>
+#include <keelson/main.h>
 
-#include "scenarios/base/scenario.h"
+#include <vector>
 
 namespace keelson::c_raft {
 

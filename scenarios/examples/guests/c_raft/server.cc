@@ -1,8 +1,9 @@
 #include "scenarios/examples/guests/c_raft/server.h"
 
+#include <keelson/env.h>
+
 #include <utility>
 
-#include "core/base/check.h"
 #include "scenarios/examples/guests/c_raft/messages.h"
 
 namespace keelson::c_raft {

@@ -6,6 +6,8 @@
 // be torn; "snapshot" is replaced as a whole. A disk that fails ends the process.
 #pragma once
 
+#include <keelson/env.h>
+
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -13,7 +15,6 @@
 #include <optional>
 #include <string>
 
-#include "core/runtime/env.h"
 #include "scenarios/examples/guests/c_raft/library.h"
 #include "scenarios/examples/guests/c_raft/messages.h"
 

@@ -1,6 +1,7 @@
 // dqlite_server.cc, three times: a replicated SQL database. A client inserts numbers into a table,
 // each once, and counts them: whoever has taken a row must find all that were acknowledged.
 #include <fmt/format.h>
+#include <keelson/main.h>
 
 #include <optional>
 #include <string>
@@ -8,7 +9,6 @@
 #include "scenarios/examples/guests/linux/dqlite_client.h"
 #include "scenarios/examples/guests/linux/scenarios.h"
 #include "scenarios/examples/guests/linux/servers.h"
-#include "sim/posix/addresses.h"
 
 namespace keelson::linux_guests {
 

@@ -1,14 +1,13 @@
 // A client of dqlite for fibers, by its wire protocol: little-endian words of 8 octets.
 #pragma once
 
+#include <keelson/env.h>
+
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-
-#include "core/base/bytes.h"
-#include "core/runtime/env.h"
 
 namespace keelson::linux_guests {
 

@@ -1,6 +1,7 @@
 // raft_uv_server.cc, three times: C-Raft with its own I/O on libuv, whose files lie on disks that
 // lose power. Clients add numbers; all lists must have them.
 #include <fmt/format.h>
+#include <keelson/main.h>
 
 #include <map>
 #include <string>
@@ -8,7 +9,6 @@
 
 #include "scenarios/examples/guests/linux/scenarios.h"
 #include "scenarios/examples/guests/linux/servers.h"
-#include "sim/posix/addresses.h"
 
 namespace keelson::linux_guests {
 

@@ -1,7 +1,7 @@
 // The stories of this folder: one for each program.
 #pragma once
 
-#include "scenarios/base/scenario.h"
+#include <keelson/main.h>
 
 namespace keelson::linux_guests {
 

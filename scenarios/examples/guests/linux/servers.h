@@ -2,15 +2,13 @@
 // what disturbs them: what the scenarios of this folder have in common.
 #pragma once
 
+#include <keelson/main.h>
+
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <vector>
-
-#include "scenarios/base/faults/nemesis.h"
-#include "scenarios/base/scenario.h"
-#include "sim/posix/program.h"
 
 namespace keelson::linux_guests {
 
