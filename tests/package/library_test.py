@@ -199,7 +199,7 @@ class Library(unittest.TestCase):
 
     def test_the_examples_of_0_12_0_compile_unchanged(self):
         tutorials = released_paths("tools/gtest/tutorial", "tools/simulate/tutorial")
-        guests = released_paths("scenarios/programs/guests", "tools/guests")
+        guests = [path for path in released_paths("scenarios", "tools") if "/guests/" in path]
         for path in tutorials + guests:
             self.write(f"released/{path}", released(path))
         pages = [released(path) for path in ["README.md", *released_paths("docs/testing")]]

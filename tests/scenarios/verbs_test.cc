@@ -330,8 +330,8 @@ TEST(VerbsTest, AllWaysToNameMachinesStrikeTheSame) {
         s.after(1s, s.strike_until(kCrash, {n1, n2}, "for a second"));
       },
       [](ClusterScript& s) {
-        Nemesis& nemesis = static_cast<BuiltInScript&>(s).storm().nemesis();
-        nemesis.strike({.kind = kCrash, .duration = 1s, .targets = {0, 1}});
+        auto& built_in = static_cast<BuiltInScript&>(s);
+        built_in.storm().nemesis().strike({.kind = kCrash, .duration = 1s, .targets = {0, 1}});
       }};
   for (const Steps& strike : ways) {
     const Played played = play_steps(quiet(3), [&](ClusterScript& s) {
