@@ -12,6 +12,7 @@
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/storm.h"
+#include "scenarios/node/storms/user/chosen_faults.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
 #include "scenarios/node/storms/user/user_client.h"
 #include "sim/network/sim_network.h"
@@ -335,7 +336,7 @@ class UserStorm::Scripts : public Episode {
   State& state_;
   RunContext& context_;
   CallRecorder calls_of_verbs_{context_.world, state_.ground.totals, "script", kScriptsWithVerbs};
-  ClusterScript verbs_{*state_.draft, "script"};
+  BuiltInScript verbs_{*state_.draft, "script"};
 };
 
 // It keeps the storm going until each chosen fault and a long pause have had their whole length.
