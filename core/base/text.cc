@@ -1,55 +1,44 @@
-// Tested by tests/core/base/text_test.cc.
+// Tested by tests/core/base/text_test.cc and tests/tools/test_text_files.py.
 #include "core/base/text.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <boost/locale/utf.hpp>
 #include <cstdint>
+#include <cstring>
+#include <utility>
 
 namespace keelson {
 
 namespace {
 
-void append_utf8(std::string& out, std::uint32_t point) {
-  if (point < 0x80) {
-    out += static_cast<char>(point);
-    return;
+// Returns the size of the longest beginning that is UTF-8.
+std::size_t size_of_utf8(std::string_view bytes) {
+  namespace utf = boost::locale::utf;
+  constexpr std::uint64_t kHighBits = 0x8080'8080'8080'8080;
+  const char* const end = bytes.data() + bytes.size();
+  for (const char* next = bytes.data(); next != end;) {
+    // Fast path: a history may have gigabytes, nearly all of them ASCII.
+    for (std::uint64_t word = 0; end - next > 8; next += 8) {
+      std::memcpy(&word, next, sizeof word);
+      if ((word & kHighBits) != 0) break;
+    }
+    const char* const first = next;
+    const utf::code_point point = utf::utf_traits<char>::decode(next, end);
+    if (point == utf::illegal || point == utf::incomplete) return first - bytes.data();
   }
-  const int more = point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-  constexpr unsigned char kLead[] = {0, 0xC0, 0xE0, 0xF0};
-  out += static_cast<char>(kLead[more] | (point >> (6 * more)));
-  for (int i = more - 1; i >= 0; --i) {
-    out += static_cast<char>(0x80 | ((point >> (6 * i)) & 0x3F));
-  }
+  return bytes.size();
 }
 
-Result<std::string> from_utf16(std::string_view bytes, bool is_little_endian) {
-  Error malformed{ErrorCode::invalid_argument, "begins as UTF-16 and is none: save it as UTF-8"};
-  if (bytes.size() % 2 != 0) return malformed;
-  const auto unit_at = [&](std::size_t i) -> std::uint32_t {
-    const auto first = static_cast<unsigned char>(bytes[i]);
-    const auto second = static_cast<unsigned char>(bytes[i + 1]);
-    return is_little_endian ? second << 8 | first : first << 8 | second;
-  };
-  std::string text;
-  for (std::size_t i = 0; i < bytes.size(); i += 2) {
-    std::uint32_t point = unit_at(i);
-    if (point >= 0xDC00 && point <= 0xDFFF) return malformed;
-    if (point >= 0xD800 && point <= 0xDBFF) {
-      i += 2;
-      const std::uint32_t low = i < bytes.size() ? unit_at(i) : 0;
-      if (low < 0xDC00 || low > 0xDFFF) return malformed;
-      point = 0x10000 + ((point - 0xD800) << 10) + (low - 0xDC00);
-    }
-    append_utf8(text, point);
-  }
-  return text;
+Error needs_conversion(std::string_view file, std::string_view why, std::string_view command) {
+  return {ErrorCode::invalid_argument,
+          fmt::format("{}: {}; convert it with `{} < OLD > NEW`", file, why, command)};
 }
 
 std::string folded(std::string_view word) {
-  std::string plain(word);
-  for (char& letter : plain) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-    if (letter == '_') letter = '-';
-  }
+  std::string plain = to_lower(word);
+  std::ranges::replace(plain, '_', '-');
   return plain;
 }
 
@@ -76,12 +65,46 @@ std::size_t distance(std::string_view one, std::string_view other) {
 
 }  // namespace
 
-Result<std::string> plain_text(std::string bytes) {
-  const std::string_view whole = bytes;
-  if (whole.starts_with("\xEF\xBB\xBF")) return std::string(whole.substr(3));
-  if (whole.starts_with("\xFF\xFE")) return from_utf16(whole.substr(2), true);
-  if (whole.starts_with("\xFE\xFF")) return from_utf16(whole.substr(2), false);
+Result<std::string> utf8_text(std::string bytes, std::string_view file) {
+  TRY(std::string text, bytes_after_signature(std::move(bytes), file));
+  // The next two kinds of file can be valid UTF-8, so their readers would misread them.
+  if (const std::size_t zero = text.substr(0, 2).find('\0'); zero != text.npos) {
+    return needs_conversion(file, "the file has zero bytes, like UTF-16",
+                            zero == 0 ? "iconv -f UTF-16BE -t UTF-8" : "iconv -f UTF-16LE -t UTF-8");
+  }
+  if (!text.contains('\n') && without_margins(text).contains('\r')) {
+    return needs_conversion(file, "the lines end with CR, not with LF or CRLF", R"(tr '\r' '\n')");
+  }
+  const std::string_view valid(text.data(), size_of_utf8(text));
+  if (valid.size() == text.size()) return text;
+  const auto line = 1 + std::ranges::count(valid, '\n');
+  Error error = needs_conversion(file, fmt::format("line {} is not UTF-8", line),
+                                 "iconv -f LATIN1 -t UTF-8");
+  error.message += ", or put its encoding in the place of LATIN1";
+  return error;
+}
+
+Result<std::string> bytes_after_signature(std::string bytes, std::string_view file) {
+  if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) {
+    return needs_conversion(file, "the file begins like UTF-16", "iconv -f UTF-16 -t UTF-8");
+  }
+  bytes.erase(0, bytes.size() - without_signature(bytes).size());
   return bytes;
+}
+
+std::string_view without_signature(std::string_view text) {
+  constexpr std::string_view kSignature = "\xEF\xBB\xBF";
+  return text.starts_with(kSignature) ? text.substr(kSignature.size()) : text;
+}
+
+bool is_utf8(std::string_view bytes) {
+  return size_of_utf8(bytes) == bytes.size();
+}
+
+std::string to_lower(std::string_view text) {
+  std::string lower(text);
+  for (char& letter : lower) letter = to_lower_letter(letter);
+  return lower;
 }
 
 std::string_view without_margins(std::string_view text) {

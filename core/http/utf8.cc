@@ -1,14 +1,15 @@
 // Tested by scenarios/node/tours/scripts/admin.tour.
 #include "core/http/utf8.h"
 
-#include <algorithm>
 #include <boost/locale/utf.hpp>
+
+#include "core/base/text.h"
 
 namespace keelson::api {
 
 std::string to_valid_utf8(std::string text) {
   namespace utf = boost::locale::utf;
-  if (std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; })) return text;
+  if (is_utf8(text)) return text;
   std::string valid;
   for (auto next = text.begin(); next != text.end();) {
     const auto first = next;

@@ -56,12 +56,11 @@ auto mark_fields(auto& repro) {
 
 class Parser {
  public:
-  explicit Parser(std::string_view text)
-      : rest_(text), line_end_(without_margins(text).find('\n') == text.npos ? '\r' : '\n') {}
+  explicit Parser(std::string_view text) : rest_(text) {}
 
   Result<Repro> parse() {
     if (!next_line() || line_ != kFirstLine) {
-      return bad(fmt::format("a repro file begins with \"{}\"", kFirstLine));
+      return bad(fmt::format("a repro file begins with \"{}\", and then LF or CRLF", kFirstLine));
     }
     while (next_line()) TRY(parse_line());
     if (repro_.scenario.empty()) return lacks_scenario();
@@ -73,7 +72,7 @@ class Parser {
   bool next_line() {
     while (!rest_.empty()) {
       ++number_;
-      const std::size_t end = std::min(rest_.find(line_end_), rest_.size());
+      const std::size_t end = std::min(rest_.find('\n'), rest_.size());
       line_ = without_margins(rest_.substr(0, end));
       rest_.remove_prefix(std::min(end + 1, rest_.size()));
       if (line_.empty()) has_met_empty_line_ = true;
@@ -88,10 +87,7 @@ class Parser {
   void take_mark(std::string_view text) {
     const std::size_t colon = std::min(text.find(':'), text.size());
     std::string field(without_margins(text.substr(0, colon)));
-    for (char& each : field)
-      each = each == '-' || each == '_'
-                 ? ' '
-                 : static_cast<char>(std::tolower(static_cast<unsigned char>(each)));
+    for (char& each : field) each = each == '-' || each == '_' ? ' ' : to_lower_letter(each);
     const std::string_view mark = without_margins(text.substr(std::min(colon + 1, text.size())));
     for (const auto& [name, list] : mark_fields(repro_)) {
       if (field != name || mark.empty()) continue;
@@ -192,7 +188,6 @@ class Parser {
   }
 
   std::string_view rest_;
-  const char line_end_;
   std::string_view line_;
   std::size_t number_ = 0;
   bool has_met_empty_line_ = false;
@@ -244,8 +239,7 @@ std::string to_text(const Repro& repro) {
 }
 
 Result<Repro> parse_repro(std::string_view text) {
-  TRY(const std::string plain, plain_text(std::string(text)));
-  return Parser(plain).parse();
+  return Parser(text).parse();
 }
 
 }  // namespace keelson::sim

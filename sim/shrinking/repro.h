@@ -16,6 +16,9 @@
 // are its numbers, decimal. Choices that are not listed are 0. Written sorted by stream and nth.
 // Empty lines, blanks around a line, and lines that begin with "#" are skipped.
 //
+// Values and the names of streams may have any bytes, because paths and commands do. So read a file
+// with bytes_after_signature(), and not as UTF-8.
+//
 // A mark is written like a comment, so that releases up to 0.11.0 still read the file. People add
 // marks by hand, so a mark may also come among the choices.
 #pragma once

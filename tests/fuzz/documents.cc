@@ -90,7 +90,7 @@ void check_settings(std::string_view input) {
 
 // No file of keys, operators or shared secrets yields an empty secret.
 void check_secrets(std::string_view bytes) {
-  const auto text = plain_text(std::string(bytes));
+  const auto text = bytes_after_signature(std::string(bytes), "secret");
   if (!text) return;
   for (const std::string& secret : split_secrets(*text)) CHECK(!secret.empty());
   if (const auto keys = api::Credentials::parse(*text)) {

@@ -87,8 +87,10 @@ TEST(ReproTest, MayBeEditedByHand) {
 
 TEST(ReproTest, ErrorsNameTheLine) {
   const std::string head = "keelson-repro 1\nscenario: s\n\n";
-  EXPECT_EQ(complaint(""), "line 1: a repro file begins with \"keelson-repro 1\"");
-  EXPECT_EQ(complaint("keelson-repro 2\n"), "line 1: a repro file begins with \"keelson-repro 1\"");
+  for (const char* const text : {"", "keelson-repro 2\n", "keelson-repro 1\rscenario: a\r"}) {
+    EXPECT_EQ(complaint(text),
+              "line 1: a repro file begins with \"keelson-repro 1\", and then LF or CRLF");
+  }
   EXPECT_EQ(complaint("keelson-repro 1\nseed: 1\n\n"),
             "line 3: the headers end without a scenario");
   EXPECT_EQ(complaint("keelson-repro 1\ncolour: red\n\n"), "line 2: unknown header \"colour\"");
@@ -105,14 +107,14 @@ TEST(ReproTest, ErrorsNameTheLine) {
 
 TEST(ReproTest, AllHeadersSurviveOtherLineEndsBlanksAndEmptyLines) {
   Repro repro{.scenario = "a b.toml", .seed = 3, .choices = {{"plan/a: b", {{1, 2}}}}};
-  repro.landmarks = {"Makefile", "my src"};
+  repro.landmarks = {"Makefile", "my src", "caf\xe9"};
   repro.folder = "/app";
   repro.played = {{"at 1s: kill n1"}, {"bad_disk"}, {"preemption"}};
   repro.script = {{"at 2s: kill n1", "0s later: kill n2"}, {"bad_clocks"}, {"bad_network"}};
   repro.rates = {{"script", {14, 20}}};
   repro.passes_with = {{"plan/a: b", {{1, 0}}}};
-  for (const std::string end : {"\n", "\r\n", "\r", "\r\r\n", " \t\n", "\n\n", "\n    "}) {
-    std::string text = "\xef\xbb\xbf" + end;
+  for (const std::string end : {"\n", "\r\n", "\r\r\n", " \t\n", "\n\n", "\n    "}) {
+    std::string text = end;
     for (const char each : to_text(repro)) text += each == '\n' ? end : std::string(1, each);
     const Result<Repro> parsed = parse_repro(text);
     ASSERT_TRUE(parsed) << parsed.error().message;

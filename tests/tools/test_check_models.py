@@ -33,9 +33,8 @@ def check(programs, tmp_path):
 @pytest.mark.parametrize("saved", [
     WRITE_SKEW.encode(),
     WRITE_SKEW.replace("\n", "\r\n").encode("utf-8-sig"),
-    WRITE_SKEW.encode("utf-16"),
     gzip.compress(WRITE_SKEW.encode()),
-], ids=["plain", "BOM and CRLF", "UTF-16", "gzip"])
+], ids=["plain", "BOM and CRLF", "gzip"])
 def test_the_verdict_depends_on_the_level_and_not_on_how_the_file_was_saved(check, saved):
     assert "T4 -rw-> T5" in check(saved, "--model list-append", expect=1)
     assert "history: valid" in check(saved, "--model list-append --isolation snapshot-isolation", expect=0)

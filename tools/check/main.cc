@@ -43,8 +43,8 @@ Error too_large(const std::string& path) {
 }
 
 // Reads the file that keelson-check is given.
-// Returns the text in UTF-8, unpacked if it is in gzip format. The path "-" is standard input.
-// Errors: invalid_argument: the file is unreadable, or its text is larger than 2 GiB.
+// Returns the text, unpacked if it is in gzip format. The path "-" is standard input.
+// Errors: invalid_argument: the file is unreadable, not UTF-8, or larger than 2 GiB.
 Result<std::string> read_history_file(const std::string& path) {
   std::string text;
   std::error_code no_size;
@@ -66,9 +66,7 @@ Result<std::string> read_history_file(const std::string& path) {
   gzerror(file.get(), &error);
   if (error == Z_ERRNO) return cannot_read(path, std::strerror(system_error));
   if (error != Z_OK) return cannot_read(path, "the gzip data is corrupt or incomplete");
-  auto plain = plain_text(std::move(text));
-  if (!plain) return Error{ErrorCode::invalid_argument, path + " " + plain.error().message};
-  return plain;
+  return utf8_text(std::move(text), path);
 }
 
 enum ExitCode { kValid = 0, kViolation = 1, kBadUsage = 2, kUndecided = 3, kBadInput = 4 };

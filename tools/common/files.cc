@@ -13,6 +13,9 @@
 #include <fstream>
 #include <iostream>
 #include <memory>
+#include <utility>
+
+#include "core/base/text.h"
 
 namespace keelson::files {
 
@@ -53,6 +56,16 @@ Result<std::string> read(const std::string& path) {
     if (std::ferror(file.get()) != 0) return cannot("read", path, errno);
   }
   return text;
+}
+
+Result<std::string> read_text(const std::string& path) {
+  TRY(std::string bytes, read(path));
+  return utf8_text(std::move(bytes), path);
+}
+
+Result<std::string> read_after_signature(const std::string& path) {
+  TRY(std::string bytes, read(path));
+  return bytes_after_signature(std::move(bytes), path);
 }
 
 Result<std::unique_ptr<std::ostream>> create(const std::string& path) {

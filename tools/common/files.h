@@ -1,5 +1,5 @@
 // Reads and writes the files that a user names on a command line. Nothing here throws. Every error
-// is invalid_argument, and its message has the path and the operating system's reason.
+// is invalid_argument, and its message has the path and the reason.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,12 @@
 
 namespace keelson::files {
 
+// Returns the exact bytes.
 Result<std::string> read(const std::string& path);
+// These two pass the bytes through utf8_text() and bytes_after_signature() of core/base/text.h.
+Result<std::string> read_text(const std::string& path);
+Result<std::string> read_after_signature(const std::string& path);
+
 Result<void> write(const std::string& path, std::string_view text);
 // Opens the file for output that comes bit by bit.
 Result<std::unique_ptr<std::ostream>> create(const std::string& path);

@@ -52,11 +52,9 @@ struct Options {
 
 Result<std::string> read_token(const std::string& path) {
   if (path.empty()) return std::string();
-  auto text = files::read(path);
+  const auto text = files::read_after_signature(path);
   if (!text) return Error{ErrorCode::invalid_argument, "--token-file: " + text.error().message};
-  const auto token = plain_text(*std::move(text));
-  if (!token) return Error{ErrorCode::invalid_argument, path + " " + token.error().message};
-  const std::vector<std::string> tokens = split_secrets(*token);
+  const std::vector<std::string> tokens = split_secrets(*text);
   return tokens.empty() ? std::string() : tokens.front();
 }
 

@@ -64,7 +64,7 @@ Result<std::string> Operator::body_of_user(const UserOptions& options) {
   if (options.verb == "enable") return std::string(R"({"enabled":true})");
   if (options.verb == "disable") return std::string(R"({"enabled":false})");
   if (options.verb != "put-policy") return std::string();
-  return keelson::files::read(options.file);
+  return keelson::files::read_text(options.file);
 }
 
 int Operator::user(const UserOptions& options) {

@@ -94,7 +94,7 @@ class TestFront {
   }
 
   Result<TestVerdict> replay() {
-    TRY(const std::string text, files::read(settings_.replay));
+    TRY(const std::string text, files::read_after_signature(settings_.replay));
     const auto stored = sim::parse_repro(text);
     const std::string name = stored ? simulate::scenario_of(*stored).source : test_.name;
     if (name != test_.name) {

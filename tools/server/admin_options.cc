@@ -108,7 +108,7 @@ Result<void> read_operators(const AdminOptions& options, AdminKeys& keys) {
   }
   const FileFlag& previous = options.previous_session_key_file;
   if (!previous.is_given()) return {};
-  TRY(const std::string key, read_text_file(previous));
+  TRY(const std::string key, read_key_file(previous));
   TRY(keys.previous_session_key, parse_session_key(key, previous.flag));
   return {};
 }
@@ -140,8 +140,8 @@ Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key) {
   }
   raft::TlsMaterial tls;
   if (!cert.is_given()) return tls;
-  TRY(tls.certificate, read_text_file(cert));
-  TRY(tls.key, read_text_file(key));
+  TRY(tls.certificate, read_key_file(cert));
+  TRY(tls.key, read_key_file(key));
   // Empty files must not turn into a listener without TLS.
   if (tls.empty()) return wrong_flag(cert.flag, fmt::format("'{}' is empty", cert.path));
   return tls;

@@ -70,7 +70,7 @@ Result<Bytes> describe_launch(const ServeOptions& options, std::size_t connectio
   TRY(const auto files, parse_flags(options.arguments, app, read));
   append_text(launch, std::to_string(files.size()));
   for (const FileFlag& file : files) {
-    TRY(const std::string text, read_text_file({file.path, "--record"}));
+    TRY(const std::string text, read_key_file({file.path, "--record"}));
     append_text(launch, text);
   }
   for (const std::string& argument : options.arguments) append_text(launch, argument);

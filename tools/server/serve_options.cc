@@ -89,7 +89,7 @@ Result<void> read_peer_files(const ServeOptions& options, NodeConfig& config) {
   };
   for (const auto& [file, text] : kFiles) {
     if (!file.is_given()) continue;
-    TRY(text, read_text_file(file));
+    TRY(text, read_key_file(file));
     if (text.empty()) return still_empty(file);
   }
   if (!options.peer_secret_file.is_given()) return {};

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/s3/buckets/tags.h"
 #include "core/s3/store/versions.h"
 #include "core/s3/wire/api_table.h"
@@ -14,29 +15,6 @@ namespace keelson::api::s3 {
 namespace {
 
 constexpr std::size_t kKeyBytesMax = 1024;
-
-// Well-formed UTF-8 without overlong forms and surrogates.
-bool is_utf8(std::string_view text) {
-  for (std::size_t i = 0; i < text.size();) {
-    const auto lead = static_cast<unsigned char>(text[i]);
-    if (lead < 0x80) {
-      ++i;
-      continue;
-    }
-    const std::size_t size = lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
-    if (lead < 0xC2 || lead >= 0xF5 || i + size > text.size()) return false;
-    for (std::size_t j = 1; j < size; ++j) {
-      if ((static_cast<unsigned char>(text[i + j]) & 0xC0) != 0x80) return false;
-    }
-    const auto second = static_cast<unsigned char>(text[i + 1]);
-    if ((lead == 0xE0 && second < 0xA0) || (lead == 0xED && second > 0x9F) ||
-        (lead == 0xF0 && second < 0x90) || (lead == 0xF4 && second > 0x8F)) {
-      return false;
-    }
-    i += size;
-  }
-  return true;
-}
 
 // The bucket that the host names, or nothing.
 std::optional<std::string> bucket_of_host(const HttpRequest& http,

@@ -106,9 +106,7 @@ HistoryChecker::~HistoryChecker() = default;
 
 Result<void> HistoryChecker::add_line(std::string_view line, std::string_view client) {
   const CheckInProgress in_progress;
-  ++state_->lines;
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (line.starts_with(kByteOrderMark)) line.remove_prefix(kByteOrderMark.size());
+  if (++state_->lines == 1) line = without_signature(line);  // The lines may be those of a file.
   if (without_margins(line).empty()) return {};
   TRY(const boost::json::value record, parse_line(line));
   return state_->reader.take(record, state_->lines, client);

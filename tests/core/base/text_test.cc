@@ -7,26 +7,45 @@ namespace {
 
 using namespace std::string_literals;
 
-TEST(TextTest, PlainTextStaysAsItIs) {
-  for (const std::string text : {"", "a\r\n", "B\xC3\xBCro", "\xFF", "\x89PNG"}) {
-    EXPECT_EQ(*plain_text(text), text);
+TEST(TextTest, OnlyWellFormedUtf8IsTextWhereverItStands) {
+  const std::pair<std::string, bool> kTable[] = {
+      {"", true},
+      {"\0"s, true},
+      {"\xC3\xBC\xE2\x82\xAC\xF0\x9F\x9A\xA2", true},
+      {"\xED\x9F\xBF\xEE\x80\x80\xF4\x8F\xBF\xBF", true},  // The ends of the valid ranges.
+      {"\xE9", false},
+      {"\x80", false},
+      {"\xE2\x82", false},
+      {"\xC0\xAF", false},  // Three overlong forms.
+      {"\xE0\x9F\xBF", false},
+      {"\xF0\x8F\xBF\xBF", false},
+      {"\xED\xA0\x80", false},      // A surrogate.
+      {"\xF4\x90\x80\x80", false},  // Beyond U+10FFFF.
+  };
+  constexpr std::size_t kPadding = 20;  // ASCII is skipped in words of eight bytes.
+  for (const auto& [bytes, is_valid] : kTable) {
+    for (std::size_t before = 0; before <= kPadding; ++before) {
+      const std::string text =
+          "a\n" + std::string(before, 'b') + bytes + std::string(kPadding - before, 'c');
+      EXPECT_EQ(is_utf8(text), is_valid) << text;
+      const Result<std::string> read = utf8_text(text, "f");
+      const std::string result = read ? *read : read.error().message;
+      EXPECT_TRUE(is_valid ? result == text : result.starts_with("f: line 2 is not")) << result;
+    }
   }
 }
 
-TEST(TextTest, TheMarkGoesAndUtf16IsConverted) {
-  const std::string text = "n\xC3\xBC\xE2\x82\xAC\xF0\x9F\x9A\xA2";  // One to four octets.
-  EXPECT_EQ(*plain_text("\xEF\xBB\xBF" + text), text);
-  EXPECT_EQ(*plain_text("\xFF\xFEn\0\xFC\0\xAC\x20\x3D\xD8\xA2\xDE"s), text);
-  EXPECT_EQ(*plain_text("\xFE\xFF\0n\0\xFC\x20\xAC\xD8\x3D\xDE\xA2"s), text);
+TEST(TextTest, TheAdviceForUtf16KeepsItsByteOrder) {
+  for (const auto& [bytes, name] : {std::pair("\xFF\xFEn\0"s, "UTF-16 -t"),
+                                    {"\xFE\xFF\0n"s, "UTF-16 -t"},
+                                    {"n\0"s, "UTF-16LE -t"},
+                                    {"\0n"s, "UTF-16BE -t"}}) {
+    EXPECT_TRUE(utf8_text(bytes, "f").error().message.contains(name)) << name;
+  }
 }
 
-TEST(TextTest, WhatIsNoUtf16SaysHowToMendIt) {
-  for (const std::string& text :
-       {"\xFF\xFEn"s, "\xFF\xFE\x3D\xD8"s, "\xFF\xFE\x3D\xD8n\0"s, "\xFE\xFF\xDE\xA2"s}) {
-    const auto plain = plain_text(text);
-    ASSERT_FALSE(plain);
-    EXPECT_NE(plain.error().message.find("save it as UTF-8"), std::string::npos);
-  }
+TEST(TextTest, OnlyTheCapitalsOfAsciiAreLowered) {
+  EXPECT_EQ(to_lower("@AZ[`az{\xC3\x9C\xDC"), "@az[`az{\xC3\x9C\xDC");
 }
 
 TEST(TextTest, MarginsGoAndWhatIsBetweenStays) {

@@ -161,7 +161,7 @@ class Startup(RealTest):
         text = (f'node-id = "n1"\r\ncluster-id = "typed"\r\nbootstrap = true\r\ngroups = 2\r\n'
                 f'peers = "n1={node.addresses["raft"]}"\r\ns3-listen = "127.0.0.1:1"\r\n')
         serving = ["--data-dir=" + data, "--credentials=" + keys, *listeners]
-        for number, encoding in enumerate(("utf-8-sig", "utf-16")):
+        for number, encoding in enumerate(("utf-8-sig", "utf-8")):
             process = self.serve(f"typed{number}", text.encode(encoding), *serving)
             wait_until("it serves where the flag says", lambda: request(
                 node.addresses["s3"], "GET", "/healthz/leader").status == 200, 30)

@@ -156,7 +156,7 @@ TEST(KnownBadHistoryTest, NumbersThatADoubleWouldRoundAreToldApart) {
     const std::string saw = R"("event":"ok","process":2,"value":[)" + seen + "]";
     const std::string text = history_of({write, kOk1, read, saw});
     EXPECT_EQ(verdict_of(text, HistoryModel::reg), verdict) << seen;
-    const auto history = read_history("\xEF\xBB\xBF" + text, HistoryModel::reg, "saved by Notepad");
+    const auto history = read_history(text, HistoryModel::reg, "h.jsonl");
     ASSERT_TRUE(history);
     EXPECT_EQ(*history->operations[0].value, "[" + big + "]");
   }

@@ -63,7 +63,6 @@ WHOLE = MACHINE + CLIENT + '[storm]\nlength = "1s"\n'
 ODD = {
     "CRLF": WHOLE.replace("\n", "\r\n").encode(),
     "byte-order mark": b"\xef\xbb\xbf" + WHOLE.encode(),
-    "UTF-16": WHOLE.encode("utf-16"),
     "one machine in single brackets": WHOLE.replace("[[machine]]", "[machine]").encode(),
     "numbers as arguments": WHOLE.replace('["1000"]', "[1000]").encode(),
 }

@@ -47,7 +47,7 @@ def test_a_planted_bug_is_found_through_the_history_and_shrunk(sim):
     f"printf '{WRITE[:-2]}'",
     f"printf '{WRITE[:9]}'; printf '{WRITE[9:]}'",
     f"printf '\\033[1;39m{WRITE}'",
-    f"printf '\\357\\273\\277{WRITE}'",
+    f"printf '\\357\\273\\277{WRITE}'; printf '\\357\\273\\277{READ % 1}'",
     f"printf '{WRITE}'; printf '{WRITE[:9]}'; sleep 1000",
 ], ids=["plain", "CRLF", "blank lines", "no last newline", "in pieces", "colors", "BOM", "killed within a line"])
 def test_forms_of_a_valid_history(sim, script):

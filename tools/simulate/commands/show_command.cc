@@ -51,7 +51,7 @@ Result<int> show(const ShowCommand& command, const ScenarioFlags& flags) {
   const scenarios::Scenario& scenario = *find_scenario(job.scenario);
   std::vector<show::CausePoint> cause;
   if (!command.cause_file.empty()) {
-    TRY(auto text, files::read(command.cause_file));
+    TRY(auto text, files::read_text(command.cause_file));
     auto parsed = show::parse_cause(text);
     if (!parsed) return usage(command.cause_file + ": " + parsed.error().message);
     cause = *std::move(parsed);

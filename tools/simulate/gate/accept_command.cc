@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -105,7 +106,8 @@ Result<int> accept_failures(const std::vector<std::string>& paths, const Policy&
   const std::string path = policy.path_of_list.empty() ? kKnownFailuresFile : policy.path_of_list;
   std::string text = kHeadOfList;
   if (std::error_code ignored; std::filesystem::exists(path, ignored)) {
-    TRY(text, read_list_as_text(path));
+    TRY(text, files::read_text(path));
+    boost::replace_all(text, "\r\n", "\n");  // The new lines end with LF, so all lines do.
   }
   if (!text.empty() && !text.ends_with('\n')) text += '\n';
   std::string added;

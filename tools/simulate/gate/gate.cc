@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/text.h"
 #include "scenarios/base/search.h"
 #include "tools/common/files.h"
 #include "tools/simulate/command.h"
@@ -290,9 +291,12 @@ std::vector<std::string> look_closer(const GateOptions& options, WorkerPool& poo
 }
 
 Result<Shares> read_shares(const std::string& path) {
-  const auto text = files::read(path);
-  if (!text) return Shares{};  // The first gate has no past.
-  return Shares::from_json(*text);
+  auto bytes = files::read(path);
+  if (!bytes) return Shares{};  // The first gate has no past.
+  TRY(const std::string text, bytes_after_signature(*std::move(bytes), path));
+  Result<Shares> shares = Shares::from_json(text);
+  if (!shares) return Error{shares.error().code, path + ": " + shares.error().message};
+  return shares;
 }
 
 Result<std::vector<Regression>> run_stored_failures(const GateOptions& options) {
@@ -482,7 +486,7 @@ int run_gate(const GateOptions& options) {
   }
   if (specs.empty()) return usage("--scenario: name a scenario other than the canary");
   auto shares = read_shares(options.shares_file);
-  if (!shares) return usage(options.shares_file + ": " + shares.error().message);
+  if (!shares) return usage(shares.error().message);
   const Result<GateReport> ended = ShardRun(options, specs, *shares).run();
   if (!ended) return usage(ended.error().message);
   const GateReport& report = *ended;

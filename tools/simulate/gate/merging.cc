@@ -5,7 +5,6 @@
 #include <filesystem>
 #include <set>
 
-#include "core/base/text.h"
 #include "tools/common/files.h"
 #include "tools/simulate/gate/checkpoint.h"
 #include "tools/simulate/this_program.h"
@@ -23,14 +22,12 @@ Result<GateReport> report_of_run(const std::string& text) {
 }
 
 Result<GateReport> read_report(const std::string& path, bool takes_runs) {
-  TRY(const std::string bytes, files::read(path));
-  if (bytes.empty()) {
+  TRY(const std::string text, files::read_text(path));
+  if (text.empty()) {
     return Error{
         ErrorCode::corrupt,
         path + ": the output of `gate --json` is empty; name that shard's --out folder instead"};
   }
-  const Result<std::string> plain = plain_text(bytes);
-  const std::string& text = plain ? *plain : bytes;
   Result<GateReport> report = gate_report_from_json(text);
   if (!report && report.error().code == ErrorCode::corrupt && takes_runs)
     report = report_of_run(text);

@@ -231,7 +231,9 @@ std::string Shares::to_json() const {
 Result<Shares> Shares::from_json(const std::string& text) {
   Error bad{ErrorCode::corrupt, "not a file that `gate --shares` wrote"};
   boost::system::error_code failed;
-  const json::value value = json::parse(text, failed);
+  json::parse_options options;
+  options.allow_invalid_utf8 = true;  // Names of scenarios come from paths.
+  const json::value value = json::parse(text, failed, {}, options);
   if (failed || !value.is_object()) return bad;
   Shares shares;
   try {

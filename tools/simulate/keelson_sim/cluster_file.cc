@@ -66,8 +66,7 @@ Result<std::optional<StormChoice>> read_cluster_file(const std::string& path) {
   const bool is_only_reader = this_program().read_scenario == nullptr;
   // A pipe is read only once.
   if (!is_only_reader && !std::filesystem::is_regular_file(path, ignored)) return other;
-  const Result<std::string> bytes = files::read(path);
-  const Result<std::string> text = bytes ? plain_text(*bytes) : bytes;
+  const Result<std::string> text = files::read_text(path);
   const toml::parse_result parsed = toml::parse(text ? *text : "");
   if (!parsed || !parsed.table().contains("cluster")) {
     if (!is_only_reader) return other;

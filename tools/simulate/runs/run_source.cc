@@ -29,7 +29,7 @@ bool is_storm_up_to_0_10(const sim::Repro& repro, const ScenarioSpec& scenario) 
 }  // namespace
 
 Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named) {
-  TRY(const std::string text, files::read(path));
+  TRY(const std::string text, files::read_after_signature(path));
   auto repro = sim::parse_repro(text);
   if (!repro) return bad_input(path + ": " + repro.error().message);
   const ScenarioSpec located = locate_scenario(*repro, path, named);

@@ -59,7 +59,7 @@ bool runs_in_own_process(const std::vector<std::string>& words) {
 ScenarioSpec test_meant_by(const std::string& word, bool may_be_name) {
   std::error_code ignored;
   if (word.ends_with(".repro") && std::filesystem::is_regular_file(word, ignored)) {
-    const auto text = files::read(word);
+    const auto text = files::read_after_signature(word);
     const auto repro = sim::parse_repro(text ? *text : "");
     if (!repro || repro->program.empty()) return {};
     return {.source = scenario_of(*repro).source, .program = locate_program(*repro, word)};

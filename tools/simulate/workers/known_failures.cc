@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
-#include <boost/locale/encoding_utf.hpp>
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
@@ -37,17 +36,10 @@ std::string find_list() {
   return "";
 }
 
-// Text that was pasted, or joined from several files, has invisible characters around its lines.
 std::string entry_in(std::string line) {
   std::ranges::replace(line, '\t', ' ');
   line.insert(0, " ");
-  for (std::size_t size = 0; std::exchange(size, line.size()) != line.size();) {
-    line = without_margins(line.substr(0, line.starts_with('#') ? 0 : line.find(" #")));
-    for (const std::string_view blank : {"\u00a0", "\u200b", "\ufeff", "\x1a"}) {
-      if (line.starts_with(blank)) line.erase(0, blank.size());
-      if (line.ends_with(blank)) line.resize(line.size() - blank.size());
-    }
-  }
+  line = without_margins(line.substr(0, line.find(" #")));
   while (line.contains("  ")) boost::replace_all(line, "  ", " ");
   return boost::replace_all_copy(line, "\\#", "#");
 }
@@ -97,7 +89,7 @@ std::string add_entry(std::string text, scenarios::Policy& policy) {
 }
 
 Result<void> read_entries(scenarios::Policy& policy) {
-  TRY(const std::string text, read_list_as_text(policy.path_of_list));
+  TRY(const std::string text, files::read_text(policy.path_of_list));
   std::istringstream lines(text);
   std::size_t number = 0;
   for (std::string line; std::getline(lines, line);) {
@@ -111,25 +103,6 @@ Result<void> read_entries(scenarios::Policy& policy) {
 }
 
 }  // namespace
-
-Result<std::string> read_list_as_text(const std::string& path) {
-  using boost::locale::conv::utf_to_utf;
-  const auto refuse = [&](const std::string& why) {
-    return Error{ErrorCode::invalid_argument, path + ": " + why};
-  };
-  TRY(std::string bytes, files::read(path));
-  Result<std::string> text = plain_text(std::move(bytes));
-  if (!text) return refuse(text.error().message);
-  if (text->contains('\0')) return refuse("has zero bytes; save it as UTF-8");
-  if (utf_to_utf<char>(*text) != *text) {  // It is taken as Latin-1.
-    std::u32string letters;
-    for (const unsigned char each : *text) letters += each;
-    *text = utf_to_utf<char>(letters);
-  }
-  boost::replace_all(*text, "\r\n", "\n");
-  std::ranges::replace(*text, '\r', '\n');
-  return text;
-}
 
 std::string as_line_of_list(const std::string& entry, sim::Rate rate) {
   std::string line = boost::replace_all_copy(entry, "\\#", "\\\\#");

@@ -17,8 +17,6 @@ namespace keelson::simulate {
 
 inline constexpr const char* kKnownFailuresFile = "keelson-known.txt";
 
-// Returns the file's text in UTF-8, with "\n" as its line ends. Errors: invalid_argument.
-Result<std::string> read_list_as_text(const std::string& path);
 std::string as_line_of_list(const std::string& entry, sim::Rate rate = {});
 
 // Reads the list at Policy::path_of_list, which may be "none". If that is empty, the list is that

@@ -269,9 +269,9 @@ Result<void> HistoryReader::take(const json::value& line, std::size_t number) {
 
 History HistoryReader::take_history() { return state_->reader.take_history(); }
 
-Result<History> read_history(std::string_view saved, HistoryModel model, const std::string& file) {
+Result<History> read_history(std::string_view text, HistoryModel model, const std::string& file) {
   HistoryReader reader(model);
-  TRY(read_lines(saved, file, [&](const json::value& parsed, std::size_t number) {
+  TRY(read_lines(text, file, [&](const json::value& parsed, std::size_t number) {
     return reader.take(parsed, number);
   }));
   History history = reader.take_history();

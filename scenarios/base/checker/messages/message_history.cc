@@ -283,10 +283,10 @@ bool speaks_of_messages(std::string_view text) {
   return is_of_messages;
 }
 
-Result<MessageHistory> read_messages(std::string_view saved, std::int64_t clock_error_ms,
+Result<MessageHistory> read_messages(std::string_view text, std::int64_t clock_error_ms,
                                      const std::string& file) {
   MessageReader reader(clock_error_ms);
-  TRY(read_lines(saved, file, [&](const value& parsed, std::size_t number) {
+  TRY(read_lines(text, file, [&](const value& parsed, std::size_t number) {
     return reader.take(parsed, number);
   }));
   auto history = reader.finish();

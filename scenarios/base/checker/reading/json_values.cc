@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "core/base/number.h"
-#include "core/base/text.h"
 
 namespace keelson::checker {
 
@@ -250,11 +249,8 @@ Result<json::value> parse_line(std::string_view line) {
 }
 
 Result<void> read_lines(
-    std::string_view saved, const std::string& file,
+    std::string_view text, const std::string& file,
     const std::function<Result<void>(const json::value& line, std::size_t number)>& take) {
-  const auto plain = plain_text(std::string(saved));
-  if (!plain) return Error{ErrorCode::invalid_argument, file + " " + plain.error().message};
-  std::string_view text = *plain;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
     const std::string_view line = text.substr(0, end);

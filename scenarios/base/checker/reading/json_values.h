@@ -23,7 +23,7 @@ Result<boost::json::value> parse_line(std::string_view line);
 // Calls `take` with the value and the number of each line that has something, until one fails.
 // Errors: invalid_argument: what `take` or parse_line() said, with `file` and the line in front.
 Result<void> read_lines(
-    std::string_view saved, const std::string& file,
+    std::string_view text, const std::string& file,
     const std::function<Result<void>(const boost::json::value& line, std::size_t number)>& take);
 
 // Returns the value in one canonical form, with the members of objects sorted: 1, 1.0 and 10e-1 are

@@ -15,7 +15,7 @@ namespace keelson::checker {
 using TakeRecord = std::function<Result<void>(const boost::json::value& record, std::size_t line)>;
 
 // Calls `take` with each record and the line where it begins, until a call fails. If the text has
-// only one line, the records are numbered instead. REQUIRES: `text` has passed plain_text().
+// only one line, the records are numbered instead. REQUIRES: `text` has passed utf8_text().
 // Errors: invalid_argument, with "FILE:LINE: what is wrong".
 Result<void> read_records(std::string_view text, const std::string& file, const TakeRecord& take);
 

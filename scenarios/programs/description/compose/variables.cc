@@ -171,9 +171,7 @@ Result<void> interpolate(Node& tree, const Variables& variables) {
 
 Result<std::string> read_text_file(const images::Path& path) {
   TRY(std::string bytes, images::read_file(path, kMaxValueBytes));
-  Result<std::string> text = plain_text(std::move(bytes));
-  if (!text) return invalid(path.string() + " " + text.error().message);
-  return text;
+  return utf8_text(std::move(bytes), path.string());
 }
 
 Result<Variables> read_env_file(const images::Path& path, const Variables& outer, bool is_raw,

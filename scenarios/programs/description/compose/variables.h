@@ -16,7 +16,7 @@ std::string value_or_empty(const Variables& variables, const std::string& name);
 // Replaces the variables in all strings of the tree. Keys stay as they are.
 Result<void> interpolate(Node& tree, const Variables& variables);
 
-// Returns a text file in UTF-8, without a byte order mark.
+// Errors: those of images::read_file() and utf8_text().
 Result<std::string> read_text_file(const images::Path& path);
 
 // Returns what a file such as .env sets. Its values may use `outer`, else its earlier lines,

@@ -97,9 +97,7 @@ Result<std::string> read_text(const std::string& path) {
   }
   std::ostringstream bytes;
   bytes << file.rdbuf();
-  auto text = plain_text(bytes.str());
-  if (!text) return Error{ErrorCode::invalid_argument, path + " " + text.error().message};
-  return text;
+  return utf8_text(std::move(bytes).str(), path);
 }
 
 // The parser speaks of characters; these two mistakes have a plainer name.

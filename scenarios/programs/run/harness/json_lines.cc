@@ -27,8 +27,9 @@ std::string without_colors(std::string_view line) {
   }
 }
 
+// Each writer that opens the device may begin with a signature.
 std::string cleaned(std::string_view line) {
-  return spell_lone_surrogates(without_colors(line));
+  return spell_lone_surrogates(without_signature(without_colors(line)));
 }
 
 bool is_whole_object(std::string_view text) {

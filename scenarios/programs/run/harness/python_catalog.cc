@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text.h"
 #include "scenarios/programs/description/host_files.h"
 
 namespace keelson::programs {
@@ -110,7 +111,7 @@ PythonToken take_word(std::string_view& text) {
 
 // Drops comments. Any bytes are accepted. The last token is "\n".
 std::vector<PythonToken> python_tokens(std::string_view source) {
-  if (source.starts_with("\xef\xbb\xbf")) source.remove_prefix(3);
+  source = without_signature(source);
   std::vector<PythonToken> tokens;
   int depth = 0;
   while (!source.empty()) {
