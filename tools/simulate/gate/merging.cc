@@ -6,8 +6,8 @@
 #include <set>
 
 #include "tools/common/files.h"
+#include "tools/engine/this_program.h"
 #include "tools/simulate/gate/checkpoint.h"
-#include "tools/simulate/this_program.h"
 
 namespace keelson::simulate {
 
