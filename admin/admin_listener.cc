@@ -45,7 +45,7 @@ std::optional<std::string> endpoint_of(const api::HttpRequest& request) {
 // A balancer with a misspelt probe would take the console's page for a yes from every node. Below
 // the console's own views a word is a name, and a bucket may well be called "health".
 bool resembles_probe(std::string_view below_root) {
-  const std::string path = api::to_lower(below_root) + "/";
+  const std::string path = to_lower(below_root) + "/";
   for (const char* const view : {"/buckets/", "/tables/", "/queues/", "/users/", "/heat/"}) {
     if (path.starts_with(view)) return false;
   }

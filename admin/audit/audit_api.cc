@@ -6,6 +6,7 @@
 #include <map>
 
 #include "admin/requests/data_request.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "core/http/json.h"
 
@@ -79,7 +80,7 @@ std::string AuditApi::select(std::string_view query) const {
   asked.query = query;
   const std::string who = query_value(asked, "who");
   const std::string operation = query_value(asked, "operation");
-  const std::string name = api::to_lower(query_value(asked, "name"));
+  const std::string name = to_lower(query_value(asked, "name"));
   const std::string after = query_value(asked, "after");
   const std::string before = query_value(asked, "before");
   const auto page = PageRequest::of(asked, kRecordsOnPage, kRecordsOnPageMax);
@@ -92,7 +93,7 @@ std::string AuditApi::select(std::string_view query) const {
     const std::string done = record->method + ' ' + record->path;
     if (!who.empty() && record->who != who) continue;
     if (!done.contains(operation)) continue;
-    if (!api::to_lower(record->target).contains(name)) continue;
+    if (!to_lower(record->target).contains(name)) continue;
     if (at <= after || (!before.empty() && at >= before)) continue;
     found.push_back(record_entry(*record, node));
   }

@@ -9,6 +9,7 @@
 #include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
 #include "core/aws/sigv4.h"
+#include "core/base/text.h"
 #include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/http/xml.h"
@@ -313,7 +314,7 @@ api::HttpResponse describe_settings(const BucketCall& call) {
   TRY(const api::XmlElement lock, read_setting(call, "?object-lock"));
   TRY(const api::XmlElement lifecycle, read_setting(call, "?lifecycle"));
   const std::string_view status = versioning.document.get("Status");
-  json::object answer{{"versioning", status.empty() ? "off" : api::to_lower(status)}};
+  json::object answer{{"versioning", status.empty() ? "off" : to_lower(status)}};
   if (!lock.children.empty()) answer["lock"] = lock_entry(lock);
   json::array& entries = answer["rules"].emplace_array();
   if (const auto rules = api::s3::parse_lifecycle(lifecycle)) {
@@ -600,7 +601,7 @@ struct LinkOrigin {
 };
 
 OrRefusal<LinkOrigin> parse_link_origin(std::string_view endpoint) {
-  const std::string text = api::to_lower(api::trim(endpoint));
+  const std::string text = to_lower(api::trim(endpoint));
   const bool is_secure = text.starts_with("https://");
   const std::string scheme = is_secure ? "https://" : "http://";
   std::string host = text.starts_with(scheme) ? text.substr(scheme.size()) : "";

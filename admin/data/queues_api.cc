@@ -8,6 +8,7 @@
 #include "admin/requests/catalogue.h"
 #include "admin/requests/data_request.h"
 #include "admin/requests/json_body.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "core/sqs/operations/move_tasks.h"
 #include "core/sqs/operations/peek.h"
@@ -90,9 +91,7 @@ json::object json_of_message(const sqs::PeekedMessage& peeked) {
 
 // A task as ListMessageMoveTasks tells of it.
 json::object json_of_task(const json::object& task) {
-  std::string status(task.at("Status").as_string());
-  for (char& letter : status) letter = static_cast<char>(letter | 0x20);  // "RUNNING", in ASCII.
-  json::object object{{"status", status},
+  json::object object{{"status", to_lower(task.at("Status").as_string())},
                       {"moved", task.at("ApproximateNumberOfMessagesMoved")},
                       {"to_move", task.at("ApproximateNumberOfMessagesToMove")},
                       {"started_at", api::iso_date(task.at("StartedTimestamp").as_int64())}};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "core/http/http.h"
 
 namespace keelson::access {
@@ -158,7 +159,7 @@ std::vector<Action> list_actions() {
       const std::string_view name = rest.substr(0, rest.find(' '));
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
       actions.push_back(
-          {std::string(row.service) + ":" + api::to_lower(name), row.resources, groups});
+          {std::string(row.service) + ":" + to_lower(name), row.resources, groups});
     }
   }
   std::ranges::sort(actions, {}, &Action::name);
@@ -178,7 +179,7 @@ const std::vector<Action>& all_actions() {
 
 const Action& find_action(std::string_view name) {
   static const Action kUnknown{"", on::kUnsupported, keys::kGlobal};
-  const std::string lower = api::to_lower(name);
+  const std::string lower = to_lower(name);
   const auto found = std::ranges::lower_bound(all_actions(), lower, {}, &Action::name);
   return found != all_actions().end() && found->name == lower ? *found : kUnknown;
 }

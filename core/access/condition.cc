@@ -8,6 +8,7 @@
 
 #include "core/access/ip_range.h"
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "core/http/http.h"
 
@@ -62,7 +63,7 @@ bool can_match_shapes(const Pattern& pattern, std::string_view shapes, bool igno
   while (!shapes.empty()) {
     const std::string_view shape = shapes.substr(0, shapes.find('|'));
     shapes.remove_prefix(std::min(shape.size() + 1, shapes.size()));
-    if (pattern.can_match(ignores_case ? api::to_lower(shape) : std::string(shape))) return true;
+    if (pattern.can_match(ignores_case ? to_lower(shape) : std::string(shape))) return true;
   }
   return false;
 }
@@ -146,7 +147,7 @@ Result<Condition> Condition::parse(std::string_view operation, std::string_view 
     const bool ignores_case = comparison == Comparison::text_without_case;
     if (comparison != Comparison::text && comparison != Comparison::arn && !ignores_case) continue;
     TRY(Pattern pattern,
-        Pattern::parse(ignores_case ? api::to_lower(value) : value,
+        Pattern::parse(ignores_case ? to_lower(value) : value,
                        found->has_wildcards ? Pattern::Wildcards::yes : Pattern::Wildcards::no,
                        variables));
     condition.patterns_.push_back(std::move(pattern));
@@ -210,7 +211,7 @@ bool Condition::matches_pattern(const Pattern& pattern, const std::string& fact,
                                 const Question& question, bool ignores_region) const {
   const bool ignores_case = operator_->comparison == Comparison::text_without_case;
   const auto spelled = [&](std::string_view text) {
-    return ignores_case ? api::to_lower(text) : std::string(text);
+    return ignores_case ? to_lower(text) : std::string(text);
   };
   if (pattern.needs_values()) {
     const auto resolved = pattern.with_values([&](std::string_view key) {

@@ -3,6 +3,7 @@
 
 #include "core/aws/region.h"
 #include "core/aws/service_of_request.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "core/http/http.h"
 
@@ -161,7 +162,7 @@ Facts facts_of_connection(const api::HttpRequest& request) {
 }  // namespace
 
 const ConditionKey* find_condition_key(std::string_view name) {
-  const std::string lower = api::to_lower(name);
+  const std::string lower = to_lower(name);
   for (const ConditionKey& key : kConditionKeys) {
     const bool is_match = key.name.ends_with('/')
                               ? lower.starts_with(key.name) && lower.size() > key.name.size()

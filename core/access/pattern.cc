@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/http/http.h"
 
 namespace keelson::access {
@@ -117,7 +118,7 @@ Result<Pattern> Pattern::parse(std::string_view text, Wildcards wildcards, Varia
         pattern.marked_ += name;
       } else if (name == "aws:username") {
         pattern.marked_ += kUsername;
-      } else if (std::string key = api::to_lower(name);
+      } else if (std::string key = to_lower(name);
                  std::ranges::count(kVariablesWithValue, key) > 0 || is_valueless_variable(key)) {
         pattern.marked_ += kVariable;
         pattern.variables_.push_back(std::move(key));

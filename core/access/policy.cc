@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "core/access/condition_keys.h"
+#include "core/base/text.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
 
@@ -278,7 +279,7 @@ class Policy::Reader {
                                            colon + 1 < text.size() && !text.contains(' '));
       if (!is_good) return malformed("the action " + text + " is not of the form service:Action");
       TRY(Pattern pattern,
-          Pattern::parse(api::to_lower(text), Pattern::Wildcards::yes, Pattern::Variables::no));
+          Pattern::parse(to_lower(text), Pattern::Wildcards::yes, Pattern::Variables::no));
       actions.push_back({text, std::move(pattern)});
     }
     return actions;
@@ -375,7 +376,7 @@ bool Statement::is_for_other_services() const {
 
 bool Statement::applies_to(const Question& question) const {
   if (!is_for_caller(*this, question.caller)) return false;
-  const std::string action = api::to_lower(question.action);
+  const std::string action = to_lower(question.action);
   const bool has_action = std::ranges::any_of(
       actions, [&](const PolicyEntry& entry) { return entry.pattern.matches(action, {}); });
   if (has_action == is_not_actions) return false;

@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "core/access/users.h"
+#include "core/base/text.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
 
@@ -59,7 +60,7 @@ bool is_arn_of_known_service(std::string_view text) {
     if (!text.contains(':')) return false;
     text.remove_prefix(text.find(':') + 1);
   }
-  return is_known_service(api::to_lower(text.substr(0, text.find(':'))));
+  return is_known_service(to_lower(text.substr(0, text.find(':'))));
 }
 
 bool is_possible_caller(std::string_view principal) {
@@ -167,7 +168,7 @@ class StatementCheck {
     }
     // A policy may also be meant for services that Keelson does not have. An action such as "*" is
     // still checked for those that it has.
-    const std::string service = api::to_lower(entry.text.substr(0, entry.text.find(':')));
+    const std::string service = to_lower(entry.text.substr(0, entry.text.find(':')));
     if (is_of_bucket_ && is_neighbour_of_s3(service)) return {};
     if (!is_known_service(service) && reaches_other_services_ && (named.empty() || types_ == 0)) {
       return {};

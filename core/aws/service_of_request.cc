@@ -8,6 +8,7 @@
 
 #include "core/aws/page_access.h"
 #include "core/aws/region.h"
+#include "core/base/text.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
 

@@ -6,6 +6,7 @@
 #include "core/aws/sigv4_canonical.h"
 #include "core/base/check.h"
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/date/dates.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"

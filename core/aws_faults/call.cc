@@ -7,6 +7,7 @@
 #include "core/aws/content_encoding.h"
 #include "core/aws/service_of_request.h"
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
 #include "core/s3/buckets/tags.h"
@@ -39,7 +40,7 @@ bool is_named_like_a_read(std::string_view operation) {
 }
 
 void use_plain_s3_domain(api::HttpRequest& request) {
-  const std::string host = "." + api::to_lower(request.headers.get("Host"));
+  const std::string host = "." + to_lower(request.headers.get("Host"));
   const std::string name = host.substr(0, host.rfind(':'));
   if (!name.ends_with(".amazonaws.com") && !name.ends_with(".localstack.cloud") &&
       !name.ends_with(".localhost")) {
@@ -55,10 +56,10 @@ void use_plain_s3_domain(api::HttpRequest& request) {
 // Returns the region of the signature, or else that of a host such as sqs.eu-west-1.amazonaws.com.
 std::string region_named_by(const api::HttpRequest& request) {
   std::string region = api::signed_region(request);
-  const std::string host = api::to_lower(request.headers.get("Host"));
+  const std::string host = to_lower(request.headers.get("Host"));
   const std::size_t end = std::min(host.find(".amazonaws.com"), host.find(".localhost.localstack"));
   if (region.empty() && end != std::string::npos) region = after_last('.', host.substr(0, end));
-  return std::ranges::count(region, '-') >= 2 ? api::to_lower(region) : "";
+  return std::ranges::count(region, '-') >= 2 ? to_lower(region) : "";
 }
 
 void parse_s3(Call& call, const std::vector<std::string>& domains) {
@@ -226,7 +227,7 @@ bool has_member(const json::value& owner, std::string_view name) {
 }
 
 bool is_select(const json::value& statement) {
-  const std::string text = api::to_lower(text_in(statement, "Statement"));
+  const std::string text = to_lower(text_in(statement, "Statement"));
   const std::size_t found = text.find("select");
   return found != std::string::npos && found == text.find_first_not_of(" \t\r\n");
 }

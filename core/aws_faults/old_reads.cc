@@ -12,6 +12,7 @@
 #include "core/aws/characters.h"
 #include "core/aws_faults/item_history.h"
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/dynamodb/expressions/evaluate.h"
 #include "core/dynamodb/expressions/request_expressions.h"
 #include "core/dynamodb/partiql/partiql_keys.h"
@@ -205,7 +206,7 @@ json::object TableRead::take_statement(const json::value& request) {
   }
   index_name_ = statement->index;
   const std::string text = text_in(request, "Statement");
-  const std::size_t from = find_word(api::to_lower(text), "from");
+  const std::size_t from = find_word(to_lower(text), "from");
   const auto places = dynamodb::find_selected({table_, index()}, *statement);
   const bool is_projected =
       index() != nullptr && index()->projection != dynamodb::Index::Projection::all;

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/http/http_parser.h"
 
 namespace keelson::aws_faults {
@@ -113,7 +114,7 @@ api::HttpResponse Upstream::ask(const Call& call, std::string_view operation,
 void remove_headers(api::HttpRequest& request, std::initializer_list<std::string_view> beginnings) {
   api::HttpHeaders kept;
   for (const auto& field : request.headers) {
-    const std::string name = api::to_lower(field.name);
+    const std::string name = to_lower(field.name);
     if (std::ranges::none_of(beginnings, [&](auto each) { return name.starts_with(each); })) {
       kept.add(field.name, field.value);
     }

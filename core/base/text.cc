@@ -70,7 +70,7 @@ Result<std::string> utf8_text(std::string bytes, std::string_view file) {
   // The next two kinds of file can be valid UTF-8, so their readers would misread them.
   if (const std::size_t zero = text.substr(0, 2).find('\0'); zero != text.npos) {
     return needs_conversion(file, "the file has zero bytes, like UTF-16",
-                            zero == 0 ? "iconv -f UTF-16BE -t UTF-8" : "iconv -f UTF-16LE -t UTF-8");
+                            fmt::format("iconv -f UTF-16{} -t UTF-8", zero == 0 ? "BE" : "LE"));
   }
   if (!text.contains('\n') && without_margins(text).contains('\r')) {
     return needs_conversion(file, "the lines end with CR, not with LF or CRLF", R"(tr '\r' '\n')");

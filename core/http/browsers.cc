@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "core/runtime/address.h"
 
 namespace keelson::api {

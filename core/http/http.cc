@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/http/json.h"
 
 namespace keelson::api {
@@ -14,10 +15,6 @@ namespace {
 
 // More than most requests and answers have: room for them is made once.
 constexpr std::size_t kFieldsExpected = 8;
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 
 // Compares the bytes of one word at once.
 template <typename Word>
@@ -234,13 +231,8 @@ bool equal_without_case(const char* a, const char* b, std::size_t size) {
   if ((a[size - 1] | 0x20) != (b[size - 1] | 0x20)) return false;
   if (size >= 8) return have_equal_words<std::uint64_t>(a, b, size);
   if (size >= 4) return have_equal_words<std::uint32_t>(a, b, size);
-  return std::equal(a, a + size, b, [](char x, char y) { return lower(x) == lower(y); });
-}
-
-std::string to_lower(std::string_view text) {
-  std::string result(text);
-  std::transform(result.begin(), result.end(), result.begin(), lower);
-  return result;
+  return std::equal(a, a + size, b,
+                    [](char x, char y) { return to_lower_letter(x) == to_lower_letter(y); });
 }
 
 std::string_view trim(std::string_view text) {

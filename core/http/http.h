@@ -226,8 +226,6 @@ struct QueryParameter {
 // `plus_is_space` (forms). Empty pieces are skipped. Nothing if an escape is malformed.
 std::optional<std::vector<QueryParameter>> parse_query(std::string_view query, bool plus_is_space);
 
-// ASCII only.
-std::string to_lower(std::string_view text);
 // Without spaces and tabs at both ends.
 std::string_view trim(std::string_view text);
 

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 
 #include "core/aws/characters.h"
+#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/http/http.h"

@@ -8,6 +8,7 @@
 #include "core/access/ip_range.h"
 #include "core/aws/characters.h"
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
 

@@ -4,6 +4,7 @@
 
 #include "core/access/gate.h"
 #include "core/aws/characters.h"
+#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/sns/actions.h"
 #include "core/sns/attributes.h"

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 
-#include "scenarios/base/printed_text.h"
+#include "core/base/text.h"
 
 namespace keelson::scenarios {
 
@@ -23,7 +23,7 @@ FaultSelection::Names names_in_list(std::string_view list) {
   FaultSelection::Names names;
   while (!list.empty()) {
     const std::string_view name = list.substr(0, list.find_first_of(", "));
-    if (!name.empty()) names.insert(in_lower_case(std::string(name)));
+    if (!name.empty()) names.insert(to_lower(name));
     list.remove_prefix(std::min(name.size() + 1, list.size()));
   }
   return names;

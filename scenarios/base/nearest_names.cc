@@ -7,7 +7,6 @@
 #include <algorithm>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 
 namespace keelson::scenarios {
 
@@ -39,7 +38,7 @@ std::vector<std::string> names_near(const std::string& given,
 
 std::string ask_if_meant(std::string_view given, const std::vector<std::string>& names) {
   constexpr std::size_t kNamesShown = 8;
-  std::vector<std::string> near = names_near(in_lower_case(std::string(given)), names);
+  std::vector<std::string> near = names_near(to_lower(given), names);
   near.resize(std::min(near.size(), kNamesShown));
   return near.empty() ? "" : fmt::format("is '{}' meant?", fmt::join(near, "' or '"));
 }

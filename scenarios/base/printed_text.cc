@@ -342,11 +342,4 @@ std::string reason_suffix(std::string_view output) {
   return gist.empty() ? "" : ": " + gist;
 }
 
-std::string in_lower_case(std::string text) {
-  for (char& letter : text) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return text;
-}
-
 }  // namespace keelson::scenarios

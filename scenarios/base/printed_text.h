@@ -35,8 +35,6 @@ std::string place_in_line(std::string_view line);
 // an indent.
 std::string quote_as_text(const Quote& quote, std::string_view heading = "last lines");
 
-std::string in_lower_case(std::string text);
-
 // Returns the last line of `output` that is not blank, as printable text.
 std::string last_line_of(std::string_view output);
 

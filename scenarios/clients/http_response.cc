@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/number.h"
+#include "core/base/text.h"
 
 namespace keelson::scenarios {
 
@@ -18,10 +19,8 @@ constexpr std::size_t kHeadLimit = 64 << 10;
 // More than nearly every answer has.
 constexpr std::size_t kFieldsExpected = 16;
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
-
 bool equal_without_case(std::string_view a, std::string_view b) {
-  const auto is_same = [](char x, char y) { return lower(x) == lower(y); };
+  const auto is_same = [](char x, char y) { return to_lower_letter(x) == to_lower_letter(y); };
   return a.size() == b.size() && (a == b || std::equal(a.begin(), a.end(), b.begin(), is_same));
 }
 

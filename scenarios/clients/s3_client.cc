@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/digest/digest.h"
 #include "core/http/date.h"
@@ -46,7 +47,7 @@ std::string sorted_query(std::string_view query) {
 std::pair<std::string, std::string> canonical_request(const HttpRequest& request) {
   std::map<std::string, std::vector<std::string>> values;
   for (const HttpField& field : request.headers) {
-    values[api::to_lower(field.name)].push_back(field.value);
+    values[to_lower(field.name)].push_back(field.value);
   }
   std::string lines, names;
   for (const auto& [name, all] : values) {
@@ -57,7 +58,7 @@ std::pair<std::string, std::string> canonical_request(const HttpRequest& request
   const std::size_t path_size = std::min(target.find('?'), target.size());
   const std::string query = sorted_query(target.substr(std::min(path_size + 1, target.size())));
   return {fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, target.substr(0, path_size), query,
-                      lines, names, values.at(api::to_lower(kContentHash)).front()),
+                      lines, names, values.at(to_lower(kContentHash)).front()),
           names};
 }
 

@@ -2,6 +2,7 @@
 // secret, so nothing is ever accepted; and what the secret signs is always accepted.
 #include "core/aws/sigv4.h"
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "tests/fuzz/fuzz.h"
 

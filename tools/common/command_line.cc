@@ -222,7 +222,7 @@ Option& Option::one_of(const std::vector<std::string>& words) {
 }
 
 Option& Option::one_of_any_case(const std::vector<std::string>& words) {
-  option_->transform([](const std::string& text) { return CLI::detail::to_lower(text); });
+  option_->transform([](const std::string& text) { return to_lower(text); });
   return one_of(words);
 }
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/time_grammar.h"
 #include "tools/common/files.h"
 #include "tools/engine/reports/summary.h"
@@ -23,7 +22,7 @@ cli::Option add_list_of_faults(cli::Command& command, const char* declaration,
     if (scenarios::names_in_list(list).empty() || list.find_first_of(".'+") != list.npos) {
       return bad_input("'" + list + "' is not a list of faults");
     }
-    lists.push_back(scenarios::in_lower_case(list));
+    lists.push_back(to_lower(list));
     return {};
   };
   return command.add_parsed(declaration, store, help);
@@ -140,7 +139,7 @@ cli::Option add_time(cli::Command& command, const std::string& flag,
                      std::chrono::milliseconds& time, const std::string& help,
                      std::int64_t least_ms) {
   const auto store = [&time, least_ms](std::string text) -> Result<void> {
-    text = scenarios::in_lower_case(text);
+    text = to_lower(text);
     TRY(const sim::Duration given, scenarios::parse_time_or_seconds(text));
     time = std::chrono::ceil<std::chrono::milliseconds>(given);
     if (time.count() >= least_ms) return {};

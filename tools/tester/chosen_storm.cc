@@ -9,7 +9,6 @@
 #include "core/base/text.h"
 #include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/faults/fault_script.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/time_grammar.h"
 #include "scenarios/node/storms/user/node_settings.h"
 #include "tools/engine/this_program.h"
@@ -74,7 +73,7 @@ Result<scenarios::Scenario> chosen_storm(const StormChoice& choice) {
       return bad_input("a storm has from 1 to 5 voters, and not '" + choice.voters + "'");
   }
   if (!choice.length.empty()) {
-    const auto length = scenarios::parse_time_or_seconds(scenarios::in_lower_case(choice.length));
+    const auto length = scenarios::parse_time_or_seconds(to_lower(choice.length));
     if (!length) return bad_input("the length: " + length.error().message);
     options.faults.span = *length;
   }

@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/readers/toml/cluster_keys.h"
 #include "scenarios/programs/readers/toml/toml_keys.h"
 #include "tools/common/files.h"
@@ -48,7 +47,7 @@ StormChoice choice_in(const programs::Keys& file) {
 }
 
 Error why_it_is_no_cluster_file(const std::string& path, const toml::parse_result& parsed) {
-  if (!parsed && scenarios::in_lower_case(path).ends_with(".toml")) {
+  if (!parsed && to_lower(path).ends_with(".toml")) {
     return bad_input(fmt::format("{}, line {}: {}", path, parsed.error().source().begin.line,
                                  parsed.error().description()));
   }

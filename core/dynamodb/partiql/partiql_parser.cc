@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "core/dynamodb/expressions/condition_builder.h"
 #include "core/dynamodb/expressions/expression_parser.h"
 #include "core/dynamodb/expressions/operand_rules.h"

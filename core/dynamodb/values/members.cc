@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/aws/json_members_impl.h"
+#include "core/base/text.h"
 
 namespace keelson::api {
 
@@ -15,7 +16,7 @@ namespace keelson::api::dynamodb {
 
 std::string in_lower_camel_case(std::string_view member) {
   std::string name(member);
-  if (!name.empty() && name[0] >= 'A' && name[0] <= 'Z') name[0] += 'a' - 'A';
+  if (!name.empty()) name[0] = to_lower_letter(name[0]);
   return name;
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/s3/buckets/buckets.h"
 #include "core/s3/wire/xml.h"
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/access/condition_keys.h"
+#include "core/base/text.h"
 #include "core/date/dates.h"
 #include "core/http/date.h"
 #include "core/http/json.h"

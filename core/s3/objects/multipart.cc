@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/date/dates.h"
 #include "core/digest/checksums.h"
 #include "core/runtime/knob.h"

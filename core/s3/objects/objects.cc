@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "core/runtime/knob.h"
 #include "core/s3/access/acls.h"

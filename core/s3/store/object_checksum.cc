@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/s3/wire/checksum.h"
 
 namespace keelson::api::s3 {

@@ -9,6 +9,7 @@
 
 #include "core/access/caller.h"
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/http/date.h"
 
 namespace keelson::api::s3 {

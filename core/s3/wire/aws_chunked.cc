@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 
 namespace keelson::api::s3 {
 

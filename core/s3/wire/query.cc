@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/s3/wire/checksum.h"
 

@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "core/access/gate.h"
+#include "core/base/text.h"
 #include "core/http/json.h"
 #include "core/sqs/operations/actions.h"
 #include "core/sqs/wire/members.h"

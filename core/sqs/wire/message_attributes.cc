@@ -7,6 +7,7 @@
 
 #include "core/aws/characters.h"
 #include "core/aws/keys.h"
+#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/http/http.h"
 #include "core/sqs/wire/settings.h"

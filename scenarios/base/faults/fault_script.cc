@@ -15,7 +15,6 @@
 #include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/faults/place_name.h"
 #include "scenarios/base/nearest_names.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/time_grammar.h"
 
 namespace keelson::programs {
@@ -93,8 +92,7 @@ std::string script_time(sim::Duration time) {
 }
 
 Result<void> parse_when(std::string_view text, ScriptStep& step) {
-  std::string plain =
-      scenarios::in_lower_case(std::string(text));  // A trace has its times in brackets.
+  std::string plain = to_lower(text);  // A trace has its times in brackets.
   std::erase_if(plain, [](char each) { return each == '[' || each == ']'; });
   ScriptWords words = script_words(plain);
   Error wrong = bad_step("it must begin like 'at 2s:' or '700ms later:'");
@@ -193,7 +191,7 @@ Result<ScriptStep> parse_step(std::string_view line) {
   const std::size_t colon = line.find(':');
   TRY(parse_when(colon == std::string_view::npos ? "" : line.substr(0, colon), step));
   ScriptWords words = script_words(line.substr(colon + 1));
-  step.fault = scenarios::in_lower_case(std::string(take_word(words)));
+  step.fault = to_lower(take_word(words));
   TRY(check_fault_name(step.fault));
   if (step.fault == kAction) step.action = take_word(words);
   TRY(parse_details(std::move(words), line, step));
@@ -252,7 +250,7 @@ bool is_condition(std::string_view fault) {
 }
 
 std::string say_is_no_fault(const std::string& word) {
-  const std::string lower = scenarios::in_lower_case(word);
+  const std::string lower = to_lower(word);
   std::string help = scenarios::ask_if_meant(word, fault_names());
   if (lower == "restart" || lower == "reboot")
     help = "a machine starts again by itself after 'stop', 'kill' or 'crash'";

@@ -1,6 +1,7 @@
 // Evaluates policies, and draws them.
 #include "scenarios/node/requests/policies.h"
 
+#include "core/base/text.h"
 #include "core/http/date.h"
 #include "core/http/http.h"
 
@@ -75,7 +76,7 @@ bool is_for_caller(const Statement& statement, const Fields& facts) {
 bool applies(const Statement& statement, const Question& question) {
   bool has_action = false;
   for (const std::string& action : statement.actions.entries)
-    has_action |= is_like(api::to_lower(question.action), api::to_lower(action));
+    has_action |= is_like(to_lower(question.action), to_lower(action));
   if (has_action == statement.actions.is_negated) return false;
   const auto& [resources, are_spared] = statement.resources;
   bool has_resource = false;
@@ -221,7 +222,7 @@ Patterns draw_actions(Dice& dice, const ResourceType& type) {
   for (std::size_t left = 1 + dice.below(5); left > 0; --left) {
     std::string name = dice.one_of(type.actions);
     if (dice.one_in(8)) name = name.substr(0, 3) + "*";
-    if (dice.one_in(8)) name = "?" + api::to_lower(name.substr(1));
+    if (dice.one_in(8)) name = "?" + to_lower(name.substr(1));
     actions.entries.push_back(concat({type.service, ":", name}));
   }
   return actions;
@@ -349,7 +350,7 @@ std::string json_of_statement(Dice& dice, const Statement& statement) {
   if (contains(callers, "*") && dice.one_in(2)) principal = quote("*");
   std::map<std::string, Fields> keys;
   for (const auto& [test, key, values] : statement.conditions)
-    keys[test][dice.one_in(4) ? api::to_lower(key) : key] = one_or_list(values);
+    keys[test][dice.one_in(4) ? to_lower(key) : key] = one_or_list(values);
   Fields tests;
   for (const auto& [test, its_keys] : keys) tests[test] = object_of(its_keys);
   return object({{"Effect", quote(statement.denies ? "Deny" : "Allow")},

@@ -1,6 +1,7 @@
 // The rules are those of docs/node/s3.md and docs/reference/permissions.md.
 #include "scenarios/node/requests/s3.h"
 
+#include "core/base/text.h"
 #include "core/digest/checksums.h"
 #include "core/http/date.h"
 #include "core/http/http.h"
@@ -307,7 +308,7 @@ std::string digest_of(Text algorithm, Text body) {
 }
 
 std::string checksum_header(Text algorithm) {
-  return "x-amz-checksum-" + api::to_lower(algorithm);
+  return "x-amz-checksum-" + to_lower(algorithm);
 }
 
 std::string xml_of(const Checksum& checksum) {

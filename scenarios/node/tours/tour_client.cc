@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "core/http/http.h"
 #include "core/http/json.h"
 #include "core/http/xml.h"
@@ -87,7 +88,7 @@ Answer read_answer(const Request& request, const CallResult& result) {
   const HttpResponse& response = result.response;
   Answer answer{.status = response.status, .body = response.body};
   for (const auto& [name, value] : response.headers)
-    answer.text += api::to_lower(name) + ": " + value + "\n";
+    answer.text += to_lower(name) + ": " + value + "\n";
   answer.text += "\n" + response.body;
   if (response.status >= 400) answer.code = error_code_of(response.body);
   answer.kind = fate_of(answer);

@@ -50,8 +50,7 @@ bool is_error_of_timeout(std::string_view line, bool was_waiting) {
     if (before.empty() || before.back() < 'a' || before.back() > 'z') return true;
   }
   return matches_a_line(line, kDeadlinesOfGo) ||
-         (was_waiting &&
-          matches_a_line(scenarios::in_lower_case(std::string(line)), kPlainTimeouts));
+         (was_waiting && matches_a_line(to_lower(line), kPlainTimeouts));
 }
 
 // The stack and the fields of an error are indented below it. Any other line is a later message.

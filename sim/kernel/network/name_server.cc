@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 
+#include "core/base/text.h"
 #include "sim/kernel/container.h"
 #include "sim/kernel/program.h"
 
@@ -32,13 +33,6 @@ Bytes as_u16(std::size_t number) {
   return {static_cast<char>(number >> 8), static_cast<char>(number)};
 }
 
-std::string lower_case(std::string text) {
-  for (char& letter : text) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return text;
-}
-
 std::optional<Question> read_question(BytesView query) {
   if (read_u16(query, 4) != 1) return std::nullopt;
   std::string name;
@@ -50,7 +44,7 @@ std::optional<Question> read_question(BytesView query) {
     at += 1 + size;
   }
   if (at + 1 + NS_QFIXEDSZ > query.size()) return std::nullopt;
-  return Question{lower_case(name), read_u16(query, at + 1), at + 1 + NS_QFIXEDSZ};
+  return Question{to_lower(name), read_u16(query, at + 1), at + 1 + NS_QFIXEDSZ};
 }
 
 // An OPT record after the question says how large an answer the client takes (RFC 6891).
@@ -118,10 +112,10 @@ void NameServer::add_network(const Program& program, const std::string& network)
     const IpAddress address = parse_v4(endpoint->address).value_or(IpAddress::v4(0));
     std::set<std::string> names;
     for (const std::string& name : endpoint->names) {
-      names.insert({lower_case(name), lower_case(fmt::format("{}.{}", name, network))});
+      names.insert({to_lower(name), to_lower(fmt::format("{}.{}", name, network))});
     }
     for (const auto& [alias, linked] : program.container->resolver.links) {
-      if (linked == machine) names.insert(lower_case(alias));
+      if (linked == machine) names.insert(to_lower(alias));
     }
     for (const std::string& name : names) found[name].push_back(address);
     names_[reverse_name(address)] = fmt::format("{}.{}", endpoint->names.front(), network);
@@ -135,11 +129,11 @@ void NameServer::add_other_machines(const Program& program) {
     const std::optional<IpAddress> address = parse_v4(text);
     if (!address) continue;
     if (has_container_networks(program) && program.container->networks->contains(machine)) continue;
-    found[lower_case(machine)].push_back(*address);
+    found[to_lower(machine)].push_back(*address);
     names_.emplace(reverse_name(*address), machine);
     const auto aliases = program.aliases.find(text);
     if (aliases == program.aliases.end()) continue;
-    for (const std::string& alias : aliases->second) found[lower_case(alias)].push_back(*address);
+    for (const std::string& alias : aliases->second) found[to_lower(alias)].push_back(*address);
   }
   addresses_.merge(found);
 }

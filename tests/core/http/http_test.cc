@@ -1,3 +1,4 @@
+#include "core/base/text.h"
 #include "core/http/http.h"
 
 #include <gtest/gtest.h>

@@ -2,13 +2,13 @@
 #include "tools/engine/failures/regressions.h"
 
 #include <fmt/format.h>
-#include <strings.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/text.h"
 #include "sim/shrinking/shrink.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
@@ -36,7 +36,7 @@ Result<std::vector<std::string>> repro_files_in(const std::string& folder) {
   std::error_code failure;
   for (std::filesystem::recursive_directory_iterator entry(folder, failure), end;
        !failure && entry != end; entry.increment(failure)) {
-    const bool is_repro = strcasecmp(entry->path().extension().c_str(), ".repro") == 0;
+    const bool is_repro = to_lower(entry->path().extension().string()) == ".repro";
     if (is_repro) files.push_back(entry->path().string());
   }
   if (failure) {

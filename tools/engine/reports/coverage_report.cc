@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text.h"
 #include "scenarios/base/line_coverage.h"
 #include "tools/common/files.h"
 #include "tools/engine/reports/wording.h"
@@ -66,7 +67,7 @@ std::set<std::string> words_of_function(std::string_view name) {
       if (word.size() >= kShortestWord && !empty_words.contains(word)) words.insert(word);
       word.clear();
     }
-    if (std::isalpha(letter) != 0) word += static_cast<char>(std::tolower(letter));
+    if (std::isalpha(letter) != 0) word += to_lower_letter(static_cast<char>(letter));
     follows_lower_case = std::islower(letter) != 0;
   }
   return words;

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "scenarios/base/printed_text.h"
+#include "core/base/text.h"
 
 namespace keelson::simulate {
 
@@ -25,7 +25,7 @@ std::size_t rows_of_line(std::string_view line) {
 }
 
 bool mentions_error(std::string_view line) {
-  const std::string lower = scenarios::in_lower_case(std::string(line));
+  const std::string lower = to_lower(line);
   constexpr std::string_view kMarks[] = {"error", "panic", "fatal", "assert", "expected"};
   return std::ranges::any_of(kMarks, [&](auto mark) { return lower.contains(mark); });
 }

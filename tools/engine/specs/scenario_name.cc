@@ -7,8 +7,8 @@
 #include <cctype>
 #include <optional>
 
+#include "core/base/text.h"
 #include "scenarios/base/fault_selection.h"
-#include "scenarios/base/printed_text.h"
 #include "tools/common/shell_word.h"
 #include "tools/engine/specs/catalogue.h"
 #include "tools/engine/this_program.h"
@@ -164,7 +164,7 @@ std::string ScenarioSpec::name() const {
 }
 
 bool has_ending_of_file(const std::string& name) {
-  const std::string lower = scenarios::in_lower_case(name);
+  const std::string lower = to_lower(name);
   return lower.ends_with(".toml") || lower.ends_with(".yaml") || lower.ends_with(".yml");
 }
 

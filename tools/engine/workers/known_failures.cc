@@ -11,7 +11,6 @@
 #include <sstream>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "tools/common/files.h"
 #include "tools/engine/this_program.h"
 
@@ -47,7 +46,7 @@ std::string entry_in(std::string line) {
 // Removes the mark and the rest of the entry, and returns that rest.
 std::optional<std::string> take_field(std::string& entry, std::string_view mark) {
   mark.remove_suffix(1);  // An empty field has lost its blank.
-  const std::size_t at = scenarios::in_lower_case(entry).rfind(mark);
+  const std::size_t at = to_lower(entry).rfind(mark);
   if (at == entry.npos) return std::nullopt;
   std::string field(without_margins(std::string_view(entry).substr(at + mark.size())));
   entry = std::string(without_margins(std::string_view(entry).substr(0, at)));
@@ -56,7 +55,7 @@ std::optional<std::string> take_field(std::string& entry, std::string_view mark)
 
 std::optional<sim::Rate> rate_in(const std::string& text) {
   constexpr std::uint64_t kMostRuns = std::uint64_t{1} << 40;
-  std::istringstream words(scenarios::in_lower_case(text));
+  std::istringstream words(to_lower(text));
   sim::Rate rate;
   std::string of;
   const bool is_read = words >> rate.failed >> of >> rate.runs && of == "of" && words.eof();
@@ -71,7 +70,7 @@ std::string add_entry(std::string text, scenarios::Policy& policy) {
   const std::optional<std::string> rate = take_field(text, kBeforeRate);
   const std::optional<std::string> need = take_field(text, KnownCause::kBeforeNeed);
   const std::optional<std::string> cause = take_field(text, KnownCause::kBeforeCause);
-  const KnownCause entry{text, cause.value_or(""), scenarios::in_lower_case(need.value_or(""))};
+  const KnownCause entry{text, cause.value_or(""), to_lower(need.value_or(""))};
   if (text != scenarios::kTimingAssumption && !text.contains('/'))
     return "is no entry; write 'command/test NAME', another fingerprint, or 'timing assumption'";
   if (text.starts_with("simulator/"))

@@ -1,4 +1,5 @@
 // Tested by tests/scenarios/storm_parts_test.cc.
+#include "core/base/text.h"
 #include "scenarios/node/storms/parts/part.h"
 
 #include <fmt/format.h>
@@ -17,7 +18,7 @@ namespace keelson::scenarios {
 namespace {
 
 Result<const StormPart*> find_part(std::string_view name) {
-  const std::string lower = api::to_lower(name);
+  const std::string lower = to_lower(name);
   std::vector<std::string_view> names;
   for (const StormPart& part : storm_parts()) {
     if (part.name == lower) return &part;

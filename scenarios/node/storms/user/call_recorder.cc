@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/base/words.h"
@@ -46,7 +47,7 @@ void CallRecorder::prepare_call(std::string_view operation, const std::string& a
 }
 
 bool CallRecorder::looks_like_read() const {
-  const std::string name = in_lower_case(operation_);
+  const std::string name = to_lower(operation_);
   constexpr const char* kWords[] = {"get", "head", "list", "scan", "query", "receive", "probe"};
   return std::ranges::any_of(kWords, [&](const char* word) { return name.contains(word); });
 }

@@ -7,7 +7,6 @@
 
 #include "core/base/text.h"
 #include "scenarios/base/nearest_names.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/node/cluster/cluster.h"
 
 namespace keelson::scenarios {
@@ -88,7 +87,7 @@ std::uint64_t election_ms_beside(const NodeSettings& settings) {
 }  // namespace
 
 std::string usual_name_of_setting(std::string_view name) {
-  std::string usual = in_lower_case(std::string(without_margins(name)));
+  std::string usual = to_lower(without_margins(name));
   std::ranges::replace(usual, '_', '-');
   return usual;
 }

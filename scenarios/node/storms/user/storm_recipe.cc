@@ -11,7 +11,6 @@
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/faults/script_runner.h"
 #include "scenarios/base/nearest_names.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/user/node_settings.h"
 #include "scenarios/node/storms/user/user_client.h"
@@ -42,7 +41,7 @@ Error unknown_part(const std::string& name) {
 
 // REQUIRES: all wanted names are added before the others.
 Result<void> add_name(const std::string& given, bool is_wanted, StormRecipe& recipe) {
-  const std::string name = in_lower_case(std::string(without_margins(given)));
+  const std::string name = to_lower(without_margins(given));
   const auto was_wanted = [&](const Odds& odds) {
     return odds.part == name && odds.per_thousand > 0;
   };
@@ -182,7 +181,7 @@ Result<void> add_script(StormRecipe& recipe, bool may_get_clients) {
   Storm storm(context, draft.options);
   for (const std::string& line : recipe.options.script) {
     std::vector<std::string> clients;
-    if (const auto parsed = programs::parse_step(in_lower_case(line)); parsed && may_get_clients)
+    if (const auto parsed = programs::parse_step(to_lower(line)); parsed && may_get_clients)
       clients = parsed->machines;
     const auto step = step_for_cluster(line, recipe.script, storm.cluster(), clients);
     if (!step) return bad_options("the script has '{}': {}", line, step.error().message);
@@ -294,7 +293,7 @@ Result<programs::ScriptStep> step_for_cluster(const std::string& line,
                                               const std::vector<programs::ScriptStep>& earlier,
                                               const Cluster& cluster,
                                               const std::vector<std::string>& clients) {
-  TRY(programs::ScriptStep step, programs::parse_step(in_lower_case(line)));
+  TRY(programs::ScriptStep step, programs::parse_step(to_lower(line)));
   TRY(check_clients(step, earlier, clients));
   const std::optional<programs::ScriptStep> for_nodes = without_clients(step, earlier);
   if (!for_nodes) return step;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text.h"
 #include "scenarios/programs/readers/compose/emulators.h"
 #include "scenarios/programs/readers/compose/translation.h"
 #include "scenarios/programs/readers/compose/values.h"
@@ -215,7 +216,7 @@ Result<Translation> read_toml_file(const std::string& path, const Variables& env
 }  // namespace
 
 Result<Description> read_description(const std::string& path, const Variables& environment) {
-  if (in_lower_case(path).ends_with(".toml")) {
+  if (to_lower(path).ends_with(".toml")) {
     TRY(Translation read, read_toml_file(path, environment));
     return describe(std::move(read), folder_of(path));
   }

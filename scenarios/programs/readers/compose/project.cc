@@ -235,7 +235,7 @@ Result<std::string> project_name(const Words& files, const Variables& variables)
     const auto letter = static_cast<unsigned char>(given);
     const bool fits =
         std::isalnum(letter) != 0 || (!plain.empty() && (given == '-' || given == '_'));
-    if (fits) plain += static_cast<char>(std::tolower(letter));
+    if (fits) plain += to_lower_letter(given);
   }
   return plain.empty() ? "default" : plain;
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "scenarios/programs/readers/compose/values.h"
 
 namespace keelson::compose {
@@ -73,7 +74,7 @@ Result<Restart> restart_policy(const Node& service) {
 
 bool declares_tcp_port(const Node& service) {
   const auto is_tcp = [](const Node& port) {
-    const std::string protocol = in_lower_case(port.is_map() ? port["protocol"].text : port.text);
+    const std::string protocol = to_lower(port.is_map() ? port["protocol"].text : port.text);
     return !protocol.ends_with("udp") && !protocol.ends_with("sctp");
   };
   return std::ranges::any_of(service["ports"].items, is_tcp) ||

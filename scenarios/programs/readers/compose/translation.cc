@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/base/number.h"
+#include "core/base/text.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/programs/description/dependencies.h"
 #include "scenarios/programs/description/sizes.h"
@@ -249,7 +250,7 @@ Result<CapabilityList> as_capabilities(const Node& list) {
   const Words names = split_at(kCapabilityNames, ' ');
   CapabilityList found;
   for (const Node& item : list.items) {
-    std::string name = in_lower_case(item.text);
+    std::string name = to_lower(item.text);
     if (name.starts_with("cap_")) name.erase(0, 4);
     const auto known = std::ranges::find(names, name);
     if (name == "all") {

@@ -12,7 +12,6 @@
 
 #include "core/base/number.h"
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 
 namespace keelson::compose {
 
@@ -72,7 +71,7 @@ Error refusal(const Node& node, std::string_view what) {
 }
 
 Result<bool> as_flag(const Node& node) {
-  const std::string word = in_lower_case(node.text);
+  const std::string word = to_lower(node.text);
   if (word == "true" || word == "yes" || word == "y" || word == "on") return true;
   if (node.is_null() || word == "false" || word == "no" || word == "n" || word == "off")
     return false;
@@ -102,7 +101,7 @@ Result<int> as_signal(const Node& node) {
       "hup int quit ill trap abrt bus fpe kill usr1 segv usr2 pipe alrm term stkflt chld cont stop "
       "tstp ttin ttou urg xcpu xfsz vtalrm prof winch io pwr sys";
   constexpr int kFirstRealTime = 34, kLast = 64;
-  std::string name = in_lower_case(node.text);
+  std::string name = to_lower(node.text);
   if (name.starts_with("sig")) name.erase(0, 3);
   const Words names = split_at(kNames, ' ');
   const auto found = std::ranges::find(names, name);
@@ -146,10 +145,6 @@ Result<Words> split_command(const Node& command) {
   }
   if (closing != 0) return refusal(command, fmt::format("lacks a closing {}", closing));
   return words;
-}
-
-std::string in_lower_case(std::string text) {
-  return scenarios::in_lower_case(std::move(text));
 }
 
 Words split_at(std::string_view text, char separator) {

@@ -28,7 +28,6 @@ Words texts_of(const Node& list);
 // only up to the first of ; & | < > outside quotes. `...` and $(...) are not split.
 Result<Words> split_command(const Node& command);
 Words split_at(std::string_view text, char separator);
-std::string in_lower_case(std::string text);
 
 // Refuses a node that is neither null nor a mapping, and a key that is not in `known`, which has
 // blanks between its words. Keys that begin with "x-" are free.

@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <cctype>
 
+#include "core/base/text.h"
 #include "core/runtime/address.h"
 #include "scenarios/base/checker/check_options.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/description/sizes.h"
 #include "scenarios/programs/protocols/protocols.h"
 #include "scenarios/programs/readers/toml/host_keys.h"
@@ -79,7 +79,7 @@ void read_path(const Keys& keys, StoreRequests& store) {
 
 // "REPEATABLE READ" is "repeatable-read".
 std::string level_name(std::string text) {
-  for (char& c : text) c = c == ' ' || c == '_' ? '-' : static_cast<char>(std::tolower(c & 0xff));
+  for (char& c : text) c = c == ' ' || c == '_' ? '-' : to_lower_letter(c);
   return text;
 }
 
@@ -146,7 +146,7 @@ void refuse_misplaced_keys(const Keys& keys, const StoreRequests& store) {
 StoreRequests read_store(const Keys& keys, const std::vector<Host>& machines) {
   StoreRequests store;
   store.protocol = keys.word("protocol");
-  store.model = scenarios::in_lower_case(keys.text("model", "kv"));
+  store.model = to_lower(keys.text("model", "kv"));
   for (const std::string& address : keys.text_or_texts("to")) {
     store.servers.push_back(read_server(keys, "to", address, machines));
   }

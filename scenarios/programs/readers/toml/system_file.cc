@@ -15,7 +15,6 @@
 
 #include "core/aws_faults/fault.h"
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/command/tested_command.h"
 #include "scenarios/programs/description/host_files.h"
@@ -118,8 +117,7 @@ Texts crash_signals() {
 }
 
 bool is_crash_signal(const std::string& text) {
-  return std::ranges::count(crash_signals(), scenarios::in_lower_case(text),
-                            scenarios::in_lower_case) > 0;
+  return std::ranges::count(crash_signals(), to_lower(text), to_lower) > 0;
 }
 
 // The forms are "postgres", "SIGABRT" and "postgres:SIGABRT".

@@ -8,7 +8,6 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/base/time_grammar.h"
 #include "scenarios/programs/readers/toml/key_table.h"
 
@@ -274,7 +273,7 @@ std::int64_t Keys::number(std::string_view key, std::int64_t otherwise) const {
 
 std::string Keys::one_of(std::string_view key, const std::string& given, const Texts& known) const {
   const auto found =
-      std::ranges::find(known, scenarios::in_lower_case(given), scenarios::in_lower_case);
+      std::ranges::find(known, to_lower(given), to_lower);
   if (found != known.end()) return *found;
   refuse_word(key, given, known);
   return given;

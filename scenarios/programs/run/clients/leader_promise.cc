@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/text.h"
 #include "core/runtime/task_group.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/run/clients/clients.h"
 
 namespace keelson::programs {
@@ -47,8 +47,8 @@ constexpr const char* kPrintedClaim = "a printed line";
 }  // namespace
 
 std::optional<std::uint64_t> number_named(std::string_view name, std::string_view text) {
-  const std::string lower = scenarios::in_lower_case(std::string(text));
-  const std::string word = scenarios::in_lower_case(std::string(name));
+  const std::string lower = to_lower(text);
+  const std::string word = to_lower(name);
   for (auto at = lower.find(word); at != std::string::npos; at = lower.find(word, at + 1)) {
     const std::size_t end = at + word.size();
     const std::size_t digits = lower.find_first_not_of(" \t\r\n\"':=>", end);

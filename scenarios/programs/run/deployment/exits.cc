@@ -9,6 +9,7 @@
 #include <sstream>
 #include <vector>
 
+#include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/programs/run/deployment/recording.h"
@@ -94,9 +95,9 @@ bool is_network_exception(const std::string& text) {
   for (std::string word; words >> word; is_first = false) {
     if (word.ends_with(':')) word.pop_back();
     const bool is_type = is_first || word.ends_with("Error") || word.ends_with("Exception");
-    if (is_type && has_any(scenarios::in_lower_case(word), kNetworkTypes)) return true;
+    if (is_type && has_any(to_lower(word), kNetworkTypes)) return true;
   }
-  return has_any(scenarios::in_lower_case(text), kNetworkErrors);
+  return has_any(to_lower(text), kNetworkErrors);
 }
 
 // Returns up to `count` lines, the last one first.
@@ -122,7 +123,7 @@ std::string wrapped_errors_in(std::string_view last_words) {
 }
 
 bool admits_bug(const scenarios::StatedReason& reason) {
-  return has_any(scenarios::in_lower_case(reason.words), kBugMarks);
+  return has_any(to_lower(reason.words), kBugMarks);
 }
 
 std::string base_name(const std::string& path) {
@@ -158,7 +159,7 @@ std::string cause_suffix(std::string_view last_words) {
   if (!scenarios::stated_reason(last_words).empty()) return suffix;
   for (const std::string& line : last_lines_in(last_words, 4)) {
     const std::string more = scenarios::reason_suffix(line);
-    if (more != suffix && has_any(scenarios::in_lower_case(line), kErrorMarks))
+    if (more != suffix && has_any(to_lower(line), kErrorMarks))
       return suffix + more;
   }
   return suffix;
@@ -170,7 +171,7 @@ bool ends_with_network_error(std::string_view output) {
 }
 
 scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
-  using scenarios::in_lower_case, scenarios::Sign;
+  using scenarios::Sign;
   const scenarios::StatedReason reason = scenarios::reason_in(last_words);
   const bool is_uncaught = !reason.text.empty() || has_any(last_words, kUncaughtMarks);
   const std::string last_line = scenarios::last_line_of(last_words);
@@ -190,8 +191,8 @@ scenarios::Signs signs_in(std::string_view last_words, int exit_code) {
   read.note(Sign::uncaught, is_uncaught);
   read.note(Sign::admits_bug, admits_bug(reason) || is_by({SIGABRT, SIGILL, SIGTRAP}));
   read.note(Sign::memory_error,
-            has_any(in_lower_case(last_lines), kMemoryMarks) || is_by({SIGSEGV, SIGBUS, SIGFPE}));
-  read.note(Sign::blames_disk, has_any(in_lower_case(errors), kDiskMarks));
+            has_any(to_lower(last_lines), kMemoryMarks) || is_by({SIGSEGV, SIGBUS, SIGFPE}));
+  read.note(Sign::blames_disk, has_any(to_lower(errors), kDiskMarks));
   read.note(Sign::blames_network, is_network_exception(error));
   read.note(Sign::killed, is_by({SIGHUP, SIGINT, SIGQUIT, SIGKILL, SIGTERM}));
   return read.signs;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/secrets.h"
@@ -96,7 +97,7 @@ constexpr std::string_view kGoesOn[] = {"falling back", "fall back", "fallback",
 bool names_call(const std::string& line, const std::string& what) {
   const std::size_t end = what.find('(');
   if (end == std::string::npos) return false;
-  const std::string name = scenarios::in_lower_case(what.substr(0, end));
+  const std::string name = to_lower(what.substr(0, end));
   // These two fail for many reasons, and "socket" is an everyday word.
   if (name == "socket" || name == "fcntl") return false;
   const auto is_in_word = [&](std::size_t at) {
@@ -212,7 +213,7 @@ void UnsupportedCalls::on_call(const std::string& machine, const std::string& wh
 void UnsupportedCalls::on_failed_program(const std::string& machine, const std::string& last_line,
                                          sim::TrueTime now) {
   const std::string shown = scenarios::last_line_of(last_line);
-  const std::string line = scenarios::in_lower_case(shown);
+  const std::string line = to_lower(shown);
   const auto is_in_line = [&](std::string_view part) { return line.contains(part); };
   if (std::ranges::any_of(kGoesOn, is_in_line)) return;
   const std::vector<Call>& calls = calls_[machine];

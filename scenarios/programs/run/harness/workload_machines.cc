@@ -7,7 +7,7 @@
 #include <functional>
 #include <memory>
 
-#include "scenarios/base/printed_text.h"
+#include "core/base/text.h"
 #include "scenarios/programs/run/deployment/extension.h"
 #include "scenarios/programs/run/harness/test_commands.h"
 
@@ -30,7 +30,7 @@ bool is_known_as_server(const Host& host, const System& system) {
 
 bool has_name_of_workload(const Host& host) {
   constexpr std::string_view kWords[] = {"workload", "driver", "client", "tester", "loadgen"};
-  const std::string name = scenarios::in_lower_case(host.name);
+  const std::string name = to_lower(host.name);
   return std::ranges::any_of(kWords, [&](auto word) { return name.contains(word); });
 }
 
