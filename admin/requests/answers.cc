@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/http/utf8.h"
+#include "core/base/text.h"
 
 namespace keelson::admin {
 
@@ -35,7 +35,7 @@ api::HttpResponse json_answer(int status, std::string body) {
 }
 
 api::HttpResponse json_answer(int status, const json::object& body) {
-  return json_answer(status, api::to_valid_utf8(json::serialize(body)));
+  return json_answer(status, to_valid_utf8(json::serialize(body)));
 }
 
 api::HttpResponse no_content() {

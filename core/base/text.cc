@@ -101,6 +101,18 @@ bool is_utf8(std::string_view bytes) {
   return size_of_utf8(bytes) == bytes.size();
 }
 
+std::string to_valid_utf8(std::string text) {
+  if (is_utf8(text)) return text;
+  std::string valid;
+  for (std::string_view rest = text;; rest.remove_prefix(1)) {
+    const std::size_t size = size_of_utf8(rest);
+    valid += rest.substr(0, size);
+    rest.remove_prefix(size);
+    if (rest.empty()) return valid;
+    valid += "\xEF\xBF\xBD";
+  }
+}
+
 std::string to_lower(std::string_view text) {
   std::string lower(text);
   for (char& letter : lower) letter = to_lower_letter(letter);

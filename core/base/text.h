@@ -23,6 +23,10 @@ std::string_view without_signature(std::string_view text);
 // Overlong forms and surrogates are not UTF-8.
 bool is_utf8(std::string_view bytes);
 
+// Returns the text with U+FFFD in place of each byte that is not part of well-formed UTF-8. This
+// keeps JSON and XML readable when they quote a path, a client's bytes, or half a character.
+std::string to_valid_utf8(std::string text);
+
 // These two change only the letters of ASCII, whatever the locale is.
 constexpr char to_lower_letter(char letter) {
   return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter - 'A' + 'a') : letter;

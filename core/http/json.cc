@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
-#include "core/http/utf8.h"
+#include "core/base/text.h"
 
 namespace keelson::api {
 

@@ -9,7 +9,7 @@
 #include <pugixml.hpp>
 
 #include "core/base/check.h"
-#include "core/http/utf8.h"
+#include "core/base/text.h"
 
 namespace keelson::api {
 

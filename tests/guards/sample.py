@@ -11,7 +11,7 @@ NOT_OF_THE_NODE = re.compile(r"^aws_faults/")
 SYNTAX_FILE = re.compile(
     r"/wire/(?!conditions|checksum|crc_combine|body|page)|_parser|_lexer|_validation|lifecycle_checks|unused_features"
     r"|(expression|partiql|policy)_reader|policy_check|operand_rules|placeholders|reserved_words|request_limits"
-    r"|attribute_json|members\.cc|refusal\.cc|http/(date|json|utf8|xml)")
+    r"|attribute_json|members\.cc|refusal\.cc|http/(date|json|xml)")
 SERVICE_FILE = re.compile(r"^(access|aws|dynamodb|http|s3|sns|sqs)/")
 SYNTAX_FUNCTION = re.compile(r"\S+ (parse|validate|is_valid)")
 SYNTAX_ERROR = re.compile(r"\b(validation|invalid\w*|malformed|bad_\w+|broken_constraint|wrong\w*|not_supported"

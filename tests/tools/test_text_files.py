@@ -45,8 +45,8 @@ KINDS = {
     "report": Kind("keelson-sim accept run.json", "run.json", "REPORT", "Added 1 line"),
     "cause": Kind("keelson-sim show canary --seed 1 --cause cause.json --out page.html", "cause.json",
                   '[{"virtual_ns": 1, "probability": 1,\n"runs": 1, "note": "café"}]\n', "page.html"),
-    "shares": Kind("keelson-sim gate --scenario canary --seeds 1 --shrink 0 --shares shares", "shares",
-                   '{"café.toml":\n{"found": 1, "reached": 1}}\n', "canary", is_bytes=True),
+    "shares": Kind("keelson-sim gate --seeds 1 --shares shares -- true", "shares",
+                   '{"café.toml":\n{"found": 1, "reached": 1}}\n', "1 seed", is_bytes=True),
     "history in JSON": Kind("keelson-check history --model register --order", "history",
                             '{"event":"invoke","process":1,"op":"write","value":"café"}\n{"event":"ok","process":1}\n',
                             'write "café"'),
@@ -92,7 +92,7 @@ def admin_api():
 
 @pytest.fixture(name="report", scope="module")
 def report_of_a_failure(programs, tmp_path_factory):
-    text = run(programs / "keelson-sim", "run", "canary", "--seeds", "1", "--json", expect=1,
+    text = run(programs / "keelson-sim", "run", "--json", "--", "false", expect=1,
                cwd=tmp_path_factory.mktemp("report")).stdout
     return text.replace("{", '{\n"note": "café",', 1)
 

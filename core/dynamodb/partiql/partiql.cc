@@ -7,13 +7,13 @@
 #include <set>
 #include <utility>
 
+#include "core/base/text.h"
 #include "core/dynamodb/operations/transactions.h"
 #include "core/dynamodb/partiql/partiql_keys.h"
 #include "core/dynamodb/partiql/partiql_statement.h"
 #include "core/dynamodb/store/capacity.h"
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/http/json.h"
-#include "core/http/utf8.h"
 
 namespace keelson::api::dynamodb {
 

@@ -44,6 +44,10 @@ TEST(TextTest, TheAdviceForUtf16KeepsItsByteOrder) {
   }
 }
 
+TEST(TextTest, AStrayByteIsReplacedAndWhatFollowsItStays) {
+  EXPECT_EQ(to_valid_utf8("\"caf\xE9\" \xC3\xBC\xE2\x82"), "\"caf\uFFFD\" \u00FC\uFFFD\uFFFD");
+}
+
 TEST(TextTest, OnlyTheCapitalsOfAsciiAreLowered) {
   EXPECT_EQ(to_lower("@AZ[`az{\xC3\x9C\xDC"), "@az[`az{\xC3\x9C\xDC");
 }

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <boost/json.hpp>
-#include <boost/locale/encoding_utf.hpp>
 #include <iterator>
 #include <set>
 #include <string_view>
 
 #include "core/base/bytes.h"
+#include "core/base/text.h"
 #include "scenarios/base/controls.h"
 #include "scenarios/base/dealer.h"
 #include "scenarios/base/report.h"
@@ -299,8 +299,7 @@ constexpr JsonForm<Summary> kSummaryForm = JsonMembers::form_of<Summary, list_su
 std::string to_json(const Summary& summary) { return printable_json(kSummaryForm.write(summary)); }
 
 std::string printable_json(const json::value& value) {
-  const std::string text = json::serialize(value);
-  return boost::locale::conv::utf_to_utf<char>(text.data(), text.data() + text.size());
+  return to_valid_utf8(json::serialize(value));
 }
 
 Result<Summary> summary_from_json(const std::string& text) {

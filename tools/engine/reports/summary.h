@@ -118,7 +118,7 @@ std::string repeat_line(const Outcome& outcome);
 
 // The object that --json prints. docs/reference/formats.md lists its fields.
 std::string to_json(const Summary& summary);
-// Serializes without the bytes that are not UTF-8, which a path on the command line may have.
+// Serializes with U+FFFD for the bytes that are not UTF-8, which the command line may have.
 std::string printable_json(const boost::json::value& value);
 // Reads what to_json says of one scenario, but for what was vacuous. Errors: corrupt.
 Result<Summary> summary_from_json(const std::string& text);
