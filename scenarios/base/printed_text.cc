@@ -101,11 +101,6 @@ std::string last_line_of(std::string_view output) {
   return lines.empty() ? "" : std::string(lines.back());
 }
 
-std::string in_lower_case(std::string text) {
-  for (char& letter : text) {
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  }
-  return text;
 }
 
 }  // namespace keelson::scenarios

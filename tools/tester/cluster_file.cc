@@ -7,7 +7,6 @@
 #include <filesystem>
 
 #include "core/base/text.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/programs/readers/toml/cluster_keys.h"
 #include "scenarios/programs/readers/toml/toml_keys.h"
 #include "tools/common/files.h"
@@ -48,7 +47,7 @@ StormChoice choice_in(const programs::Keys& file) {
 }
 
 Error why_it_is_no_cluster_file(const std::string& path, const toml::parse_result& parsed) {
-  if (!parsed && scenarios::in_lower_case(path).ends_with(".toml")) {
+  if (!parsed && to_lower(path).ends_with(".toml")) {
     return bad_input(fmt::format("{}, line {}: {}", path, parsed.error().source().begin.line,
                                  parsed.error().description()));
   }
@@ -66,8 +65,7 @@ Result<std::optional<StormChoice>> read_cluster_file(const std::string& path) {
   const bool is_only_reader = this_program().read_scenario == nullptr;
   // A pipe is read only once.
   if (!is_only_reader && !std::filesystem::is_regular_file(path, ignored)) return other;
-  const Result<std::string> bytes = files::read(path);
-  const Result<std::string> text = bytes ? plain_text(*bytes) : bytes;
+  const Result<std::string> text = files::read_text(path);
   const toml::parse_result parsed = toml::parse(text ? *text : "");
   if (!parsed || !parsed.table().contains("cluster")) {
     if (!is_only_reader) return other;

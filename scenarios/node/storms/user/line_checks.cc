@@ -7,7 +7,6 @@
 
 #include "core/base/text.h"
 #include "scenarios/base/faults/fault_names.h"
-#include "scenarios/base/printed_text.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/user/user_client.h"
 
@@ -28,7 +27,7 @@ Result<programs::ScriptStep> step_for_cluster(const std::string& line,
                                               const std::vector<programs::ScriptStep>& earlier,
                                               const Cluster& cluster,
                                               const std::vector<std::string>& clients) {
-  TRY(programs::ScriptStep step, programs::parse_step(in_lower_case(line)));
+  TRY(programs::ScriptStep step, programs::parse_step(to_lower(line)));
   TRY(check_clients(step, earlier, clients));
   const std::optional<programs::ScriptStep> for_nodes = without_clients(step, earlier);
   if (!for_nodes) return step;
