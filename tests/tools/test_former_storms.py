@@ -23,7 +23,6 @@ def parts_in(trace):
     ("wrong_clocks keys", "wrong_clocks"),
     ("shard_moves sqs_fifo", "shard_moves"),
     ("member_changes placement admin", "member_changes"),
-    ("old_versions topics", "mixed_versions old_versions"),
     ("damaged_pages streams stored_rows", "damaged_pages damage"),
     ("restored_image copied_machine member_changes", "restored_image"),
     # A part stays out with the part that it brings.

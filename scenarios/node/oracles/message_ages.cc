@@ -4,7 +4,6 @@
 #include <iterator>
 #include <vector>
 
-#include "core/kv/command.h"
 #include "sim/machine.h"
 
 namespace keelson::scenarios {
@@ -22,13 +21,10 @@ std::int64_t true_date_ms(const sim::World& world) {
   return dates[dates.size() / 2];
 }
 
-void MessageAges::on_applied(const raft::Entry& entry, const sim::World& world) {
+void MessageAges::note_date(const sim::World& world) {
   const std::int64_t date_ms = true_date_ms(world);
   if (dates_ms_.empty() || date_ms > dates_ms_.rbegin()->second + kMsOfHour)
     dates_ms_[world.now()] = date_ms;
-  if (!may_log_run_ahead_ || entry.kind != raft::EntryKind::command) return;
-  if (const auto stamped = kv::decode_command(entry.data))
-    latest_stamp_ms_ = std::max(latest_stamp_ms_, ms_of(stamped->stamp.at));
 }
 
 bool MessageAges::may_have_expired(sim::TrueTime sent, std::int64_t today_ms) const {
@@ -36,7 +32,7 @@ bool MessageAges::may_have_expired(sim::TrueTime sent, std::int64_t today_ms) co
   const auto later = dates_ms_.upper_bound(sent);
   const std::int64_t sent_ms = (later == dates_ms_.begin() ? later : std::prev(later))->second;
   // Random faults move every clock by minutes.
-  return sent_ms + kDefaultRetentionMs <= std::max(today_ms, latest_stamp_ms_) + kMsOfHour;
+  return sent_ms + kDefaultRetentionMs <= today_ms + kMsOfHour;
 }
 
 }  // namespace keelson::scenarios

@@ -34,7 +34,7 @@ constexpr std::string_view kReleasedOrder[] = {
     "damaged_values", "damaged_pages", "damaged_disks", "last_copy", "foreign_directory",
     "bootstrap_again", "probe_bounds", "without_leader", "deleted_space", "full_disks",
     "liveness", "cross_group_cycle", "list_append", "late_messages", "s3_full", "s3_versions",
-    "split_bucket", "s3_upgrade", "dynamodb_item", "dynamodb_bank", "dynamodb_append",
+    "split_bucket", "dynamodb_item", "dynamodb_bank", "dynamodb_append",
     "dynamodb_index", "dynamodb_expiry", "streams", "sqs_standard", "sqs_fifo", "topics",
     "s3_events", "admin", "calm_requests", "calm_tours", "planned_operations", "lost_settings",
     "restored_cluster", "watched_cluster", "storm"};

@@ -78,10 +78,8 @@ Storm::Storm(RunContext& context, StormOptions options)
   add_observer(oracles_);
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     // A rolling upgrade that has come so far.
-    const bool is_old =
-        context_.choices.stream("storm/knobs").chance(200'000) && options_.has_old_nodes &&
-        (!options_.places_groups || options_.oldest_version >= raft::kVersionOfGrowth);
-    if (is_old) cluster_.set_protocol_version(number, options_.oldest_version);
+    if (context_.choices.stream("storm/knobs").chance(200'000) && options_.has_old_nodes)
+      cluster_.set_protocol_version(number, raft::kProtocolVersionMin);
   }
   add_object_clients();
   nemesis_ = std::make_unique<Nemesis>(context_.world, nemesis_targets(), draw_plan());
@@ -181,7 +179,7 @@ NemesisTargets Storm::nemesis_targets() {
     for (std::size_t each = node; each < cluster_.size(); each += cluster_.first_nodes()) {
       if (cluster_.machine(each + 1).is_running()) return;  // A sibling still runs its release.
     }
-    cluster_.set_protocol_version(node + 1, draw_version(context_.choices, options_, node));
+    cluster_.set_protocol_version(node + 1, draw_version(context_.choices, node));
   };
   targets.on_ended = [this](std::size_t node, sim::EndReason reason, const std::string& why) {
     return node_ended(node, reason, why);

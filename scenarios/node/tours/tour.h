@@ -18,7 +18,7 @@ enum class Service : std::uint8_t { s3, sts, dynamodb, streams, sqs, sqs_query, 
 // Says where the signature is, and how the body is wrapped.
 enum class Style : std::uint8_t { plain, anonymous, presigned, form, chunks, unsigned_chunks };
 
-enum class Need : std::uint8_t { keys, no_keys, admin, small_parts, upgraded, calm };
+enum class Need : std::uint8_t { keys, no_keys, admin, small_parts, calm };
 
 // The request is not yet encoded or signed.
 struct Request {

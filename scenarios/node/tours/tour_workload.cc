@@ -23,7 +23,7 @@ constexpr Duration kPollInterval = milliseconds(50);
 }  // namespace
 
 std::vector<const Tour*> tours_for(const TourOptions& options) {
-  std::set<Need> given = {Need::upgraded, options.root ? Need::keys : Need::no_keys};
+  std::set<Need> given = {options.root ? Need::keys : Need::no_keys};
   if (!options.admin_token.empty()) given.insert(Need::admin);
   if (options.has_small_parts) given.insert(Need::small_parts);
   if (options.is_calm) given.insert(Need::calm);
@@ -78,11 +78,9 @@ void TourWorkload::run_last_tour(Env& env, sim::Machine& machine) {
   end_ = world_.now() + std::chrono::seconds(2);
   while (!is_settling_) env.scheduler.sleep_for(kPollInterval);
 
-  // A node that is old or dead may keep the cluster from turning a new feature on.
   std::vector<const Tour*> fitting = tours_for(options_);
   std::erase_if(fitting, [](const Tour* each) {
-    return each->needs.contains(Need::upgraded) || each->needs.contains(Need::admin) ||
-           each->steps.size() > kLastTourStepsMax;
+    return each->needs.contains(Need::admin) || each->steps.size() > kLastTourStepsMax;
   });
   sim::ChoiceStream& chance = world_.choices().stream("tours/last");
   const Tour& tour = *fitting[chance.choose(fitting.size())];

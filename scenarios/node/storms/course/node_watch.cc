@@ -40,7 +40,6 @@ void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
   watched.young_until = watched.stalled + 2 * config.election_timeout;
   // The clock may thaw before the next look, which would then not know of it.
   if (cluster_.machine(number).clock().is_frozen()) watched.young_until = watched.stalled;
-  watched.highest_version = std::max(watched.highest_version, config.protocol_version_max);
   watched.reserve_bytes = config.disk_reserve_bytes;
   // A follower is silent after two heartbeats, and a connection ends after two election timeouts.
   // A leader needs as long to give up. The rest allows for slow clocks and for rare looks.
@@ -208,7 +207,7 @@ void NodeWatch::check_disk(std::size_t number, Node& node) {
                  : "takes writes, although its disk has long been full");
 }
 
-// Jobs use a new feature once all members speak its version. A drain asks who else is there.
+// A drain asks who else is there.
 void NodeWatch::check_peers(std::size_t number, Node& node) {
   const raft::RaftNode& raft = node.raft();
   const NodeId id = cluster_.id_of(number);
@@ -216,16 +215,6 @@ void NodeWatch::check_peers(std::size_t number, Node& node) {
   const auto is_other = [&](NodeId other) { return other != id && !unheard.contains(other); };
   for (const GroupId group : raft.groups()) {
     const raft::Configuration& members = raft.core(group).configuration();
-    for (const NodeId peer : members.nodes()) {
-      if (peer == id || cluster_.number_of(peer) > cluster_.size()) continue;
-      // Late messages can keep up the session of an earlier process, with its version.
-      const std::uint32_t version =
-          unheard.contains(peer) ? 0 : nodes_[cluster_.number_of(peer) - 1].highest_version;
-      if (!raft.all_members_speak(group, version + 1)) continue;
-      fail(number, "versions",
-           fmt::format("believes that all of {} speak version {}, but {} {}", to_string(group),
-                       version + 1, to_string(peer), version == 0 ? "is gone" : "does not"));
-    }
     if (members.is_voter(id) && members.voters_count() > 1 &&
         !has_quorum_among(members, is_other) && !raft.group_that_needs_this_node()) {
       fail(number, "needed",

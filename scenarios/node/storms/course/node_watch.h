@@ -52,7 +52,6 @@ class NodeWatch {
   };
   struct Watched {
     sim::TrueTime young_until;
-    std::uint32_t highest_version = 0;  // It covers all starts.
     // These come from the settings of the present process.
     std::uint64_t reserve_bytes = 0;
     Duration until_silent{};

@@ -160,16 +160,10 @@ void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, Nod
     take(&C::transaction_ttl, &C::timestamps_ahead, &C::balance_interval);
 }
 
-// A stored choice keeps its meaning when a release adds a version. 0 is this release, the next
-// choices count down from the protocol of 0.10.0, and the last ones count up from it.
-std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node) {
+// The choice 0 is this release, so that a stored run keeps its meaning in the next one.
+std::uint32_t draw_version(sim::Choices& choices, std::size_t node) {
   sim::ChoiceStream& chance = choices.stream(fmt::format("storm/version/n{}", node + 1));
-  const std::uint32_t versions = raft::kProtocolVersionMax - options.oldest_version + 1;
-  const auto choice = static_cast<std::uint32_t>(chance.choose(versions));
-  if (choice == 0) return raft::kProtocolVersionMax;
-  constexpr std::uint32_t kVersionOf010 = 11;
-  const std::uint32_t upwards = options.oldest_version + choice - 1;
-  return upwards < kVersionOf010 ? kVersionOf010 - choice : upwards;
+  return chance.choose(2) == 0 ? raft::kProtocolVersionMax : raft::kProtocolVersionMin;
 }
 
 FaultPlan draw_storm_plan(sim::Choices& choices, const StormOptions& options,

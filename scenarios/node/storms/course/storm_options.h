@@ -58,11 +58,10 @@ struct StormOptions {
   bool has_model = true;          // Otherwise the model does not see the replicas either.
   enum class Spread { drawn, none, placement, two_cores };
   Spread spread = Spread::drawn;
-  bool has_old_nodes = true;  // One node in five speaks only the oldest version.
+  bool has_old_nodes = true;  // One node in five speaks the previous release's protocol.
   bool keeps_writes = true;   // Otherwise an operator may give up acknowledged ones.
   // It takes the place of drawing a plan. The profile says which faults this cluster must survive.
   std::function<FaultPlan(std::size_t nodes, const FaultProfile& profile)> make_plan = {};
-  std::uint32_t oldest_version = raft::kProtocolVersionMin;  // No node speaks an older one.
   std::vector<sim::Machine*> clients = {};  // Faults cut these off, as they do the clients of S3.
   TransactionClients transaction_clients = {};  // The parts `cycle` and `appends` have these.
   // For a script that brings its own clients. Nothing is drawn, and no client of S3 objects works.
@@ -106,7 +105,7 @@ DrawnCluster draw_cluster(RunContext& context, StormOptions& options, kv::BatchH
 void redraw_settings(sim::ChoiceStream& chance, const StormOptions& options, NodeConfig& config);
 
 // Draws the version of the peer protocol with which the node at this position starts again.
-std::uint32_t draw_version(sim::Choices& choices, const StormOptions& options, std::size_t node);
+std::uint32_t draw_version(sim::Choices& choices, std::size_t node);
 
 FaultPlan draw_storm_plan(sim::Choices& choices, const StormOptions& options,
                           const NodeConfig& config, std::size_t nodes);

@@ -52,14 +52,6 @@ raft::Epoch latest_epoch(Node* node) {
 
 // --- the oracle ---
 
-void ReturnedMachines::on_starting(const sim::Machine&, const NodeConfig& config) {
-  if (config.protocol_version_max < raft::kVersionOfMarks) {
-    without_forks_.insert(config.node_id);
-  } else if (founders_logs_.empty()) {
-    without_forks_.erase(config.node_id);
-  }
-}
-
 void ReturnedMachines::on_applied(const sim::Machine& machine, GroupId group,
                                   const raft::Entry& entry) {
   if (!founders_logs_.empty() || !is_write_of_client(entry)) return;
@@ -94,11 +86,6 @@ void ReturnedMachines::check_has_nothing_more(NodeId id, GroupId group) {
   if (!lost_.contains(machine_of(id)) || write == last_writes_.end() || core == nullptr) return;
   const auto& [entry, directory] = write->second;
   if (directory != core->incarnation() || entry <= founders_logs_.at(group)) return;
-  // The manual promises nothing for such a release, or if one may have run the recovery.
-  const auto is_in_the_way = [&](NodeId old) {
-    return old == id || !lost_.contains(machine_of(old));
-  };
-  if (std::ranges::any_of(without_forks_, is_in_the_way)) return;
   s_.context().fail("recovery", "overwritten",
                     fmt::format("{} had applied a client's write as entry {} of {}, which the "
                                 "recovery lacks. It was overwritten, and no operator chose that",

@@ -35,7 +35,6 @@ class ReturnedMachines : public PartialObserver {
     Incarnation directory;
   };
 
-  void on_starting(const sim::Machine& machine, const NodeConfig& config) override;
   void on_applied(const sim::Machine& machine, GroupId group, const raft::Entry& entry) override;
   void on_appointed(const sim::Machine& machine, GroupId group,
                     const raft::Configuration& members) override;
@@ -51,7 +50,6 @@ class ReturnedMachines : public PartialObserver {
   ClusterScript& s_;
   std::set<NodeId> lost_;
   raft::Epoch epoch_;               // The latest that a node has begun.
-  std::set<NodeId> without_forks_;  // Their peer protocol has no room for them.
   std::map<std::pair<NodeId, GroupId>, Write> last_writes_;
   std::map<GroupId, recovery::TermEnd> founders_logs_;
 };

@@ -77,7 +77,6 @@ void add_slow_start(StormDraft& draft);
 // wrong_clocks.cc
 void add_wrong_clocks(StormDraft& draft);
 void add_passing_days(StormDraft& draft);
-void add_date_confirmations(StormDraft& draft);
 // Returns how many workloads of the run wait for dates.
 std::size_t count_calendars(const StormDraft& draft);
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "core/node/peer_versions.h"
 #include "scenarios/base/controls.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/test_events.h"
@@ -47,20 +46,6 @@ class ScriptEpisode : public DrawnEpisode {
   void (*const script_)(ClusterScript&);
 };
 
-// Returns the oldest peer protocol that has what the parts need, or nothing if any will do.
-std::optional<std::uint32_t> oldest_version_for(const StormDraft& draft) {
-  constexpr std::pair<Guarantee, std::uint32_t> kNewestFirst[] = {
-      {kToldMarks, raft::kVersionOfMarks},
-      {kNewVersions, raft::kVersionOfCachedRules},
-      {kLostValues, raft::kVersionOfLostValues},
-      {kAllFeatures, kVersionOfCheckedDeliveries}};
-  for (const auto& [guarantee, version] : kNewestFirst) {
-    if (!draft.needs(guarantee)) continue;
-    return draft.has("old_versions") ? version : std::max(version, raft::kVersionOfCachedRules);
-  }
-  return std::nullopt;
-}
-
 template <typename... Arguments>
 void append_call(std::function<void(Arguments...)>& calls, std::function<void(Arguments...)> next) {
   calls = [earlier = std::move(calls), next = std::move(next)](Arguments... arguments) {
@@ -87,10 +72,6 @@ StormDraft::StormDraft(RunContext& its_context, StormOptions base, const PartWis
     if (has_rules_of_0_10 && rules_of_0_10::needs_fault_budget(part->name)) spare_durable_data();
   }
   // Random faults and shapes must keep the guarantees, too.
-  if (const auto oldest = oldest_version_for(*this)) {
-    options.has_old_nodes = has("mixed_versions");
-    options.oldest_version = *oldest;
-  }
   if (needs(kFaultBudget)) spare_durable_data();
   if (options.shards) std::ranges::copy(shard_keys, std::back_inserter(options.shards->keys));
 }

@@ -7,7 +7,6 @@
 #include <set>
 
 #include "core/kv/spread.h"
-#include "core/raft/protocol_version.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/disk_spots.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
@@ -139,20 +138,9 @@ class FullDamage : public FullDisks {
       leave_room(node, percent + chance_.choose(50));
     }
     const std::uint64_t before = lives();
-    const auto takes_no_turn = [this](NodeId id) {
-      Node* const node = serving_node(id);
-      return node != nullptr && node->config().protocol_version_max < raft::kVersionOfTurns;
-    };
-    const bool may_go_at_once = std::ranges::any_of(place_.voters, takes_no_turn);
-    std::map<NodeId, std::uint64_t> starts;
-    for (const NodeId node : place_.voters) starts[node] = machine(node).incarnation();
     for (const NodeId node : place_.voters) scrub(node);
     sleep(8 * timeout_);
     if (lives() == before) reached("full disks: damaged nodes went on serving");
-    const auto has_ended = [&](NodeId node) {
-      return !machine(node).is_running() || machine(node).incarnation() != starts.at(node);
-    };
-    if (may_go_at_once && std::ranges::count_if(place_.voters, has_ended) > 1) enlarge_disks();
     achieve(kAnyNode, "a repair on full disks has stopped a cluster that was serving",
             [this](Node& node, Deadline end) {
               return node.coordinator().get({key_of(0)}, end) &&

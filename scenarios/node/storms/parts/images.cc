@@ -295,10 +295,9 @@ class RoutedNetwork : public Network {
   const Route route_;
 };
 
-// Peers that have lost their marks, or have none, cannot tell a copy from its original.
+// Peers that have lost their marks cannot tell a copy from its original.
 bool keeps_marks(const StormDraft& draft) {
-  return !draft.has("mixed_versions") && !draft.has("wiped_machine") &&
-         !draft.has("member_changes");
+  return !draft.has("wiped_machine") && !draft.has("member_changes");
 }
 
 // An operator rehearses a restore: a copy of one machine starts beside the cluster, and is

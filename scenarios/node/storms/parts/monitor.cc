@@ -41,9 +41,7 @@ struct Moment {
 
 class Monitor : public DrawnEpisode {
  public:
-  explicit Monitor(StormDraft& draft)
-      : DrawnEpisode(draft, "monitor"),
-        may_hide_clocks_(draft.has("mixed_versions") && !draft.needs(kToldMarks)) {}
+  explicit Monitor(StormDraft& draft) : DrawnEpisode(draft, "monitor") {}
 
   void before_faults() override {
     client_.start([this](Env& env) {
@@ -337,7 +335,7 @@ class Monitor : public DrawnEpisode {
     allow(storm_options().places_groups, {"placement"});
     allow(now() - sim::TrueTime() >= seconds(50), {"job"});
     allow(widest_clocks_ms_ > 50'000 || has_had("clock.step") || has("passing_days") || had_loss ||
-              had_damage || has("mixed_versions"),
+              had_damage,
           {"date"});
     allow(widest_clocks_ms_ > 400 || has_had("clock.step") || has_had("clock.freeze"), {"clock"});
     return codes;
@@ -358,12 +356,12 @@ class Monitor : public DrawnEpisode {
     if (std::ranges::any_of(seen.processes, is_down)) codes.insert({"unreachable", "placement"});
     if (std::ranges::any_of(seen.members, is_weak)) codes.insert({"redundancy", "placement"});
     if (span_of_clocks_ms(seen) > 400) codes.insert("clock");
-    // The right clocks surely outvote the wrong ones only if they are a majority, and are told.
+    // The right clocks surely outvote the wrong ones only if they are a majority.
     const auto is_machine = [](NodeId id) { return core_of(id) == 0; };
     const std::ptrdiff_t machines =
         std::ranges::count_if(seen.members.at(GroupId(0)).nodes(), is_machine);
-    const bool may_lack_majority = codes.contains("unreachable") || may_hide_clocks_ ||
-                                   machines < 3 || 2 * count_wrong_clocks(seen) >= machines;
+    const bool may_lack_majority =
+        codes.contains("unreachable") || machines < 3 || 2 * count_wrong_clocks(seen) >= machines;
     if (span_of_clocks_ms(seen) > 50'000 && may_lack_majority) codes.insert("date");
     if (has_damage()) codes.insert("damage");
     if (has("admin")) codes.insert("secrets");  // It gives each node other operators.
@@ -373,7 +371,6 @@ class Monitor : public DrawnEpisode {
     return codes;
   }
 
-  const bool may_hide_clocks_;
   const ClusterOracles& oracles_ = storm_.oracles();
   sim::TrueTime members_changed_;
   std::int64_t widest_clocks_ms_ = 0;

@@ -26,20 +26,16 @@ enum Guarantee : std::uint32_t {
   kNoPlanner = 1 << 2,     // Placement is off.
   kFixedMembers = 1 << 3,  // No operator adds or removes a member.
   kFixedShards = 1 << 4,   // No operator moves a shard.
-  kNewVersions = 1 << 5,   // No node is older than release 0.8.0.
-  kOpenServices = 1 << 6,  // A request succeeds without a key of the workload's own.
-  kAllFeatures = 1 << 7,   // No node is older than release 0.5.0, so no setting is refused.
-  kTrueDate = 1 << 8,      // Most wall clocks are wrong by minutes at most.
-  kRunningClocks = 1 << 9,
-  kLargeChunks = 1 << 10,     // An object of some kilobytes is one value.
-  kLostValues = 1 << 11,      // No node is older than release 0.7.0, which can give up a value.
-  kFaultBudget = 1 << 12,     // No part has used up the damage that a group survives.
-  kReadableValues = 1 << 13,  // Every row has a good copy.
-  kOneEpoch = 1 << 14,        // No recovery begins a new log while workloads run.
-  kKeptWrites = 1 << 15,      // No operator gives up an acknowledged write.
-  kToldMarks = 1 << 16,       // No node is older than 0.9.0, so all tell their clocks and marks.
-  kNewestVersion = 1 << 17,   // All nodes are of this release.
-  kKeptMajority = 1 << 18,    // No group loses most of its machines for good.
+  kOpenServices = 1 << 5,  // A request succeeds without a key of the workload's own.
+  kTrueDate = 1 << 6,      // Most wall clocks are wrong by minutes at most.
+  kRunningClocks = 1 << 7,
+  kLargeChunks = 1 << 8,     // An object of some kilobytes is one value.
+  kFaultBudget = 1 << 9,     // No part has used up the damage that a group survives.
+  kReadableValues = 1 << 10,  // Every row has a good copy.
+  kOneEpoch = 1 << 11,        // No recovery begins a new log while workloads run.
+  kKeptWrites = 1 << 12,      // No operator gives up an acknowledged write.
+  kNewestVersion = 1 << 13,   // All nodes are of this release.
+  kKeptMajority = 1 << 14,    // No group loses most of its machines for good.
 };
 
 // This says how likely a part is. With kAlways, the part is required.

@@ -51,9 +51,7 @@ void add_shared_port(StormDraft& draft) {
 
 void add_mixed_versions(StormDraft& draft) {
   draft.options.has_old_nodes = true;
-  if (!draft.needs(kToldMarks)) add_date_confirmations(draft);
-  // A node that goes back could not apply the moves that are already in its log.
-  draft.options.versions_change = !draft.has("shard_moves");
+  draft.options.versions_change = true;
 }
 
 // An upload must end within the collector's grace, and those of slow clients take 3 s.
@@ -184,15 +182,13 @@ std::unique_ptr<Clients> make_calendar_clients(StormDraft& draft, const Argument
   const auto has_few_voters = [](const StormPart* part) { return part->weakens & kThreeVoters; };
   if (std::ranges::any_of(draft.parts, has_few_voters)) clients->calendar().keep_clocks_right();
   if (draft.has("wrong_clocks")) clients->calendar().expect_wrong_clocks();
-  // A recovery by an earlier release begins with one voter.
   if (draft.has("recovery") || draft.has("partial_restore") ||
-      (draft.has("damage") && draft.has("mixed_versions")) ||
       std::ranges::any_of(draft.parts, has_few_voters))
     clients->calendar().expect_only_voter();
   return clients;
 }
 
-void report_clocks_often(StormDraft& draft) {
+void collect_often(StormDraft& draft) {
   draft.configure([](NodeConfig& config) {
     config.s3_collect_interval = std::min<Duration>(config.s3_collect_interval, milliseconds(300));
   });
@@ -223,10 +219,9 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
 // Returns null unless days pass.
 std::shared_ptr<const MessageAges> follow_message_ages(StormDraft& draft) {
   if (!draft.has("passing_days")) return nullptr;
-  const bool may_lack_clocks = draft.has("mixed_versions") && !draft.needs(kToldMarks);
-  auto ages = std::make_shared<MessageAges>(may_lack_clocks && count_calendars(draft) > 0);
-  draft.follow_logs([&draft, ages](GroupId, const raft::Entry& entry) {
-    ages->on_applied(entry, draft.context.world);
+  auto ages = std::make_shared<MessageAges>();
+  draft.follow_logs([&draft, ages](GroupId, const raft::Entry&) {
+    ages->note_date(draft.context.world);
   });
   return ages;
 }
@@ -315,21 +310,21 @@ void add_s3_versions(StormDraft& draft) {
 }
 
 void add_s3_locks(StormDraft& draft) {
-  report_clocks_often(draft);
+  collect_often(draft);
   draft.add_workload(of_bucket("not all locks were read"), [&draft](Storm&) {
     return make_calendar_clients<S3LocksWorkload>(draft, lets_days_pass(draft));
   });
 }
 
 void add_s3_expiry(StormDraft& draft) {
-  report_clocks_often(draft);
+  collect_often(draft);
   draft.add_workload(of_bucket("what was due did not go"), [&draft](Storm& storm) {
     return make_calendar_clients<S3ExpiryWorkload>(draft, storm.holds(), lets_days_pass(draft));
   });
 }
 
 void add_s3_permissions(StormDraft& draft) {
-  report_clocks_often(draft);
+  collect_often(draft);
   prefer_to_split_bucket(draft, "shared");
   if (!draft.has("keys")) add_keys(draft);
   // The workload notices the long stops of a clock that episodes cause, but not the short ones.
@@ -428,9 +423,7 @@ void add_topic_jobs(StormDraft& draft) {
 // --- the table ---
 
 // No workload needs kKeptWrites: it ends before a loss, or knows what was given up.
-constexpr std::uint32_t kJobs = kOpenServices | kAllFeatures;
-// A run has one loss of machines.
-constexpr std::uint32_t kBeforeLoss = kKeptMajority | kAllFeatures;
+// A run has one loss of machines, so the parts that weaken kKeptMajority also need it.
 constexpr std::uint32_t kLoss = kFaultBudget | kKeptWrites | kKeptMajority;
 
 std::vector<Odds> with_jobs(std::vector<Odds> odds) {
@@ -457,11 +450,11 @@ std::vector<StormPart> episode_rows() {
     // name, meaning, function, runs in 1,000, needs, weakens, brings
     // Only a majority can outvote a row.
     upheaval(1, {"wrong_row", "One replica has a wrong row under right checksums",
-     add_wrong_row, 15, kAllFeatures | kThreeVoters}),
+     add_wrong_row, 15, kThreeVoters}),
     {"tight_disk", "The disk of that wrong row has no room for two states",
      nullptr, 10, 0, 0, {{"wrong_row"}}},
     upheaval(1, {"fresh_damage", "A new value is damaged on every disk, and is good only in memory",
-     add_fresh_damage, 15, kLostValues, 0, {{"one_voter", 400}}}),
+     add_fresh_damage, 15, 0, 0, {{"one_voter", 400}}}),
     upheaval(6, {"damaged_values", "Stored values are damaged, on any number of disks",
      nullptr, 50, 0, 0, {{"damage"}, {"damaged_pages", 200}}}),
     upheaval(6, {"damaged_pages", "Pages of the state are damaged, on any number of disks",
@@ -473,17 +466,16 @@ std::vector<StormPart> episode_rows() {
     upheaval(1, {"passing_errors", "Disks give errors that pass", nullptr, 20, 0, 0, {{"damage"}}}),
     // It spends all that a group can lose.
     {"damage", "Disks are damaged at any moment, in the ways that other parts choose",
-     add_damage, 0, kJobs | kLostValues, kFaultBudget | kReadableValues,
+     add_damage, 0, kOpenServices, kFaultBudget | kReadableValues,
      {{"one_voter", 150}}},
     // With fewer voters, the machine is no minority.
     upheaval(1, {"wiped_machine", "A machine returns with an empty disk",
      add_wiped_machine, 30, kThreeVoters, 0, {{"file_errors", 500}}}),
     upheaval(1, {"joining_machine", "A new machine joins",
-     add_joining_machine, 30, kAllFeatures, 0, {{"file_errors", 500}}}),
-    // An earlier release takes a file with two secrets for one secret.
-    {"new_peer_secret", "The peers' secret is replaced", add_new_peer_secret, 30, kNewVersions},
+     add_joining_machine, 30, 0, 0, {{"file_errors", 500}}}),
+    {"new_peer_secret", "The peers' secret is replaced", add_new_peer_secret, 30},
     {"lost_keys", "A machine starts without its credentials",
-     add_lost_keys, 30, kAllFeatures, 0, {{"keys"}}},
+     add_lost_keys, 30, 0, 0, {{"keys"}}},
     {"replaced_leader", "The leader is replaced without knowing it, and is probed",
      add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
@@ -500,28 +492,27 @@ std::vector<StormPart> episode_rows() {
      add_crowds, 60, kOpenServices, 0, {{"file_errors", 500}}}),
     {"full_listener", "Idle clients use up the connections of a listener", add_full_listener, 30},
     upheaval(12, {"recovery", "Machines are lost for good, and the operator forces a recovery",
-     add_disaster, 55, kBeforeLoss | kThreeVoters, kLoss,
+     add_disaster, 55, kKeptMajority | kThreeVoters, kLoss,
      with_jobs({{"placement", 500}, {"three_groups", 700}})}),
     upheaval(6, {"restore", "Machines are lost for good, and the operator restores a backup",
-     add_disaster, 10, kBeforeLoss, kLoss, with_jobs({})}),
+     add_disaster, 10, kKeptMajority, kLoss, with_jobs({})}),
     upheaval(6, {"partial_restore",
      "Machines are lost for good, and the operator restores a partial backup",
-     add_disaster, 10, kBeforeLoss | kThreeVoters, kLoss, with_jobs({{"placement"}})}),
+     add_disaster, 10, kKeptMajority | kThreeVoters, kLoss, with_jobs({{"placement"}})}),
     // It counts as a lost disk. Only peers that tell marks notice it, if they have been members.
     upheaval(1, {"restored_image", "A machine starts from an old image of its disks",
-     add_restored_image, 120, kThreeVoters | kFixedMembers | kToldMarks, kFaultBudget,
+     add_restored_image, 120, kThreeVoters | kFixedMembers, kFaultBudget,
      {{"file_errors", 400}}}),
     upheaval(6, {"cluster_images",
      "All machines start from images that were taken one after the other",
-     add_cluster_images, 30, kToldMarks, kFaultBudget | kOneEpoch,
+     add_cluster_images, 30, 0, kFaultBudget | kOneEpoch,
      {{"placement", 200}, {"two_voters", 200}}}),
     // A copy whose files are damaged may not know that its addresses have changed.
     upheaval(1, {"copied_machine",
      "A copy of a machine starts beside the cluster, and is recovered",
      add_copied_machine, 60, kFaultBudget, 0, {{"two_cores", 150}}}),
-    // Earlier releases hide their clocks.
     upheaval(6, {"wrong_clocks", "The clocks of a minority step by hours or years",
-     add_wrong_clocks, 120, kThreeVoters | kToldMarks, 0,
+     add_wrong_clocks, 120, kThreeVoters, 0,
      {{"dynamodb_expiry", 300}, {"sqs_standard", 200}, {"sqs_fifo", 150}}}),
     // It unpins the groups, and the planner then undoes the changes of members.
     upheaval(1, {"growth_orders",
@@ -542,9 +533,9 @@ std::vector<StormPart> shape_rows() {
      add_shard_moves, 200, 0, kFixedShards, {{"three_groups", 800}, {"bulk", 100}}},
     // A cluster has one shape.
     upheaval(6, {"placement", "A planner places the groups on five machines",
-     add_spread<placement>, 50, kUsualShape | kAllFeatures, kUsualShape | kNoPlanner}),
+     add_spread<placement>, 50, kUsualShape, kUsualShape | kNoPlanner}),
     upheaval(6, {"two_cores", "Three machines run two nodes each, with a planner",
-     add_spread<two_cores>, 40, kUsualShape | kAllFeatures, kUsualShape | kNoPlanner}),
+     add_spread<two_cores>, 40, kUsualShape, kUsualShape | kNoPlanner}),
     {"one_voter", "The cluster has one voter",
      add_voters<1>, 80, kUsualShape, kUsualShape | kThreeVoters},
     {"two_voters", "The cluster has two voters",
@@ -555,11 +546,8 @@ std::vector<StormPart> shape_rows() {
     {"three_groups", "The cluster has three Raft groups", add_groups<3>, 0},
     {"many_groups", "The cluster has six Raft groups", add_groups<6>, 30},
     {"shared_port", "Clients use and probe the one port of --listen", add_shared_port, 200},
-    {"mixed_versions", "Some nodes speak older peer protocols",
+    {"mixed_versions", "Some nodes speak the peer protocol of the previous release",
      add_mixed_versions, 40, 0, kNewestVersion},
-    // They go back as far as the features of the other parts allow.
-    upheaval(6, {"old_versions", "Some nodes speak a peer protocol from before 0.8.0",
-     nullptr, 90, 0, kNewVersions | kToldMarks, {{"mixed_versions"}}}),
     {"failed_batches", "The store fails some batches, before or after they take effect",
      add_failed_batches, 100},
     {"lost_answers", "Faults are aimed at forwarded writes and their answers",
@@ -586,21 +574,21 @@ std::vector<StormPart> workload_rows() {
     workload({"tours", "Clients follow scripts through the operations of all services",
      add_tours, 80, kOpenServices, 0, {{"keys", 500}, {"small_chunks", 500}}}),
     workload({"requests", "Clients draw requests to all services, and a model checks the answers",
-     add_requests, 150, kJobs, 0, {{"keys", 600}, {"small_chunks", 500}}}),
+     add_requests, 150, kOpenServices, 0, {{"keys", 600}, {"small_chunks", 500}}}),
     {"keys", "The cluster has a root key, with which clients sign", add_keys, 200, kOpenServices},
     workload({"s3_permissions", "Clients test the permissions of S3",
-     add_s3_permissions, 30, kAllFeatures, 0, days}),
-    workload({"s3_locks", "Clients test the object locks of S3", add_s3_locks, 30, kJobs, 0, days}),
+     add_s3_permissions, 30, 0, 0, days}),
+    workload({"s3_locks", "Clients test the object locks of S3", add_s3_locks, 30, kOpenServices, 0, days}),
     workload({"s3_expiry", "Clients test the expiry of S3 objects",
-     add_s3_expiry, 30, kJobs, 0, days}),
+     add_s3_expiry, 30, kOpenServices, 0, days}),
     workload({"streams", "Clients test the streams of DynamoDB",
-     add_streams, 30, kJobs, 0, {{"passing_days", 800}}}),
+     add_streams, 30, kOpenServices, 0, {{"passing_days", 800}}}),
     upheaval(6, {"passing_days", "All clocks leap by days", add_passing_days, 0, 0, kTrueDate}),
     workload({"s3_versions", "Clients test the versions of S3 objects",
-     add_s3_versions, 50, kJobs, 0, chunks}),
+     add_s3_versions, 50, kOpenServices, 0, chunks}),
     workload({"s3_full", "Clients test many operations of S3 on objects of several chunks",
      add_s3_full, 60, kOpenServices, 0, chunks}),
-    workload({"s3_events", "Clients test the event notifications of S3", add_s3_events, 50, kJobs}),
+    workload({"s3_events", "Clients test the event notifications of S3", add_s3_events, 50, kOpenServices}),
     workload({"cycle", "Transactions of the store must keep a cycle of keys whole",
      add_transactions<CycleWorkload, CycleOptions>, 50}),
     workload({"appends", "Transactions of the store append to lists",
@@ -623,7 +611,7 @@ std::vector<StormPart> workload_rows() {
      add_queue_clients<SqsKind::standard>, 50, kOpenServices}),
     workload({"sqs_fifo", "Clients test a FIFO queue of SQS",
      add_queue_clients<SqsKind::fifo>, 50, kOpenServices}),
-    workload({"topics", "Clients test the topics of SNS", add_topics, 40, kJobs}),
+    workload({"topics", "Clients test the topics of SNS", add_topics, 40, kOpenServices}),
     workload({"admin", "Clients test the admin API", add_admin, 40}),
   };
 }
@@ -632,35 +620,35 @@ std::vector<StormPart> job_and_final_rows() {
   const std::vector<Odds> jobs = {{"small_chunks", 700}, {"stored_rows", 800}};
   return {
     workload({"object_jobs", "Clients start background jobs on objects",
-     add_object_jobs, 40, kJobs, 0, jobs}),
+     add_object_jobs, 40, kOpenServices, 0, jobs}),
     workload({"expiry_jobs", "Clients start background jobs of expiry",
-     std::bind_front(add_routine, expiry_routine, "s3"), 30, kJobs, 0, jobs}),
+     std::bind_front(add_routine, expiry_routine, "s3"), 30, kOpenServices, 0, jobs}),
     workload({"item_jobs", "Clients start background jobs on items",
-     std::bind_front(add_routine, item_routine, "dynamodb"), 40, kJobs, 0, jobs}),
+     std::bind_front(add_routine, item_routine, "dynamodb"), 40, kOpenServices, 0, jobs}),
     workload({"table_jobs", "Clients start background jobs on tables",
-     std::bind_front(add_routine, table_routine, "dynamodb"), 30, kJobs, 0, jobs}),
+     std::bind_front(add_routine, table_routine, "dynamodb"), 30, kOpenServices, 0, jobs}),
     workload({"topic_jobs", "Clients start background jobs on topics",
-     add_topic_jobs, 30, kJobs, 0, jobs}),
+     add_topic_jobs, 30, kOpenServices, 0, jobs}),
     workload({"redrive_jobs", "Clients start background jobs that redrive messages",
-     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kJobs, 0, jobs}),
+     std::bind_front(add_routine, redrive_routine, "sqs"), 30, kOpenServices, 0, jobs}),
     {"small_chunks", "Objects lie in chunks of 64 bytes", add_small_chunks, 50, 0, kLargeChunks},
     {"stored_rows", "At the end, the disks must show that every background job has finished",
-     add_stored_rows, 200, kAllFeatures},
+     add_stored_rows, 200},
     upheaval(3, {"slow_start",
      "At the end, all machines are off for days, and one starts with a wrong clock",
-     add_slow_start, 30, kThreeVoters | kToldMarks | kJobs}),
+     add_slow_start, 30, kThreeVoters | kOpenServices}),
     upheaval(6, {"full_damage",
      "At the end, every voter has a bad page, and little room for a recovery",
-     add_full_damage, 40, kThreeVoters | kLostValues, kOneEpoch}),
+     add_full_damage, 40, kThreeVoters, kOneEpoch}),
     upheaval(6, {"full_images",
      "At the end, nearly full disks start from images, and one is lost or damaged",
-     add_full_images, 40, kThreeVoters | kToldMarks, kKeptWrites}),
+     add_full_images, 40, kThreeVoters, kKeptWrites}),
     // Each leaves no cluster, so it comes last.
     upheaval(1, {"lost_logs",
      "At the end, all machines lose the logs that have the latest overwrites",
-     add_lost_logs, 30, kOpenServices | kLostValues, kKeptWrites}),
+     add_lost_logs, 30, kOpenServices, kKeptWrites}),
     upheaval(1, {"ruin", "At the end, the power fails in a checkpoint, and last copies are damaged",
-     add_ruin, 40, kOpenServices | kLostValues, kKeptWrites}),
+     add_ruin, 40, kOpenServices, kKeptWrites}),
   };
 }
 // clang-format on

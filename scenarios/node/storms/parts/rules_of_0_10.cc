@@ -26,11 +26,6 @@ constexpr PartsApart kExclusions[] = {
      "wrong_row fresh_damage joining_machine recovery restore partial_restore restored_image "
      "cluster_images wrong_clocks s3_permissions s3_locks s3_expiry admin"},
     {"shard_moves", "wrong_row fresh_damage sqs_standard sqs_fifo"},
-    {"old_versions",
-     "wrong_row fresh_damage damage joining_machine new_peer_secret lost_keys recovery restore "
-     "partial_restore placement two_cores requests s3_permissions s3_locks s3_expiry streams "
-     "s3_versions s3_events topics object_jobs expiry_jobs item_jobs table_jobs topic_jobs "
-     "redrive_jobs stored_rows"},
     {"tours admin", "fresh_damage"},
     {"passing_days",
      "damage wrong_clocks tours requests keys s3_versions s3_full s3_events dynamodb_item "

@@ -27,10 +27,7 @@ class StoredRowsCheck : public DrawnEpisode {
   void at_rest() override {
     storm_.probes().stop();
     stored_.forgotten_before = latest_;
-    // A wrong clock beside an earlier release may have taken the log far ahead.
-    const std::int64_t ahead_ms = kv::ms_of(latest_) - client_.clock().wall_ms();
-    const std::int64_t leap_ms = 1'800'000 + (ahead_ms > kFarOffMs ? ahead_ms : 0);
-    for (const auto& machine : context_.world.machines()) machine->clock().step_wall(leap_ms);
+    for (const auto& machine : context_.world.machines()) machine->clock().step_wall(1'800'000);
     // Queues are swept once a minute. Small pages take longer, so the time counts from the last
     // removal of a row.
     sim::TrueTime limit;

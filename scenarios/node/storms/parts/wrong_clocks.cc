@@ -4,10 +4,8 @@
 #include <algorithm>
 #include <map>
 
-#include "core/date/dates.h"
 #include "core/kv/command.h"
 #include "scenarios/base/faults/calendar.h"
-#include "scenarios/node/oracles/message_ages.h"
 #include "scenarios/node/storms/parts/adders.h"
 
 namespace keelson::scenarios {
@@ -81,10 +79,6 @@ class PassingDays : public Episode {
 
   // A calendar has set the clocks to noon, but not those of the clients that were added after it.
   void before_faults() override {
-    // Nodes before 0.9.0 do not tell their clocks. If one of them stands in for a dead node, the
-    // third cannot tell a leap of all clocks from an error of its own.
-    if (draft_.has("mixed_versions") && !draft_.needs(kToldMarks))
-      draft_.made_storm->keep_all_nodes();
     const std::int64_t noon = world_.machine("n1").clock().wall_ms();
     for (const auto& machine : world_.machines()) {
       const std::int64_t error = machine->clock().wall_ms() - noon;
@@ -110,37 +104,7 @@ class PassingDays : public Episode {
   sim::World& world_ = draft_.context.world;
 };
 
-// Beside peers that do not tell their clocks, a node holds each leap back. An operator confirms it,
-// unless that clock is wrong by more than random faults make it.
-class DateConfirmations : public Episode {
- public:
-  explicit DateConfirmations(StormDraft& draft) : draft_(draft) {}
-
-  void before_faults() override { confirm_often(); }
-
- private:
-  void confirm_often() {
-    Cluster& cluster = draft_.storm().cluster();
-    for (std::size_t number = 1; number <= cluster.size(); ++number) {
-      Node* const node = cluster.node(number);
-      if (node == nullptr) continue;
-      const std::int64_t date_ms = date::to_show(node->clock());
-      const bool is_held = date::for_log(node->clock()) + date::kLeapMs < date_ms;
-      if (is_held && std::abs(date_ms - true_date_ms(world_)) < 3'600'000)
-        (void)node->majority_clock().confirm(date_ms);
-    }
-    world_.at(world_.now() + std::chrono::milliseconds(300), [this] { confirm_often(); });
-  }
-
-  StormDraft& draft_;
-  sim::World& world_ = draft_.context.world;
-};
-
 }  // namespace
-
-void add_date_confirmations(StormDraft& draft) {
-  draft.add_episode<DateConfirmations>();
-}
 
 void add_wrong_clocks(StormDraft& draft) {
   draft.add_episode<WrongClocks>();

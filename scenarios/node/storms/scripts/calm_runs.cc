@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <set>
 
-#include "core/date/majority_time.h"
 #include "core/recovery/recovery.h"
 #include "core/recovery/repairs.h"
 #include "scenarios/node/cluster/drawn_knobs.h"
@@ -141,11 +140,7 @@ class CalmRequests {
 
   void obey_hold(kv::BatchHook& hook) {
     hook = [this, next = hook](Scheduler& scheduler, kv::Batch batch, const auto& execute) {
-      // Other requests may wait for the nodes to agree on the time.
-      const bool tells_time = std::ranges::any_of(batch.mutations, [](const kv::Mutation& each) {
-        return each.key == access::MajorityTime::key() || each.key.ends_with("s3/clock-2");
-      });
-      for (; hold_.write && !tells_time; scheduler.sleep_for(5ms)) hold_.has_batch = true;
+      for (; hold_.write; scheduler.sleep_for(5ms)) hold_.has_batch = true;
       return next(scheduler, std::move(batch), execute);
     };
   }

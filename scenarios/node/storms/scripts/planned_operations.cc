@@ -62,7 +62,7 @@ class Runbooks {
     });
     s_.end_supervision();  // Only the operator starts a node.
     for (const NodeId node : s_.nodes()) {
-      if (one_in(4)) s_.set_protocol_version(node, raft::kProtocolVersionMax - 1);
+      if (one_in(4)) s_.set_protocol_version(node, raft::kProtocolVersionMin);
     }
     s_.start();
     s_.kill(kSpare);
