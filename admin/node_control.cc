@@ -58,6 +58,7 @@ NodeStatus NodeControl::node_status() const {
   }
   if (disk_size_) status.disk_size = disk_size_();
   status.foreign_peers = node_.foreign_peers();
+  status.peers_of_other_releases = node_.peers_of_other_releases();
   status.known_peers = node_.recovery().epochs().connected_peers();
   for (const auto& [id, address] : node_.config().peers) {
     if (id != node_.config().node_id && std::ranges::count(status.known_peers, id) == 0) {

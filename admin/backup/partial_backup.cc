@@ -91,7 +91,7 @@ Result<Source> open_backup_without_lost_groups(const BackupGround& ground, bool 
     const bool may_be_connecting = ground.env.clock.now() < patient_until;
     const recovery::Survey survey = ground.recovery.survey(deadline);
     const auto is_lost = [&survey](GroupId group) { return survey.is_lost(group); };
-    // A node of an earlier release does not report, and may be the vote that seems to be missing.
+    // A node that runs but does not report may be the vote that seems to be missing.
     if (!survey.unable().empty() || std::ranges::none_of(survey.groups(), is_lost)) return Source();
     if (may_be_connecting && !survey.silent_for(survey.groups()).empty()) {
       ground.env.scheduler.sleep_for(kPause);

@@ -102,6 +102,7 @@ struct NodeStatus {
   std::set<GroupId> kept_groups = {};
   // See core/date/doubts.h. Only the default group's leader has one.
   std::string date_problem = {};
+  std::map<NodeId, std::string> peers_of_other_releases = {};  // See core/transport/transport.h.
 };
 
 class ClusterView {

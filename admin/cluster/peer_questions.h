@@ -59,7 +59,7 @@ class PeerQuestions {
 
   struct Reply {
     bool is_there = false;            // The node has said something.
-    std::optional<std::string> body;  // Nothing if it refused: an older one knows no questions.
+    std::optional<std::string> body;  // Nothing if it refused: a starting one knows no questions.
     Duration took{};
   };
   // Asks each of the nodes, none of which is this one, and waits for all until the deadline.

@@ -157,7 +157,7 @@ void Overview::ask(const std::vector<NodeId>& nodes, const std::string& about, c
     auto& known = reports[node];
     if (!reply.is_there) continue;
     known = reply.body ? NodeReport::decode(*reply.body) : std::nullopt;
-    // An older node knows no questions: it is there, and that is all there is to say.
+    // A node that is starting knows no questions: it is there, and that is all there is to say.
     if (!known) known = NodeReport{.id = node, .wall_ms = asked_ms};
     // The node read its clock between the question and its own reply, however late others were.
     const std::int64_t ahead = known->wall_ms - (asked_ms + in_ms(reply.took));

@@ -17,6 +17,7 @@
 //   superseded    the asked node does not serve, because this node was recovered without it
 //   removed       the asked node belongs to no group, so it does not know the present members
 //   address       the asked node does not use the address that it has for this absent node
+//   release       the asked node refuses this running node, whose release is too old or too new
 //   no_leader     the group cannot be read or written: a majority of its voters does not answer or
 //                 has lost its data or awaits the snapshot of a recovery, or nobody has led it for
 //                 10 s (an election is no alarm)
@@ -60,7 +61,7 @@ struct NodeReport {
     bool is_leader = false;
     raft::LogIndex commit_index = {};
     raft::LogIndex applied_index = {};
-    std::vector<NodeId> voters = {};   // Empty: an earlier release, which does not tell.
+    std::vector<NodeId> voters = {};   // Empty: the node does not know them.
     bool is_joint = false;             // A change of members is under way.
     bool awaits_admission = false;     // The node has no vote since its disk was rolled back.
     std::uint64_t snapshot_bytes = 0;  // As in GroupStatus.

@@ -109,7 +109,7 @@ void judge_damage(const NodeReport& node, std::vector<Reason>& reasons) {
       {.code = "damage",
        .text =
            fmt::format("{} has damaged data, and finds no good copy of: {}. "
-                       "Start the nodes that are down, and upgrade older ones. If that does not "
+                       "Start the nodes that are down. If that does not "
                        "help, write it again or delete it. Scans, streams and FIFO groups stop at "
                        "it unless `keelsonctl recover --accept-lost-values` was run. "
                        "`keelsonctl recover --repair` rebuilds an index.",
@@ -156,7 +156,7 @@ std::string why_no_node_can_be_lost(const GroupStatus& group, const std::set<Nod
   return fmt::format("only {} of its nodes vote, and three are needed", voters.size());
 }
 
-// True if the node has lost its disk, or has yet to get the group. Old releases tell no groups.
+// True if the node has lost its disk, or has yet to get the group. A starting node tells none.
 bool lacks_replica(const NodeReport& report, GroupId group) {
   const auto said = report.groups.find(group);
   if (said == report.groups.end()) return !report.groups.empty();
@@ -266,9 +266,14 @@ void judge_rollback(const NodeReport& node, std::vector<Reason>& reasons) {
        .node = node.id});
 }
 
-// Nothing has stopped if all missing voters run, and only wait to be admitted again.
-std::string advice_without_majority(const std::vector<NodeId>& missing,
-                                    const NodeReports& reports) {
+// A refused node runs, and may serve with others. A recovery would start a second cluster beside it.
+// Nothing has stopped either if all missing voters run, and only wait to be admitted again.
+std::string advice_without_majority(const std::vector<NodeId>& missing, const NodeReports& reports,
+                                    const NodeStatus& own) {
+  for (const auto& [node, refusal] : own.peers_of_other_releases) {
+    if (!reports.contains(node) || reports.at(node)) continue;
+    return refusal + ". Its data is not lost, so do not recover: bring the releases together.";
+  }
   const auto was_rolled_back = [&](NodeId node) {
     return reports.at(node) && reports.at(node)->rolled_back_ms;
   };
@@ -351,6 +356,18 @@ void judge_absent(NodeId self, const NodeStatus& own, const NodeReports& reports
     reasons.push_back({.code = "superseded",
                        .text = advice_on_successor(self, node, !own.kept_groups.empty()),
                        .node = node});
+  }
+  for (const auto& [node, refusal] : own.peers_of_other_releases) {
+    if (!reports.contains(node) || reports.at(node)) continue;
+    std::erase_if(reasons, [node](const Reason& other) {
+      return other.code == "unreachable" && other.node == node;
+    });
+    reasons.push_back(
+        {.code = "release",
+         .text = fmt::format("{}. It is up, but {} refuses it. Upgrade one release at a time, or "
+                             "stop all nodes and upgrade them together: see the runbook upgrade.md.",
+                             refusal, to_string(self)),
+         .node = node});
   }
   for (const auto& [node, address] : own.withheld_addresses) {
     if (!reports.contains(node)) continue;
@@ -477,7 +494,9 @@ void Overview::judge_leaders(const NodeReports& reports, std::vector<Reason>& re
       reasons.push_back({.code = "no_leader",
                          .text = fmt::format("Reads and writes fail in {}: no node that answers "
                                              "has its data. {}",
-                                             to_string(id), kAdviceWithoutMajority),
+                                             to_string(id),
+                                             advice_without_majority({}, reports,
+                                                                     view_.node_status())),
                          .group = id});
       continue;
     }
@@ -512,10 +531,11 @@ void Overview::judge_majorities(const NodeReports& reports, std::vector<Reason>&
     }
     if (!lost.missing.empty()) groups_of_loss[lost].push_back(group.group_id);
   }
+  const NodeStatus own = view_.node_status();
   for (const auto& [lost, groups] : groups_of_loss) {
     const std::string advice = lost.only_writes
                                    ? "Give full disks space, and start what has stopped."
-                                   : advice_without_majority(lost.missing, reports);
+                                   : advice_without_majority(lost.missing, reports, own);
     Reason reason{.code = lost.only_writes ? "no_writes" : "no_leader",
                   .text = fmt::format("{} fail in {}: there is no majority without {}. {}",
                                       lost.only_writes ? "Writes" : "Reads and writes",
@@ -660,9 +680,10 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   }
   advise_on_silent_nodes(groups_as_reported(view_.status(), reports), reports, reasons);
   static constexpr std::string_view kWorstFirst[] = {
-      "superseded", "removed",   "address", "no_leader", "no_writes", "damage",      "rollback",
-      "diverged",   "foreign",   "keys",    "secrets",   "disk_full", "unreachable", "redundancy",
-      "lagging",    "placement", "job",     "date",      "disk_low",  "clock",       "certificate"};
+      "superseded", "removed",   "address",     "release",    "no_leader",  "no_writes",
+      "damage",     "rollback",  "diverged",    "foreign",    "keys",       "secrets",
+      "disk_full",  "unreachable", "redundancy", "lagging",   "placement",  "job",
+      "date",       "disk_low",  "clock",       "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -157,6 +157,9 @@ class Node : private raft::TransportHandler {
   ClusterIdentity cluster() const;
   // The peers that were refused because their data directories are of another cluster.
   std::map<NodeId, ClusterIdentity> foreign_peers() const { return transport_->foreign_peers(); }
+  std::map<NodeId, std::string> peers_of_other_releases() const {
+    return transport_->peers_of_other_releases();
+  }
   // Why the node has asked itself to stop: it has bootstrapped a second cluster, or has the id of a
   // running node (exclusion.h). Nothing while it has no reason.
   const std::optional<Error>& reason_to_stop() const { return exclusion_.reason(); }

@@ -48,7 +48,7 @@ struct NodeConfig {
   raft::TlsMaterial peer_tls;
   // Allows peers on other machines without any protection.
   bool peer_plaintext_off_loopback = false;
-  // The highest version of the peer protocol that is offered: less makes this as an older node.
+  // The highest version of the peer protocol that is offered: less acts as the previous release.
   std::uint32_t protocol_version_max = raft::kProtocolVersionMax;
   // The number of nodes that this machine runs (core/node/siblings.h).
   std::size_t cores = 1;

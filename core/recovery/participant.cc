@@ -79,8 +79,7 @@ Result<Reply> Recovery::carry_out(const ReportRequest& request, Deadline deadlin
     TRY(options_.store_point(request.point, begun_epochs(raft_)));
   if (!request.check.empty()) TRY(salvage_.check_pages(request.check, deadline));
   NodeReport report{options_.self, options_.incarnation, coordinator_.now(), coordinator_.shards()};
-  report.can_merge = report.keeps_voters = true;
-  report.can_resume = options_.store_point != nullptr;
+  report.can_merge = report.can_resume = report.keeps_voters = true;
   report.is_of_image = is_of_image();
   report.has_namesake = options_.has_namesake();
   report.has_successor = options_.has_successor();

@@ -91,7 +91,11 @@ Survey Recovery::survey(Deadline deadline, bool examines) {
       if (reply) {
         found.add(std::move(reply->report));
       } else if (reply.error().code == ErrorCode::unsupported) {
-        found.add_unable(node);
+        found.add_unable(node, reply.error().message + ": wait for it");
+      } else if (const auto refused = options_.peers_of_other_releases(); refused.contains(node)) {
+        // It may serve with others, so it must not be given up.
+        found.add_unable(node, refused.at(node) + ". It is up, and may be serving. Follow the "
+                                                  "runbook upgrade.md before any recovery");
       } else {
         found.add_unreachable(node);
       }
@@ -442,7 +446,7 @@ CallPeer Recovery::caller(Duration patience) {
   };
 }
 
-// Errors: unsupported (the node is starting, or of an earlier release), unavailable.
+// Errors: unsupported (the node is starting), unavailable.
 Result<Reply> Recovery::call(NodeId node, const Request& request, Deadline deadline) {
   const auto failure = [node](const std::string& why) {
     return Error{ErrorCode::unavailable, fmt::format("{}: {}", to_string(node), why)};

@@ -58,6 +58,10 @@ struct Options {
   std::function<bool()> has_successor = [] { return false; };  // See core/node/timeline.h.
   // It is called before a seal, and may suspend. See core/node/holds.h.
   std::function<void(const ReportRequest&)> take_part = [](const ReportRequest&) {};
+  // See core/transport/transport.h.
+  std::function<std::map<NodeId, std::string>()> peers_of_other_releases = [] {
+    return std::map<NodeId, std::string>();
+  };
 };
 
 // This is the outcome for one group.

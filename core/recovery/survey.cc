@@ -17,11 +17,11 @@ std::pair<raft::Term, raft::LogIndex> end_of_log(const Replica& replica) {
 }
 
 // A damaged replica that may lack any row comes last.
-auto rank_of(const Survey& survey, const Replica& replica) {
+auto rank_of(const Replica& replica) {
   const bool follows_log = replica.missing != std::vector{kv::KeyRange()};
   const auto reach = replica.lacks_entries ? replica.applied : replica.last_index;
   return std::tuple(follows_log, end_of_log(replica), reach, !replica.is_damaged,
-                    replica.missing.empty(), survey.reports().at(replica.node).keeps_voters);
+                    replica.missing.empty());
 }
 
 // Nodes add a new group one by one, as they read of it in g0. Until all have, its voters may only
@@ -147,7 +147,7 @@ const Replica* Survey::best_replica(GroupId group) const {
   const Replica* best = nullptr;
   for (const Replica* const replica : replicas_of(group)) {
     if (!replica->has_data) continue;
-    if (best == nullptr || rank_of(*this, *replica) > rank_of(*this, *best)) best = replica;
+    if (best == nullptr || rank_of(*replica) > rank_of(*best)) best = replica;
   }
   return best;
 }
@@ -248,9 +248,7 @@ kv::Timestamp Survey::latest_time() const {
 
 Result<void> check_is_complete(const Survey& survey) {
   if (survey.unable().empty()) return {};
-  return Error{ErrorCode::conflict,
-               to_string(*survey.unable().begin()) +
-                   " is starting, or runs an earlier release: wait for it, or upgrade it"};
+  return Error{ErrorCode::conflict, survey.unable().begin()->second};
 }
 
 }  // namespace keelson::recovery

@@ -4,6 +4,8 @@
 
 #include <map>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "core/kv/command.h"
@@ -38,23 +40,19 @@ struct Replica {
   raft::LogIndex applied = {};
   bool lacks_entries = false;  // Its log has a damaged entry that its state does not include.
   bool is_examined = false;
-  // Releases up to 0.8.0 leave these empty.
   raft::LogStart log_start = {};
   std::vector<Bytes> damaged_keys = {};  // These are some of the rows with lost values.
-  // Releases up to 0.9.0 leave these empty.
   std::vector<NodeId> snapshots_owed = {};  // It leads, and its log cannot help these members.
   LastCommand last_command = {};
   std::uint64_t unreadable_entries = 0;  // It counts those that its state does not include.
-  // Releases up to 0.10.0 leave these empty.
   std::uint64_t digest = 0;  // Replicas with the same one, other than 0, have equal states.
   bool is_forecast = false;  // It was examined, and `forecast` is set.
   std::vector<kv::KeyRange> forecast = {};  // Without any donor, it would lose at most these rows.
   std::vector<kv::KeyRange> merge_loss = {};  // The merge of an earlier attempt has left these.
   raft::LogIndex last_unreadable = {};        // This is the last damaged entry of its log.
-  // Releases up to 0.11.0 leave these empty.
   std::vector<TermEnd> term_ends = {};
   bool is_frozen = false;  // Its node keeps it out of a later epoch (core/node/holds.h).
-  // It has this much of a snapshot that is on its way. Releases up to 0.11.0 do not say.
+  // It has this much of a snapshot that is on its way.
   std::uint64_t snapshot_bytes = 0;
 };
 
@@ -64,32 +62,31 @@ struct NodeReport {
   kv::Timestamp now = {};
   kv::ShardMap shards = {};  // The newest that the node has seen.
   std::vector<Replica> replicas = {};
-  bool can_merge = false;  // False for releases up to 0.7.0 (merge.h).
-  // Releases up to 0.9.0 leave these empty (images.h).
-  bool can_resume = false;
   bool is_of_image = false;   // It has this incarnation because its disk was rolled back.
   bool has_namesake = false;  // Its peers say that another node with its id is running.
   std::vector<NodeId> connected = {};
   Bytes lost_versions = {};  // It is an encoded kv::LostVersions.
-  // Releases up to 0.10.0 leave these empty.
-  bool keeps_voters = false;  // It heeds RefoundRequest::members.
   std::uint64_t bytes_to_salvage = 0;
   std::uint64_t free_bytes = 0;
   std::uint64_t reserve_bytes = 0;
   bool lacks_room_for_snapshot = false;  // It is only known if the node is examined or sealed.
   bool has_successor = false;  // It has lately reached a member that was recovered without it.
+  // Only 0.12.0 reads these. Without them it would take the node for an older one.
+  bool can_merge = false;
+  bool can_resume = false;
+  bool keeps_voters = false;
 };
 
 class Survey {
  public:
   void add(NodeReport report);
-  // The node answered without a report: it is starting, or runs an earlier release.
-  void add_unable(NodeId node) { unable_.insert(node); }
+  // The node runs, but gave no report. `why` names it, and says what to do.
+  void add_unable(NodeId node, std::string why) { unable_.emplace(node, std::move(why)); }
   // The node is a known peer, and gave no answer.
   void add_unreachable(NodeId node) { unreachable_.insert(node); }
 
   const std::map<NodeId, NodeReport>& reports() const { return reports_; }
-  const std::set<NodeId>& unable() const { return unable_; }
+  const std::map<NodeId, std::string>& unable() const { return unable_; }
   std::set<GroupId> groups() const;
   std::vector<const Replica*> replicas_of(GroupId group) const;
 
@@ -132,7 +129,7 @@ class Survey {
   bool could_win(const Replica& candidate, const std::vector<const Replica*>& replicas) const;
 
   std::map<NodeId, NodeReport> reports_;
-  std::set<NodeId> unable_;
+  std::map<NodeId, std::string> unable_;
   std::set<NodeId> unreachable_;
 };
 

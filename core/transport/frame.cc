@@ -41,20 +41,12 @@ Bytes u64_head(std::uint64_t value) {
   return head;
 }
 
-FrameSeal::FrameSeal(BytesView key, std::uint32_t version)
-    : code_(std::in_place_type<HmacSha256>, key) {
-  if (version >= kVersionOfGmacSeals) code_.emplace<Gmac>(hmac_sha256(key, "keelson gmac"));
-}
+FrameSeal::FrameSeal(BytesView key) : code_(hmac_sha256(key, "keelson gmac")) {}
 
 Bytes FrameSeal::next(BytesView payload) {
-  const std::uint64_t number = number_++;
-  if (Gmac* const gmac = std::get_if<Gmac>(&code_)) {
-    const auto tag = gmac->of(number, payload);
-    static_assert(tag.size() == kSize);
-    return Bytes(tag.data(), tag.size());
-  }
-  const auto digest = std::get<HmacSha256>(code_).of({u64_head(number), payload});
-  return Bytes(digest.data(), kSize);
+  const auto tag = code_.of(number_++, payload);
+  static_assert(tag.size() == kSize);
+  return Bytes(tag.data(), tag.size());
 }
 
 Result<std::optional<Frame>> parse_frame(BytesView bytes, std::size_t frame_bytes_max,

@@ -25,11 +25,9 @@
 #pragma once
 
 #include <optional>
-#include <variant>
 
 #include "core/base/result.h"
 #include "core/digest/digest.h"
-#include "core/raft/protocol_version.h"
 
 namespace keelson::raft {
 
@@ -55,21 +53,20 @@ struct Frame {
   BytesView body;  // Into the bytes that were parsed.
 };
 
-// Seals one direction of a session: AES-256-GMAC of the payload, with the frame's number as nonce;
-// to peers of an older version HMAC-SHA256, cut to its first half, of both. The number counts the
-// frames of that direction, so that none can be repeated, left out or moved; the key is that
-// direction's and session's alone.
+// Seals one direction of a session: AES-256-GMAC of the payload, with the frame's number as nonce.
+// The number counts the frames of that direction, so that none can be repeated, left out or moved;
+// the key is that direction's and session's alone.
 class FrameSeal {
  public:
   static constexpr std::size_t kSize = 16;
 
-  explicit FrameSeal(BytesView key, std::uint32_t version = kProtocolVersionMax);
+  explicit FrameSeal(BytesView key);
 
   // Of the next frame. kSize octets.
   Bytes next(BytesView payload);
 
  private:
-  std::variant<HmacSha256, Gmac> code_;
+  Gmac code_;
   std::uint64_t number_ = 0;
 };
 

@@ -4,8 +4,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <string>
+#include <utility>
 
 #include "core/base/packed.h"
+#include "core/base/version.h"
 
 namespace keelson::raft {
 
@@ -31,12 +34,10 @@ struct Transcript {
   BytesView acceptor_hello;
 };
 
-std::unique_ptr<FrameSeal> make_seal(BytesView secret, const Transcript& said, bool is_of_dialler,
-                                     std::uint32_t version) {
+std::unique_ptr<FrameSeal> make_seal(BytesView secret, const Transcript& said, bool is_of_dialler) {
   const Bytes session = hmac_sha256(
       secret, "keelson peer session" + sha256(said.dialler_hello) + sha256(said.acceptor_hello));
-  return std::make_unique<FrameSeal>(hmac_sha256(session, is_of_dialler ? "dialler" : "acceptor"),
-                                     version);
+  return std::make_unique<FrameSeal>(hmac_sha256(session, is_of_dialler ? "dialler" : "acceptor"));
 }
 
 std::vector<Bytes> one_or_no_secret(BytesView secret) {
@@ -103,6 +104,23 @@ Result<void> check_cluster_name(const Hello& ours, const Hello& theirs) {
   return {};
 }
 
+// Names the releases whose highest protocol this is. docs/releases.md has the table.
+std::string release_of(std::uint32_t protocol) {
+  constexpr std::pair<std::uint32_t, const char*> kFirstProtocols[] = {
+      {12, "0.11.0"}, {11, "0.9.0 or 0.10.0"}, {10, "0.8.0"},         {9, "0.7.0"},
+      {8, "0.5.0 or 0.6.0"}, {6, "0.3.0 or 0.4.0"}, {5, "0.2.0"}};
+  for (const auto& [first, release] : kFirstProtocols) {
+    if (protocol >= first) return release;
+  }
+  return "0.1.0";
+}
+
+Error too_old(NodeId peer, std::uint32_t protocol) {
+  return {ErrorCode::unsupported,
+          fmt::format("{} runs {}, which is too old to run beside {}", to_string(peer),
+                      release_of(protocol), KEELSON_VERSION)};
+}
+
 // What both sides find out alike, each from the other's hello.
 Result<std::uint32_t> come_to_terms(const Hello& ours, const Hello& theirs) {
   if (theirs.has_secret != ours.has_secret) {
@@ -118,10 +136,10 @@ Result<std::uint32_t> come_to_terms(const Hello& ours, const Hello& theirs) {
 Result<void> exchange_proofs(Session& session, const std::vector<Bytes>& secrets,
                              const Transcript& said, bool has_dialled, Deadline deadline) {
   if (secrets.empty()) return {};
-  session.sending = make_seal(secrets.front(), said, has_dialled, session.version);
+  session.sending = make_seal(secrets.front(), said, has_dialled);
   TRY(write_frame(*session.connection, FrameKind::proof, {}, session.sending.get(), deadline));
   for (const Bytes& secret : secrets) {
-    session.receiving = make_seal(secret, said, !has_dialled, session.version);
+    session.receiving = make_seal(secret, said, !has_dialled);
     // A frame with another seal stays in `received`, for the next secret.
     const auto proof =
         read_payload(*session.connection, session.received, session.receiving.get(), deadline);
@@ -158,10 +176,10 @@ Result<Hello> decode_hello(BytesView body) {
 Result<std::uint32_t> agree_on_version(const Hello& ours, const Hello& theirs) {
   const std::uint32_t highest = std::min(ours.version_max, theirs.version_max);
   if (highest >= std::max(ours.version_min, theirs.version_min)) return highest;
-  return Error{ErrorCode::invalid_argument,
-               fmt::format("{} speaks versions {} to {} of the protocol, and this node {} to {}",
-                           to_string(theirs.id), theirs.version_min, theirs.version_max,
-                           ours.version_min, ours.version_max)};
+  if (theirs.version_max < ours.version_min) return too_old(theirs.id, theirs.version_max);
+  return Error{ErrorCode::unsupported,
+               fmt::format("{} runs a release with protocol {}, which is too new to run beside {}",
+                           to_string(theirs.id), theirs.version_max, KEELSON_VERSION)};
 }
 
 Result<Session> dial_session(std::unique_ptr<Connection> connection, const Hello& ours,
@@ -218,7 +236,7 @@ Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadlin
                                const Outlook& ours) {
   TRY(write_frame(*session.connection, FrameKind::recall,
                   packed(of_peer.run, of_peer.synced, ours.leader, ours.epoch, ours.last_stamp,
-                         ours.last_index, ours.last_term, ours.knows_forks, ours.keeps_writes),
+                         ours.last_index, ours.last_term, /*knows_forks=*/true, ours.keeps_writes),
                   session.sending.get(), deadline));
   TRY(const Bytes payload,
       read_payload(*session.connection, session.received, session.receiving.get(), deadline));
@@ -228,11 +246,13 @@ Result<LogMark> exchange_marks(Session& session, const LogMark& of_peer, Deadlin
     return Error{ErrorCode::corrupt, "the handshake lacks this node's mark"};
   }
   Outlook theirs;
-  if (take_packed(body, theirs.leader, theirs.epoch, theirs.last_stamp, theirs.last_index,
-                  theirs.last_term)) {
-    (void)take_packed(body, theirs.knows_forks, theirs.keeps_writes);
-    session.outlook = theirs;
+  bool knows_forks = false;
+  // 0.11.0 speaks protocol 12 like 0.12.0, but its outlook ends before this flag.
+  if (!take_packed(body, theirs.leader, theirs.epoch, theirs.last_stamp, theirs.last_index,
+                   theirs.last_term, knows_forks, theirs.keeps_writes)) {
+    return too_old(session.peer, session.version);
   }
+  session.outlook = theirs;
   return own;
 }
 

@@ -34,14 +34,11 @@ namespace keelson::raft {
 
 // This says whether a node requires keys from its clients (core/node/key_requirement.h).
 enum class KeyUse : std::uint8_t {
-  untold = 0,  // The node is of an earlier release.
+  untold = 0,  // The node is not connected, or has not read its keys yet.
   open = 1,    // It has no access keys, and serves everybody.
   checks = 2,  // It has access keys.
   lacks = 3,   // It has none although the cluster requires them, and serves nobody.
 };
-
-// The first version that heeds Hello::known_at.
-constexpr std::uint32_t kVersionOfKnownAt = 12;
 
 struct Hello {
   std::uint32_t version_min = kProtocolVersionMin;
@@ -51,15 +48,14 @@ struct Hello {
   bool has_secret = false;
   Bytes nonce;  // 16 octets, never used twice.
   std::string cluster_id;
-  // 0: the node is in no cluster yet, or of a release that does not say.
+  // 0: the node is in no cluster yet.
   ClusterIdentity cluster = {};
   // When that cluster was bootstrapped, by the wall clock. 0: unknown, which counts as long ago.
   std::uint64_t bootstrapped_ms = 0;
-  // The sender has dialled a node that it knows as a member of its cluster. An earlier release does
-  // not say, and is taken to have done so.
+  // The sender has dialled a node that it knows as a member of its cluster.
   bool calls_member = true;
   KeyUse key_use = KeyUse::untold;
-  bool may_use_leases = true;  // An earlier release does not say.
+  bool may_use_leases = true;
   RunId run = {};  // 0: the node takes no part in step 3.
   // If this is not empty, the sender wants a session only if the peer has this address for it.
   Address known_at = {};
@@ -69,7 +65,7 @@ Bytes encode(const Hello& hello);
 // Errors: corrupt.
 Result<Hello> decode_hello(BytesView body);
 
-// The highest version that both speak. Errors: invalid_argument, naming both.
+// The highest version that both speak. Errors: unsupported, naming the peer's release.
 Result<std::uint32_t> agree_on_version(const Hello& ours, const Hello& theirs);
 
 // Where a node stands. It lets a peer tell whether both are on one timeline (core/node/timeline.h).
@@ -79,9 +75,8 @@ struct Outlook {
   std::uint64_t last_stamp = 0;  // The timestamp of the newest command in any group.
   LogIndex last_index = {};      // These two are of the last entry in the default group.
   Term last_term = {};
-  // Releases up to 0.11.0 do not tell these (core/node/holds.h).
-  bool knows_forks = false;
-  bool keeps_writes = false;  // It enters no later epoch before it has found that safe.
+  // It enters no later epoch before it has found that safe (core/node/holds.h).
+  bool keeps_writes = false;
 };
 
 // Two nodes that have come to terms.
@@ -101,7 +96,7 @@ struct Session {
   bool may_use_leases = true;
   RunId run = {};
   LogMark recalled = {};                // This node's mark, as the peer recalls it.
-  std::optional<Outlook> outlook = {};  // Releases up to 0.9.0 do not tell it.
+  std::optional<Outlook> outlook = {};  // It is empty without step 3.
   bool was_dialled = false;             // This node has called the peer.
 };
 
@@ -110,7 +105,8 @@ using PeerCheck = std::function<Result<void>(NodeId)>;
 using HelloCheck = std::function<Result<void>(const Hello&)>;
 
 // Either side's part. `secret` is empty without one. Suspends. Errors: invalid_argument and corrupt
-// (the other is refused, the message says why), connection_lost, timed_out.
+// (the other is refused, the message says why), unsupported (its release is too old or too new),
+// connection_lost, timed_out.
 Result<Session> dial_session(std::unique_ptr<Connection> connection, const Hello& ours,
                              BytesView secret, const PeerCheck& check, Deadline deadline);
 Result<Session> accept_session(std::unique_ptr<Connection> connection, const Hello& ours,

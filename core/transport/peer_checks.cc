@@ -25,8 +25,7 @@ bool are_two_processes(RunId one, RunId other) {
 }  // namespace
 
 Hello Transport::make_hello(std::optional<NodeId> dialled) {
-  const bool has_marks =
-      options_.marks != nullptr && options_.version_max >= kVersionOfMarks && cluster_.value != 0;
+  const bool has_marks = options_.marks != nullptr && cluster_.value != 0;
   return {.version_max = options_.version_max,
           .id = options_.self,
           .incarnation = options_.incarnation,
@@ -233,13 +232,10 @@ Result<Session> Transport::begin_dialled(const Address& address, std::optional<N
     ours.known_at = machine->must_know_us_at;
   }
   TRY(Session session, dial_with_secrets(std::move(connection), ours, secrets, check, deadline));
-  if (!ours.known_at.empty() && session.version < kVersionOfKnownAt) {
-    return Error{ErrorCode::unavailable, "it is of an earlier release, and must dial this node"};
-  }
   session.was_dialled = true;
   TRY(recall_marks(session, ours, deadline));
   TRY(check_no_renewal_since(renewals));
-  session.calls_member = false;  // The peer has not called, whatever an earlier release leaves out.
+  session.calls_member = false;  // The peer has not called.
   if (session.peer == options_.self) {
     handler_.on_namesake(session.peer);
     return Error{ErrorCode::invalid_argument, "a node with this node's id listens there"};

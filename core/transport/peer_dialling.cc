@@ -62,12 +62,29 @@ void Transport::dial(Peer& peer) {
     refusals_.refused(fmt::format("no session with {} at {}: {}", to_string(peer.id), dialled,
                                   session.error().message));
   }
+  // Only a dialled peer counts. A caller has proved nothing when its hello is refused.
+  if (!session && session.error().code == ErrorCode::unsupported) {
+    peer.other_release = session.error().message;
+    peer.other_release_at = env_.clock.now();
+    peer.was_refused = true;
+  }
   const bool has_failed = !session;
   // It may have moved meanwhile, or have dialled.
   if (session && peer.address == address && peer.connection == nullptr) {
     run_session(peer, *std::move(session));
   }
   if (has_failed || peer.was_refused) peer.tries_fallback = !peer.tries_fallback;
+}
+
+// A single dial may fail for other reasons, or go to the peer's second address. So a refusal counts
+// for several of the longest pauses between two dials.
+std::map<NodeId, std::string> Transport::peers_of_other_releases() const {
+  std::map<NodeId, std::string> refused;
+  for (const auto& [id, peer] : peers_) {
+    const bool is_recent = env_.clock.now() < peer->other_release_at + 5 * options_.idle_timeout;
+    if (!peer->other_release.empty() && is_recent) refused.emplace(id, peer->other_release);
+  }
+  return refused;
 }
 
 Address Transport::configured_address(NodeId machine) const {

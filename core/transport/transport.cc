@@ -213,15 +213,6 @@ Transport::Peer* Transport::find_receiver(NodeId id, Outbox::Lane lane) {
   return nullptr;
 }
 
-std::size_t Transport::body_bytes_max(const Peer* peer) const {
-  const bool takes_parts = peer != nullptr && peer->version >= kVersionOfParts;
-  return takes_parts ? options_.body_bytes_max : options_.frame_bytes_max - sizeof(FrameKind);
-}
-
-std::size_t Transport::call_bytes_max(NodeId peer) const {
-  return body_bytes_max(find(peer)) - sizeof next_request_id_;
-}
-
 bool Transport::is_congested(NodeId id) const {
   return is_connected(id) && find(id)->outgoing.bytes() >= 2 * options_.outgoing_bytes_max;
 }
@@ -230,7 +221,7 @@ bool Transport::is_congested(NodeId id) const {
 void Transport::enqueue(Peer& peer, Outbox::Lane lane, FrameKind kind, Bytes body,
                         std::size_t room) {
   const std::size_t size = body.size() - room;
-  if (size > body_bytes_max(&peer)) {
+  if (size > options_.body_bytes_max) {
     return refusals_.refused(
         fmt::format("drops a message of {} bytes, too large for {}", size, to_string(peer.id)));
   }
@@ -263,7 +254,7 @@ void Transport::send(NodeId to, GroupId group, const Message& message) {
     const auto earlier = peer->outgoing.before_waiting(group, *append);
     if (earlier) return send(to, group, *earlier);
   }
-  if (peer->version >= kVersionOfHeartbeatFrames && is_heartbeat(message)) {
+  if (is_heartbeat(message)) {
     peer->outgoing.put_beat(group, message);
     return peer->outgoing_changed.notify_one();
   }
@@ -284,7 +275,7 @@ Result<Bytes> Transport::call(NodeId to, BytesView request, Deadline deadline) {
   if (peer->outgoing.bytes() >= options_.outgoing_bytes_max) {
     return Error{ErrorCode::unavailable, fmt::format("too much queued to {}", to_string(to))};
   }
-  if (request.size() > call_bytes_max(to)) {
+  if (request.size() > call_bytes_max()) {
     return Error{ErrorCode::invalid_argument,
                  fmt::format("a request of {} bytes is too large for {}", request.size(),
                              to_string(to))};
@@ -363,6 +354,7 @@ void Transport::run_session(Peer& peer, Session session) {
   {
     peer.incarnation = session.incarnation;
     peer.run = session.run;
+    peer.other_release.clear();
     if (peer.namesake == session.run) peer.namesake = {};
     // A peer that refuses this node for its marks closes without a word.
     peer.was_refused = session.run != RunId();
@@ -385,9 +377,7 @@ void Transport::read_loop(Peer& peer, Session& session) {
     peer.was_refused = frame.kind == FrameKind::namesake;
     // A newer session may be with another run, so `peer` cannot say whose mark this is.
     if (frame.kind == FrameKind::ping) on_ping(session, frame.body);
-    if (frame.kind != FrameKind::part || peer.version < kVersionOfParts) {
-      return dispatch(peer, frame);
-    }
+    if (frame.kind != FrameKind::part) return dispatch(peer, frame);
     TRY(const auto whole, parts.take(frame.body));
     return whole ? dispatch(peer, {whole->kind, whole->body}) : Result<void>();
   };
@@ -429,7 +419,6 @@ Result<void> Transport::dispatch(Peer& peer, const Frame& frame) {
       on_reply(frame);
       return {};
     case FrameKind::heartbeats:
-      if (peer.version < kVersionOfHeartbeatFrames) break;
       return on_heartbeats(peer, frame.body);
     case FrameKind::ping:
       return {};
@@ -512,7 +501,7 @@ void Transport::serve_call(IncomingCall call) {
   Bytes reply = handler_.on_call(peer.id, std::move(call.request));
   // A reply on another connection would find nobody waiting.
   if (peer.connection == nullptr || peer.session_number != call.session_number) return;
-  if (reply.size() > call_bytes_max(peer.id)) {
+  if (reply.size() > call_bytes_max()) {
     refusals_.refused(fmt::format("a reply is too large for {}", to_string(peer.id)));
     reply.clear();
   }

@@ -41,7 +41,7 @@ struct TransportOptions {
   std::map<NodeId, Address> peers;  // Named by the operator; never forgotten. Without `self`.
   TlsContext* tls = nullptr;  // Outlives the transport; null: streams are not encrypted.
   Bytes secret;  // Of the cluster; empty when it has none.
-  std::uint32_t version_max = kProtocolVersionMax;  // Less, to be as an older node.
+  std::uint32_t version_max = kProtocolVersionMax;  // Less, to be as the previous release.
   Duration ping_interval = std::chrono::seconds(1);
   Duration idle_timeout = std::chrono::seconds(4);
   Duration redial_interval = std::chrono::milliseconds(100);
@@ -117,6 +117,9 @@ class Transport : public MessageSender {
   // The peers whose data directories were of another cluster when they were last heard, and of
   // which.
   std::map<NodeId, ClusterIdentity> foreign_peers() const;
+  // The peers that run, but are refused because their releases are too old or too new. Each has a
+  // clause that names it and its release.
+  std::map<NodeId, std::string> peers_of_other_releases() const;
   // The cluster that each node named in its latest handshake, whether or not the node is a known
   // peer. Nodes that are in no cluster are left out.
   const std::map<NodeId, ClusterIdentity>& clusters_heard() const { return clusters_heard_; }
@@ -155,14 +158,14 @@ class Transport : public MessageSender {
   // Asks a peer and waits for its reply. Errors: unavailable (it was not sent, or refused),
   // timed_out and connection_lost (it may have been carried out), invalid_argument (too large).
   Result<Bytes> call(NodeId to, BytesView request, Deadline deadline);
-  // Returns the size of the largest request or reply that this peer takes. An empty reply is sent
-  // in the place of a larger one.
-  std::size_t call_bytes_max(NodeId peer) const;
+  // Returns the size of the largest request or reply. An empty reply is sent in the place of a
+  // larger one.
+  std::size_t call_bytes_max() const { return options_.body_bytes_max - sizeof next_request_id_; }
   // Replies are never dropped. True while they have filled the queue to the peer twice over.
   bool is_congested(NodeId peer) const;
 
   bool is_connected(NodeId peer) const;
-  // Returns 0 if the peer is not connected, or does not tell.
+  // Returns 0 if the peer is not connected, or is in no cluster yet.
   RunId run_of(NodeId peer) const;
   // Where it listens. REQUIRES: started.
   Address address() const { return listener_->address(); }
@@ -214,7 +217,6 @@ class Transport : public MessageSender {
   void start_dialling(Peer& peer);
   // Returns null if a message to the peer is to be dropped.
   Peer* find_receiver(NodeId id, Outbox::Lane lane);
-  std::size_t body_bytes_max(const Peer* peer) const;
   // Every body but a heartbeat's is queued here. `room` is as in Outbox::put().
   void enqueue(Peer& peer, Outbox::Lane lane, FrameKind kind, Bytes body, std::size_t room = 0);
   // Nothing when it was never heard of.

@@ -25,6 +25,10 @@ struct Transport::Peer {
   Instant left_at;              // The last session ended then.
   // The other cluster that its data directory was of when it was last heard; 0: it was of ours.
   ClusterIdentity foreign;
+  // The last dial that met a release which cannot run beside this one gave this reason, at this
+  // time. A session empties the reason.
+  std::string other_release;
+  Instant other_release_at;
   WaitQueue changed;  // Its address has changed, or a session has begun or ended.
   // The session in use; a newer one takes its place. Null when not connected.
   Connection* connection = nullptr;

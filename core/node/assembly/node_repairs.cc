@@ -22,7 +22,7 @@ RepairOptions options_of_repairs(const NodeConfig& config) {
 }
 
 recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& directory,
-                                      Holds& holds) {
+                                      const raft::Transport& transport, Holds& holds) {
   recovery::Options options{
       config.node_id, directory.identity().incarnation, {}, config.election_timeout};
   for (const auto& [id, address] : config.peers) options.peers.insert(id);
@@ -46,6 +46,7 @@ recovery::Options options_of_recovery(const NodeConfig& config, NodeDirectory& d
     timeline.store_forks(request.forks);
     holds.take_part(request.seal);
   };
+  options.peers_of_other_releases = [&transport] { return transport.peers_of_other_releases(); };
   return options;
 }
 
@@ -58,13 +59,12 @@ NodeRepairs::NodeRepairs(Env& env, const NodeConfig& config, NodeDirectory& dire
              calls.caller(CallKind::value)),
       state(env, options_of_repairs(config), raft, directory.state(), coordinator.client(),
             calls.caller(CallKind::replacement)),
-      groups(env, options_of_recovery(config, directory, holds), raft, transport, directory.state(),
-             coordinator, calls.caller(CallKind::recovery)),
+      groups(env, options_of_recovery(config, directory, transport, holds), raft, transport,
+             directory.state(), coordinator, calls.caller(CallKind::recovery)),
       watcher(env, config.node_id, config.election_timeout, groups, raft, directory.state()),
       log(env, options_of_repairs(config), raft, directory.state(), directory.wal(), groups),
       holds(env, config, directory.timeline(), directory.marks(), raft, directory.state(),
             groups.epochs()) {
-  values.learn_versions_from(transport);
   calls.route_to(CallKind::value, values);
   calls.route_to(CallKind::replacement, state);
   calls.route_to(CallKind::recovery, groups);

@@ -10,8 +10,7 @@
 namespace keelson {
 
 raft::Outlook Node::outlook() const {
-  raft::Outlook own{.knows_forks = true,
-                    .keeps_writes = directory_->timeline().judges_for_itself()};
+  raft::Outlook own{.keeps_writes = directory_->timeline().judges_for_itself()};
   if (raft_ == nullptr || !raft_->has_group(GroupId(0))) return own;
   if (const auto leader = raft_->core(GroupId(0)).leader()) {
     own.leader = leader == config_.node_id ? marks().own().run : transport_->run_of(*leader);
