@@ -11,7 +11,6 @@
 #include "core/coordinator/token_rows.h"
 #include "core/date/dates.h"
 #include "core/kv/frees_space.h"
-#include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
 #include "core/state/state_tokens.h"
 
@@ -105,13 +104,6 @@ Result<Stamp> GroupLeader::draw_stamp(GroupId group, Timestamp at_least, Deadlin
       TRY(timestamps_.prepare(group, at_least, deadline));
     }
   }
-}
-
-// A copy that has begun goes on while a member is down: all members knew the command then.
-bool GroupLeader::may_propose(GroupId group, const Command& command) const {
-  const auto* const copy = std::get_if<CopyRows>(&command);
-  return copy == nullptr || raft_.all_members_speak(group, raft::kVersionOfGrowth) ||
-         state_.memory(group).ownership.copied_as_of(copy->move) != Timestamp();
 }
 
 // The stamp is drawn in the step that appends: nothing suspends between the two, so the log's order
@@ -228,9 +220,6 @@ Result<Answer> GroupLeader::work_on(GroupId group, const CommandRequest& request
                                     Deadline deadline) {
   const auto asked = decode_command(request.entry);
   if (!asked) return Error{ErrorCode::invalid_argument, "no command of this version"};
-  if (raft_.core(group).role() == raft::Role::leader && !may_propose(group, asked->command)) {
-    return Error{ErrorCode::unsupported, "a member is down or of an earlier release"};
-  }
   const Room room = room_of(asked->command);
   for (int locks_met = 1;; ++locks_met) {
     TRY(const Bytes bytes, propose_stamped(group, request, deadline, room));
@@ -316,7 +305,7 @@ void GroupLeader::give_groups_ceilings(Deadline deadline) {
     if (group == options_.default_group() || !leads) continue;
     if (state_.memory(group).clock.ceiling != Timestamp()) {
       timestamps_.note_own_ceiling(group);
-    } else if (raft_.all_members_speak(group, raft::kVersionOfGrowth)) {
+    } else {
       // A leader that can stamp is past all that earlier leaders have promised to readers.
       if (draw_stamp(group, {}, deadline)) (void)raise_own_ceiling(group, deadline);
     }

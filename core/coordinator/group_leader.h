@@ -45,7 +45,6 @@ class GroupLeader {
   Result<void> raise_own_ceiling(GroupId group, Deadline deadline);
   Result<Timestamp> first_time_of_log(Deadline deadline);
   Result<void> cover_snapshot(GroupId group, Timestamp at, Deadline deadline);
-  bool may_propose(GroupId group, const Command& command) const;
   Result<Answer> work_on(GroupId group, const Batch& batch, Deadline deadline,
                          Timestamp first_sent = {});
   Result<Stamp> stamp_in_turn(GroupId group, std::uint64_t call, Timestamp at_least,

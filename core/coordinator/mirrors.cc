@@ -11,7 +11,6 @@
 #include "core/coordinator/coordinator.h"
 #include "core/kv/job_mark.h"
 #include "core/kv/rows.h"
-#include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::kv {
@@ -155,13 +154,8 @@ Result<std::optional<Mirrors::Values>> Mirrors::try_get(const std::vector<Bytes>
 
 // --- adding mirrors ---
 
-// A node of an earlier release would change a row and leave its mirrors.
 void Mirrors::add_later(GroupId group, std::vector<Bytes> keys) {
-  const GroupId everybody = options_.default_group();
-  are_known_to_all_ =
-      are_known_to_all_ || (!coordinator_.client().is_outside(everybody) &&
-                            raft_.all_members_speak(everybody, raft::kVersionOfGrowth));
-  if (!are_known_to_all_ || adding_.size() >= kAddsAtOnceMax()) return;
+  if (adding_.size() >= kAddsAtOnceMax()) return;
   const Bytes list = list_of(keys.front());
   std::erase_if(keys, [&](const Bytes& key) { return list_of(key) != list; });
   if (!adding_.emplace(group, list).second) return;

@@ -72,7 +72,6 @@ class Mirrors {
   const CoordinatorOptions& options_;
   const raft::RaftNode& raft_;
   Coordinator& coordinator_;
-  bool are_known_to_all_ = false;
   std::set<std::pair<GroupId, Bytes>> adding_;  // Has the group and the list of each add().
   TaskGroup fibers_;
 };

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/kv/gaps.h"
-#include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::kv {
@@ -79,7 +78,6 @@ std::string ShardMover::obstacle(GroupId source) const {
 void ShardMover::found_shards() {
   const GroupId group = options_.default_group();
   if (shards_.map().version() != 0 || !client_.leads(group)) return;
-  if (!raft_.all_members_speak(group, raft::kVersionOfShards)) return;
   (void)shards_.change(FoundShards{options_.groups}, 0, Deadline::in(env_.clock, kStepTime()));
 }
 
@@ -121,6 +119,7 @@ Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
   TRY(fence(move));
   if (!is_fenced(move)) return Error{ErrorCode::not_leader, "another leader moves the shard"};
   TRY(copy.copy_tokens());
+  // 0.12.0 moves a shard this way while a member is down, and only this way ends such a move.
   if (!copied) return send_rows(move);
   TRY(copy.copy_changes());
   counts_.rows_sent += copy.rows_sent();
@@ -159,7 +158,7 @@ Result<void> ShardMover::send_rows(const ShardMove& move) {
   std::size_t limit = kRowsAtOnce();
   while (true) {
     const bool was_fenced = is_fenced(move);
-    TRY(auto rows, read_rows_to_move(raft_, state_, move, {next, move.range.to}, limit));
+    TRY(auto rows, read_rows_to_move(state_, move, {next, move.range.to}, limit));
     if (!was_fenced || !is_fenced(move)) {
       return Error{ErrorCode::not_leader, "another node moves this shard"};
     }
@@ -215,25 +214,15 @@ Result<CommandResult> ShardMover::command(GroupId group, const Command& command,
   return client_.command(group, command, at_least, Deadline::in(env_.clock, kStepTime()));
 }
 
-Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
-                                           const ShardMove& move, const KeyRange& range,
-                                           std::size_t limit) {
+Result<std::vector<Row>> read_rows_to_move(StateStore& state, const ShardMove& move,
+                                           const KeyRange& range, std::size_t limit) {
   if (raft::epoch_of(state.label(move.source).term) != raft::Epoch()) {
     TRY(const auto gaps, state.scan(move.source, kGapsRow, end_of(kGapsRow), 1));
     if (!gaps.empty() && Gaps::of(gaps.front().value).intersects(move.range)) {
       return Error{ErrorCode::unavailable, "the shard's gaps are not accepted"};
     }
   }
-  TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
-  if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
-  for (const GroupId group : {GroupId(0), move.target}) {
-    if (raft.has_group(group) && raft.all_members_speak(group, raft::kVersionOfLostValues))
-      continue;
-    return Error{ErrorCode::unavailable,
-                 "a value of the shard is lost, and a member of " + to_string(group) +
-                     " is down or too old. Start, upgrade or remove that member"};
-  }
-  return rows;
+  return state.scan_with_lost(move.source, range.from, range.to, limit);
 }
 
 ShardCopy::ShardCopy(Env& env, GroupClient& client, raft::RaftNode& raft, StateStore& state,
@@ -301,7 +290,7 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   const auto source_time = [this] { return state_.memory(move_.source).clock.last; };
   CopyRows copy{.move = move_.number, .range = move_.range, .as_of = source_time().next()};
   for (const KeyRange& range : ranges) {
-    TRY(std::vector<Row> rows, read_rows_to_move(raft_, state_, move_, range, SIZE_MAX));
+    TRY(std::vector<Row> rows, read_rows_to_move(state_, move_, range, SIZE_MAX));
     for (Row& row : rows) copy.rows.push_back(std::move(row));
   }
   TRY(check_leadership());
@@ -309,15 +298,13 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   rows_sent_ += copy.rows.size();
   const Command command(std::move(copy));
   const Timestamp at_least = source_time();
-  Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
   while (true) {
     const auto result =
         client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime()));
-    // A leader of an earlier release cannot read the command.
-    if (!result && result.error().code == ErrorCode::invalid_argument) return too_old;
     if (!result) return result.error();
     if (result->status == CommandResult::Status::done) return {};
-    if (result->status == CommandResult::Status::aborted) return too_old;
+    if (result->status == CommandResult::Status::aborted)
+      return Error{ErrorCode::unsupported, "the target takes fenced rows only"};
     if (result->status != CommandResult::Status::pending) {
       return Error{ErrorCode::conflict, "the target has a newer copy"};
     }

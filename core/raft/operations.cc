@@ -5,7 +5,6 @@
 #include <functional>
 #include <set>
 
-#include "core/raft/protocol_version.h"
 #include "core/raft/quorum.h"
 #include "core/raft/raft_node_state.h"
 #include "core/runtime/knob.h"
@@ -24,11 +23,6 @@ Error senseless(NodeId id, std::string_view what) {
 
 Error not_now(GroupId group, std::string_view what) {
   return {ErrorCode::unavailable, fmt::format("{}: {}", to_string(group), what)};
-}
-
-Error too_old(NodeId id) {
-  return {ErrorCode::unsupported,
-          fmt::format("{} is of a version that does not know of it", to_string(id))};
 }
 
 // The members after a change, by who asks for what; or why it makes no sense.
@@ -192,32 +186,6 @@ Result<std::map<NodeId, Member>> RaftNode::members_after(
   return members;
 }
 
-// A peer that is not connected is taken for one of today: it refuses what it cannot read.
-Result<void> RaftNode::check_versions(const Group& group, const ConfigurationChange& change) const {
-  if (!std::holds_alternative<Replace>(change)) return {};  // No other change needs to be joint.
-  for (const NodeId id : group.core.configuration().nodes()) {
-    if (!knows_membership(id)) return too_old(id);
-  }
-  return {};
-}
-
-bool RaftNode::knows_membership(NodeId id) const {
-  return !speaks_less_than(id, kVersionOfMembership);
-}
-
-bool RaftNode::speaks_less_than(NodeId peer, std::uint32_t version) const {
-  return sender_.version_of(peer).value_or(version) < version;
-}
-
-bool RaftNode::all_members_speak(GroupId id, std::uint32_t version) const {
-  const Group& group = find(id);
-  for (const NodeId member : group.core.configuration().nodes()) {
-    if (member == group.options.id) continue;
-    if (sender_.version_of(member).value_or(0) < version) return false;
-  }
-  return true;
-}
-
 void RaftNode::note_removal(GroupId id, LogIndex committed) {
   Group& group = find(id);
   group.core.note_removal(committed, env_.clock.now());
@@ -255,7 +223,6 @@ Result<LogIndex> RaftNode::change_configuration(GroupId id, const ConfigurationC
     if (!core.may_change_configuration()) {
       return not_now(id, "a change or a transfer is under way, or the leader is new");
     }
-    TRY(check_versions(group, change));
     const auto silent = needed_silent_voter(core, members, answers);
     if (!silent) break;
     SOMETIMES(env_.marks, "raft: a change waited for a voter that its majority needs");
@@ -305,7 +272,6 @@ Result<NodeId> RaftNode::transfer_leadership(GroupId id, std::optional<NodeId> t
   if (target && (*target == group.options.id || !core.configuration().is_voter(*target))) {
     return senseless(*target, "is no other voter");
   }
-  if (target && !knows_membership(*target)) return too_old(*target);
   if (core.is_transferring()) return not_now(id, "a transfer is under way");
   const Term term = core.current_term();
   const auto chosen = core.transfer_leadership(target, env_.clock.now());

@@ -258,12 +258,6 @@ class RaftNode {
   // next start is given the state again, by the log or by its peers. Does not return.
   [[noreturn]] void end_with_damaged_state(const Error& error);
 
-  // Whether this node is connected to all other members of the group, and speaks this version or a
-  // later one with each.
-  bool all_members_speak(GroupId group, std::uint32_t version) const;
-  // Returns true if the peer is connected and speaks an earlier version than this one.
-  bool speaks_less_than(NodeId peer, std::uint32_t version) const;
-
   bool has_group(GroupId group) const { return groups_.contains(group); }
   // REQUIRES: the group was added.
   const Raft& core(GroupId group) const;
@@ -387,8 +381,6 @@ class RaftNode {
   Result<std::map<NodeId, Member>> members_after(const Group& group,
                                                  const ConfigurationChange& change) const;
   bool has_caught_up(const Group& group, NodeId id) const;
-  Result<void> check_versions(const Group& group, const ConfigurationChange& change) const;
-  bool knows_membership(NodeId id) const;
 
   // admission.cc
   static bool speaks_for_another(const Group& group, NodeId id, Incarnation incarnation);

@@ -5,7 +5,6 @@
 #include <iterator>
 
 #include "core/base/packed.h"
-#include "core/raft/protocol_version.h"
 #include "core/raft/quorum.h"
 #include "core/runtime/knob.h"
 #include "core/state/set_aside_state.h"
@@ -186,7 +185,6 @@ bool StateReplacement::are_checked(const std::vector<GroupId>& groups) {
 bool StateReplacement::take_turns(const std::vector<GroupId>& groups) {
   return std::ranges::all_of(groups, [this](GroupId group) {
     const auto leader = raft_.core(group).leader();
-    if (leader && raft_.speaks_less_than(*leader, raft::kVersionOfTurns)) return true;
     const auto report = leader ? ask(*leader, group, Wish::turn) : std::nullopt;
     return report && report->leads;
   });
@@ -253,7 +251,7 @@ bool StateReplacement::new_state_fits_only_alone(const std::vector<GroupId>& mis
   return needed <= std::max(free_bytes_max_, freed) + *old_bytes;
 }
 
-// A peer of an earlier release gives an empty report, so it may lead but never counts as checked.
+// A peer that is starting gives an empty report, so it may lead but never counts as checked.
 std::optional<StateReplacement::Report> StateReplacement::ask(NodeId peer, GroupId group,
                                                               Wish wish) {
   if (peer == options_.node_id) return std::nullopt;

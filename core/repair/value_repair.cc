@@ -9,7 +9,6 @@
 #include "core/kv/command.h"
 #include "core/kv/lost_value.h"
 #include "core/placement/checked_file.h"
-#include "core/raft/protocol_version.h"
 
 namespace keelson {
 
@@ -170,7 +169,6 @@ void ValueRepair::run() {
       // Without a copy to look for, an attempt takes next to no time.
       value.body.place.segment == 0 ? pause_now_and_then() : env_.scheduler.sleep_for(Duration(1));
     }
-    for (const GroupId group : groups_in(damage.values())) hand_over_to_older_peer(group);
     for (const GroupId group : name_unrepaired(tried)) find_all_lost(group);
     store_damage();
     const Instant now = env_.clock.now();
@@ -259,21 +257,6 @@ void ValueRepair::store_damage() {
   for (const auto& [group, error] : state_.damage().groups()) known.emplace(group, Bytes());
   if (known == stored_) return;
   if (damage_file().write(env_.disk, packed(known), Deadline::never())) stored_ = std::move(known);
-}
-
-// Such a peer cannot give its copy, nor take a snapshot with a lost value. It can serve its copy.
-void ValueRepair::hand_over_to_older_peer(GroupId group) {
-  if (transport_ == nullptr || !raft_.has_group(group)) return;
-  const raft::Configuration members = raft_.core(group).configuration();
-  for (const NodeId peer : members.nodes()) {
-    if (raft_.core(group).role() != raft::Role::leader) return;
-    if (peer == options_.node_id || !members.is_voter(peer)) continue;
-    const auto version = transport_->version_of(peer);
-    if (!version || *version >= raft::kVersionOfLostValues) continue;
-    if (!raft_.is_fit_to_lead(group, peer)) continue;
-    (void)raft_.transfer_leadership(group, peer,
-                                    Deadline::in(env_.clock, 2 * options_.election_timeout));
-  }
 }
 
 std::string ValueRepair::problem() const {

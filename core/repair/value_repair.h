@@ -42,9 +42,6 @@ class ValueRepair : private kv::ValueSource {
   // `name` returns what people call the row of a key. It may suspend.
   void name_keys_by(std::function<std::string(BytesView key)> name) { name_ = std::move(name); }
 
-  // A leader then hands over to a peer that is too old to give its copy. It outlives this object.
-  void learn_versions_from(const raft::MessageSender& transport) { transport_ = &transport; }
-
   // Answers a call of another node's ValueRepair. May suspend.
   Bytes serve(BytesView request);
 
@@ -64,7 +61,6 @@ class ValueRepair : private kv::ValueSource {
   void find_all_lost(GroupId group);
   void recall_damage();
   void store_damage();
-  void hand_over_to_older_peer(GroupId group);
 
   Env& env_;
   const RepairOptions options_;
@@ -72,7 +68,6 @@ class ValueRepair : private kv::ValueSource {
   kv::StateStore& state_;
   storage::Wal& wal_;
   kv::PeerCaller& peers_;
-  const raft::MessageSender* transport_ = nullptr;
   std::function<std::string(BytesView key)> name_;
   std::map<Bytes, std::string> unrepaired_;  // It has the name of each key.
   // The file has these. An empty key stands for the pages of a group.
