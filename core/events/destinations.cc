@@ -17,7 +17,6 @@ struct Admitted {
 sqs::Outcome<Admitted> look_up(const sqs::Context& queues, const s3::Call& call,
                                const s3::Destination& destination, sqs::Admission admission) {
   CHECK(call.who != nullptr);
-  TRY(sqs::check_upgraded(queues, "notification rules"));
   const std::string source = "arn:aws:s3:::" + call.request.bucket;
   const auto admit = [&](bool exists, const sqs::Feed& feed) -> sqs::Outcome<Admitted> {
     TRY(std::string owner, sqs::admit_feed(queues, *call.who, feed, admission));

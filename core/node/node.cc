@@ -132,7 +132,7 @@ std::vector<std::string> Node::disk_problems() const {
 
 std::vector<std::string> Node::job_stalls() const {
   if (services_ == nullptr) return {};
-  return services_->job_stalls(coordinator_->is_leader());
+  return coordinator_->is_leader() ? services_->job_stalls() : std::vector<std::string>();
 }
 
 void Node::expect_listener(std::string name, Address address) {

@@ -144,7 +144,6 @@ Answer create_topic(const Context& context, const Call& call) {
       break;
     }
     if (!tags.empty()) TRY(sqs::check_right(context, call, "sns:TagResource", arn));
-    TRY(sqs::check_upgraded(context, "topics"));
     if (topic.is_fifo()) topic.id = context.store.new_identifier();
     kv::Batch batch{.conditions = {is_absent(topic_key(name))},
                     .mutations = {{topic_key(name), topic.encode()}}};

@@ -1,7 +1,6 @@
 // What every operation is given, and what it gives.
 #pragma once
 
-#include <functional>
 #include <string>
 #include <string_view>
 
@@ -17,8 +16,6 @@ namespace keelson::api::dynamodb {
 // The facts about the cluster that streams depend on.
 struct ClusterFacts {
   std::string id = {};
-  // Returns false if a member might change items without writing their records.
-  std::function<bool()> all_nodes_write_streams = [] { return true; };
 };
 
 // What operations share.

@@ -24,11 +24,6 @@ Bytes catalogue_key(const Table& table) {
 
 Outcome<void> open_stream(const Context& context, Stream::View view, Table& table,
                           std::vector<kv::Mutation>& mutations, Deadline deadline) {
-  if (!context.cluster.all_nodes_write_streams()) {
-    return Refusal{ErrorType::throttling,
-                   "A stream cannot be enabled while a node of the cluster runs an earlier release "
-                   "or has not been reached. Nothing was changed."};
-  }
   const std::int64_t previous_ms = table.stream ? table.stream->created_ms : 0;
   table.stream = {.view = view,
                   .created_ms = std::max(date::to_show(context.clock), previous_ms + 1)};

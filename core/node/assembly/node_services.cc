@@ -23,12 +23,6 @@ bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& 
   return !found || !found->reply || found->reply->values.at(0).has_value();
 }
 
-std::uint64_t epoch_of_row(kv::Coordinator& coordinator, const raft::RaftNode& raft,
-                           const Bytes& key) {
-  const GroupId group = coordinator.group_of(key);
-  return raft.has_group(group) ? raft::epoch_of(raft.core(group).current_term()).value : 0;
-}
-
 // Returns false only if this node leads the range's group, and has neither a row of the range nor a
 // transaction that may write one.
 bool may_have_any(kv::Coordinator& coordinator, kv::StateStore& state, kv::RareRows& rows) {
@@ -57,18 +51,39 @@ bool guards_scan_of_clients(BytesView key) {
   return is_read_in_order(key) || is_in_catalogue(key);
 }
 
+api::s3::Options options_of_listener(const NodeConfig& config, Workers& workers,
+                                     api::RequestMemory& memory, const Clock& machine,
+                                     kv::Coordinator& coordinator) {
+  api::s3::Options options = s3_options(config, workers);
+  options.domains = config.s3_domains;
+  options.memory = &memory;
+  options.machine_clock = &machine;
+  options.transfers = &coordinator.client().transfers();
+  return options;
+}
+
+api::sqs::Options sqs_options(const NodeConfig& config) {
+  const auto self = config.peers.find(config.node_id);
+  const Knob<Duration> sweep_interval{"sqs.sweep_interval", api::sqs::Options().sweep_interval,
+                                      std::chrono::milliseconds(500)};
+  return {.region = api::home_region(config.region),
+          .follows_client_region = config.region == api::kAnyRegion,
+          .public_url = config.sqs_public_url,
+          .action_time = config.request_timeout,
+          .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
+          .sweep_interval = sweep_interval(),
+          .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
+          .nodes = static_cast<std::uint32_t>(config.peers.size())};
+}
+
 }  // namespace
 
-NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftNode& raft,
-                           PeerVersions& versions, kv::StateStore& state, kv::Store& store,
+NodeServices::NodeServices(Env& env, const NodeConfig& config, kv::StateStore& state, kv::Store& store,
                            kv::Coordinator& coordinator, recovery::Recovery& recovery,
                            api::Metrics& to_show, api::RequestMemory& memory,
                            const api::Credentials* credentials, const KeyRequirement& keys,
                            const Clock& machine)
-    : peer_versions(versions),
-      tokens(env, raft, state, coordinator.client(), config.election_timeout,
-             [&versions] { return !versions.all_speak(raft::kVersionOfDatedBatches); }),
-      guarded(store, recovery.losses(), guards_row_of_clients, guards_scan_of_clients),
+    : guarded(store, recovery.losses(), guards_row_of_clients, guards_scan_of_clients),
       repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
       s3(env.clock, env.scheduler, env.random, guarded, credentials,
          options_of_listener(config, env.workers, memory, machine, coordinator)),
@@ -78,9 +93,6 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
                     .writer_grace = config.s3_collect_grace,
                     .reader_grace = std::min(api::s3::kReaderGrace, config.s3_collect_grace),
                     .step_time = config.request_timeout}),
-      s3_clocks(s3.context(), config.s3_collect_interval,
-                std::bind_front(may_have, std::ref(coordinator), std::ref(state)),
-                std::bind_front(epoch_of_row, std::ref(coordinator), std::cref(raft))),
       s3_expirer(collectors.gate(s3.context()), coordinator,
                  {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
       dynamodb(
@@ -89,7 +101,7 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
            .upkeep_interval = config.dynamodb_upkeep_interval,
            .sweep_interval = config.dynamodb_sweep_interval,
            .follows_client_region = config.region == api::kAnyRegion},
-          {config.cluster_id, [this] { return peer_versions.all_speak(raft::kVersionOfStreams); }}),
+          {config.cluster_id}),
       dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
       dynamodb_janitor(collectors.gate(dynamodb.context()), coordinator,
                        [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),
@@ -105,64 +117,13 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, const raft::RaftN
       s3_guard(env, config, keys, s3, &s3),
       dynamodb_guard(env, config, keys, dynamodb),
       sqs_guard(env, config, keys, sqs),
-      shared(s3_guard.front(), dynamodb_guard.front(), sqs_guard.front(), config.s3_domains),
-      raft_(raft),
-      self_(config.node_id) {
+      shared(s3_guard.front(), dynamodb_guard.front(), sqs_guard.front(), config.s3_domains) {
   s3.send_events_to(event_destinations);
   sqs.serve_topics(topics);
 }
 
-bool NodeServices::is_known_to_all_nodes() const {
-  return raft_.all_members_speak(GroupId(0), raft::kVersionOfSharedBlobs);
-}
-
-bool NodeServices::are_settings_heeded_by_all_nodes() const {
-  return peer_versions.all_speak(raft::kVersionOfBucketSettings);
-}
-
-bool NodeServices::may_cache_rules() const {
-  return peer_versions.all_speak(raft::kVersionOfCachedRules);
-}
-
-std::vector<std::uint64_t> NodeServices::members() const {
-  std::vector<std::uint64_t> ids;
-  for (const NodeId id : raft_.core(GroupId(0)).configuration().nodes()) ids.push_back(id.value);
-  return ids;
-}
-
-api::s3::Options NodeServices::options_of_listener(const NodeConfig& config, Workers& workers,
-                                                   api::RequestMemory& memory, const Clock& machine,
-                                                   kv::Coordinator& coordinator) const {
-  api::s3::Options options = s3_options(config, workers);
-  options.domains = config.s3_domains;
-  options.sharing = this;
-  options.memory = &memory;
-  options.machine_clock = &machine;
-  options.transfers = &coordinator.client().transfers();
-  return options;
-}
-
-api::sqs::Options NodeServices::sqs_options(const NodeConfig& config) {
-  const auto self = config.peers.find(config.node_id);
-  const Knob<Duration> sweep_interval{"sqs.sweep_interval", api::sqs::Options().sweep_interval,
-                                      std::chrono::milliseconds(500)};
-  return {.region = api::home_region(config.region),
-          .follows_client_region = config.region == api::kAnyRegion,
-          .public_url = config.sqs_public_url,
-          .action_time = config.request_timeout,
-          .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
-          .sweep_interval = sweep_interval(),
-          .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
-          .nodes = static_cast<std::uint32_t>(config.peers.size()),
-          .is_upgraded = [this] { return peer_versions.all_speak(raft::kVersionOfStreams); },
-          .do_all_nodes_check_deliveries =
-              [this] { return peer_versions.all_speak(kVersionOfCheckedDeliveries); }};
-}
-
-// Only the clocks are watched by every node. The other jobs run on the leader.
-std::vector<std::string> NodeServices::job_stalls(bool is_leader) const {
-  std::vector<std::string> stalls = s3_clocks.health().stalls();
-  if (!is_leader) return stalls;
+std::vector<std::string> NodeServices::job_stalls() const {
+  std::vector<std::string> stalls;
   for (const api::JobHealth* const health :
        {&s3_collector.health(), &s3_expirer.health(), &dynamodb_janitor.health(),
         &sqs_janitor.health(), &event_mover.health()}) {
@@ -172,10 +133,8 @@ std::vector<std::string> NodeServices::job_stalls(bool is_leader) const {
 }
 
 void NodeServices::start_jobs() {
-  tokens.start();
   repair.start();
   s3_collector.start();
-  s3_clocks.start();
   s3_expirer.start();
   dynamodb_janitor.start();
   sqs_janitor.start();
@@ -186,11 +145,9 @@ void NodeServices::stop_jobs() {
   event_mover.stop();
   repair.stop();
   s3_expirer.stop();
-  s3_clocks.stop();
   s3_collector.stop();
   dynamodb_janitor.stop();
   sqs_janitor.stop();
-  tokens.stop();
 }
 
 }  // namespace keelson

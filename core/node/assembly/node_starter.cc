@@ -301,7 +301,7 @@ void Node::start_placement() {
 Result<void> Node::open_listeners() {
   heat_ = std::make_unique<KeyHeat>(env_.clock, *coordinator_);
   services_ = std::make_unique<NodeServices>(
-      env_, config_, *raft_, shape_->versions(), directory_->state(), *heat_, *coordinator_,
+      env_, config_, directory_->state(), *heat_, *coordinator_,
       repairs_->groups, metrics_, *request_memory_, secrets_->credentials(), *key_requirement_,
       clock_.machine());
   listeners_ = std::make_unique<Listeners>(

@@ -96,12 +96,10 @@ constexpr std::string_view kPrivate = "private";
 constexpr std::string_view kPublicRead = "public-read";
 
 // Refuses to make an object of the bucket public if the bucket's settings forbid it.
-Outcome<void> check_public_object(const Context& context, const BucketRecord& bucket) {
+Outcome<void> check_public_object(const BucketRecord& bucket) {
   BucketRecord as_public = bucket;
   as_public.public_read = true;
-  TRY(check_public_acl(as_public, /*is_new=*/true));
-  // In a public bucket, nodes of earlier releases let everyone read it, too.
-  return bucket.public_read ? Outcome<void>() : check_new_nodes(context);
+  return check_public_acl(as_public, /*is_new=*/true);
 }
 
 }  // namespace
@@ -162,9 +160,7 @@ Answer Acls::put_of_object(const Call& call) {
   if (call.http.headers.get("x-amz-acl") != "bucket-owner-full-control") {
     TRY(check_acls_enabled(in.record));
   }
-  if (acl == CannedAcl::public_read) TRY(check_public_object(context_, in.record));
-  // Nodes of earlier releases let everyone read whatever is in a public bucket.
-  if (acl == CannedAcl::private_ && in.record.public_read) TRY(check_new_nodes(context_));
+  if (acl == CannedAcl::public_read) TRY(check_public_object(in.record));
   const VersionChange change = [acl](ObjectRecord& record) -> Outcome<void> {
     record.acl = acl == CannedAcl::public_read ? kPublicRead : kPrivate;
     return {};

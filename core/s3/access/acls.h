@@ -16,7 +16,7 @@ Outcome<std::optional<CannedAcl>> canned_acl(const HttpHeaders& headers);
 
 // The ACL that an upload asks for, as ObjectRecord has it. Suspends if it must read the bucket's
 // record. Errors: NotImplemented, AccessControlListNotSupported, AccessDenied (the bucket's public
-// access block forbids it), ServiceUnavailable (check_new_nodes()), NoSuchBucket; those of the
+// access block forbids it), NoSuchBucket; those of the
 // store.
 Outcome<std::string> acl_of_upload(const Context& context, const Call& call);
 

@@ -1,11 +1,8 @@
 // Tested by tests/core/s3/judge_test.cc.
 #include "core/s3/access/bucket_policy.h"
 
-#include <chrono>
-
 #include "core/access/policy_check.h"
 #include "core/kv/full_disk.h"
-#include "core/kv/spread.h"
 #include "core/runtime/knob.h"
 #include "core/s3/buckets/settings.h"
 #include "core/s3/store/records.h"
@@ -54,20 +51,6 @@ Outcome<access::Policy> parse_stored_policy(BytesView row) {
   return *std::move(policy);
 }
 
-Outcome<void> check_new_nodes(const Context& context) {
-  const BlobSharing* const cluster = context.options.sharing;
-  if (cluster == nullptr || cluster->are_settings_heeded_by_all_nodes()) return {};
-  // A member may be down since the upgrade. Earlier releases wrote this row once all were new.
-  const Bytes mark = kv::spread("s3") + Bytes("s3/all-nodes-new");
-  TRY(const auto seen,
-      context.store.get({mark}, Deadline::in(context.clock, std::chrono::seconds(5))));
-  if (seen[0] && !cluster->is_a_node_older()) return {};
-  return Refusal{error::service_unavailable,
-                 "A node of an earlier release, which would not heed this, is in the cluster, or a "
-                 "node has not been reached since the upgrade. Nothing was changed; try again when "
-                 "all nodes are upgraded and up."};
-}
-
 Answer get_bucket_policy(const Context& context, const Call& call) {
   TRY(PolicyRecord record, find_policy(context, call));
   return HttpResponse{.headers = {{"Content-Type", "application/json"}},
@@ -84,7 +67,6 @@ Answer get_bucket_policy_status(const Context& context, const Call& call) {
 
 Answer put_bucket_policy(const Context& context, const Call& call) {
   TRY(const access::Policy policy, parse_sent_policy(call));
-  TRY(check_new_nodes(context));
   const std::string& bucket = call.request.bucket;
   for (int attempt = 0; attempt < kPolicyAttemptsMax(); ++attempt) {
     TRY(const FoundBucket found, context.store.find_bucket(bucket, call.deadline()));

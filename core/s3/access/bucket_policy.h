@@ -9,8 +9,7 @@ namespace keelson::api::s3 {
 
 // All suspend, on the store only. Errors of the store apart: NoSuchBucket, InvalidBucketName; of
 // reads NoSuchBucketPolicy; of put MalformedPolicy, PolicyTooLarge, AccessDenied (the bucket's
-// public access block forbids public policies), OperationAborted, ServiceUnavailable
-// (check_new_nodes()).
+// public access block forbids public policies), OperationAborted.
 Answer get_bucket_policy(const Context& context, const Call& call);
 Answer get_bucket_policy_status(const Context& context, const Call& call);
 Answer put_bucket_policy(const Context& context, const Call& call);
@@ -21,9 +20,5 @@ void remove_policy(const std::string& bucket, kv::Batch& batch);
 
 // The policy in a row of policy_record_key(). Errors: InternalError.
 Outcome<access::Policy> parse_stored_policy(BytesView record);
-
-// Refuses what a node of an earlier release would not heed while there is one. Errors:
-// ServiceUnavailable.
-Outcome<void> check_new_nodes(const Context& context);
 
 }  // namespace keelson::api::s3

@@ -186,10 +186,7 @@ Answer Buckets::create(const Call& call) {
   BucketRecord record{.created_ms = date::to_show(context_.clock)};
   TRY(describe(record));
   store_region(context_.options, region, record);
-  if (asked.has_locks) {
-    TRY(check_new_nodes(context_));
-    record.has_versions = true;
-  }
+  if (asked.has_locks) record.has_versions = true;
   const HttpHeaders location = {{"Location", "/" + bucket}};
   for (int attempt = 0; attempt < kCreateAttemptsMax(); ++attempt) {
     TRY(const bool is_new, try_to_create(call, record));

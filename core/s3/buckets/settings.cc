@@ -201,9 +201,6 @@ Answer Settings::put(const Call& call) {
   const std::string document = xml.finish();
   const bool is_whole = setting.required.empty() || has_element(root, setting.required);
   if (!is_whole || document.size() > kKeptBytesMax) return Refusal{error::malformed_xml};
-  if (setting.parameter == "publicAccessBlock" || setting.parameter == "ownershipControls") {
-    TRY(check_new_nodes(context_));
-  }
   const BucketChange change = [&](BucketRecord& record) -> Outcome<void> {
     keep_setting(setting.parameter, document, record);
     return check_public_acl(record, /*is_new=*/false);

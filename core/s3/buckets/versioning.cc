@@ -64,7 +64,6 @@ Outcome<void> change_versioning(const Context& context, const Call& call,
     if (after == VersioningRecord().encode()) after.reset();
     const bool is_same = before[0] ? before[0]->value == after : !after;
     if (is_same && others.empty()) return {};
-    if (!before[0]) TRY(check_new_nodes(context));
     kv::Batch batch;
     batch.conditions.push_back(version_is(bucket_record_key(bucket), found.version));
     batch.conditions.push_back(before[0] ? version_is(row, before[0]->version) : is_absent(row));

@@ -15,7 +15,7 @@
 namespace keelson::api::s3 {
 
 // Both suspend, on the store only. Errors of the store apart: NoSuchBucket, InvalidBucketName; of
-// put MalformedXML, NotImplemented, OperationAborted, ServiceUnavailable (check_new_nodes()).
+// put MalformedXML, NotImplemented, OperationAborted.
 Answer get_versioning(const Context& context, const Call& call);
 Answer put_versioning(const Context& context, const Call& call);
 

@@ -47,11 +47,8 @@ Expirer::Expirer(const Context& context, const kv::Leadership& leadership, Janit
 
 void Expirer::start() {
   fibers_.spawn("s3 lifecycle", [this] {
-    repeat_job(context_.scheduler, leadership_, health_, kLifecycleJob, options_.interval, [this] {
-      // Notes that all nodes are new, while they are up: rules can be set when one is down, then.
-      (void)check_new_nodes(context_);
-      return expire();
-    });
+    repeat_job(context_.scheduler, leadership_, health_, kLifecycleJob, options_.interval,
+               [this] { return expire(); });
   });
 }
 
@@ -75,7 +72,6 @@ Outcome<void> Expirer::expire() {
 
 // Each midnight, and whenever the rules have changed, everything is looked at once.
 Outcome<void> Expirer::expire_bucket(const std::string& name) {
-  (void)ask_for_clock_reports(context_, deadline());  // If it fails, the next pass asks again.
   TRY(const std::int64_t now_ms, log_time(context_, deadline()));
   TRY(const auto found,
       context_.store.get({lifecycle_record_key(name), expiry_record_key(name)}, deadline()));

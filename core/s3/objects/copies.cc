@@ -233,7 +233,7 @@ Outcome<void> Copies::put_copy(const Call& call, const WriteCondition& condition
   const auto said_by = [](const CopiedBody& octets) {
     return SaidOfOctets{to_hex(octets.md5()), octets.checksums()};
   };
-  if (may_share(context_, source) && lie_in(source, call.request.bucket)) {
+  if (may_share(source) && lie_in(source, call.request.bucket)) {
     TRY(const auto asked, asked_algorithm(call.http.headers));
     std::optional<SaidOfOctets> said = known_of(source.object, checksum, asked.has_value());
     if (!said) {
@@ -309,7 +309,7 @@ Answer Copies::copy_object(const Call& call) {
 
 Outcome<PartRecord> Copies::put_copied_part(const Call& call, const FoundUpload& upload,
                                             const ObjectOctets& source) {
-  if (may_share(context_, source) && lie_in(source, call.request.bucket)) {
+  if (may_share(source) && lie_in(source, call.request.bucket)) {
     CopiedBody octets(context_, source);
     if (const auto checksum = checksum_of(upload.record)) octets.expect(checksum->kind);
     PartSource read(octets, upload.record);

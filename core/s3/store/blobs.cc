@@ -337,9 +337,7 @@ void BlobSource::keep_what_is_left(Deadline deadline) {
   if (!batch.mutations.empty()) (void)context_.store.execute_unseen(std::move(batch), deadline);
 }
 
-bool may_share(const Context& context, const ObjectOctets& octets) {
-  const BlobSharing* const sharing = context.options.sharing;
-  if (sharing != nullptr && !sharing->is_known_to_all_nodes()) return false;
+bool may_share(const ObjectOctets& octets) {
   const std::size_t pieces = octets.object.pieces.size();
   return pieces > 0 && pieces <= kPiecesMax() && octets.range.count > 0;
 }

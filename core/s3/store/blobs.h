@@ -111,9 +111,9 @@ struct ObjectOctets {
   ByteRange range;
 };
 
-// Whether they can be shared at all: octets of an object's record, or of thousands of pieces, and
-// those in a cluster with nodes of an earlier release, are copied.
-bool may_share(const Context& context, const ObjectOctets& octets);
+// Whether they can be shared at all: octets of an object's record, or of thousands of pieces, are
+// copied.
+bool may_share(const ObjectOctets& octets);
 
 // True if all of the object's bytes lie in this bucket.
 bool lie_in(const ObjectOctets& octets, const std::string& bucket);

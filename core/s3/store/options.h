@@ -23,25 +23,6 @@ class RequestMemory;
 
 namespace keelson::api::s3 {
 
-// Copies refer to octets that are there already once every node of the cluster knows that a blob
-// may have several owners: an earlier release's janitor would take it from all but the first.
-class BlobSharing {
- public:
-  virtual ~BlobSharing() = default;
-  virtual bool is_known_to_all_nodes() const = 0;
-  // Whether every node heeds the versions, locks, rules and policies of buckets. While one does
-  // not, they cannot be set: it would replace old versions, and its collector would take their
-  // octets.
-  virtual bool are_settings_heeded_by_all_nodes() const { return true; }
-  // True if a node is known not to heed them.
-  virtual bool is_a_node_older() const { return false; }
-  // True if every node gives a bucket's record a new version when it changes the policy.
-  virtual bool may_cache_rules() const { return true; }
-  // The ids of this node, and of all members of the cluster.
-  virtual std::uint64_t self() const { return 1; }
-  virtual std::vector<std::uint64_t> members() const { return {self()}; }
-};
-
 struct Options {
   std::string region = "us-east-1";
   // Requests work in the region that they are signed for, and in `region` if they are unsigned.
@@ -57,7 +38,6 @@ struct Options {
   // workers.
   std::size_t worker_bytes_least = 32 << 10;
   Workers* workers = nullptr;
-  const BlobSharing* sharing = nullptr;  // Null: all nodes are of this release.
   // The operator declares that all disks are encrypted, so SSE-S3 may be confirmed to clients.
   bool is_encrypted_at_rest = false;
   RequestMemory* memory = nullptr;          // It bounds the bodies that arrive. Null: nothing does.

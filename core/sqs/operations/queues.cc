@@ -254,14 +254,6 @@ std::string arn_of(const Context& context, std::string_view queue) {
          std::string(queue);
 }
 
-Outcome<void> check_upgraded(const Context& context, std::string_view setting) {
-  if (context.options.is_upgraded()) return {};
-  return Refusal{ErrorType::service_unavailable,
-                 "A node runs an earlier release, which ignores " + std::string(setting) +
-                     ", or has not been reached yet. Nothing was changed; try again when all "
-                     "nodes are upgraded and up."};
-}
-
 Answer create_queue(const Context& context, const Call& call) {
   TRY(const std::string name, call.request.required_text("QueueName"));
   TRY(const auto attributes, call.request.text_map("Attributes"));

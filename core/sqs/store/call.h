@@ -37,10 +37,6 @@ struct Options {
   // This node's place among the nodes: receivers of different nodes prefer different messages.
   std::uint32_t node = 0;
   std::uint32_t nodes = 1;
-  // True once every node of the cluster knows queue policies, bucket events and topics.
-  std::function<bool()> is_upgraded = [] { return true; };
-  // True once every node of the cluster authorizes each delivery (core/sqs/store/feeds.h).
-  std::function<bool()> do_all_nodes_check_deliveries = [] { return true; };
   // The adapter sets this if it has credentials (core/aws/account.h).
   bool refuses_other_accounts = false;
 };
@@ -111,8 +107,5 @@ using Answer = Outcome<boost::json::object>;
 Outcome<std::string> queue_name_of(const Call& call);
 
 std::string arn_of(const Context& context, std::string_view queue);
-
-// Refuses a setting that a node of an earlier release would ignore. Errors: ServiceUnavailable.
-Outcome<void> check_upgraded(const Context& context, std::string_view setting);
 
 }  // namespace keelson::api::sqs

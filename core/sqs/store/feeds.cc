@@ -65,12 +65,8 @@ Outcome<std::string> admit_feed(const Context& context, const access::Identity& 
   TRY(access::Decision of_service, decide_feed(context, service_of_feed(feed), feed));
   TRY(access::Decision of_caller, decide_feed(context, who, feed));
   TRY(const bool is_policy_final, lists_sources(context, feed));
-  // A node of an earlier release delivers whatever is not denied.
-  const bool is_admitted =
-      of_service.is_allowed ||
-      (admission == Admission::may_wait
-           ? of_caller.is_allowed || context.options.do_all_nodes_check_deliveries()
-           : of_caller.is_allowed && !is_policy_final);
+  const bool is_admitted = of_service.is_allowed || admission == Admission::may_wait ||
+                           (of_caller.is_allowed && !is_policy_final);
   if (!is_admitted || of_service.is_explicit_deny || of_caller.is_explicit_deny) {
     const bool is_callers =
         of_caller.is_explicit_deny || (!of_caller.is_allowed && !of_service.is_explicit_deny);

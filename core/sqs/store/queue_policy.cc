@@ -116,8 +116,7 @@ Outcome<void> check_policy(std::string_view document, const access::PolicyOwner&
 Outcome<void> enforce_policy(const Context& context, Queue& queue) {
   queue.enforces_policy = queue.attributes.contains("Policy");
   if (!queue.enforces_policy) return {};
-  TRY(check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name)));
-  return check_upgraded(context, "queue policies");
+  return check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name));
 }
 
 Outcome<void> add_permission(const Context& context, Queue& queue, const std::string& label,

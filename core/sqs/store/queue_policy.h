@@ -26,8 +26,7 @@ Outcome<access::Policy> parse_policy(std::string_view document);
 // Checks a policy that a client is setting (core/access/policy_check.h). Errors: as above.
 Outcome<void> check_policy(std::string_view document, const access::PolicyOwner& owner);
 
-// Puts the policy that a client has just set into force. Errors: InvalidAttributeValue;
-// ServiceUnavailable during an upgrade.
+// Puts the policy that a client has just set into force. Errors: InvalidAttributeValue.
 Outcome<void> enforce_policy(const Context& context, Queue& queue);
 
 // Both leave the policy of an earlier release without effect. Errors: InvalidParameterValue,
