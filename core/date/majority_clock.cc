@@ -42,7 +42,7 @@ std::int64_t MajorityClock::wall_ms() const {
 WallBounds MajorityClock::wall_bounds() const {
   (void)wall_ms();
   // A leap is held back no longer than it must be, so this looks at the members again.
-  if (*reached_ != offset_ || (lacks_log_time_ && is_agreed_by_few_)) settle();
+  if (*reached_ != offset_) settle();
   const std::int64_t date_ms = wall_ms();
   const std::int64_t origin_ms = -offset_at(now(), 0);
   const auto not_before_date = [&](std::int64_t offset) {
@@ -53,7 +53,7 @@ WallBounds MajorityClock::wall_bounds() const {
           .reached_ms = *reached_ == offset_ ? date_ms : origin_ms + *reached_,
           .latest_ms = latest_ ? not_before_date(*latest_) : WallBounds::kUnbounded,
           .leapt_ms = has_just_stepped ? not_before_date(leapt_->offset) : date_ms,
-          .is_agreed = has_majority_agreed_ && !is_agreed_by_few_};
+          .is_agreed = has_majority_agreed_};
 }
 
 bool MajorityClock::confirm(std::int64_t date_ms) {
@@ -68,7 +68,6 @@ bool MajorityClock::confirm(std::int64_t date_ms) {
   if (distance(nearest) > kAgreesWithinMs) return false;
   reached_ = offset_ = nearest;
   has_majority_agreed_ = true;
-  is_agreed_by_few_ = false;
   refuted_ = clocks.latest;
   settle();
   return std::abs(offset_ - nearest) <= kToleranceMs;  // A majority may outvote the operator.
@@ -93,7 +92,6 @@ void MajorityClock::settle() const {
   const Cluster cluster = cluster_();
   const Heard clocks = heard(cluster);
   const bool do_agree = clocks.is_majority && clocks.latest - clocks.earliest <= kToleranceMs;
-  is_agreed_by_few_ = cluster.has_silent_peers || (is_agreed_by_few_ && !do_agree);
   const std::int64_t stored = offset_at(now(), cluster.stored_ms);
   const bool is_alone = clocks.offsets.size() == 1;
   const bool is_lone_survivor = is_alone && cluster.is_survivor;
@@ -111,9 +109,7 @@ void MajorityClock::settle() const {
   // A new cluster has no earlier time to go on from. An empty disk has none until it gets the
   // log's.
   if (std::exchange(lacks_log_time_, cluster.stored_ms <= 0) && !lacks_log_time_) reached_.reset();
-  const bool is_unheard = is_alone && cluster.has_silent_peers && cluster.stored_ms > 0;
-  const bool is_disputed = is_agreed_by_few_ && offset_ > clocks.earliest + kLeapMs;
-  const bool has_witness = clocks.is_majority && !is_lone_survivor && !is_unheard && !is_disputed;
+  const bool has_witness = clocks.is_majority && !is_lone_survivor;
   const std::int64_t known = std::max(reached_.value_or(stored), stored);
   reached_ = has_witness || offset_ <= known + kLeapMs ? offset_ : known;
   // A step that no majority can judge moves no date, but all clocks may have made it.

@@ -34,7 +34,6 @@ class MajorityClock final : public Clock {
     std::size_t voters = 0;         // Is 0 while the node does not know them.
     std::int64_t stored_ms = 0;     // The time of the log, for when the first readings disagree.
     bool is_survivor = false;       // A recovery has left this node as the only voter.
-    bool has_silent_peers = false;  // Most voters are of releases that do not tell their clocks.
   };
 
   // `machine` outlives this object. A reading counts for `lifetime`.
@@ -80,8 +79,6 @@ class MajorityClock final : public Clock {
   mutable std::optional<Reading> own_when_settled_;
   mutable std::int64_t offset_ = 0;
   mutable bool has_majority_agreed_ = false;
-  // That majority was only one of those that told. This outlasts the silence of the others.
-  mutable bool is_agreed_by_few_ = false;
   mutable bool lacks_log_time_ = false;
   mutable std::optional<std::int64_t> reached_;
   mutable std::optional<std::int64_t> latest_;   // It is empty if nothing bounds the date.

@@ -40,8 +40,7 @@ struct ReadReply {
   // The snapshot that was read, and until when it was uncertain: for the next one of the reader's.
   Timestamp at;
   Timestamp uncertain_until;
-  // A leader of an earlier release ignores the last two members of the request, and sets neither.
-  bool is_backward = false;
+  bool is_backward = false;  // Without it, 0.12.0 would take the rows for those of a forward scan.
   std::optional<BatchOutcome> outcome = {};
 };
 

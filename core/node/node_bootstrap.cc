@@ -44,23 +44,14 @@ date::MajorityClock::Cluster Node::cluster_for_clock() const {
   const GroupId first(0);
   if (raft_ == nullptr || !raft_->has_group(first)) return {};
   const raft::Configuration& members = raft_->core(first).configuration();
-  std::size_t telling = members.voters_count();
-  for (const auto& [id, member] : members.members) {
-    const std::uint32_t version = transport_->version_of(id).value_or(raft::kVersionOfMarks);
-    if (member.is_voter && version < raft::kVersionOfMarks) --telling;
-  }
-  // Earlier releases do not tell their clocks. After a rollback of most nodes, the others would
-  // wait for a majority for ever.
-  const bool may_hear_majority = 2 * telling > members.voters_count();
   // It stays a survivor when the lost members are removed, since its clock is no better for that.
   const bool had_peers = members.members.size() > 1 || directory_->identity().founders.size() > 1;
   const bool has_recovered = raft::epoch_of(raft_->core(first).current_term()) != raft::Epoch();
-  return {.voters = may_hear_majority ? members.voters_count() : std::max<std::size_t>(telling, 1),
+  return {.voters = members.voters_count(),
           .stored_ms =
               kv::ms_of(directory_->state().memory(first).clock.ceiling - config_.timestamps_ahead),
           .is_survivor = members.voters_count() == 1 &&
-                         ((has_recovered && had_peers) || directory_->has_gone_on_alone()),
-          .has_silent_peers = !may_hear_majority};
+                         ((has_recovered && had_peers) || directory_->has_gone_on_alone())};
 }
 
 // False when the node was asked to stop while it waited.
