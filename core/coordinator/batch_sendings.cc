@@ -17,7 +17,7 @@ constexpr int kDatesRefusedMax = 2;
 BatchSendings::Sending BatchSendings::next(Leader leader, Timestamp now) {
   CHECK(now != Timestamp());
   if (may_have_acted_) {
-    if (may_act_at_any_time_ || leader == Leader::older_peer) return {.only_asks = true};
+    if (may_act_at_any_time_) return {.only_asks = true};
     CHECK(first_sent_ != Timestamp());
     return {.first_sent = first_sent_};
   }

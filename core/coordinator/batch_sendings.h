@@ -18,7 +18,7 @@ inline constexpr ErrorCode kTokenIsForgotten = ErrorCode::unsupported;
 
 class BatchSendings {
  public:
-  enum class Leader : std::uint8_t { self, peer, older_peer };  // An older peer ignores the date.
+  enum class Leader : std::uint8_t { self, peer };
 
   struct Sending {
     bool only_asks = false;

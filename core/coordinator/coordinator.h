@@ -102,7 +102,6 @@ class Coordinator : public Store, public Leadership {
 
   // retried_calls.cc
   Result<BatchOutcome> execute_call(Batch batch, Deadline deadline);
-  Result<BatchOutcome> execute_bare(Batch batch, Deadline deadline);
   Result<BatchOutcome> note_first_attempt(const Batch& batch, BatchOutcome outcome,
                                           Deadline deadline);
 

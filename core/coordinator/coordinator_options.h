@@ -40,9 +40,6 @@ struct CoordinatorOptions {
   ClusterIdentity cluster = {};
   BatchHook batch_hook = {};
   ReadMeter read_meter = {};
-  // These say who is known to speak a protocol before raft::kVersionOfDatedBatches.
-  std::function<bool(NodeId)> is_older_peer = [](NodeId) { return false; };
-  std::function<bool()> has_older_member = [] { return false; };
   // These decide when requests stop waiting for a leader (leader_patience.h). Zero: they never do.
   Duration election_timeout = Duration::zero();
   std::function<bool(NodeId)> is_connected = [](NodeId) { return true; };

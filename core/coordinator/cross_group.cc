@@ -158,8 +158,6 @@ Result<BatchOutcome> Coordinator::execute_across_once(const Batch& batch, Deadli
   const GroupId home = group_of(key);
   ReadRequest request = token_request(batch.token);
   request.keys = {key};
-  const Condition is_first{.key = own_token_key(batch.token), .kind = Condition::Kind::absent};
-  std::optional<BatchOutcome> refusal;
   while (true) {
     const auto reply = client_.read(home, request, deadline);
     if (!reply && reply.error().code == ErrorCode::timed_out) {
@@ -167,27 +165,12 @@ Result<BatchOutcome> Coordinator::execute_across_once(const Batch& batch, Deadli
     }
     if (!reply) return reply.error();
     TRY(const std::optional<BatchOutcome> known, outcome_in(*reply));
-    if (known && !refusal) SOMETIMES(env_.marks, "kv: a batch over several groups was repeated");
+    if (known) SOMETIMES(env_.marks, "kv: a batch over several groups was repeated");
     if (known) return *known;
     // With another map, another sending may have been applied in one group after this read.
     if (shards().version() != map_version) return Error{ErrorCode::conflict, "a shard has moved"};
-    if (!refusal) {
-      TRY(BatchOutcome outcome, execute_across(batch, deadline, home));
-      if (outcome.applied) return outcome;
-      if (outcome.failed_condition == batch.conditions.size()) continue;
-      if (TokenParts::of(batch.token).form == TokenParts::Form::tagged) return outcome;
-      refusal = std::move(outcome);
-      continue;
-    }
-    // An older node goes on with the next token, so a retry must be refused, too. The condition
-    // on the key keeps the row out of a group that the key has left.
-    const std::optional<VersionedValue>& row = reply->values.at(0);
-    const Condition is_here{.key = key,
-                            .kind = row ? Condition::Kind::exists : Condition::Kind::absent};
-    Batch note{.token = own_token(new_identifier()),
-               .conditions = {is_here, is_first},
-               .mutations = {own_token_row(batch, *refusal)}};
-    TRY(client_.execute(home, std::move(note), deadline));
+    TRY(BatchOutcome outcome, execute_across(batch, deadline, home));
+    if (outcome.applied || outcome.failed_condition != batch.conditions.size()) return outcome;
   }
 }
 

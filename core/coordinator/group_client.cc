@@ -190,18 +190,11 @@ Result<Answer> GroupClient::try_once(GroupId group, std::optional<NodeId> leader
 Result<Answer> GroupClient::send_batch(GroupId group, NodeId leader, const Work& work,
                                        BatchSendings& sendings, Deadline deadline) {
   using enum BatchSendings::Leader;
+  const auto kind = leader == options_.self ? self : peer;
   while (true) {
-    auto kind = self;
     Timestamp now = here_.last_stamp(group).next();
-    if (leader != options_.self) {
-      kind = options_.is_older_peer(leader) ? older_peer : peer;
-      now = std::max(now, timestamps_.now());  // This node may have no current replica.
-    }
-    // The batch was made before that node went back, which would not recognize a retry by it.
-    if (kind == older_peer &&
-        TokenParts::of(std::get<Batch>(work).token).form == TokenParts::Form::tagged) {
-      return Error{ErrorCode::unavailable, to_string(leader) + " runs an earlier release now"};
-    }
+    // This node may have no current replica.
+    if (kind == peer) now = std::max(now, timestamps_.now());
     const auto [only_asks, first_sent] = sendings.next(kind, now);
     if (only_asks) return ask_for_outcome(group, leader, std::get<Batch>(work).token, deadline);
     Result<Answer> answer = try_once(group, leader, work, deadline, first_sent);

@@ -66,13 +66,6 @@ Error has_moved(GroupId group) {
           fmt::format("{} does not serve all of it any more", to_string(group))};
 }
 
-// True if the batch may have acted although the ring does not have its token.
-bool may_be_forgotten(const TokenIndex& ring, const Batch& batch, Timestamp first_sent) {
-  if (first_sent != Timestamp()) return first_sent <= ring.forgotten_until();
-  return !batch.may_be_repeated && TokenParts::of(batch.token).form == TokenParts::Form::bare &&
-         ring.has_kept_hash(TokenIndex::hash_of(batch.token));
-}
-
 bool may_have_token_row(const GroupMemory& group, BytesView token) {
   if (group.token_rows.may_have(token)) return true;
   return !group.locks.is_empty() &&
@@ -181,8 +174,9 @@ Result<Answer> GroupLeader::work_on(GroupId group, const Batch& batch, Deadline 
   const bool is_unique =
       batch.token.empty() || (batch.token.size() == kOwnTokenBytes && first_sent == Timestamp());
   const std::uint64_t call = is_unique ? kNoCall : TokenIndex::hash_of(batch.token);
+  // The batch may have acted although the ring does not have its token.
   const auto is_forgotten = [&] {
-    return may_be_forgotten(state_.token_index(group), batch, first_sent);
+    return first_sent != Timestamp() && first_sent <= state_.token_index(group).forgotten_until();
   };
   // A search suspends. It counts only until the call gets another token, or a shard arrives.
   std::optional<std::pair<std::optional<std::uint64_t>, std::uint64_t>> searched;

@@ -5,14 +5,12 @@
 #include "core/base/check.h"
 #include "core/coordinator/coordinator.h"
 #include "core/coordinator/token_rows.h"
-#include "core/kv/frees_space.h"
 #include "core/kv/full_disk.h"
 #include "core/kv/tokens.h"
 
 namespace keelson::kv {
 
 Result<BatchOutcome> Coordinator::execute_call(Batch batch, Deadline deadline) {
-  if (options_.has_older_member()) return execute_bare(std::move(batch), deadline);
   batch.token = tagged_token(batch, hash64(new_identifier()));
   Work work(std::move(batch));
   TRY(BatchOutcome outcome, route(work, deadline));
@@ -39,29 +37,6 @@ Result<BatchOutcome> Coordinator::note_first_attempt(const Batch& batch, BatchOu
   // The call has acted, so no error may say that nothing was done.
   if (!noted) return Error{ErrorCode::timed_out, noted.error().message};
   return noted->applied ? std::move(outcome) : std::move(row.outcome);
-}
-
-// An older leader finds only a token that is equal, and gives its first outcome even if that is a
-// refusal. The conditions alone show whether the refusal is this batch's own.
-Result<BatchOutcome> Coordinator::execute_bare(Batch batch, Deadline deadline) {
-  Work work(std::move(batch));
-  TRY(BatchOutcome outcome, route(work, deadline));
-  if (outcome.applied) return outcome;
-  Batch conditions{.token = own_token(new_identifier()),
-                   .conditions = std::move(std::get<Batch>(work).conditions)};
-  // A full disk takes a delete, so it must take its trial. No row has this key.
-  SpaceBalance balance;
-  balance.add(outcome.mutations);
-  if (balance.frees_space()) {
-    conditions.mutations = {{conditions.conditions.front().key + '\0' + conditions.token, {}}};
-  }
-  Work trial(std::move(conditions));
-  const auto tried = route(trial, deadline);
-  if (!tried) return Error{ErrorCode::unavailable, tried.error().message};
-  outcome.failed_condition = tried->failed_condition;
-  using enum BatchOutcome::Source;
-  outcome.source = tried->applied ? other_attempt : this_batch;
-  return outcome;
 }
 
 }  // namespace keelson::kv

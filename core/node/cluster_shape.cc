@@ -229,6 +229,7 @@ Result<bool> ClusterShape::learn(ClusterIdentity cluster, const std::vector<Node
 
 void ClusterShape::start(const raft::RaftNode& raft, kv::StateStore* state) {
   versions_ = std::make_unique<PeerVersions>(raft, transport_, config_.node_id);
+  shape_.lowest_version = std::max(shape_.lowest_version, raft::kProtocolVersionMin);
   versions_->recall(shape_.lowest_version);
   compare_with_log(raft.core(GroupId(0)).configuration());
   if (shape_.ignores_log)
@@ -277,10 +278,10 @@ Bytes ClusterShape::answer() const {
   return protobuf::encode_record(told);
 }
 
-// Errors: unsupported (the peer is of an earlier release), corrupt, and those of PeerCaller.
+// Errors: unsupported (the peer is starting), corrupt, and those of PeerCaller.
 Result<Shape> ClusterShape::ask(NodeId peer) {
   TRY(const Bytes reply, peers_.call(peer, {}, Deadline::in(env_.clock, config_.election_timeout)));
-  if (reply.empty()) return Error{ErrorCode::unsupported, "the peer is of an earlier release"};
+  if (reply.empty()) return Error{ErrorCode::unsupported, "the peer is starting"};
   return decode_shape(reply);
 }
 

@@ -79,7 +79,6 @@ class ClusterShape {
 
   const Shape& shape() const { return shape_; }
   // REQUIRES: start() was called.
-  PeerVersions& versions() { return *versions_; }
   // Returns what this node knows of absent members, and does not use.
   std::map<NodeId, Address> withheld_addresses(const raft::Configuration& members) const;
 

@@ -190,11 +190,6 @@ void Node::on_message(NodeId from, Incarnation incarnation, GroupId group,
   directory_->timeline().note_seal(epoch, marks().own());
   repairs_->groups.epochs().on_message(group, message);
   if (!refusing_successors().empty()) return;
-  const auto* const vote = std::get_if<raft::RequestVote>(&message);
-  if (vote != nullptr && vote->pre_vote && services_ != nullptr && services_->tokens.needs_time() &&
-      transport_->version_of(from) < raft::kVersionOfDatedBatches) {
-    return;
-  }
   repairs_->groups.arrivals().on_message(group, message);
   raft_->receive(from, incarnation, group, message);
 }
@@ -204,7 +199,6 @@ void Node::on_connected(NodeId peer) {
   if (repairs_ != nullptr) repairs_->groups.epochs().on_connected(peer);
   key_requirement_->on_connected(peer);
   secret_watch_->on_connected(peer);
-  if (services_ != nullptr) services_->tokens.wake();
 }
 
 void Node::on_refused(NodeId peer, Incarnation incarnation, bool may_use_leases) {

@@ -1,5 +1,5 @@
 // PeerVersions: the lowest protocol version of the cluster's members. A feature that all nodes must
-// know stays available while one of them is down.
+// know stays available while one of them is down. 0.12.0 refuses settings while it knows none.
 //
 // The version falls as soon as an older member connects, and rises only when this node has seen all
 // members since its start. ClusterShape stores it, and compares it with the peers.
@@ -8,13 +8,11 @@
 #include <algorithm>
 #include <map>
 
+#include "core/raft/protocol_version.h"
 #include "core/raft/raft_node.h"
 #include "core/transport/transport.h"
 
 namespace keelson {
-
-// The first protocol version whose nodes authorize each delivery from a topic or bucket.
-constexpr std::uint32_t kVersionOfCheckedDeliveries = 8;
 
 class PeerVersions {
  public:
@@ -38,7 +36,7 @@ class PeerVersions {
       its = transport_.version_of(peer).value_or(std::min(its, version));
   }
 
-  // Returns 0 if it is unknown.
+  // No node with a lower version than kProtocolVersionMin gets a session, whatever was recalled.
   std::uint32_t lowest() {
     const raft::Configuration& all = raft_.core(GroupId(0)).configuration();
     std::uint32_t least = raft::kProtocolVersionMax;
@@ -55,9 +53,8 @@ class PeerVersions {
     for (const auto& [peer, its] : versions_) {
       if (its < least && is_in_any_group(peer)) least = its;
     }
-    return lowest_ = least;
+    return lowest_ = std::max(least, raft::kProtocolVersionMin);
   }
-  bool all_speak(std::uint32_t version) { return lowest() >= version; }
 
  private:
   bool is_in_any_group(NodeId peer) const {

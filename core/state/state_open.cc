@@ -100,7 +100,6 @@ Result<void> StateStore::Parts::load_group(GroupId id, const GroupRow& row) {
       if (!is_a_ring) return;
       const Timestamp applied_at = time_of_outcome(walk.bytes(2));
       tokens.add(TokenIndex::hash_of(walk.bytes(1)), tokens.next(), applied_at);
-      if (applied_at != Timestamp()) tokens.note_applied(TokenParts::of(walk.bytes(1)).form);
     });
   };
   const std::uint64_t oldest = row.tokens % options.tokens_remembered;

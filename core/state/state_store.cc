@@ -103,7 +103,7 @@ class StateStore::Application {
     for (const std::uint64_t number : group.tokens.find(hash)) {
       TRY(const std::optional<BatchOutcome> before, rows.find_outcome(number, batch.token));
       if (!before) continue;
-      // Only a leader of a release before 0.11.0 proposes a batch again.
+      // Only a log of a release before 0.11.0 has a batch twice.
       return BatchResult{.outcome = *before};
     }
     TRY(BatchResult result, machine.apply(stamp, batch));
@@ -112,7 +112,6 @@ class StateStore::Application {
       // nodes forget the same one.
       const std::uint64_t number = group.tokens.next();
       group.tokens.add(hash, number, stamp.at);
-      if (result.outcome->applied) group.tokens.note_applied(TokenParts::of(batch.token).form);
       parts_.applied.unsaved.put_token(
           group.store,
           {number, std::move(batch.token), encode(BatchResult{.outcome = *result.outcome})});

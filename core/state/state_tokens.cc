@@ -1,8 +1,6 @@
 // Tested by tests/core/state/state_tokens_test.cc.
 #include "core/state/state_tokens.h"
 
-#include <utility>
-
 #include "core/base/check.h"
 
 namespace keelson::kv {
@@ -40,25 +38,11 @@ void TokenIndex::begin_at(std::uint64_t number) {
   next_ = number;
 }
 
-void TokenIndex::note_applied(TokenParts::Form form) {
-  CHECK(count_ > 0);
-  tokens_[(next_ - 1) % limit_].is_hash_kept = form == TokenParts::Form::bare;
-}
-
-void TokenIndex::forget(const Token& token, Timestamp now) {
-  doubt_until(token.time);
-  if (now > kept_since_ + std::chrono::minutes(1)) {
-    older_hashes_ = std::exchange(kept_hashes_, {});
-    kept_since_ = now;
-  }
-  if (token.is_hash_kept) kept_hashes_.insert(token.hash);
-}
-
 void TokenIndex::add(std::uint64_t hash, std::uint64_t number, Timestamp time) {
   CHECK(number == next_);
   const auto at = static_cast<std::size_t>(number % limit_);
   if (tokens_.size() <= at) tokens_.resize(at + 1);
-  forget(tokens_[at], time);
+  doubt_until(tokens_[at].time);
   if (count_ < limit_) {
     ++count_;
   } else if (const auto forgotten = newest_.find(tokens_[at].hash);

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -32,14 +31,6 @@ class TokenIndex {
   // `time` is the stamp of its batch, or 0 until complete_times(). REQUIRES: number == next().
   void add(std::uint64_t hash, std::uint64_t number, Timestamp time = {});
 
-  // The newest token has this form, and its batch was applied.
-  void note_applied(TokenParts::Form form);
-  // A node before 0.11.0 repeats a batch without a date, for up to 30 s. So the hash of a bare
-  // token that was applied outlasts the ring by a minute, though not a restart.
-  bool has_kept_hash(std::uint64_t hash) const {
-    return kept_hashes_.contains(hash) || older_hashes_.contains(hash);
-  }
-
   // Only leaders consult the times. After a restart they are upper bounds, so replicas may differ.
 
   // The ring has the token of every batch that was stamped after this time.
@@ -62,10 +53,7 @@ class TokenIndex {
     std::uint64_t hash = 0;
     std::uint64_t before_plus_1 = 0;  // The token before it with the same hash; 0: there is none.
     Timestamp time = {};
-    bool is_hash_kept = false;
   };
-
-  void forget(const Token& token, Timestamp now);
 
   std::uint64_t limit_;
   std::uint64_t next_ = 0;
@@ -73,8 +61,6 @@ class TokenIndex {
   Timestamp forgotten_until_;
   std::vector<Token> tokens_;  // By number modulo limit_; grows to that size.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> newest_;  // By hash.
-  boost::unordered_flat_set<std::uint64_t> kept_hashes_, older_hashes_;
-  Timestamp kept_since_;  // The first of these two sets was begun then.
 };
 
 }  // namespace keelson::kv

@@ -36,14 +36,6 @@ constexpr Knob<Duration> kKeptAfterReader{"coordinator.kept_after_reader",
                                           kv::TimestampsOptions().kept_after_reader,
                                           std::chrono::milliseconds(500)};
 
-// Releases up to 0.10.0 do not store the cluster's version. Their marks show that it is not
-// ancient.
-bool have_all_told_marks(const raft::Configuration& all, const raft::PeerMarks& marks) {
-  return std::ranges::all_of(all.members, [&](const auto& member) {
-    return marks.recall(member.second.incarnation).synced > 0;
-  });
-}
-
 // Quick elections do not make restarts or networks any quicker. So a short election timeout makes
 // requests give up earlier only if their own timeout is short too.
 Duration election_timeout_for_requests(const NodeConfig& config) {
@@ -204,12 +196,6 @@ void Node::build_groups() {
   coordinator_options.read_meter = {
       .try_add = std::bind_front(&api::RequestMemory::try_add_read, request_memory_.get()),
       .wait = std::bind_front(&api::RequestMemory::admit_read, request_memory_.get())};
-  coordinator_options.is_older_peer = [this](NodeId peer) {
-    return transport_->version_of(peer).value_or(UINT32_MAX) < raft::kVersionOfDatedBatches;
-  };
-  coordinator_options.has_older_member = [this] {
-    return services_ && !shape_->versions().all_speak(raft::kVersionOfDatedBatches);
-  };
   coordinator_options.election_timeout = election_timeout_for_requests(config_);
   coordinator_options.is_connected = [this](NodeId peer) { return transport_->is_connected(peer); };
   for (const auto& [id, address] : config_.peers) coordinator_options.peers.push_back(id);
@@ -258,10 +244,6 @@ void Node::start_groups() {
   raft_->call_after_installs([this] { repairs_->groups.losses().watch(); });
   coordinator_->start();
   shape_->start(*raft_, &state());
-  if (shape_->versions().lowest() == 0 &&
-      have_all_told_marks(raft_->core(GroupId(0)).configuration(), marks())) {
-    shape_->versions().recall(raft::kVersionOfMarks);
-  }
   joining_->seek_admission(coordinator_->client());
   readiness_->start();
   enforce_key_requirement();
