@@ -32,7 +32,7 @@ struct BackupParts::Request {
   kv::Timestamp at = {};
   std::uint64_t chunk = 0;
   std::vector<GroupId> absent = {};
-  bool is_leased = false;  // The sender renews the part in time. Earlier releases do not.
+  bool is_leased = false;  // The sender renews the part in time. Only 0.12.0 reads this.
 };
 
 struct BackupParts::Reply {
@@ -67,7 +67,6 @@ struct BackupParts::Part {
   std::unique_ptr<kv::StateMoment> moment;
   std::vector<GroupId> unread;
   Instant used_at;
-  Duration idle_max;
   bool is_being_read = false;
   std::unique_ptr<raft::Snapshot> snapshot = {};  // Reads the first unread group.
   std::uint64_t next_chunk = 0;
@@ -190,7 +189,7 @@ Result<BackupParts::Reply> BackupParts::ask(NodeId node, const Request& request,
   const Result<Bytes> bytes =
       node == self_ ? Result<Bytes>(*serve(sent)) : call_(node, sent, deadline);
   if (!bytes) return fail(bytes.error().message);
-  if (!bytes->starts_with(kPartPrefix)) return fail("it is starting, or of an earlier release");
+  if (!bytes->starts_with(kPartPrefix)) return fail("it is starting");
   auto reply =
       protobuf::decode_record<Reply>(BytesView(*bytes).substr(kPartPrefix.size()), "reply");
   if (!reply) return fail(reply.error().message);
@@ -243,9 +242,8 @@ Result<BackupParts::Reply> BackupParts::open(const Request& request) {
   for (const GroupId group : request.groups) TRY(raft_.linearizable_read(group, deadline));
   if (!request.absent.empty()) TRY(await_transactions(request, deadline));
   TRY(auto moment, open_moment_to_cut(raft_, state_, request.groups, request.at));
-  const Duration idle_max = request.is_leased ? kLeaseTime : kPartIdleMax;
   parts_.emplace(request.backup, std::make_unique<Part>(Part{std::move(moment), request.groups,
-                                                             env_.clock.now(), idle_max}));
+                                                             env_.clock.now()}));
   timers_.spawn("backup part", [this, backup = request.backup] { expire(backup); });
   return Reply();
 }
@@ -288,7 +286,7 @@ Result<BackupParts::Reply> BackupParts::read(Part& part, const Request& request)
 void BackupParts::expire(const Bytes& backup) {
   while (parts_.contains(backup)) {
     const Part& part = *parts_.at(backup);
-    if (!part.is_being_read && env_.clock.now() - part.used_at >= part.idle_max) {
+    if (!part.is_being_read && env_.clock.now() - part.used_at >= kLeaseTime) {
       parts_.erase(backup);
     }
     env_.scheduler.sleep_for(kRenewInterval);

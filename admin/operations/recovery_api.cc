@@ -180,7 +180,6 @@ json::array ways_json(const recovery::Plan& plan) {
 json::array rooms_json(const recovery::Plan& plan) {
   json::array rooms;
   for (const auto& [node, room] : plan.rooms) {
-    if (room.needed_bytes == 0 && room.free_bytes == 0) continue;  // It runs an earlier release.
     rooms.push_back({{"node", to_string(node)},
                      {"needed_bytes", room.needed_bytes},
                      {"free_bytes", room.free_bytes},

@@ -17,7 +17,7 @@ namespace keelson::kv {
 struct CommandRequest {
   Bytes entry;         // Encoded, with a stamp of zeros.
   Timestamp at_least;  // The stamp is after this.
-  // Unless this is 0, a leader of this term or a later one refuses. 0.9.0 ignores it.
+  // Unless this is 0, a leader of this term or a later one refuses.
   raft::Term before_term = {};
 };
 

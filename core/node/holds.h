@@ -6,9 +6,9 @@
 // replicas, and is superseded (timeline.h). Its sessions stay, because a group that was not
 // recovered may need its vote.
 //
-// A node without such writes may first hold still for a moment. A peer of an earlier release tells
-// the epoch but no forks, and another peer may yet tell them. And a sibling may have writes: an
-// operator empties whole machines, so all cores must take the same side.
+// A node without such writes may first hold still for a moment. After a machine was emptied, its
+// peers have yet to tell their forks anew. And a sibling may have writes: an operator empties whole
+// machines, so all cores must take the same side.
 #pragma once
 
 #include <map>

@@ -54,9 +54,7 @@ void Joining::seek_admission(kv::LeaderView& leaders) {
       if (!kv::ask_leader(leaders, GroupId(0), kv::Effect::once, attempt, deadline)) {
         return shape_.note_admission();
       }
-      env_.log.event("node",
-                     "waits for the leader of g0 to admit it. A leader of an earlier release needs "
-                     "`keelsonctl add-learner`");
+      env_.log.event("node", "waits for the leader of g0 to admit it");
       env_.scheduler.sleep_for(kSeekInterval);
     }
   });

@@ -212,7 +212,7 @@ void Readiness::ask(NodeId node, const std::vector<GroupId>& groups) {
   if (!bytes) return;
   const auto reply = protobuf::decode_record<StandingReply>(*bytes, "standing");
   if (!reply) return;
-  const bool is_older_release = bytes->empty();
+  const bool is_starting = bytes->empty();
   if (share_machine(node, config_.node_id)) is_sibling_whole_[node] = reply->is_whole;
   for (const Standing& standing : reply->standings) {
     take(standing);
@@ -224,8 +224,8 @@ void Readiness::ask(NodeId node, const std::vector<GroupId>& groups) {
     const bool leads = std::ranges::count(reply->standings, id, &Standing::group) > 0;
     if (leads || reachable_leader(id) != node) continue;
     // Such a leader cannot tell, so this node goes by what it knows itself.
-    if (is_older_release) groups_.at(id) = {.is_confirmed = true, .led_at = env_.clock.now()};
-    if (!is_older_release) coordinator_.client().correct(id, node, ErrorCode::not_leader, deadline);
+    if (is_starting) groups_.at(id) = {.is_confirmed = true, .led_at = env_.clock.now()};
+    if (!is_starting) coordinator_.client().correct(id, node, ErrorCode::not_leader, deadline);
   }
 }
 

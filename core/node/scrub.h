@@ -6,7 +6,7 @@
 // (value_repair.h). If a page is damaged, or a majority of the voters agree on another digest, the
 // node's state is replaced (state_replacement.h).
 //
-// Nothing is written to the log. A member of an older release gives no digest, and is left out.
+// Nothing is written to the log. A member that is starting gives no digest, and is left out.
 #pragma once
 
 #include <map>

@@ -78,7 +78,7 @@ bool SecretWatch::ask(NodeId id, Peer& peer) {
     peer.must_be_told = peer.must_be_told || tells;
     return false;
   }
-  // An earlier release replies nothing, which is an empty report.
+  // A node that is starting replies nothing, which is an empty report.
   const auto report = protobuf::decode_record<SecretReport>(*reply, "secrets");
   peer.report = report ? *report : SecretReport();
   return true;

@@ -50,7 +50,6 @@ constexpr auto wire_form(protobuf::Of<StoredTimeline>) {
 namespace {
 
 constexpr std::size_t kRefusedDirectoriesMax = 1000;
-constexpr std::uint32_t kVersionOfSuccessors = 12;
 constexpr Duration kRefusalShown = std::chrono::minutes(1);
 
 placement::CheckedFile timeline_file() {
@@ -120,7 +119,7 @@ Timeline::Met& Timeline::meet(const raft::Session& peer) {
   if (may_have_data && peer.recalled.synced == 0) met.is_stranger = true;
   if (hears_a_leader(peer)) met.is_stranger = false;
   met.is_accepted = false;
-  met.knows_forks = peer.outlook && peer.outlook->knows_forks;
+  met.knows_forks = peer.outlook.has_value();
   return met;
 }
 
@@ -163,30 +162,12 @@ bool Timeline::would_overwrite(const raft::Session& peer, bool is_witness, const
   // Such a peer stays connected while it keeps its writes, or waits to find out whether it has any.
   // So it also recalls marks from after the seal.
   if (theirs.keeps_writes) return false;
-  // Releases before 0.11.0 would go on serving after a refusal.
-  const bool can_only_stop = !theirs.knows_forks && peer.version >= kVersionOfSuccessors;
-  if (can_only_stop && is_beyond_forks(theirs)) return true;
   // A recovered copy soon has a longer log than its original, so the marks of today show nothing.
   const raft::RunId run = peer.recalled.run;
   const bool is_own_mark = run == own.run || run == stored_.sealed_at.run;
   // The mark of a node that has just started leaves out the last batch of its log.
   const bool is_after_seal = peer.recalled.synced > stored_.sealed_at.synced + 1;
   return theirs.epoch < stored_.sealed_in && is_after_seal && !is_own_mark;
-}
-
-// An earlier release cannot hold single groups, so only a refusal saves its writes. That is no
-// choice if a group has kept its majority, because it may need this peer.
-bool Timeline::is_beyond_forks(const raft::Outlook& theirs) const {
-  raft::Epoch missed;  // The first recovery that the peer has not heard of.
-  for (const recovery::Fork& fork : stored_.forks) {
-    if (fork.epoch > theirs.epoch && (missed == raft::Epoch() || fork.epoch < missed))
-      missed = fork.epoch;
-  }
-  const auto allows_refusal = [&](const recovery::Fork& fork) {
-    return fork.epoch != missed ||
-           (fork.is_of_all_groups && fork.last_stamp.value < theirs.last_stamp);
-  };
-  return missed != raft::Epoch() && std::ranges::all_of(stored_.forks, allows_refusal);
 }
 
 // True if the peer has no write that the recovery from images lacked, and serves no other cluster.

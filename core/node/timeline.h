@@ -171,7 +171,6 @@ class Timeline {
   };
 
   bool would_overwrite(const raft::Session& peer, bool is_witness, const Own& own) const;
-  bool is_beyond_forks(const raft::Outlook& theirs) const;
   bool is_within_point(const raft::Outlook& theirs, const Own& own) const;
   bool has_parted(const raft::Session& peer, bool is_witness, const Own& own);
   bool must_wait(const raft::Session& peer, bool is_witness, const Own& own) const;

@@ -44,7 +44,7 @@ Result<void> take(Directory& directory, const Configure& order, const Survey& su
     for (const MachineReport& machine : survey.machines) {
       if (machine.silent_ms == 0) continue;
       return Error{ErrorCode::conflict,
-                   to_string(machine.id) + " does not answer, or runs an earlier release"};
+                   to_string(machine.id) + " does not answer"};
     }
   }
   directory.is_on = order.is_on.value_or(directory.is_on);

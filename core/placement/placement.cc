@@ -213,7 +213,7 @@ Result<Survey> Placement::call(NodeId node, const Request& request, Deadline dea
   TRY(const Bytes bytes, peers_.call(node, encode(request), deadline));
   if (bytes.empty()) {
     return Error{ErrorCode::unavailable,
-                 to_string(node) + " is starting, or of an earlier release"};
+                 to_string(node) + " is starting"};
   }
   TRY(Reply reply, decode_reply(bytes));
   if (!reply.refusal.empty()) return Error{ErrorCode::unavailable, reply.refusal};

@@ -102,11 +102,6 @@ void Losses::add_to(NodeReport& report) const {
 
 // The gaps come first. They may hold up the move of the shard that has the row of the versions.
 Result<std::vector<std::string>> Losses::accept(const Survey& survey, Deadline deadline) {
-  for (const auto& [node, report] : survey.reports()) {
-    if (!report.lost_versions.empty()) continue;
-    return Error{ErrorCode::conflict,
-                 to_string(node) + " runs an earlier release, which would not heed it: upgrade it"};
-  }
   std::vector<std::string> names;
   for (const auto& [group, epoch] : std::map(repairs_.epochs())) {
     TRY(const Gaps gaps, read_gaps(group, deadline));

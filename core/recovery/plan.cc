@@ -93,7 +93,6 @@ bool is_empty_newcomer(const NodeReport& report, const Replica& founder) {
 std::map<NodeId, Incarnation> survivors_of(const Survey& survey, const Replica& founder) {
   const NodeReport& its_node = survey.reports().at(founder.node);
   std::map<NodeId, Incarnation> survivors{{founder.node, its_node.incarnation}};
-  if (!its_node.keeps_voters) return survivors;
   const bool counts_all = will_all_add(survey, founder.group);
   for (const auto& [id, report] : survey.reports()) {
     if (is_empty_newcomer(report, founder)) continue;
@@ -117,19 +116,6 @@ Result<void> check_order(const Survey& survey, const Order& order, const Plan& p
   for (const NodeId node : planned.silent) {
     if (!named.contains(node) && !named.contains(machine_of(node)))
       return obstacle_at(node, "does not answer: start it, or name it as lost");
-  }
-  return {};
-}
-
-// Earlier releases apply the log to a state that lacks rows, and do not say what that has changed.
-Result<void> check_all_can_merge(const Survey& survey, GroupId group) {
-  const std::vector<const Replica*> replicas = survey.replicas_of(group);
-  const auto needs_no_merge = [](const Replica* one) { return may_take(*one, Step::begin); };
-  if (std::ranges::all_of(replicas, needs_no_merge)) return {};
-  for (const Replica* const one : replicas) {
-    if (!one->has_data || survey.reports().at(one->node).can_merge) continue;
-    return obstacle_at(one->node,
-                       "runs an earlier release, which cannot merge damaged replicas: upgrade it");
   }
   return {};
 }
@@ -165,7 +151,6 @@ Result<void> find_obstacle(const Survey& survey, const Order& order, Plan& plann
                                  " is running. If this is a copy, give it only new addresses in "
                                  "--peers");
   }
-  for (const GroupPlan& one : planned.groups) TRY(check_all_can_merge(survey, one.group));
   for (const auto& [node, room] : planned.rooms) {
     if (room.needed_bytes <= room.free_bytes) continue;
     return obstacle_at(

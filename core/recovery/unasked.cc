@@ -29,7 +29,6 @@ Result<std::set<NodeId>> rolled_back_voters(const Survey& survey,
   }
   if (members.members.empty() || raft::is_quorum(members, counting)) return rolled_back;
   for (const auto& [id, report] : survey.reports()) {
-    if (!report.can_resume) return obstacle_at(id, "runs an earlier release");
     if (!members.is_voter(id)) continue;
     if (!counting.contains(id)) rolled_back.insert(id);
     if (!counting.contains(id) && !report.is_of_image)
@@ -57,7 +56,6 @@ std::set<NodeId> images_behind_empty_groups(const Survey& survey, const Plan& pl
   if (!planned.rooms.empty() || !std::ranges::all_of(planned.groups, is_left_over)) return {};
   std::set<NodeId> images;
   for (const auto& [id, report] : survey.reports()) {
-    if (!report.can_resume) return {};
     if (report.is_of_image) images.insert(id);
   }
   return images;
@@ -80,7 +78,7 @@ Result<void> plan_merge(const Survey& survey, Plan& planned) {
 
 }  // namespace
 
-// The runner is the one that 0.10.0 chooses, so that a mixed cluster has exactly one.
+// The previous release must choose the same runner, so that a mixed cluster has exactly one.
 Result<void> plan_unasked(const Survey& survey, Plan& planned) {
   std::set<NodeId> rolled_back;
   for (const GroupPlan& one : planned.groups) {

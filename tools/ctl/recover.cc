@@ -19,9 +19,6 @@ constexpr const char* kWaitsForAcceptance =
     "a shard with gaps cannot finish its move, and may hold up its clients and the repair, until "
     "you run `keelsonctl recover --accept-lost-values`";
 
-constexpr const char* kTakesNoPlan =
-    "this node runs an earlier release, which cannot hold an order to its plan";
-
 std::vector<std::string> names_in(const json::object& object, std::string_view name) {
   const json::value* const list = object.if_contains(name);
   const auto names =
@@ -33,17 +30,15 @@ void print_names(const char* label, const std::vector<std::string>& names) {
   if (!names.empty()) fmt::print("{}: {}\n", label, fmt::join(names, ", "));
 }
 
-// A node of an earlier release does not know how far the damage spreads.
+// The nodes do not know how far the damage spreads.
 bool is_unmeasured(const json::object& group) {
   const json::object* const replica = group.at("replica").if_object();
   return replica != nullptr && admin::flag_in(*replica, "is_damaged") &&
          !(group.contains("greatest_loss") && group.at("greatest_loss").is_object());
 }
 
-// A node of 0.11.0 or earlier does not say whether it will know more.
 bool may_yet_be_measured(const json::object& group) {
-  return group.contains("is_being_measured") ? admin::flag_in(group, "is_being_measured")
-                                             : is_unmeasured(group);
+  return admin::flag_in(group, "is_being_measured");
 }
 
 void print_damage(const json::object& group, const json::object& replica) {
@@ -130,20 +125,13 @@ std::string lost_flag(const std::vector<std::string>& silent) {
   return names.empty() ? "" : fmt::format("--lost {} ", fmt::join(names, ","));
 }
 
-// A node of 0.11.0 or earlier names no plan, and refuses an order that has one.
-bool takes_plans(const json::object& losses) {
-  const auto has_plan = [](const json::value& group) { return group.as_object().contains("plan"); };
-  return std::ranges::all_of(losses.at("lost").as_array(), has_plan);
-}
-
 std::string plan_flag(const json::object& losses) {
   std::vector<std::string> plans;
   for (const json::value& group : losses.at("lost").as_array())
     plans.push_back(admin::text_in(group.as_object(), "plan"));
-  return takes_plans(losses) ? fmt::format(" --plan {}", fmt::join(plans, ",")) : "";
+  return fmt::format(" --plan {}", fmt::join(plans, ","));
 }
 
-// A node of an earlier release reports no repair.
 json::object repair_in(const json::object& state) {
   const json::value* const repair = state.if_contains("repair");
   return repair != nullptr && repair->is_object() ? repair->get_object() : json::object();
@@ -185,7 +173,6 @@ void print_ways(const json::object& losses) {
       "writes since that backup.\n");
 }
 
-// A node of 0.11.0 or earlier lists none.
 std::vector<std::string> snapshots_in(const json::object& state) {
   std::vector<std::string> texts;
   if (!state.contains("snapshots")) return texts;
@@ -229,7 +216,6 @@ void print_losses(const json::object& losses) {
   print_ways(losses);
   if (const std::string obstacle = admin::text_in(losses, "obstacle"); !obstacle.empty())
     fmt::print("The recovery cannot begin yet: {}.\n", obstacle);
-  if (!takes_plans(losses)) fmt::print("The command may lose more than this: {}.\n", kTakesNoPlan);
   const std::string lost = lost_flag(names_in(losses, "silent"));
   fmt::print(
       "Nothing was changed. To recover, {}run:\n    keelsonctl recover {}--accept-data-loss {}{}\n",
@@ -287,10 +273,6 @@ int Operator::recover(const std::vector<std::string>& groups,
   const auto asked = fetch_plan(client_, [this] { pause(); });
   const auto plan = asked ? admin::parse_object(asked->body) : std::nullopt;
   if (plan && plan->contains("lost") && !options_.json) print_plan(*plan, groups);
-  if (!plans.empty() && plan && plan->contains("lost") && !takes_plans(*plan)) {
-    fmt::print(stderr, "keelsonctl: recover: {}; upgrade it, or leave out --plan\n", kTakesNoPlan);
-    return kFailed;
-  }
   json::object request{{"accept_data_loss", json::array(groups.begin(), groups.end())},
                        {"lost", json::array(machines.begin(), machines.end())}};
   if (!plans.empty()) request["plan"] = json::array(plans.begin(), plans.end());
