@@ -63,7 +63,7 @@ class ClusterShape {
 
   // Takes the shape of a cluster that this node has just bootstrapped. Errors: io_error, no_space.
   Result<void> create(ClusterIdentity cluster, Deadline deadline);
-  // Takes the shape from one of these members; false if none answers. Members of earlier releases
+  // Takes the shape from one of these members; false if none answers. Members that are starting
   // cannot tell it, so --groups counts if only they answer. Errors: as above.
   Result<bool> learn(ClusterIdentity cluster, const std::vector<NodeId>& members,
                      Deadline deadline);

@@ -3,8 +3,8 @@
 // The jobs run on the leader of the default group, and start when it hears that a row was written:
 // a move task, the remains of a queue, a publication, a bucket's event. With placement it has no
 // replica of most groups. So each replica of such a group tells it, and it acts as if it had
-// applied the row itself. A wake-up only saves time: if all are lost, or the nodes are of an
-// earlier release, the jobs find the rows with their next periodic look.
+// applied the row itself. A wake-up only saves time: if all are lost, the jobs find the rows with
+// their next periodic look.
 //
 //   request = packed keys        reply = "woken", or empty from a node that does not lead
 #pragma once

@@ -18,9 +18,9 @@ struct ReportRequest {
   raft::Epoch epoch = {};
   bool examines = false;   // A damaged node finds out which rows it cannot read.
   ResumePoint point = {};  // The node stores this, unless it is empty.
-  // The node first checks the pages of these groups. 0.9.0 ignores that.
+  // The node first checks the pages of these groups.
   std::vector<GroupId> check = {};
-  std::vector<Fork> forks = {};  // The node stores these before the seal. 0.11.0 ignores them.
+  std::vector<Fork> forks = {};  // The node stores these before the seal.
 };
 
 // Asks for the first rows of a range in the node's own replica, however old that is.
@@ -28,7 +28,7 @@ struct RowsRequest {
   GroupId group;
   kv::KeyRange range = {};
   std::size_t limit = 0;
-  bool has_unapplied = false;  // Adds the rows of unapplied.h. Earlier releases ignore it.
+  bool has_unapplied = false;  // Adds the rows of unapplied.h.
 };
 
 // Asks the node to begin the epoch from its own replica.
@@ -38,14 +38,13 @@ struct RefoundRequest {
   kv::ShardMap shards = {};
   kv::Timestamp at = {};
   std::vector<NodeId> donors = {};  // A salvaged replica takes missing rows from these.
-  // Releases up to 0.10.0 neither send nor heed these. The node then begins as the only voter.
   raft::Configuration members = {};
   std::uint64_t digest = 0;  // If it is set, others begin too, so the replica must have this one.
-  // Releases up to 0.11.0 neither send nor heed it. A founder without equals must still have the
-  // replica that it reported after the seal and the merge.
+  // A founder without equals must still have the replica that it reported after the seal and the
+  // merge.
   std::optional<Replica> sealed = {};
-  // Releases up to 0.11.0 neither send nor heed these. The end of a merge may put more rows in
-  // doubt. With a limit, the node refuses to give up any beyond `greatest_loss`.
+  // The end of a merge may put more rows in doubt. With a limit, the node refuses to give up any
+  // beyond `greatest_loss`.
   bool has_limit = false;
   std::vector<kv::KeyRange> greatest_loss = {};
 };
@@ -108,11 +107,9 @@ struct Reply {
   NodeReport report = {};
   std::vector<kv::Row> rows = {};
   std::string refusal = {};
-  // Releases up to 0.7.0 leave these empty.
   raft::LogStart at = {};  // It names the entry, or the state that the rows and ranges are of.
   Bytes entry = {};
   std::vector<kv::KeyRange> missing = {};
-  // Releases up to 0.8.0 leave these empty.
   raft::EntryAnswer answer = {};  // Its data travels in `entry`.
   Bytes chunk = {};               // It is an encoded raft::InstallSnapshot or AppendEntries.
 };

@@ -163,7 +163,6 @@ S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& ran
       undenied_context_{clock, scheduler, undenied_buckets_, options_},
       undenied_operations_(undenied_context_, cors_),
       kv_store_(store),
-      rules_(context_),
       sessions_(credentials, clock, random, store),
       ids_(random, "s3/request_id") {
   if (credentials != nullptr) {

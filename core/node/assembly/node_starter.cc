@@ -230,7 +230,7 @@ void Node::route_calls_of_groups() {
   });
   calls.answer_with(CallKind::forwarded, [this](NodeId from, BytesView request) {
     raft::Transport& transport = *transport_;
-    return coordinator_->client().serve_forwarded(request, transport.call_bytes_max(from),
+    return coordinator_->client().serve_forwarded(request, transport.call_bytes_max(),
                                                   [&] { return transport.is_congested(from); });
   });
 }

@@ -119,7 +119,7 @@ Outcome<std::string> acl_of_upload(const Context& context, const Call& call) {
   // The name is kept as it was sent, because policies ask for it with each part of an upload.
   if (canned == CannedAcl::private_) return std::string(call.http.headers.get("x-amz-acl"));
   TRY(const FoundBucket in, context.store.find_bucket(call.request.bucket, call.deadline()));
-  TRY(check_public_object(context, in.record));
+  TRY(check_public_object(in.record));
   return std::string(kPublicRead);
 }
 

@@ -10,37 +10,18 @@ namespace keelson::api::s3 {
 
 class RuleCache {
  public:
-  // `context` outlives this object.
-  explicit RuleCache(const Context& context) : context_(context) {}
-
   // Returns null if the rules must be read. The pointer is valid until the caller suspends.
-  const BucketRules* find(const std::string& bucket) const {
-    const Entry* const entry = entries_.find(bucket);
-    const bool is_usable = entry != nullptr && context_.clock.now() < entry->until && is_on();
-    return is_usable ? &entry->rules : nullptr;
-  }
+  const BucketRules* find(const std::string& bucket) const { return rules_.find(bucket); }
 
   void remember(const std::string& bucket, const BucketRules& rules) {
-    if (!rules.has_bucket() || !is_on()) return entries_.erase(bucket);
-    entries_.set(bucket, {rules.without_object(), context_.clock.now() + kLife});
+    if (!rules.has_bucket()) return rules_.erase(bucket);
+    rules_.set(bucket, rules.without_object());
   }
 
  private:
-  // An entry must not outlast a peer's rollback to an earlier release and its next upgrade.
-  static constexpr Duration kLife = std::chrono::seconds(10);
   static constexpr std::size_t kBucketsMax = 1000;
 
-  struct Entry {
-    BucketRules rules;
-    Instant until;
-  };
-
-  bool is_on() const {
-    return context_.options.sharing == nullptr || context_.options.sharing->may_cache_rules();
-  }
-
-  const Context& context_;
-  BoundedMap<std::string, Entry> entries_{kBucketsMax};
+  BoundedMap<std::string, BucketRules> rules_{kBucketsMax};
 };
 
 }  // namespace keelson::api::s3

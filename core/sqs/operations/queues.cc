@@ -265,7 +265,7 @@ Answer create_queue(const Context& context, const Call& call) {
       return json::object{{"QueueUrl", url_of(context, call, name)}};
     }
     if (!asked.tags.empty()) TRY(check_right(context, call, "sqs:TagQueue", arn_of(context, name)));
-    TRY(enforce_policy(context, asked));
+    TRY(enforce_policy(asked));
     TRY(check_dead_letter_queue(context, asked, call.deadline));
     TRY(const auto outcome,
         context.store.execute(
@@ -333,7 +333,7 @@ Answer set_queue_attributes(const Context& context, const Call& call) {
   if (attributes.empty()) return missing_parameter("Attributes");
   return change_settings(context, call, [&](Queue& queue) -> Outcome<void> {
     TRY(set_attributes(queue, attributes));
-    if (attributes.contains("Policy")) TRY(enforce_policy(context, queue));
+    if (attributes.contains("Policy")) TRY(enforce_policy(queue));
     queue.modified_ms = context.store.now_ms();
     if (!attributes.contains("RedrivePolicy")) return {};
     return check_dead_letter_queue(context, queue, call.deadline);

@@ -113,7 +113,7 @@ Outcome<void> check_policy(std::string_view document, const access::PolicyOwner&
   return {};
 }
 
-Outcome<void> enforce_policy(const Context& context, Queue& queue) {
+Outcome<void> enforce_policy(Queue& queue) {
   queue.enforces_policy = queue.attributes.contains("Policy");
   if (!queue.enforces_policy) return {};
   return check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name));
@@ -143,7 +143,7 @@ Outcome<void> add_permission(const Context& context, Queue& queue, const std::st
   TRY(set_attributes(queue, {{"Policy", json::serialize(policy)}}));
   // The statements that were there are not checked again.
   if (stays_inactive || queue.enforces_policy) return {};
-  return enforce_policy(context, queue);
+  return enforce_policy(queue);
 }
 
 std::string denials_of(const Queue& queue) {

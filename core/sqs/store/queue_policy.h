@@ -27,7 +27,7 @@ Outcome<access::Policy> parse_policy(std::string_view document);
 Outcome<void> check_policy(std::string_view document, const access::PolicyOwner& owner);
 
 // Puts the policy that a client has just set into force. Errors: InvalidAttributeValue.
-Outcome<void> enforce_policy(const Context& context, Queue& queue);
+Outcome<void> enforce_policy(Queue& queue);
 
 // Both leave the policy of an earlier release without effect. Errors: InvalidParameterValue,
 // MissingParameter, those of enforce_policy().
