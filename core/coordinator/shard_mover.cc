@@ -119,7 +119,6 @@ Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
   TRY(fence(move));
   if (!is_fenced(move)) return Error{ErrorCode::not_leader, "another leader moves the shard"};
   TRY(copy.copy_tokens());
-  // 0.12.0 moves a shard this way while a member is down, and only this way ends such a move.
   if (!copied) return send_rows(move);
   TRY(copy.copy_changes());
   counts_.rows_sent += copy.rows_sent();
@@ -151,6 +150,7 @@ bool ShardMover::is_fenced(const ShardMove& move) const {
          source.locks.holder_in(move.range) == nullptr;
 }
 
+// 0.12.0 moves a shard this way while a member is down, and CopyRows cannot finish such a move.
 // From the state of this node. It may not lead any more: then it is behind perhaps, and does not
 // know of the fence yet; or another has come so far that rows are dropped.
 Result<void> ShardMover::send_rows(const ShardMove& move) {
@@ -158,7 +158,7 @@ Result<void> ShardMover::send_rows(const ShardMove& move) {
   std::size_t limit = kRowsAtOnce();
   while (true) {
     const bool was_fenced = is_fenced(move);
-    TRY(auto rows, read_rows_to_move(state_, move, {next, move.range.to}, limit));
+    TRY(auto rows, read_rows_to_move(raft_, state_, move, {next, move.range.to}, limit));
     if (!was_fenced || !is_fenced(move)) {
       return Error{ErrorCode::not_leader, "another node moves this shard"};
     }
@@ -214,15 +214,25 @@ Result<CommandResult> ShardMover::command(GroupId group, const Command& command,
   return client_.command(group, command, at_least, Deadline::in(env_.clock, kStepTime()));
 }
 
-Result<std::vector<Row>> read_rows_to_move(StateStore& state, const ShardMove& move,
-                                           const KeyRange& range, std::size_t limit) {
+Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
+                                           const ShardMove& move, const KeyRange& range,
+                                           std::size_t limit) {
   if (raft::epoch_of(state.label(move.source).term) != raft::Epoch()) {
     TRY(const auto gaps, state.scan(move.source, kGapsRow, end_of(kGapsRow), 1));
     if (!gaps.empty() && Gaps::of(gaps.front().value).intersects(move.range)) {
       return Error{ErrorCode::unavailable, "the shard's gaps are not accepted"};
     }
   }
-  return state.scan_with_lost(move.source, range.from, range.to, limit);
+  TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
+  if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
+  // A member that is down may have the last good copy, which the end of the move would drop.
+  for (const GroupId group : {GroupId(0), move.target}) {
+    if (raft.has_group(group) && raft.reaches_all_members(group)) continue;
+    return Error{ErrorCode::unavailable, "a value of the shard is lost, and a member of " +
+                                             to_string(group) +
+                                             " is down. Start or remove that member"};
+  }
+  return rows;
 }
 
 ShardCopy::ShardCopy(Env& env, GroupClient& client, raft::RaftNode& raft, StateStore& state,
@@ -290,7 +300,7 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   const auto source_time = [this] { return state_.memory(move_.source).clock.last; };
   CopyRows copy{.move = move_.number, .range = move_.range, .as_of = source_time().next()};
   for (const KeyRange& range : ranges) {
-    TRY(std::vector<Row> rows, read_rows_to_move(state_, move_, range, SIZE_MAX));
+    TRY(std::vector<Row> rows, read_rows_to_move(raft_, state_, move_, range, SIZE_MAX));
     for (Row& row : rows) copy.rows.push_back(std::move(row));
   }
   TRY(check_leadership());

@@ -70,9 +70,10 @@ class ShardMover {
 };
 
 // Reads rows that are to go to another group, those with lost values too. Errors: those of
-// StateStore::scan_with_lost(), unavailable (the shard has gaps that are not accepted).
-Result<std::vector<Row>> read_rows_to_move(StateStore& state, const ShardMove& move,
-                                           const KeyRange& range, std::size_t limit);
+// StateStore::scan_with_lost(), unavailable (a member that is down may have a good copy).
+Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
+                                           const ShardMove& move, const KeyRange& range,
+                                           std::size_t limit);
 
 // ShardCopy: copies a shard to another group while clients still use it. It runs on the leader of
 // the source group, for one term. It notes the keys that change meanwhile and copies them again,

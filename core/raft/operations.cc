@@ -186,6 +186,13 @@ Result<std::map<NodeId, Member>> RaftNode::members_after(
   return members;
 }
 
+bool RaftNode::reaches_all_members(GroupId id) const {
+  const Group& group = find(id);
+  return std::ranges::all_of(group.core.configuration().nodes(), [&](NodeId member) {
+    return member == group.options.id || sender_.version_of(member).has_value();
+  });
+}
+
 void RaftNode::note_removal(GroupId id, LogIndex committed) {
   Group& group = find(id);
   group.core.note_removal(committed, env_.clock.now());

@@ -258,6 +258,9 @@ class RaftNode {
   // next start is given the state again, by the log or by its peers. Does not return.
   [[noreturn]] void end_with_damaged_state(const Error& error);
 
+  // Whether this node is connected to all other members of the group.
+  bool reaches_all_members(GroupId group) const;
+
   bool has_group(GroupId group) const { return groups_.contains(group); }
   // REQUIRES: the group was added.
   const Raft& core(GroupId group) const;

@@ -416,7 +416,7 @@ TEST_F(OverviewTest, ACertificateIsNamedTwoWeeksBeforeItsEnd) {
       "in its place and send the node SIGHUP.");
 }
 
-TEST_F(OverviewTest, AnOlderNodeIsThereThatKnowsNoQuestions) {
+TEST_F(OverviewTest, AStartingNodeIsThereThatKnowsNoQuestions) {
   control.call_result = [](BytesView) -> Result<Bytes> {
     return Bytes(R"({"status":400,"body":""})");
   };

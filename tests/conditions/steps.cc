@@ -8,9 +8,7 @@
 #include "core/access/sts.h"
 #include "core/access/users.h"
 #include "core/base/number.h"
-#include "core/date/majority_time.h"
 #include "core/events/mover.h"
-#include "core/s3/store/log_time.h"
 #include "tests/conditions/race_node.h"
 #include "tests/conditions/recovery_steps.h"
 
@@ -161,8 +159,6 @@ void begin_session(RaceNode& node) {
 
 // Returns false if there is no such job.
 bool run_job(const std::string& name, RaceNode& node) {
-  const api::s3::Context& s3 = node.s3.context();
-  const auto always = [](const Bytes& /*key*/) { return true; };
   const std::map<std::string_view, std::function<void()>> jobs = {
       {"collect", [&] { (void)node.s3_janitor.collect(); }},
       {"expire", [&] { (void)node.expirer.expire(); }},
@@ -174,9 +170,6 @@ bool run_job(const std::string& name, RaceNode& node) {
       {"sweep_queues", [&] { (void)node.sqs_janitor.sweep(); }},
       {"admin_write", [&] { write_as_admin(node); }},
       {"begin_session", [&] { begin_session(node); }},
-      {"ask_time", [&] { (void)api::s3::ask_for_clock_reports(s3, node.deadline()); }},
-      {"tell_time",
-       [&] { (void)api::s3::ClockWatch(s3, std::chrono::seconds(1), always).write(); }},
   };
   if (jobs.contains(name)) jobs.at(name)();
   return jobs.contains(name);
@@ -184,11 +177,6 @@ bool run_job(const std::string& name, RaceNode& node) {
 
 std::string call(const std::string& name, RaceNode& node) {
   if (run_job(name, node)) return "";
-  if (name == "age_of_time") {
-    const auto found = node.store.get({access::MajorityTime::key()}, node.deadline());
-    const std::int64_t agreed_ms = access::MajorityTime::of(found->front()).ms;
-    return "200 minutes: " + std::to_string((node.world.clock.wall_ms() - agreed_ms) / 60'000);
-  }
   access::Users users(node.world.clock, node.world.chance, node.store);
   const auto status = [](bool is_done) { return is_done ? "200" : "400"; };
   if (name == "create_user") {

@@ -74,7 +74,7 @@ Bytes encode_beats(const std::vector<raft::GroupMessage>& beats) {
 
 void check_frame(BytesView bytes) {
   std::size_t size = 0;
-  raft::FrameSeal seal("a key that is in no corpus at all", raft::kProtocolVersionMin);
+  raft::FrameSeal seal("a key that is in no corpus at all");
   const auto forged = raft::parse_frame(bytes, 1024, size, &seal);
   CHECK(!forged || !*forged);
   const auto frame = raft::parse_frame(bytes, 1024, size);

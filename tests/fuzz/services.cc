@@ -14,7 +14,6 @@
 #include "core/node/shared_handler.h"
 #include "core/runtime/task_group.h"
 #include "core/s3/s3_adapter.h"
-#include "core/s3/store/log_time.h"
 #include "core/sns/sns_service.h"
 #include "core/sqs/sqs_adapter.h"
 #include "tests/admin/fake_cluster.h"
@@ -53,7 +52,6 @@ class Services {
     s3_.send_events_to(destinations_);
     sqs_.serve_topics(topics_);
     shared_.add_console(admin_);
-    clocks_.start();
   }
 
   // Returns nothing for a request that the HTTP server would not pass on.
@@ -119,7 +117,6 @@ class Services {
                                operators_, nullptr, &sqs_.context()},
                               {.s3 = small_parts_}};
   SharedHandler shared_{s3_, dynamodb_, sqs_, domains_};
-  s3::ClockWatch clocks_{s3_.context(), kPatience, [](const Bytes&) { return true; }};
 };
 
 void check(std::string_view input) {

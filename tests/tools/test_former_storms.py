@@ -37,3 +37,27 @@ def test_a_part_that_was_drawn_but_excluded_stays_out(programs, tmp_path, drawn,
 @pytest.mark.parametrize("release, kept", [("0.9.0", "wrong_clocks"), ("0.11.0", "wrong_clocks keys")])
 def test_the_release_of_the_file_decides(programs, tmp_path, release, kept):
     assert parts_in(trace_of(programs, tmp_path, release, "wrong_clocks keys")) == kept
+
+
+@pytest.mark.parametrize("scenario, choices, retired", [
+    ("storm", "storm/part/old_versions 0 1", "old_versions"),
+    ("upheavals", "storm/part/old_versions 0 1", "old_versions"),
+    ("storm --parts five_voters,old_versions", "", "old_versions"),
+    ("storm --with old_versions", "", "old_versions"),
+    ("s3_upgrade", "s3_upgrade/story 0 1", "s3_upgrade"),
+    ("storm --without old_versions", "", None),
+    ("storm", "storm/part/old_versions 0 0", None),
+    ("storm --parts mixed_versions", "", None),
+])
+def test_a_file_that_needs_a_retired_part_is_stale(programs, tmp_path, scenario, choices, retired):
+    (tmp_path / "old.repro").write_text(
+        f"keelson-repro 1\nscenario: {scenario}\nbuild: keelson 0.12.0 gcc 16.2.0\n\n{choices}\n")
+    for search in [], ["--search", "1s"]:
+        said = run(programs / "keelson-gate", "replay", "old.repro", *search, cwd=tmp_path, expect=4 if retired else 0)
+        assert (f"STALE: the run does not reach its mark 'the retired {retired} runs'" in said.stdout) == bool(retired)
+
+
+def test_a_new_run_cannot_ask_for_a_retired_part(programs, tmp_path):
+    said = run(programs / "keelson-gate", "replay", "storm", "--seed", "1", "--with", "old_versions", cwd=tmp_path,
+               expect=2)
+    assert "the part 'old_versions' is retired; the nearest is 'mixed_versions'" in said.stderr

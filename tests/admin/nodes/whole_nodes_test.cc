@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/transport/handshake.h"
 #include "scenarios/programs/protocols/http/http_client.h"
 #include "tests/core/node/world_of_nodes.h"
 
@@ -88,6 +89,64 @@ TEST_F(WholeNodesTest, ASessionOfOneNodeHoldsOnAllAndEndsOnAll) {
   for (std::size_t number = 1; number <= 3; ++number) {
     EXPECT_EQ(ask(number, "GET", "cluster").status, 401) << number;
   }
+}
+
+// Answers each call as a member of an older release does, up to the end of its handshake.
+void greet_as_older_release(Env& env, const raft::Hello& hello) {
+  const auto listener =
+      env.network.listen(scenarios::Cluster::address(hello.id.value, scenarios::kRaftPort));
+  const auto accepts_all = [](const raft::Hello&) { return Result<void>(); };
+  while (true) {
+    auto connection = (*listener)->accept(Deadline::never());
+    if (!connection) continue;
+    const Deadline deadline = Deadline::in(env.clock, 1s);
+    const auto session =
+        raft::accept_with_secrets(*std::move(connection), hello, {}, accepts_all, deadline);
+    if (!session) continue;
+    // The outlook of 0.11.0 has five numbers, which follow the two of the mark.
+    Bytes frame;
+    raft::append_frame(frame, raft::FrameKind::recall, {}, Bytes(7 * 8, '\0'));
+    (void)session->connection->write(frame, deadline);
+    env.scheduler.sleep_for(50ms);
+  }
+}
+
+TEST_F(WholeNodesTest, ANodeBesideOlderReleasesNamesThemAndBeginsNoRecovery) {
+  log_in(3);
+  const auto said = [&](const char* method, const char* endpoint, const char* body = "") {
+    return boost::json::serialize(ask(3, method, endpoint, body).body);
+  };
+  const char* const order = R"({"accept_data_loss":["g0"],"lost":["n1","n2"]})";
+  const Node& refused = *nodes_.cluster().node(3);
+  for (const auto& [protocol, release] : {std::pair(12U, "0.11.0"), {11U, "0.9.0 or 0.10.0"}}) {
+    for (const std::size_t number : {1, 2}) {
+      const raft::Hello hello{.version_min = 1,
+                              .version_max = protocol,
+                              .id = NodeId(number),
+                              .incarnation = Incarnation(number),
+                              .nonce = Bytes(16, 'n'),
+                              .cluster_id = refused.config().cluster_id,
+                              .cluster = refused.cluster(),
+                              .run = raft::RunId(number)};
+      nodes_.cluster().machine(number).kill();
+      nodes_.cluster().machine(number).start(
+          [hello](Env& env) { greet_as_older_release(env, hello); });
+    }
+    nodes_.run_for(20s);
+    const std::string cause = std::string("n1 runs ") + release;
+    const std::string overview = said("GET", "overview");
+    EXPECT_TRUE(overview.contains(R"("code":"release","text":")" + cause)) << overview;
+    EXPECT_FALSE(overview.contains("keelsonctl recover")) << overview;
+    EXPECT_FALSE(overview.contains("does not answer")) << overview;
+    for (const std::string& answer : {said("GET", "recovery"), said("POST", "recovery", order)})
+      EXPECT_TRUE(answer.contains(cause) && !answer.contains("ways")) << answer;
+    EXPECT_TRUE(nodes_.cluster().node(3)->recovery().epochs().known().empty());
+  }
+  // Once they have stopped, they may be lost like any other nodes.
+  for (const std::size_t number : {1, 2}) nodes_.cluster().machine(number).kill();
+  nodes_.run_for(20s);
+  EXPECT_TRUE(said("GET", "overview").contains("keelsonctl recover"));
+  EXPECT_EQ(ask(3, "POST", "recovery", order).status, 200);
 }
 
 TEST_F(WholeNodesTest, AFollowerForwardsAVerbInTheNameOfWhoHasLoggedIn) {

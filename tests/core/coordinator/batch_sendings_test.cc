@@ -22,12 +22,9 @@ TEST(BatchSendingsTest, TheNextSendingFollowsFromTheEarlierOnes) {
     std::string sending;
   } cases[] = {{{}, self, "0"},
                {{}, peer, "1"},
-               {{}, older_peer, "0"},
                {{{self, kLost}}, peer, "1"},
                {{{peer, kLost}, {peer, ErrorCode::not_leader}}, self, "1"},
-               {{{peer, kLost}}, older_peer, "asks"},
-               {{{older_peer, kLost}}, peer, "asks"},
-               {{{older_peer, ErrorCode::not_leader}, {peer, kLost}}, peer, "2"},
+               {{{peer, ErrorCode::not_leader}, {peer, kLost}}, peer, "2"},
                {{{peer, kTooOld}}, peer, "2"},
                {{{peer, kTooOld}, {peer, kTooOld}}, peer, "0"},
                {{{peer, kTooOld}, {peer, kTooOld}, {peer, kLost}}, peer, "asks"}};
@@ -50,7 +47,6 @@ class TinyRing : public KnobSource {
 struct LostAnswer {
   int other_writes;
   std::int64_t clock_step_ms = 0;  // The follower's clock steps before it forwards the delete.
-  bool is_leader_older = false;
   bool do_others_restart = false;
 };
 
@@ -60,7 +56,6 @@ bool delete_beside_newer_writes(const LostAnswer& events) {
   const TinyRing ring;
   NodeConfig config = scenarios::scenario_config(3, 1);
   config.request_timeout = 10s;  // The follower then waits out the cut (leader_patience.h).
-  if (events.is_leader_older) config.protocol_version_max = raft::kVersionOfDatedBatches - 1;
   WorldOfNodes nodes(config);
   const std::size_t leader = nodes.elect();
   const std::size_t follower = 1 + leader % 3;
@@ -103,31 +98,12 @@ TEST(BatchSendingsTest, AForgottenBatchHasAnUnknownOutcomeAndDoesNotActAgain) {
     const LostAnswer cases[] = {{writes},
                                 {writes, 86'400'000},
                                 {writes, -86'400'000},
-                                {.other_writes = writes, .is_leader_older = true},
                                 {.other_writes = writes, .do_others_restart = true}};
     for (const LostAnswer& one : cases) {
       SCOPED_TRACE(&one - cases);
       EXPECT_EQ(delete_beside_newer_writes(one), writes == 2);
     }
   }
-}
-
-TEST(BatchSendingsTest, TheUndatedRepetitionOfAnOlderNodeDoesNotActAgain) {
-  const TinyRing ring;
-  WorldOfNodes nodes;
-  const std::size_t leader = nodes.elect();
-  const auto forward = [&](char token) {
-    const kv::ForwardRequest request{.group = GroupId(0),
-                                     .remaining = 1s,
-                                     .work = kv::Batch{Bytes(16, token), {}, {{"k", "v"}}}};
-    return nodes.on(leader, [&](Node& node) {
-      const Bytes reply = node.coordinator().client().serve_forwarded(to_bytes(request));
-      return kv::forward_reply_from_bytes(reply)->result;
-    });
-  };
-  for (char token = 'a'; token <= 'z'; ++token) EXPECT_TRUE(forward(token));
-  EXPECT_TRUE(forward('z'));
-  EXPECT_EQ(forward('a').error().code, kv::kTokenIsForgotten);
 }
 
 }  // namespace

@@ -100,16 +100,5 @@ TEST_F(MirrorsTest, MirrorsAreRemovedAfterTheirBucketHasMoved) {
   EXPECT_EQ(read_bucket(), "new");
 }
 
-TEST_F(MirrorsTest, NoMirrorIsAddedBesideANodeOfAnEarlierRelease) {
-  sim::Machine& older = nodes_.cluster().machine(3);
-  older.kill();
-  nodes_.cluster().set_protocol_version(3, raft::kVersionOfGrowth - 1);
-  older.restart();
-  nodes_.run_for(3s);
-  set_bucket("settings");
-  for (int i = 0; i < 3; ++i) EXPECT_TRUE(put_if({bucket_, Kind::exists}).applied);
-  EXPECT_EQ(count("kv: a mirror decided a condition"), 0U);
-}
-
 }  // namespace
 }  // namespace keelson

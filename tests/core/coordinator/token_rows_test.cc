@@ -67,13 +67,6 @@ class TokenRowsTest : public testing::Test {
     });
   }
 
-  void restart_with_version(std::uint32_t version) {
-    nodes_.cluster().machine(3).kill();
-    nodes_.cluster().set_protocol_version(3, version);
-    nodes_.cluster().start();
-    nodes_.run_for(3s);
-  }
-
   // A call is refused and then applied. It must get the second outcome after each move.
   void expect_first_outcomes(const std::vector<std::string>& places) {
     const std::string name = testing::PrintToString(places);
@@ -123,88 +116,25 @@ TEST_F(TokenRowsTest, AFirstAttemptLearnsWhetherAnotherCameBeforeIt) {
   }
 }
 
-TEST_F(TokenRowsTest, CallsBesideAnOlderMemberAreKnownAfterItsUpgrade) {
-  for (const std::string groups : {"11", "12"}) {
-    const kv::Batch applied = put("a call that is applied in " + groups);
-    const kv::Batch refused = put("a call that is refused in " + groups);
-    restart_with_version(raft::kVersionOfDatedBatches - 1);
-    place(groups);
-    const std::uint64_t version = execute(applied).version;
-    set("ka", "exists");
-    EXPECT_EQ(execute(refused).source, Source::this_batch);
-    set("ka", std::nullopt);
-    for (const char* const later : {"22", "00"}) {
-      place(later);
-      EXPECT_EQ(execute(applied).version, version);
-      const kv::BatchOutcome used_up = execute(refused);
-      EXPECT_TRUE(!used_up.applied && used_up.source == Source::other_attempt);
-      restart_with_version(raft::kProtocolVersionMax);
-    }
-  }
-}
-
-TEST_F(TokenRowsTest, AMemberThatIsDownCountsAsOlderAfterARestartOnlyIfItWas) {
-  for (const bool is_older : {true, false}) {
-    restart_with_version(raft::kVersionOfDatedBatches - (is_older ? 1 : 0));
-    place("11");
-    execute(put(is_older ? "a call beside an older member" : "a call after its upgrade"));
-    nodes_.world().network().isolate(nodes_.cluster().machine(3));
-    nodes_.cluster().machine(1).kill();
-    nodes_.cluster().start();
-    nodes_.run_for(5s);
-    const Bytes call = "a call after the restart " + std::to_string(int{is_older});
-    execute(put(call));
-    nodes_.run_for(1s);
-    const auto ring =
-        nodes_.on(1, [](Node& node) { return *node.state().tokens(GroupId(1), 0, 99); });
-    EXPECT_EQ(ring.back().token == call, is_older);
-    nodes_.world().network().heal_all();
-  }
-}
-
-TEST_F(TokenRowsTest, ANodeThatHasLeftOnlyTheDefaultGroupStillCountsAsOlder) {
-  nodes_.cluster().set_protocol_version(3, raft::kVersionOfDatedBatches - 1);
-  nodes_.cluster().machine(3).kill();
-  nodes_.run_for(5s);
-  nodes_.cluster().start();
-  nodes_.run_for(2s);
+// 0.12.0 sends a call's token as it is until it has seen all members, and old directories hold such.
+TEST_F(TokenRowsTest, ACallWithABareTokenIsKnownAfterMoves) {
+  const kv::Batch applied = put("a call that is applied with a bare token");
+  const kv::Batch refused = put("a call that is refused with a bare token");
+  const auto send_bare = [&](const kv::Batch& batch) {
+    return *nodes_.on(1, [&](Node& node) {
+      return node.coordinator().client().execute(GroupId(1), batch, soon());
+    });
+  };
   place("11");
-  ASSERT_TRUE(nodes_.on(nodes_.elect(), [](Node& node) {
-    return node.raft().change_configuration(GroupId(0), raft::Remove{NodeId(3)},
-                                            node.raft().core(GroupId(0)).configuration().index,
-                                            Deadline::in(node.clock(), 5s));
-  }));
-  nodes_.run_for(1s);
-  const Bytes call = "a call beside a member of g1";
-  execute(put(call));
-  nodes_.run_for(1s);
-  const auto read_ring = [](Node& node) { return *node.state().tokens(GroupId(1), 0, 99); };
-  EXPECT_EQ(nodes_.on(1, read_ring).back().token, call);
-}
-
-// An older leader searches the rows for the bare token.
-TEST_F(TokenRowsTest, ACallGetsARowWhenAMemberGoesBackOrTheOnlyVoterStops) {
-  for (const std::size_t voters : {1, 2, 3}) {
-    SCOPED_TRACE(voters);
-    WorldOfNodes nodes(voters);
-    const std::size_t leader = nodes.elect();
-    sim::Machine& machine = nodes.cluster().machine(leader);
-    const kv::Batch call = put("a call before the rollback");
-    ASSERT_TRUE(nodes.on(leader, [&](Node& node) {
-      return node.coordinator().execute(call, Deadline::in(node.clock(), 5s));
-    }));
-    const auto rows = [first = kv::own_token_key(call.token)](Node& node) {
-      return node.state().scan(GroupId(0), first, kv::end_of(first), 9)->size();
-    };
-    nodes.run_for(1s);
-    EXPECT_EQ(nodes.on(leader, rows), 0U);
-    voters == 1 ? machine.request_stop() : machine.kill();
-    nodes.run_for(5s);
-    nodes.cluster().set_protocol_version(leader, raft::kVersionOfDatedBatches - 1);
-    nodes.cluster().start();
-    EXPECT_EQ(nodes.elect() == leader, voters == 1);
-    nodes.run_for(1s);
-    EXPECT_EQ(nodes.on(leader, rows), 1U);
+  const std::uint64_t version = send_bare(applied).version;
+  set("ka", "exists");
+  ASSERT_FALSE(send_bare(refused).applied);
+  set("ka", std::nullopt);
+  for (const char* const later : {"11", "22", "01"}) {
+    place(later);
+    EXPECT_EQ(execute(applied).version, version) << later;
+    const kv::BatchOutcome used_up = execute(refused);
+    EXPECT_TRUE(!used_up.applied && used_up.source == Source::other_attempt) << later;
   }
 }
 

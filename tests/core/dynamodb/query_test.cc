@@ -86,13 +86,6 @@ TEST_F(QueryTest, TheNewestItemsCostNoMoreCallsThanTheOldest) {
   store_.before_call = {};
 }
 
-TEST_F(QueryTest, AStoreThatScansOnlyForwardsGivesTheSameItems) {
-  fill(300);
-  store_.scans_backwards = false;
-  EXPECT_EQ(found("p = :a", ",'Limit':2,'ScanIndexForward':false"), "299 298 ...");
-  EXPECT_EQ(found("p = :a AND s < :x", ",'ScanIndexForward':false"), "2 1 0");
-}
-
 TEST_F(QueryTest, FiltersComeAfterTheLimit) {
   fill(7);
   EXPECT_EQ(found("p = :a", ",'FilterExpression':'v = :v'"), "1 4");

@@ -371,17 +371,6 @@ TEST_F(StreamsTest, BadRequestsAreRefusedWithTheirCause) {
   }
 }
 
-TEST_F(StreamsTest, NoStreamIsEnabledWhileANodeIsOlder) {
-  create_simple("abc");
-  DynamoDbAdapter mixed(clock_, scheduler_, chance_, store_, nullptr, {},
-                        {.all_nodes_write_streams = [] { return false; }});
-  const std::uint64_t before = store_.version;
-  EXPECT_THAT(
-      send_to(mixed, request_for("UpdateTable", "{'TableName':'abc'," + enabled() + "}")).body,
-      HasSubstr("earlier release"));
-  EXPECT_EQ(store_.version, before);
-}
-
 TEST_F(StreamsTest, ANodeThatCachedTheTableWithoutItsStreamWritesRecords) {
   create_sorted("abc");
   int reads = 0;

@@ -54,12 +54,8 @@ TEST_F(EventConfigurationTest, RulesAreReadBackAndEachQueueGetsOneTestMessage) {
                   std::string(answer.headers.get("x-amz-request-id")) + "','HostId':'keelson'}"});
 }
 
-TEST_F(EventConfigurationTest, RulesWaitForAnUpgradeButCanAlwaysBeRemoved) {
+TEST_F(EventConfigurationTest, RemovingTheLastRuleLeavesNoRow) {
   watch();
-  is_upgraded_ = false;
-  const HttpResponse refused = configure(rule());
-  EXPECT_EQ(refused.status, 503);
-  EXPECT_THAT(refused.body, HasSubstr("earlier release"));
   EXPECT_EQ(configure("").status, 200);
   EXPECT_EQ(rows_with("s3/versioning/"), 0U);
 }

@@ -91,17 +91,10 @@ class FeedPermissionsTest : public EventsFixture, public testing::WithParamInter
   const access::AccessKey root_{"root", "secret"};
   access::AccessKey ada_;
   int sent_ = 0;
-  bool are_all_nodes_new_ = true;
   Credentials file_;
   access::Users users_{clock_, chance_, store_};
   sns::SnsService topics_;
-  SqsAdapter guarded_{clock_,
-                      scheduler_,
-                      chance_,
-                      store_,
-                      &file_,
-                      metrics_,
-                      {.do_all_nodes_check_deliveries = [this] { return are_all_nodes_new_; }}};
+  SqsAdapter guarded_{clock_, scheduler_, chance_, store_, &file_, metrics_, {}};
   S3Adapter guarded_s3_{clock_, scheduler_, chance_, store_, &file_, {}};
   Destinations guarded_destinations_{guarded_.context()};
 };
@@ -129,13 +122,6 @@ TEST_P(FeedPermissionsTest, RootNeedsNoPolicyButHeedsOneThatListsSources) {
   EXPECT_TRUE(delivers());
   let_source("arn:aws:s3:::other");
   EXPECT_FALSE(delivers());
-}
-
-TEST_P(FeedPermissionsTest, AFeedCannotWaitForItsPolicyWhileAnOlderNodeWouldDeliver) {
-  are_all_nodes_new_ = false;
-  EXPECT_EQ(connect(ada_).status, 403);
-  let_source(source());
-  EXPECT_EQ(connect(ada_).status, 200);
 }
 
 TEST_P(FeedPermissionsTest, TheQueueOfAnotherAccountIsNotOurs) {

@@ -56,7 +56,6 @@ class FakeStore : public kv::Store {
     return found;
   }
 
-  bool scans_backwards = true;  // Otherwise it is like a leader of release 0.9.0.
   kv::ScanReply scan_from_end(const kv::ScanRequest& request) const {
     kv::ScanReply reply{.rows = {}, .covered_to = request.from, .is_backward = true};
     for (auto row = values.rbegin(); row != values.rend(); ++row) {
@@ -73,7 +72,7 @@ class FakeStore : public kv::Store {
   Result<kv::ScanReply> scan(kv::ScanRequest request, Deadline) override {
     if (before_call) before_call();
     if (failure) return *failure;
-    if (request.is_backward && scans_backwards) return scan_from_end(request);
+    if (request.is_backward) return scan_from_end(request);
     kv::ScanReply reply;
     if (request.from < scan_stop && (request.to.empty() || scan_stop < request.to)) {
       request.to = scan_stop;

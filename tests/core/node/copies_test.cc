@@ -6,7 +6,6 @@
 
 #include "admin/run_node.h"
 #include "core/base/protobuf_record.h"
-#include "core/date/majority_time.h"
 #include "core/kv/spread.h"
 #include "core/node/readiness.h"
 #include "core/node/siblings.h"
@@ -538,7 +537,7 @@ TEST(HoldsTest, AnOperatorChoosesEitherSide) {
 
 TEST(HoldsTest, AMachineWithOnlyTheNodesOwnWritesRejoins) {
   Site site;
-  recover_behind(site, {2, 3}, access::MajorityTime::key());
+  recover_behind(site, {2, 3}, kv::spread("s3") + "s3/time");
   site.start({2, 3});
   EXPECT_TRUE(site.are_ready({1, 2, 3}));
   EXPECT_TRUE(site.node(2).successors().empty());
@@ -586,44 +585,22 @@ TEST(HoldsTest, ANodeThatReachesOnlyTheOldSideStopsToo) {
   EXPECT_TRUE(site.has(1, kLow));
 }
 
-TEST(HoldsTest, AnEarlierReleaseThatTellsTheEpochFirstOverwritesNothing) {
-  for (const bool does_n1_run : {true, false}) {
-    Site site(5);
-    recover_behind(site, {2, 3, 4, 5}, kLow);
-    NodeConfig old = site.flags(2);
-    old.protocol_version_max = raft::kVersionOfMarks - 1;
-    site.start(2, old);
-    ASSERT_TRUE(site.are_ready({1, 2}));
-    site.stop({1});
-    site.start({3});
-    site.run_for(old.election_timeout);
-    EXPECT_FALSE(site.is_recovered(3));
-    if (does_n1_run) site.start({1});
-    site.run_for(3s);
-    EXPECT_EQ(site.is_recovered(3), !does_n1_run);
-    EXPECT_EQ(site.node(3).successors().empty(), !does_n1_run);
-  }
-}
-
 TEST(HoldsTest, AHoldThatACrashHasKeptEndsIfTheNodeHasEnteredItsEpoch) {
-  Site site(5);
-  recover_behind(site, {2, 3, 4, 5}, access::MajorityTime::key());
-  NodeConfig old = site.flags(2);
-  old.protocol_version_max = raft::kVersionOfMarks - 1;
-  site.start(2, old);
-  ASSERT_TRUE(site.are_ready({1, 2}));
-  site.stop({1});
+  Site site;
+  recover_behind(site, {2, 3}, kv::spread("s3") + "s3/time");
   site.start({3});
-  site.run_for(old.election_timeout);
-  ASSERT_FALSE(site.is_recovered(3));
-  sim::SimDisk& disk = site.machine(3).disk();
-  const Bytes while_held = disk.read_visible("TIMELINE").value();
-  site.start({1});
   ASSERT_TRUE(site.are_ready({1, 3}));
+  const raft::Raft& founder = site.node(1).raft().core(GroupId(0));
+  const Hold waiting{NodeId(1), founder.incarnation(), raft::epoch_of(founder.current_term()),
+                     {GroupId(0)}, /*keeper=*/{}, /*is_first_hand=*/true};
   site.stop({3});
-  sim::DiskContent content = disk.visible_content();
-  content.files.at("TIMELINE") = while_held;
-  disk.fill(content);
+  site.machine(3).start([&](Env& env) {
+    Timeline timeline(env);
+    timeline.open(Deadline::never());
+    EXPECT_TRUE(timeline.hold(waiting));
+    env.scheduler.sleep_for(500ms);  // It stores the hold meanwhile.
+  });
+  site.run_for(1s);
   site.start({3});
   EXPECT_TRUE(site.are_ready({3}));
   EXPECT_TRUE(site.node(3).successors().empty());

@@ -209,8 +209,8 @@ TEST_P(HeldUpMoveTest, ItsLeaderSaysWhatItWaitsFor) {
   };
   world_.run_for(2s);
   EXPECT_EQ(obstacles(),
-            GetParam() ? "a value of the shard is lost, and a member of g0 is down or too old. "
-                         "Start, upgrade or remove that member"
+            GetParam() ? "a value of the shard is lost, and a member of g0 is down. "
+                         "Start or remove that member"
                        : "the stored data is damaged, and n3 has not given its copy");
   cluster_.nodes().machine(3).restart();
   world_.run_for(5s);

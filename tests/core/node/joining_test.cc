@@ -72,7 +72,7 @@ class JoiningTest : public testing::Test {
     if (!nodes_.contains(number)) return false;
     Node& node = *nodes_.at(number);
     return node.readiness().is_machine_ready() && node.raft().groups().size() == 4 &&
-           node.raft().all_members_speak(GroupId(0), raft::kProtocolVersionMin);
+           node.raft().reaches_all_members(GroupId(0));
   }
   bool is_member(std::size_t number) {
     return nodes_.at(2)->raft().core(GroupId(0)).configuration().find(NodeId(number)) != nullptr;

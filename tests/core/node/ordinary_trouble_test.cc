@@ -110,7 +110,7 @@ TEST_F(OrdinaryTroubleTest, ANodeThatWaitsForAPortIsAbsent) {
     });
     nodes_.run_for(6s);
     EXPECT_EQ(finish(begin(follower_, {"GET", "/healthz/ready"})).status, 0);
-    EXPECT_FALSE(nodes_.cluster().node(leader_)->raft().all_members_speak(GroupId(0), 1));
+    EXPECT_FALSE(nodes_.cluster().node(leader_)->raft().reaches_all_members(GroupId(0)));
     is_held = false;
     nodes_.run_for(6s);
     EXPECT_EQ(finish(begin(follower_, {"GET", "/healthz/ready"})).status, 200);

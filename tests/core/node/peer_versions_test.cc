@@ -1,13 +1,27 @@
 #include <gtest/gtest.h>
 
-#include "core/node/peer_versions.h"
+#include "core/node/cluster_shape.h"
 #include "core/raft/protocol_version.h"
-#include "core/sqs/store/call.h"
 #include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
 
 namespace keelson {
 namespace {
+
+std::uint32_t version_of(bool is_new) {
+  return is_new ? raft::kProtocolVersionMax : raft::kProtocolVersionMin;
+}
+
+std::uint32_t stored_version(WorldOfNodes& nodes, std::size_t number) {
+  const ClusterIdentity cluster = nodes.cluster().node(number)->cluster();
+  std::optional<std::uint32_t> version;
+  nodes.cluster().machine(number).spawn("reader", [&](Env& env) {
+    version = read_shape(env, cluster, Deadline::never())->lowest_version;
+  });
+  CHECK(nodes.world().run_until([&] { return version.has_value(); },
+                                nodes.world().now() + std::chrono::seconds(1)));
+  return *version;
+}
 
 TEST(PeerVersionsTest, APeerThatIsDownCountsWithItsLastVersion) {
   WorldOfNodes nodes;
@@ -15,16 +29,13 @@ TEST(PeerVersionsTest, APeerThatIsDownCountsWithItsLastVersion) {
   sim::Machine& peer = nodes.cluster().machine(3);
   peer.kill();
   for (const bool is_new : {false, true, false}) {
-    nodes.cluster().set_protocol_version(3, raft::kVersionOfStreams - (is_new ? 0 : 1));
+    nodes.cluster().set_protocol_version(3, version_of(is_new));
     peer.restart();
     nodes.run_for(std::chrono::seconds(3));
-    const auto takes_new_settings = [](Node& node) {
-      return api::sqs::check_upgraded(node.queues(), "queue policies").has_value();
-    };
-    EXPECT_EQ(nodes.on(1, takes_new_settings), is_new);
+    EXPECT_EQ(stored_version(nodes, 1), version_of(is_new));
     peer.kill();
     nodes.run_for(std::chrono::seconds(3));
-    EXPECT_EQ(nodes.on(2, takes_new_settings), is_new);
+    EXPECT_EQ(stored_version(nodes, 2), version_of(is_new));
   }
 }
 
@@ -41,7 +52,7 @@ TEST(PeerVersionsTest, TheLowestVersionOutlastsRestartsAndReachesNodesThatMissed
         return is_cut && n1 == "is cut from it" ? "n1:1" : to;
       });
       cluster.machine(5).kill();
-      cluster.set_protocol_version(5, raft::kVersionOfStreams - (is_new ? 0 : 1));
+      cluster.set_protocol_version(5, version_of(is_new));
       cluster.machine(5).restart();
       nodes.run_for(std::chrono::seconds(2));
       if (n1 != "is cut from it") {
@@ -50,24 +61,8 @@ TEST(PeerVersionsTest, TheLowestVersionOutlastsRestartsAndReachesNodesThatMissed
         for (const std::size_t number : {1, 2, 3, 4}) cluster.machine(number).restart();
         nodes.run_for(std::chrono::seconds(3));
       }
-      EXPECT_EQ(cluster.node(1)->queues().options.is_upgraded(), is_new);
+      EXPECT_EQ(stored_version(nodes, 1), version_of(is_new));
     }
-  }
-}
-
-TEST(PeerVersionsTest, AFeedMayWaitForItsPolicyOnlyIfAllNodesCheckDeliveries) {
-  WorldOfNodes nodes;
-  nodes.elect();
-  sim::Machine& peer = nodes.cluster().machine(3);
-  for (const bool is_new : {false, true}) {
-    peer.kill();
-    nodes.cluster().set_protocol_version(3, kVersionOfCheckedDeliveries - (is_new ? 0 : 1));
-    peer.restart();
-    nodes.run_for(std::chrono::seconds(3));
-    const auto may_wait = [](Node& node) {
-      return node.queues().options.do_all_nodes_check_deliveries();
-    };
-    EXPECT_EQ(nodes.on(1, may_wait), is_new);
   }
 }
 

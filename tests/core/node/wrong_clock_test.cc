@@ -98,38 +98,6 @@ TEST(WrongClockTest, ALogThatIsFarAheadGoesOnAtTheTrueRate) {
   }
 }
 
-TEST(WrongClockTest, AStepOfOneClockIsIgnoredBesideAnEarlierReleaseAndADeadNode) {
-  WorldOfNodes nodes;
-  scenarios::Cluster& cluster = nodes.cluster();
-  nodes.elect();
-  cluster.set_protocol_version(2, raft::kVersionOfMarks - 1);
-  cluster.machine(2).kill();
-  cluster.machine(2).restart();
-  nodes.run_for(5s);
-  cluster.machine(3).kill();
-  cluster.machine(1).clock().step_wall(kWrongByMs);
-  nodes.run_for(10s);
-  EXPECT_NEAR(cluster.node(1)->queues().clock.wall_ms(), cluster.machine(2).clock().wall_ms(),
-              2000);
-}
-
-TEST(WrongClockTest, AStepOfAllClocksIsFollowedAfterThePeersWereRolledBack) {
-  WorldOfNodes nodes;
-  scenarios::Cluster& cluster = nodes.cluster();
-  nodes.elect();
-  nodes.run_for(1s);
-  for (const std::size_t each : {2, 3}) {
-    cluster.set_protocol_version(each, raft::kVersionOfMarks - 1);
-    cluster.machine(each).kill();
-    cluster.machine(each).restart();
-    nodes.run_for(5s);
-  }
-  for (sim::Machine* const each : cluster.machines()) each->clock().step_wall(kWrongByMs);
-  nodes.run_for(10s);
-  EXPECT_NEAR(cluster.node(1)->queues().clock.wall_ms(), cluster.machine(1).clock().wall_ms(),
-              2000);
-}
-
 TEST(WrongClockTest, TheReadingOfADeadNodeCountsOnlyWhileAVoterThatShouldTellIsMissing) {
   for (const std::size_t voters_that_tell : {1, 3}) {
     ManualClock machine;
@@ -171,47 +139,6 @@ TEST(WrongClockTest, AStepThatNoMajorityHasJudgedLeavesTheDateInDoubt) {
   clock.note_reading(NodeId(2), 30'000);
   clock.note_reading(NodeId(3), 30'000);
   EXPECT_EQ(date::at_the_latest(clock), 30'000);
-}
-
-TEST(WrongClockTest, ASlowClockBesideSilentPeersDatesNothingBeforeTheLog) {
-  ManualClock slow{};
-  date::MajorityClock::Cluster cluster{
-      .voters = 1, .stored_ms = kWrongByMs, .has_silent_peers = true};
-  const date::MajorityClock clock(slow, NodeId(1), 4s, [&] { return cluster; });
-  EXPECT_EQ(date::to_stamp(clock, kv::timestamp_of(kWrongByMs)), kWrongByMs);
-
-  // A peer is upgraded, but has not told its clock yet.
-  cluster = {.voters = 3, .stored_ms = kWrongByMs};
-  slow.advance_to(slow.now() + 2s);
-  EXPECT_EQ(date::to_stamp(clock, kv::timestamp_of(kWrongByMs)), kWrongByMs);
-}
-
-TEST(WrongClockTest, AnUpgradedPeerIsNoWitnessForAFastClockThatItContradicts) {
-  ManualClock fast{};
-  fast.advance_to(fast.now() + std::chrono::milliseconds(kWrongByMs));
-  const std::int64_t true_ms = 1000;
-  date::MajorityClock::Cluster cluster{.voters = 1, .stored_ms = true_ms, .has_silent_peers = true};
-  date::MajorityClock clock(fast, NodeId(1), 4s, [&] { return cluster; });
-  EXPECT_EQ(clock.wall_bounds().reached_ms, true_ms);
-
-  cluster = {.voters = 3, .stored_ms = true_ms};
-  clock.note_reading(NodeId(2), true_ms);
-  EXPECT_EQ(clock.wall_bounds().reached_ms, true_ms);
-  EXPECT_FALSE(clock.wall_bounds().is_agreed);
-
-  EXPECT_TRUE(clock.confirm(true_ms));
-  EXPECT_EQ(clock.wall_ms(), true_ms);
-  EXPECT_TRUE(clock.wall_bounds().is_agreed);
-}
-
-TEST(WrongClockTest, AnEmptyDiskBesideSilentPeersGoesOnFromTheTimeOfTheLog) {
-  ManualClock fast{};
-  fast.advance_to(fast.now() + std::chrono::milliseconds(kWrongByMs));
-  date::MajorityClock::Cluster cluster{.voters = 1, .has_silent_peers = true};
-  const date::MajorityClock clock(fast, NodeId(1), 4s, [&] { return cluster; });
-  EXPECT_EQ(date::for_log(clock), kWrongByMs);
-  cluster.stored_ms = 1000;
-  EXPECT_EQ(date::for_log(clock), 1000);
 }
 
 TEST(WrongClockTest, OnlyAMajorityOfMachinesMovesTheDate) {

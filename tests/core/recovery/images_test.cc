@@ -23,8 +23,6 @@ std::vector<NodeReport> three_images() {
     reports.push_back({.id = NodeId(id),
                        .incarnation = Incarnation(id == 3 ? id : 100 + id),
                        .replicas = {replica},
-                       .can_merge = true,
-                       .can_resume = true,
                        .is_of_image = id != 3,
                        .connected = {NodeId(1), NodeId(2), NodeId(3)}});
   }
@@ -49,7 +47,6 @@ TEST(ResumePlanTest, OnlyRollbacksMayStandInTheWay) {
       {"n3 does not answer", [](Reports& all) { all.pop_back(); }},
       {"n2 has lost its disk, or the end of its log",
        [](Reports& all) { all[1].is_of_image = false; }},
-      {"n3 runs an earlier release", [](Reports& all) { all[2].can_resume = false; }},
       {"no node has all the data of g0", [](Reports& all) { all[2].replicas[0].has_data = false; }},
       {"some rows of g0 may have no good copy",
        [](Reports& all) { all[1].replicas[0].is_damaged = true; }},
@@ -71,7 +68,6 @@ TEST(ResumePlanTest, OneRestoredVoterOfThreeNeedsNoRecovery) {
 TEST(ResumePlanTest, AnEmptyGroupThatStillNamesTheOldDirectoriesBeginsAnew) {
   Reports reports = three_images();
   for (NodeReport& report : reports) {
-    report.keeps_voters = true;
     report.replicas.push_back(
         {.group = GroupId(1), .configuration = report.replicas[0].configuration});
     for (const NodeReport& each : reports)
@@ -88,7 +84,6 @@ TEST(ResumePlanTest, ARecoveryThatBrokeOffBeforeAnEmptyGroupIsFinished) {
   const std::pair<bool, void (*)(NodeReport&)> rows[] = {
       {true, [](NodeReport&) {}},
       {false, [](NodeReport& one) { one.is_of_image = false; }},
-      {false, [](NodeReport& one) { one.can_resume = false; }},
       {false, [](NodeReport& one) { one.replicas[1].term = raft::Term(); }},
       {false, [](NodeReport& one) {
          one.shards = kv::ShardMap::of(5, {{"", GroupId(0)}, {"m", GroupId(1)}}, {});

@@ -127,11 +127,8 @@ class Situation {
     return {.id = id,
             .incarnation = core.incarnation(),
             .replicas = {replica},
-            .can_merge = true,
-            .can_resume = true,
             .is_of_image = fate == image,
             .connected = members_.nodes(),
-            .keeps_voters = true,
             .bytes_to_salvage = 100,
             .free_bytes = fate == bad_page_without_room ? 99U : 100U};
   }
@@ -217,22 +214,6 @@ TEST(PlanTest, HoldsForAllRolesLogsDamageAndRoomOfThreeNodes) {
     ++unasked_plans;
   }
   EXPECT_GT(unasked_plans, 1000U);
-}
-
-TEST(PlanTest, AFounderOfAnEarlierReleaseIsTheLastChoiceAndBeginsAlone) {
-  for (const bool is_ahead : {false, true}) {
-    const Machine rest{image, {1, 1}};
-    Survey survey =
-        Situation(3, {is_ahead ? Machine{image, {1, 1, 1}} : rest, rest, rest}).survey();
-    NodeReport old = survey.reports().at(NodeId(1));
-    old.keeps_voters = false;
-    old.replicas[0].digest = 0;
-    survey.add(old);
-    const GroupPlan planned = plan(survey).groups.at(0);
-    EXPECT_EQ(planned.founder, NodeId(is_ahead ? 1 : 2));
-    EXPECT_EQ(planned.members.voters_count(), is_ahead ? 1U : 3U);
-    EXPECT_EQ(planned.in_place.size(), is_ahead ? 0U : 1U);
-  }
 }
 
 TEST(PlanTest, AVoterWhoseImageIsOlderThanTheGroupKeepsItsVoteIfItWillAddTheGroup) {

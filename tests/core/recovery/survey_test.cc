@@ -211,7 +211,7 @@ TEST(SurveyTest, ALeaderKeepsItsGroupAlthoughItCouldNotWinAgain) {
 
 TEST(SurveyTest, ANodeThatCannotReportIsNotSilentButMakesTheSurveyIncomplete) {
   Survey survey = surveyed({voter(1, 1, 5)});
-  survey.add_unable(NodeId(2));
+  survey.add_unable(NodeId(2), "n2 is starting");
   EXPECT_EQ(survey.silent(), std::set{NodeId(3)});
   EXPECT_FALSE(check_is_complete(survey));
 }

@@ -4,7 +4,6 @@
 
 #include "core/http/date.h"
 #include "core/kv/spread.h"
-#include "core/s3/store/log_time.h"
 #include "tests/core/s3/s3_fixture.h"
 
 namespace keelson::api::s3 {
@@ -212,16 +211,6 @@ TEST_F(S3LocksTest, ALeapAfterADoubtEndsOnlyALockWithANamedDate) {
   EXPECT_EQ(remove(usual), "403 AccessDenied");
   pass(hours(2));
   EXPECT_EQ(remove(usual), "204 ");
-}
-
-TEST(S3LogTimeTest, TheTimeOfAMajority) {
-  EXPECT_EQ(time_of_majority({5}), 5);
-  EXPECT_EQ(time_of_majority({5, 7}), 5);
-  EXPECT_EQ(time_of_majority({5, 900, 7}), 7);
-  EXPECT_EQ(time_of_majority({0, 900, 7}), 7) << "the lower of the two that there are";
-  EXPECT_EQ(time_of_majority({0, 0, 7}), 0);
-  EXPECT_EQ(time_of_majority({1, 2, 3, 4}), 2);
-  EXPECT_EQ(time_of_majority({1, 2, 3, 4, 5}), 3);
 }
 
 }  // namespace

@@ -12,20 +12,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class AnswersForAll : public BlobSharing {
- public:
-  bool is_known_to_all_nodes() const override { return is_known; }
-  bool is_known = true;
-};
-
-Options options_with(const BlobSharing& sharing) {
-  return {.chunk_bytes = 8, .inline_bytes_max = 4, .part_bytes_min = 2, .sharing = &sharing};
-}
-
 class S3SharingTest : public S3Fixture {
  protected:
   S3SharingTest() {
-    s3_ = make(nullptr, options_with(nodes_));
+    s3_ = make(nullptr, options_);
     EXPECT_EQ(ask("PUT", "/other").status, 200);
     put(text_);
   }
@@ -61,8 +51,7 @@ class S3SharingTest : public S3Fixture {
   }
 
   const std::string text_ = "a body of four chunks, nearly";
-  AnswersForAll nodes_;
-  Options options_ = options_with(nodes_);
+  Options options_ = {.chunk_bytes = 8, .inline_bytes_max = 4, .part_bytes_min = 2};
   BucketStore s3_store_{store_, chance_};
   Janitor collector_{{clock_, scheduler_, s3_store_, options_}, leadership_, {}};
 
@@ -127,13 +116,6 @@ TEST_F(S3SharingTest, WhoCopiesWhileTheCollectorJudgesIsFasterOrCopiesOctets) {
       ask("DELETE", "/bucket/copy");
     }
   }
-}
-
-TEST_F(S3SharingTest, OctetsAreCopiedWhileANodeOfAnEarlierReleaseIsThere) {
-  nodes_.is_known = false;
-  ASSERT_EQ(copy("bucket/key", "/bucket/copy").status, 200);
-  EXPECT_EQ(chunks(), 8u);
-  EXPECT_EQ(read("/bucket/copy"), text_);
 }
 
 TEST_F(S3SharingTest, PartsReferToRangesOfOnePiece) {

@@ -227,32 +227,5 @@ TEST_F(S3VersionsTest, TagsAreOfOneVersion) {
   EXPECT_EQ(read(first), "first");
 }
 
-class KnownNodes : public BlobSharing {
- public:
-  bool is_known_to_all_nodes() const override { return true; }
-  bool are_settings_heeded_by_all_nodes() const override { return all_are_new; }
-
-  bool all_are_new = false;
-};
-
-TEST_F(S3VersionsTest, ANodeOfAnEarlierReleaseIsWaitedFor) {
-  KnownNodes nodes;
-  const auto s3 = make(nullptr, {.sharing = &nodes});
-  const auto enable = [&](const std::string& bucket) {
-    EXPECT_EQ(ask("PUT", bucket).status, 200);
-    return error_of(ask(*s3, make_request("PUT", bucket + "?versioning", {},
-                                          "<VersioningConfiguration><Status>Enabled</Status>"
-                                          "</VersioningConfiguration>")));
-  };
-  EXPECT_EQ(enable("/one"), "503 ServiceUnavailable") << "nobody has seen them all";
-  nodes.all_are_new = true;
-  EXPECT_EQ(enable("/one"), "200 ");
-  nodes.all_are_new = false;
-  EXPECT_EQ(enable("/two"), "503 ServiceUnavailable") << "one has gone back";
-  const Bytes mark = kv::spread("s3") + Bytes("s3/all-nodes-new");
-  ASSERT_TRUE(store_.execute({.mutations = {{mark, Bytes()}}}, Deadline::never()));
-  EXPECT_EQ(enable("/three"), "200 ") << "an earlier release has seen all nodes";
-}
-
 }  // namespace
 }  // namespace keelson::api::s3

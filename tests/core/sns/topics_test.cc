@@ -63,10 +63,8 @@ class TopicsTest : public sqs::SqsFixture {
 
 TEST_F(TopicsTest, BadRequestsNameTheirCauseAndWriteNothing) {
   subscribe("a");
-  is_upgraded_ = false;
   store_.batches = 0;
   const std::pair<std::string, std::string> table[] = {
-      {"CreateTopic&Name=new", "earlier release"},
       {"CreateTopic&Name=a.fifo", "Topic Name"},
       {"CreateTopic&Name=a+b", "Topic Name"},
       {"CreateTopic&Name=new" + attribute("FifoTopic", "true"), "must end with .fifo"},
@@ -145,7 +143,7 @@ TEST_F(TopicsTest, ARetryPublishesOnceAlthoughTheCachedQueueWasInAnotherGroup) {
   };
   GroupPerQueue groups(clock_);
   Metrics metrics;
-  SqsAdapter other{clock_, scheduler_, chance_, groups, nullptr, metrics, sqs_options_};
+  SqsAdapter other{clock_, scheduler_, chance_, groups, nullptr, metrics, {}};
   other.serve_topics(service_);
   const auto publish_at_other = [&](const std::string& text) {
     const HttpRequest request = make_request(

@@ -253,9 +253,6 @@ TEST_F(SqsRightsTest, ThePolicyOfAnEarlierReleaseHasNoEffectUntilItIsSetAgain) {
     EXPECT_EQ(ask_as(root_, "SendMessage", kSend).status, 200);
     EXPECT_THAT(ask_as({}, "SendMessage", kSend).body, testing::HasSubstr("MissingAuthentication"));
   }
-  is_upgraded_ = false;
-  EXPECT_THAT(set_policy(open), testing::StartsWith("ServiceUnavailable"));
-  is_upgraded_ = true;
   EXPECT_EQ(set_policy(open), "{}");
   EXPECT_EQ(ask_as({}, "SendMessage", kSend).status, 200);
 }

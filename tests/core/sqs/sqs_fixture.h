@@ -182,9 +182,7 @@ class SqsFixture : public AdapterFixture {
 
   TimedStore store_{clock_};
   Metrics metrics_;
-  bool is_upgraded_ = true;
-  const Options sqs_options_{.is_upgraded = [this] { return is_upgraded_; }};
-  SqsAdapter adapter_{clock_, scheduler_, chance_, store_, nullptr, metrics_, sqs_options_};
+  SqsAdapter adapter_{clock_, scheduler_, chance_, store_, nullptr, metrics_, {}};
   std::list<Pending> pending_;
   TaskGroup fibers_{scheduler_};
 };

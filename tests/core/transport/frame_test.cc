@@ -99,20 +99,6 @@ TEST(FrameSealTest, AnotherKeyAcceptsNothing) {
   EXPECT_EQ(accepted(sealed({"a"}), "another"), 0);
 }
 
-TEST(FrameSealTest, SealsAreThoseOfTheVersionThatWasAgreedOn) {
-  constexpr std::uint32_t kBefore = kVersionOfGmacSeals - 1;
-  for (const std::uint32_t sender : {kBefore, kVersionOfGmacSeals}) {
-    for (const std::uint32_t receiver : {kBefore, kVersionOfGmacSeals}) {
-      FrameSeal sending("key", sender);
-      FrameSeal receiving("key", receiver);
-      Bytes stream;
-      append_frame(stream, FrameKind::reply, {}, "a", &sending);
-      std::size_t consumed = 0;
-      EXPECT_EQ(parse_frame(stream, 1024, consumed, &receiving).has_value(), sender == receiver);
-    }
-  }
-}
-
 TEST(FrameSealTest, WhoHasNoKeyStillFindsTheFrames) {
   const Bytes stream = sealed({"a", "b"});
   std::size_t consumed = 0;

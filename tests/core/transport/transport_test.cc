@@ -197,11 +197,11 @@ class TermsTest : public TransportTest {
 TEST_F(TermsTest, BothUseTheHighestVersionThatBothSpeak) {
   ASSERT_TRUE(connect());
   EXPECT_EQ(endpoint(1).transport.version_of(NodeId(2)), kProtocolVersionMax);
-  restart(2, up_to_version(1));
+  restart(2, up_to_version(kProtocolVersionMin));
   world_.run_for(100ms);
   ASSERT_TRUE(connect());
-  EXPECT_EQ(endpoint(1).transport.version_of(NodeId(2)), 1U);
-  EXPECT_EQ(endpoint(2).transport.version_of(NodeId(1)), 1U);
+  EXPECT_EQ(endpoint(1).transport.version_of(NodeId(2)), kProtocolVersionMin);
+  EXPECT_EQ(endpoint(2).transport.version_of(NodeId(1)), kProtocolVersionMin);
   machine(1).spawn("sender", [this](Env&) {
     endpoint(1).transport.send(NodeId(2), GroupId(4),
                                beat(1, 1));
@@ -295,19 +295,15 @@ TEST_F(TermsTest, WhoIsInNoClusterYetIsSpokenToUntilItIsInAnother) {
 
 TEST_F(TermsTest, NothingThatOutgrowsAFrameEndsTheSession) {
   const struct {
-    std::uint32_t version;
     std::size_t body_bytes_max;
     bool arrives;
-  } kTable[] = {{kVersionOfParts, 6000, true},
-                {kVersionOfParts, 4000, false},
-                {kVersionOfParts - 1, 6000, false}};
+  } kTable[] = {{6000, true}, {4000, false}};
   Bytes request;
   for (std::size_t i = 0; request.size() < 5000; ++i) request += std::to_string(i);
   AppendEntries append = beat(1, 1);
   append.entries = {{.term = Term(1), .index = LogIndex(1), .data = request}};
   for (const auto& row : kTable) {
     TransportOptions options = with_secret("a secret of sixteen bytes");
-    options.version_max = row.version;
     options.frame_bytes_max = 1000;
     options.body_bytes_max = row.body_bytes_max;
     for (const std::size_t number : {1, 2}) restart(number, options);
@@ -409,28 +405,34 @@ TEST_F(StrangerTest, AnotherClusterOrNameIsRefused) {
   EXPECT_GT(refusals_, 1);
 }
 
-TEST_F(StrangerTest, AHelloOfAnEarlierReleaseEndsBeforeTheClustersIdentity) {
-  restart(1, in_cluster(0xa));
-  const Bytes whole = encode(hello_of_n2());
-  for (const std::size_t left_out : {26, 18, 9, 8}) {  // Later releases end after it.
-    Bytes octets;
-    append_frame(octets, FrameKind::hello, {}, BytesView(whole).substr(0, whole.size() - left_out));
-    answer_with(octets);
-    EXPECT_TRUE(connected(1, 2));
+TEST_F(StrangerTest, APeerOfAnotherReleaseIsRefusedAndNamedWhileItRuns) {
+  const struct {
+    std::uint32_t version_min;
+    std::uint32_t version_max;
+    std::size_t left_out;  // The hellos of earlier releases are shorter.
+    std::string said;
+  } kTable[] = {{1, 4, 27, "n2 runs 0.1.0, which is too old"},
+                {1, 7, 19, "n2 runs 0.3.0 or 0.4.0, which is too old"},
+                {1, 10, 8, "n2 runs 0.8.0, which is too old"},
+                {1, 11, 0, "n2 runs 0.9.0 or 0.10.0, which is too old"},
+                {98, 99, 0, "n2 runs a release with protocol 99, which is too new"}};
+  const auto refused = [this] { return endpoint(1).transport.peers_of_other_releases(); };
+  for (const auto& row : kTable) {
+    Hello hello = hello_of_n2();
+    hello.version_min = row.version_min;
+    hello.version_max = row.version_max;
+    const Bytes whole = encode(hello);
+    Bytes frame;
+    append_frame(frame, FrameKind::hello, {}, whole.substr(0, whole.size() - row.left_out));
+    answer_with(frame);
+    world_.run_for(1min);
+    EXPECT_FALSE(connected(1, 2));
+    EXPECT_GE(logged(row.said), 1U) << row.said;
+    EXPECT_TRUE(refused()[NodeId(2)].starts_with(row.said)) << row.said;
     machine(2).kill();
+    world_.run_for(30s);
+    EXPECT_TRUE(refused().empty());
   }
-}
-
-TEST_F(StrangerTest, NoCommonVersionIsRefusedNamingBoth) {
-  Hello hello = hello_of_n2();
-  hello.version_min = kProtocolVersionMax + 1;
-  hello.version_max = kProtocolVersionMax + 4;
-  answer_with(greeting(hello));
-  EXPECT_FALSE(connected(1, 2));
-  EXPECT_EQ(logged("n2 speaks versions " + std::to_string(kProtocolVersionMax + 1) + " to " +
-                   std::to_string(kProtocolVersionMax + 4) + " of the protocol, and this node 1 " +
-                   "to " + std::to_string(kProtocolVersionMax)),
-            1U);
 }
 
 TEST_F(StrangerTest, ANewerPeerMayAppendToItsHelloAndSendWhatMayBePassedOver) {

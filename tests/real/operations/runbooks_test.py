@@ -118,13 +118,18 @@ class Runbooks(RealTest):
     def test_1_upgrade(self):
         is_older = options.released and not self.HAS_PLACEMENT
         self.begin("bootstrap = true\n" if is_older else "", all={"release": "released" if is_older else ""})
-        steps = self.steps_of("upgrade")
+        steps = self.steps_of("upgrade", "Upgrade a cluster")
         if is_older:  # The admin listener of an early release knows no overview.
             self.machines["n1"].type(f"install {self.site.packages['']}/keelsonctl /usr/local/bin")
         self.assertEqual([machines for _, machines, _ in steps], [["n1"], ["every"]])
         before, told = self.follow(steps[:1]), self.follow(steps[1:])
         self.assertTrue(is_older or "all is well" in before, before)
         self.assertEqual(told.count("all is well"), len(self.NAMES), told)
+        self.expect_all_kept_over_a_reboot()
+
+    def test_1_upgrade_with_all_nodes_stopped(self):
+        self.begin()
+        self.assertIn("all is well", self.follow(self.steps_of("upgrade", "Older releases")))
         self.expect_all_kept_over_a_reboot()
 
     def test_2_replace_node(self):

@@ -1,9 +1,15 @@
 #include "tools/engine/runs/run_source.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <string>
 #include <utility>
 
+#include "scenarios/base/fault_selection.h"
+#include "scenarios/base/retired_parts.h"
+#include "scenarios/base/test_events.h"
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/engine/specs/catalogue.h"
@@ -26,13 +32,46 @@ bool is_storm_up_to_0_10(const sim::Repro& repro, const ScenarioSpec& scenario) 
   return false;
 }
 
+// Returns true if the list, which has commas, named the part.
+bool replace_in_list(std::string& list, const scenarios::Retired& part) {
+  auto names = scenarios::names_in_list(list);
+  if (names.erase(std::string(part.name)) == 0) return false;
+  names.emplace(part.nearest);
+  list = fmt::format("{}", fmt::join(names, ","));
+  return true;
+}
+
+// scenarios/base/retired_parts.h has the rule.
+void replace_retired(ScenarioSpec& scenario, sim::Repro& repro) {
+  // A test's storm has never drawn these, although its file may list the draw.
+  if (scenario.is_test() || scenario.is_described()) return;
+  const auto make_stale = [&repro](const scenarios::Retired& retired) {
+    const std::string mark = fmt::format("the retired {} runs", retired.name);
+    std::erase(repro.marks.required, mark);
+    repro.marks.required.insert(repro.marks.required.begin(), mark);
+  };
+  if (const auto* const retired = find_retired(scenarios::kRetiredScenarios, scenario.source)) {
+    scenario.source = retired->nearest;
+    make_stale(*retired);
+  }
+  for (const scenarios::Retired& part : scenarios::kRetiredParts) {
+    const auto draws = repro.choices.find(fmt::format("{}{}", scenarios::kPartStreams, part.name));
+    if (draws != repro.choices.end() && std::ranges::any_of(draws->second, &sim::Choice::value))
+      make_stale(part);
+    for (std::string* const list : {&scenario.storm.parts, &scenario.storm.with}) {
+      if (replace_in_list(*list, part)) make_stale(part);
+    }
+  }
+}
+
 }  // namespace
 
 Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioSpec> named) {
   TRY(const std::string text, files::read(path));
   auto repro = sim::parse_repro(text);
   if (!repro) return bad_input(path + ": " + repro.error().message);
-  const ScenarioSpec located = locate_scenario(*repro, path, named);
+  ScenarioSpec located = locate_scenario(*repro, path, named);
+  replace_retired(located, *repro);
   repro->scenario = located.name();
   // A test reads this choice (tools/gtest/simulation.h).
   for (const auto& [release, value] :

@@ -12,6 +12,7 @@
 #include "scenarios/base/faults/script_runner.h"
 #include "scenarios/base/nearest_names.h"
 #include "scenarios/base/printed_text.h"
+#include "scenarios/base/retired_parts.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/storms/user/node_settings.h"
 #include "scenarios/node/storms/user/user_client.h"
@@ -53,6 +54,10 @@ Result<void> add_name(const std::string& given, bool is_wanted, StormRecipe& rec
   if (part != storm_parts().end()) {
     recipe.parts.odds.push_back({part->name, is_wanted ? Odds::kAlways : 0});
     return {};
+  }
+  if (const Retired* const retired = find_retired(kRetiredParts, name)) {
+    if (!is_wanted) return {};
+    return bad_options("the part '{}' is retired; the nearest is '{}'", name, retired->nearest);
   }
   const FaultRow* const fault = find_fault(name);
   if (fault == nullptr) return unknown_part(given);
