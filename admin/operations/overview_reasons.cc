@@ -266,13 +266,13 @@ void judge_rollback(const NodeReport& node, std::vector<Reason>& reasons) {
        .node = node.id});
 }
 
-// A refused node runs, and may serve with others. A recovery would start a second cluster beside it.
+// A refused node may serve with others, and a recovery would start a second cluster beside it.
 // Nothing has stopped either if all missing voters run, and only wait to be admitted again.
 std::string advice_without_majority(const std::vector<NodeId>& missing, const NodeReports& reports,
                                     const NodeStatus& own) {
   for (const auto& [node, refusal] : own.peers_of_other_releases) {
     if (!reports.contains(node) || reports.at(node)) continue;
-    return refusal + ". Its data is not lost, so do not recover: bring the releases together.";
+    return refusal + ". Its data is not lost, so do not recover. Finish the upgrade.";
   }
   const auto was_rolled_back = [&](NodeId node) {
     return reports.at(node) && reports.at(node)->rolled_back_ms;
@@ -365,7 +365,8 @@ void judge_absent(NodeId self, const NodeStatus& own, const NodeReports& reports
     reasons.push_back(
         {.code = "release",
          .text = fmt::format("{}. It is up, but {} refuses it. Upgrade one release at a time, or "
-                             "stop all nodes and upgrade them together: see the runbook upgrade.md.",
+                             "stop all nodes and upgrade them together: see the runbook "
+                             "upgrade.md.",
                              refusal, to_string(self)),
          .node = node});
   }

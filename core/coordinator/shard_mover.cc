@@ -150,9 +150,9 @@ bool ShardMover::is_fenced(const ShardMove& move) const {
          source.locks.holder_in(move.range) == nullptr;
 }
 
-// 0.12.0 moves a shard this way while a member is down, and CopyRows cannot finish such a move.
 // From the state of this node. It may not lead any more: then it is behind perhaps, and does not
 // know of the fence yet; or another has come so far that rows are dropped.
+// 0.12.0 moves a shard this way while a member is down, and CopyRows cannot finish such a move.
 Result<void> ShardMover::send_rows(const ShardMove& move) {
   Bytes next = first_user_key(move.range.from);
   std::size_t limit = kRowsAtOnce();

@@ -78,11 +78,11 @@ api::sqs::Options sqs_options(const NodeConfig& config) {
 
 }  // namespace
 
-NodeServices::NodeServices(Env& env, const NodeConfig& config, kv::StateStore& state, kv::Store& store,
-                           kv::Coordinator& coordinator, recovery::Recovery& recovery,
-                           api::Metrics& to_show, api::RequestMemory& memory,
-                           const api::Credentials* credentials, const KeyRequirement& keys,
-                           const Clock& machine)
+NodeServices::NodeServices(Env& env, const NodeConfig& config, kv::StateStore& state,
+                           kv::Store& store, kv::Coordinator& coordinator,
+                           recovery::Recovery& recovery, api::Metrics& to_show,
+                           api::RequestMemory& memory, const api::Credentials* credentials,
+                           const KeyRequirement& keys, const Clock& machine)
     : guarded(store, recovery.losses(), guards_row_of_clients, guards_scan_of_clients),
       repaired(coordinator, recovery.losses(), is_read_by_name, [](BytesView) { return false; }),
       s3(env.clock, env.scheduler, env.random, guarded, credentials,

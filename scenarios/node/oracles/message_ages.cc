@@ -12,14 +12,15 @@ namespace {
 
 constexpr std::int64_t kMsOfHour = 3'600'000;
 
-}  // namespace
-
+// Returns the date that most machines have, apart from minutes. Clients count, too.
 std::int64_t true_date_ms(const sim::World& world) {
   std::vector<std::int64_t> dates;
   for (const auto& machine : world.machines()) dates.push_back(machine->clock().wall_ms());
   std::ranges::sort(dates);
   return dates[dates.size() / 2];
 }
+
+}  // namespace
 
 void MessageAges::note_date(const sim::World& world) {
   const std::int64_t date_ms = true_date_ms(world);

@@ -13,9 +13,6 @@ namespace keelson::scenarios {
 // A queue keeps a message for four days by default.
 inline constexpr std::int64_t kDefaultRetentionMs = 4LL * 24 * 3600 * 1000;
 
-// Returns the date that most machines have, apart from minutes. Clients count, too.
-std::int64_t true_date_ms(const sim::World& world);
-
 class MessageAges {
  public:
   // The caller has seen a replica apply an entry.

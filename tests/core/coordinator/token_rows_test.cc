@@ -116,7 +116,7 @@ TEST_F(TokenRowsTest, AFirstAttemptLearnsWhetherAnotherCameBeforeIt) {
   }
 }
 
-// 0.12.0 sends a call's token as it is until it has seen all members, and old directories hold such.
+// 0.12.0 sends bare tokens until it has seen all members, and old directories hold them.
 TEST_F(TokenRowsTest, ACallWithABareTokenIsKnownAfterMoves) {
   const kv::Batch applied = put("a call that is applied with a bare token");
   const kv::Batch refused = put("a call that is refused with a bare token");

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=. python3
 """The two ways of a cluster whose release is too old to run beside this one.
 
-Each archive tests/golden/cluster_RELEASE.tar.xz has the directories of three nodes that were killed.
+Each archive of a cluster in tests/golden has the directories of three nodes that were killed.
 
     older_cluster_test.py RELEASED-PROGRAM --make FILE            makes one
     older_cluster_test.py RELEASED-PROGRAM --make FILE OLDER      begins with OLDER, rolls, and leaves a move unfinished

@@ -499,7 +499,7 @@ std::vector<StormPart> episode_rows() {
     upheaval(6, {"partial_restore",
      "Machines are lost for good, and the operator restores a partial backup",
      add_disaster, 10, kKeptMajority | kThreeVoters, kLoss, with_jobs({{"placement"}})}),
-    // It counts as a lost disk. Only peers that tell marks notice it, if they have been members.
+    // It counts as a lost disk. Only peers that have been members notice it.
     upheaval(1, {"restored_image", "A machine starts from an old image of its disks",
      add_restored_image, 120, kThreeVoters | kFixedMembers, kFaultBudget,
      {{"file_errors", 400}}}),
@@ -578,7 +578,8 @@ std::vector<StormPart> workload_rows() {
     {"keys", "The cluster has a root key, with which clients sign", add_keys, 200, kOpenServices},
     workload({"s3_permissions", "Clients test the permissions of S3",
      add_s3_permissions, 30, 0, 0, days}),
-    workload({"s3_locks", "Clients test the object locks of S3", add_s3_locks, 30, kOpenServices, 0, days}),
+    workload({"s3_locks", "Clients test the object locks of S3",
+     add_s3_locks, 30, kOpenServices, 0, days}),
     workload({"s3_expiry", "Clients test the expiry of S3 objects",
      add_s3_expiry, 30, kOpenServices, 0, days}),
     workload({"streams", "Clients test the streams of DynamoDB",
@@ -588,7 +589,8 @@ std::vector<StormPart> workload_rows() {
      add_s3_versions, 50, kOpenServices, 0, chunks}),
     workload({"s3_full", "Clients test many operations of S3 on objects of several chunks",
      add_s3_full, 60, kOpenServices, 0, chunks}),
-    workload({"s3_events", "Clients test the event notifications of S3", add_s3_events, 50, kOpenServices}),
+    workload({"s3_events", "Clients test the event notifications of S3",
+     add_s3_events, 50, kOpenServices}),
     workload({"cycle", "Transactions of the store must keep a cycle of keys whole",
      add_transactions<CycleWorkload, CycleOptions>, 50}),
     workload({"appends", "Transactions of the store append to lists",
