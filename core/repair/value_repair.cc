@@ -25,12 +25,6 @@ placement::CheckedFile damage_file() {
   return {"DAMAGE", "keelson damage 1\n"};
 }
 
-std::set<GroupId> groups_in(const std::vector<std::pair<GroupId, kv::DamagedValue>>& values) {
-  std::set<GroupId> groups;
-  for (const auto& [group, value] : values) groups.insert(group);
-  return groups;
-}
-
 std::optional<Bytes> find_in_command(BytesView data, const kv::DamagedValue& value) {
   const auto stamped = kv::decode_command(data);
   if (!stamped) return std::nullopt;

@@ -21,21 +21,21 @@ from tests.support.cluster import Cluster
 from tests.support.processes import Children, RealTest, main, wait_until
 
 FLAGS = ["--groups", "2", "--wal-segment-bytes", "1048576", "--wal-preallocate-bytes", "0"]
-# They are more than one command of a move takes.
-OBJECTS = {f"object-{number:04}": f"body {number}".encode() for number in range(1500)}
-SOME_OBJECTS = list(OBJECTS)[::50]
+# Each needs a command of its own in a move.
+OBJECTS = {f"object-{number:02}": f"body {number:02} ".encode() * 40_000 for number in range(12)}
 
 
 def put(node, name, body):
-    wait_until(f"{node} takes {name}", lambda: node.request("s3", "PUT", f"/stored/{name}", body=body).status == 200, 30)
+    wait_until(f"{node} takes {name}",
+               lambda: node.request("s3", "PUT", f"/stored/{name}", body=body).status == 200, 30)
 
 
-def start_filled(children, binary, names):
+def start_filled(children, binary):
     cluster = Cluster(children, binary, arguments=FLAGS)
     cluster.start()
     leader = cluster.wait_settled()
     cluster.create_bucket("stored")
-    for name in names:
+    for name in OBJECTS:
         put(leader, name, OBJECTS[name])
     return cluster
 
@@ -73,29 +73,30 @@ class OlderCluster(RealTest):
         cluster.wait_settled()
         return cluster
 
-    def expect_whole(self, cluster, names):
+    def expect_whole(self, cluster):
         cluster.ctl("overview", "--wait")
-        for number, name in enumerate(names):
-            self.assertEqual(cluster.nodes[number % 3].request("s3", "GET", f"/stored/{name}").body, OBJECTS[name])
+        for number, name in enumerate(OBJECTS):
+            answer = cluster.nodes[number % 3].request("s3", "GET", f"/stored/{name}")
+            self.assertTrue(answer.body == OBJECTS[name], f"{name}: {answer.status}")
         put(cluster.nodes[0], "new", b"new")
 
     def test_a_stopped_cluster_of_0_9_starts_whole(self):
-        self.expect_whole(self.start_stored("0.9.0"), SOME_OBJECTS)
+        self.expect_whole(self.start_stored("0.9.0"))
 
     def test_a_stopped_cluster_of_0_11_starts_whole(self):
-        self.expect_whole(self.start_stored("0.11.0"), SOME_OBJECTS)
+        self.expect_whole(self.start_stored("0.11.0"))
 
     def test_a_move_that_0_12_began_while_a_member_was_down_is_finished(self):
         cluster = self.start_stored("0.12.0")
         wait_until("the move ends", lambda: not any(shards_of(node)["move"] for node in cluster.nodes), 30)
-        self.assertEqual({shard["group"] for shard in shards_of(cluster.nodes[0])["shards"]}, {"g1"})
-        self.expect_whole(cluster, OBJECTS)
+        self.assertEqual({shard["group"] for shard in shards_of(cluster.nodes[0])["shards"]}, {"g0"})
+        self.expect_whole(cluster)
 
     def test_a_running_cluster_refuses_this_release_and_rolls_through_the_previous_one(self):
         released, refused = os.environ.get("KEELSON_RELEASED"), os.environ.get("KEELSON_REFUSED")
         if not released or not refused:
             self.skipTest("this host has no programs of earlier releases: KEELSON_RELEASED, KEELSON_REFUSED")
-        cluster = start_filled(self.children, refused, SOME_OBJECTS)
+        cluster = start_filled(self.children, refused)
         early = cluster.nodes[0]
         restart(cluster, early, self.binary)
 
@@ -106,31 +107,29 @@ class OlderCluster(RealTest):
         put(cluster.nodes[1], "beside", b"the old majority serves")
         roll(cluster, released)
         roll(cluster, self.binary)
-        self.expect_whole(cluster, SOME_OBJECTS)
+        self.expect_whole(cluster)
 
 
 def leave_move(cluster):
-    """Moves all shards to g1, and stops the nodes while the bucket's rows are on their way."""
+    """Moves the bucket's shard from g1 to g0, and stops the nodes while its rows are on their way."""
     cluster.kill(cluster.nodes[2])
     running = cluster.nodes[:2]
     for node in running:
         put(node, "rolled", b"without n3")
-    for shard in shards_of(running[0])["shards"]:
-        if shard["group"] == "g0":
-            cluster.ctl("move", shard["from"], "g1")
-    begun = index_of_g1(running[0])
-    wait_until("g1 has some rows", lambda: index_of_g1(running[0]) >= begun + 2, 30, pause=0)
+    begun = index_of_g0(running[0])
+    cluster.ctl("move", shards_of(running[0])["shards"][-1]["from"], "g0")
+    wait_until("g0 has some rows", lambda: index_of_g0(running[0]) >= begun + 5, 30, pause=0)
     for node in running:
         node.process.send_signal(signal.SIGSTOP)
 
 
-def index_of_g1(node):
-    return json.loads(node.request("admin", "GET", "/admin/api/v1/cluster").body)["groups"][1]["commit_index"]
+def index_of_g0(node):
+    return json.loads(node.request("admin", "GET", "/admin/api/v1/cluster").body)["groups"][0]["commit_index"]
 
 
 def make(binary, path, older=None):
     with Children() as children:
-        cluster = start_filled(children, older or binary, OBJECTS if older else SOME_OBJECTS)
+        cluster = start_filled(children, older or binary)
         if older:
             roll(cluster, binary)
             leave_move(cluster)
