@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/kv/gaps.h"
-#include "core/raft/protocol_version.h"
 #include "core/runtime/knob.h"
 
 namespace keelson::kv {
@@ -79,7 +78,6 @@ std::string ShardMover::obstacle(GroupId source) const {
 void ShardMover::found_shards() {
   const GroupId group = options_.default_group();
   if (shards_.map().version() != 0 || !client_.leads(group)) return;
-  if (!raft_.all_members_speak(group, raft::kVersionOfShards)) return;
   (void)shards_.change(FoundShards{options_.groups}, 0, Deadline::in(env_.clock, kStepTime()));
 }
 
@@ -154,6 +152,7 @@ bool ShardMover::is_fenced(const ShardMove& move) const {
 
 // From the state of this node. It may not lead any more: then it is behind perhaps, and does not
 // know of the fence yet; or another has come so far that rows are dropped.
+// 0.12.0 moves a shard this way while a member is down, and CopyRows cannot finish such a move.
 Result<void> ShardMover::send_rows(const ShardMove& move) {
   Bytes next = first_user_key(move.range.from);
   std::size_t limit = kRowsAtOnce();
@@ -226,12 +225,12 @@ Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& sta
   }
   TRY(std::vector<Row> rows, state.scan_with_lost(move.source, range.from, range.to, limit));
   if (std::ranges::none_of(rows, &Row::is_lost)) return rows;
+  // A member that is down may have the last good copy, which the end of the move would drop.
   for (const GroupId group : {GroupId(0), move.target}) {
-    if (raft.has_group(group) && raft.all_members_speak(group, raft::kVersionOfLostValues))
-      continue;
-    return Error{ErrorCode::unavailable,
-                 "a value of the shard is lost, and a member of " + to_string(group) +
-                     " is down or too old. Start, upgrade or remove that member"};
+    if (raft.has_group(group) && raft.reaches_all_members(group)) continue;
+    return Error{ErrorCode::unavailable, "a value of the shard is lost, and a member of " +
+                                             to_string(group) +
+                                             " is down. Start or remove that member"};
   }
   return rows;
 }
@@ -309,15 +308,13 @@ Result<void> ShardCopy::send(std::vector<KeyRange> ranges) {
   rows_sent_ += copy.rows.size();
   const Command command(std::move(copy));
   const Timestamp at_least = source_time();
-  Error too_old{ErrorCode::unsupported, "the target takes fenced rows only"};
   while (true) {
     const auto result =
         client_.command(move_.target, command, at_least, Deadline::in(env_.clock, kCopyStepTime()));
-    // A leader of an earlier release cannot read the command.
-    if (!result && result.error().code == ErrorCode::invalid_argument) return too_old;
     if (!result) return result.error();
     if (result->status == CommandResult::Status::done) return {};
-    if (result->status == CommandResult::Status::aborted) return too_old;
+    if (result->status == CommandResult::Status::aborted)
+      return Error{ErrorCode::unsupported, "the target takes fenced rows only"};
     if (result->status != CommandResult::Status::pending) {
       return Error{ErrorCode::conflict, "the target has a newer copy"};
     }

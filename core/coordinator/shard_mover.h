@@ -70,7 +70,7 @@ class ShardMover {
 };
 
 // Reads rows that are to go to another group, those with lost values too. Errors: those of
-// StateStore::scan_with_lost(), unavailable (some node might take a lost value for a good one).
+// StateStore::scan_with_lost(), unavailable (a member that is down may have a good copy).
 Result<std::vector<Row>> read_rows_to_move(raft::RaftNode& raft, StateStore& state,
                                            const ShardMove& move, const KeyRange& range,
                                            std::size_t limit);

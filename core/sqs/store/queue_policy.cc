@@ -114,11 +114,10 @@ Outcome<void> check_policy(std::string_view document, const access::PolicyOwner&
   return {};
 }
 
-Outcome<void> enforce_policy(const Context& context, Queue& queue) {
+Outcome<void> enforce_policy(Queue& queue) {
   queue.enforces_policy = queue.attributes.contains("Policy");
   if (!queue.enforces_policy) return {};
-  TRY(check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name)));
-  return check_upgraded(context, "queue policies");
+  return check_policy(queue.enforced_policy(), access::PolicyOwner::queue(queue.name));
 }
 
 Outcome<void> add_permission(const Context& context, Queue& queue, const std::string& label,
@@ -145,7 +144,7 @@ Outcome<void> add_permission(const Context& context, Queue& queue, const std::st
   TRY(set_attributes(queue, {{"Policy", json::serialize(policy)}}));
   // The statements that were there are not checked again.
   if (stays_inactive || queue.enforces_policy) return {};
-  return enforce_policy(context, queue);
+  return enforce_policy(queue);
 }
 
 std::string denials_of(const Queue& queue) {

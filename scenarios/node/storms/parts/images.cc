@@ -73,8 +73,6 @@ class Restoring : public ImageEpisode {
 
   // The storm lasts at least as long as the fault.
   void strike_for_a_while(FaultKind kind, std::size_t node) {
-    if (has_rules_of_0_10())
-      return strike(kind, {node}, (kind == FaultKind::crash ? 4 : 3) * timeout_);
     const Duration span = draw_span();
     strike(kind, {node}, span);
     storm_.rage_on(span);
@@ -295,10 +293,9 @@ class RoutedNetwork : public Network {
   const Route route_;
 };
 
-// Peers that have lost their marks, or have none, cannot tell a copy from its original.
+// Peers that have lost their marks cannot tell a copy from its original.
 bool keeps_marks(const StormDraft& draft) {
-  return !draft.has("mixed_versions") && !draft.has("wiped_machine") &&
-         !draft.has("member_changes");
+  return !draft.has("wiped_machine") && !draft.has("member_changes");
 }
 
 // An operator rehearses a restore: a copy of one machine starts beside the cluster, and is
@@ -418,7 +415,7 @@ class CopiedMachine : public ImageEpisode {
       for (sim::Machine* const copy : copies_) copy->restart();
     }
     sleep_up_to(timeout_);
-    const Duration span = has_rules_of_0_10() ? timeout_ : draw_span();
+    const Duration span = draw_span();
     strike(FaultKind::kill, {originals_[0] + 1}, span);
     sleep(span + timeout_);
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {
