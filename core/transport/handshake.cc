@@ -40,10 +40,6 @@ std::unique_ptr<FrameSeal> make_seal(BytesView secret, const Transcript& said, b
   return std::make_unique<FrameSeal>(hmac_sha256(session, is_of_dialler ? "dialler" : "acceptor"));
 }
 
-std::vector<Bytes> one_or_no_secret(BytesView secret) {
-  return secret.empty() ? std::vector<Bytes>() : std::vector{Bytes(secret)};
-}
-
 // The next frame, in a copy: its kind is the first octet.
 Result<Bytes> read_payload(Connection& connection, Bytes& received, FrameSeal* seal,
                            Deadline deadline) {
@@ -182,11 +178,6 @@ Result<std::uint32_t> agree_on_version(const Hello& ours, const Hello& theirs) {
                            to_string(theirs.id), theirs.version_max, KEELSON_VERSION)};
 }
 
-Result<Session> dial_session(std::unique_ptr<Connection> connection, const Hello& ours,
-                             BytesView secret, const PeerCheck& check, Deadline deadline) {
-  return dial_with_secrets(std::move(connection), ours, one_or_no_secret(secret), check, deadline);
-}
-
 Result<Session> dial_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
                                   const std::vector<Bytes>& secrets, const PeerCheck& check,
                                   Deadline deadline) {
@@ -201,18 +192,6 @@ Result<Session> dial_with_secrets(std::unique_ptr<Connection> connection, const 
   TRY(session.version, come_to_terms(ours, theirs.hello));
   TRY(exchange_proofs(session, secrets, {our_body, theirs.body}, /*has_dialled=*/true, deadline));
   return session;
-}
-
-Result<Session> accept_session(std::unique_ptr<Connection> connection, const Hello& ours,
-                               BytesView secret, const PeerCheck& check, Deadline deadline) {
-  const auto check_id = [&check](const Hello& theirs) { return check(theirs.id); };
-  return accept_session_if(std::move(connection), ours, secret, check_id, deadline);
-}
-
-Result<Session> accept_session_if(std::unique_ptr<Connection> connection, const Hello& ours,
-                                  BytesView secret, const HelloCheck& check, Deadline deadline) {
-  return accept_with_secrets(std::move(connection), ours, one_or_no_secret(secret), check,
-                             deadline);
 }
 
 Result<Session> accept_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,

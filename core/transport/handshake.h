@@ -104,17 +104,9 @@ struct Session {
 using PeerCheck = std::function<Result<void>(NodeId)>;
 using HelloCheck = std::function<Result<void>(const Hello&)>;
 
-// Either side's part. `secret` is empty without one. Suspends. Errors: invalid_argument and corrupt
-// (the other is refused, the message says why), unsupported (its release is too old or too new),
-// connection_lost, timed_out.
-Result<Session> dial_session(std::unique_ptr<Connection> connection, const Hello& ours,
-                             BytesView secret, const PeerCheck& check, Deadline deadline);
-Result<Session> accept_session(std::unique_ptr<Connection> connection, const Hello& ours,
-                               BytesView secret, const PeerCheck& check, Deadline deadline);
-// Does the same with a check that sees the peer's whole hello.
-Result<Session> accept_session_if(std::unique_ptr<Connection> connection, const Hello& ours,
-                                  BytesView secret, const HelloCheck& check, Deadline deadline);
-// These two are for a node with any number of secrets. The list must not change meanwhile.
+// Either side's part. `secrets` may be empty, and must not change meanwhile. Suspends. Errors:
+// invalid_argument and corrupt (the other is refused, the message says why), unsupported (its
+// release is too old or too new), connection_lost, timed_out.
 Result<Session> dial_with_secrets(std::unique_ptr<Connection> connection, const Hello& ours,
                                   const std::vector<Bytes>& secrets, const PeerCheck& check,
                                   Deadline deadline);

@@ -151,7 +151,7 @@ class Transport : public MessageSender {
   // From now on no address of set_peer() is dialled, but only the configured ones and fallbacks.
   void ignore_logged_addresses() { ignores_logged_addresses_ = true; }
   // Returns the node that listens at this address, after a handshake. Errors: those of
-  // Network::connect() and dial_session().
+  // Network::connect() and dial_with_secrets().
   Result<NodeId> identify(const Address& address, Deadline deadline);
   std::optional<std::uint32_t> version_of(NodeId peer) const override;
 

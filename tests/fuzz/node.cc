@@ -73,7 +73,7 @@ void send_frame(Env& env, raft::FrameKind kind, BytesView head, BytesView body) 
                          .cluster_id = "fuzz",
                          .run = raft::RunId(2)};
   const auto accept_any = [](NodeId) { return Result<void>(); };
-  auto session = raft::dial_session(*std::move(connection), ours, {}, accept_any, deadline);
+  auto session = raft::dial_with_secrets(*std::move(connection), ours, {}, accept_any, deadline);
   if (!session || (kind != Kind::recall && !raft::exchange_marks(*session, {}, deadline))) return;
   Bytes frame;
   raft::append_frame(frame, kind, head, body);
