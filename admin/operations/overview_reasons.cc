@@ -272,6 +272,7 @@ std::string advice_without_majority(const std::vector<NodeId>& missing, const No
                                     const NodeStatus& own) {
   for (const auto& [node, refusal] : own.peers_of_other_releases) {
     if (!reports.contains(node) || reports.at(node)) continue;
+    if (!missing.empty() && !std::ranges::contains(missing, node)) continue;
     return refusal + ". Its data is not lost, so do not recover. Finish the upgrade.";
   }
   const auto was_rolled_back = [&](NodeId node) {

@@ -18,6 +18,9 @@ constexpr Knob<Duration> kStepTime{"coordinator.shard_mover.step_time", std::chr
                                    std::chrono::milliseconds(300)};
 constexpr Duration kLockPause = std::chrono::milliseconds(10);
 
+// Only a peer of 0.12.0 still asks for fenced rows, and storms have no such peer.
+constexpr Knob<bool> kCopiesBeforeFence{"cluster.shard_mover.copies_before_fence", true, false};
+
 // Of one ReceiveRows, unless a single row is larger.
 constexpr Knob<std::size_t> kBytesAtOnce{"coordinator.shard_mover.bytes_at_once", 512 << 10, 256};
 constexpr Knob<std::size_t> kRowsAtOnce{"coordinator.shard_mover.rows_at_once", 256, 3};
@@ -113,7 +116,8 @@ Result<void> ShardMover::copy_and_fence(const ShardMove& move) {
     }
   }
   ShardCopy copy(env_, client_, raft_, state_, move);
-  const auto copied = copy.copy_all();
+  const Result<void> copied =
+      kCopiesBeforeFence() ? copy.copy_all() : Error{ErrorCode::unsupported, "fenced rows only"};
   if (!copied && copied.error().code != ErrorCode::unsupported) return copied;
   TRY(copy.copy_tokens());  // Only the few that follow are copied while clients wait.
   TRY(fence(move));

@@ -1,9 +1,8 @@
 // The forms of a batch's token. core/coordinator/README.md says how they make a write act once.
 //
-//   own      random:15                                     only this node sends the batch again
-//   tagged   call nonce:u64 home size:u8 is_first:u8 tag:4  one batch of a call that a client
-//   retries bare     call                                          the same, beside releases before
-//   0.11.0
+//   own     random:15                                      only this node sends the batch again
+//   tagged  call nonce:u64 home size:u8 is_first:u8 tag:4  a batch of a call that may be retried
+//   bare    call                                           the same; 0.12.0 may still send it
 //
 // `call` is the same in all attempts of a call, and `home` is the first `size` bytes of the batch's
 // first key. Replicas only compare whole tokens, so those of all releases apply the same.

@@ -78,7 +78,6 @@ class ClusterShape {
   Bytes answer() const;
 
   const Shape& shape() const { return shape_; }
-  // REQUIRES: start() was called.
   // Returns what this node knows of absent members, and does not use.
   std::map<NodeId, Address> withheld_addresses(const raft::Configuration& members) const;
 

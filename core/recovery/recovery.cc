@@ -94,8 +94,10 @@ Survey Recovery::survey(Deadline deadline, bool examines) {
         found.add_unable(node, reply.error().message + ": wait for it");
       } else if (const auto refused = options_.peers_of_other_releases(); refused.contains(node)) {
         // It may serve with others, so it must not be given up.
-        found.add_unable(node, refused.at(node) + ". It is up, and may be serving. Follow the "
-                                                  "runbook upgrade.md before any recovery");
+        found.add_unable(node, refused.at(node) +
+                                   ". It is up, and may be serving. Follow the "
+                                   "runbook upgrade.md before any recovery. Stop it "
+                                   "if it is no member");
       } else {
         found.add_unreachable(node);
       }

@@ -17,6 +17,9 @@ struct Retired {
 
 inline constexpr Retired kRetiredScenarios[] = {{"s3_upgrade", "mixed_version"}};
 inline constexpr Retired kRetiredParts[] = {{"old_versions", "mixed_versions"}};
+// Up to 0.12.0, this part and this scenario ran peers of a protocol before 12.
+inline constexpr Retired kRetiredPeer = {"peer of an old protocol", "mixed_versions"};
+inline constexpr std::string_view kScenarioOfMixedPeers = "mixed_version";
 
 // Returns null if the table lacks the name.
 inline const Retired* find_retired(std::span<const Retired> table, std::string_view name) {

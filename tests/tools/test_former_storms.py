@@ -47,7 +47,9 @@ def test_the_release_of_the_file_decides(programs, tmp_path, release, kept):
     ("s3_upgrade", "s3_upgrade/story 0 1", "s3_upgrade"),
     ("storm --without old_versions", "", None),
     ("storm", "storm/part/old_versions 0 0", None),
-    ("storm --parts mixed_versions", "", None),
+    ("storm --parts mixed_versions", "", "peer of an old protocol"),
+    ("storm", "storm/part/mixed_versions 0 1", "peer of an old protocol"),
+    ("mixed_version", "", "peer of an old protocol"),
 ])
 def test_a_file_that_needs_a_retired_part_is_stale(programs, tmp_path, scenario, choices, retired):
     (tmp_path / "old.repro").write_text(
@@ -55,6 +57,12 @@ def test_a_file_that_needs_a_retired_part_is_stale(programs, tmp_path, scenario,
     for search in [], ["--search", "1s"]:
         said = run(programs / "keelson-gate", "replay", "old.repro", *search, cwd=tmp_path, expect=4 if retired else 0)
         assert (f"STALE: the run does not reach its mark 'the retired {retired} runs'" in said.stdout) == bool(retired)
+
+
+def test_a_file_of_this_release_may_mix_versions(programs, tmp_path):
+    (tmp_path / "new.repro").write_text(
+        "keelson-repro 1\nscenario: storm --parts mixed_versions\nbuild: keelson 0.13.0 gcc 16.2.0\n\n")
+    run(programs / "keelson-gate", "replay", "new.repro", cwd=tmp_path)
 
 
 def test_a_new_run_cannot_ask_for_a_retired_part(programs, tmp_path):

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <string>
 #include <utility>
 
@@ -21,15 +22,18 @@ namespace keelson::simulate {
 
 namespace {
 
+bool is_written_up_to(const sim::Repro& repro, int last_minor) {
+  return std::ranges::any_of(std::views::iota(1, last_minor + 1), [&](int minor) {
+    return repro.build_id.starts_with(fmt::format("keelson 0.{}.", minor));
+  });
+}
+
 bool is_storm_up_to_0_10(const sim::Repro& repro, const ScenarioSpec& scenario) {
   const auto is_of_storm = [](const auto& stream) {
     return sim::row_of_stream(stream.first).kind == sim::StreamKind::node_storm;
   };
   if (scenario.source != kStorm && std::ranges::none_of(repro.choices, is_of_storm)) return false;
-  for (int minor = 1; minor <= 10; ++minor) {
-    if (repro.build_id.starts_with("keelson 0." + std::to_string(minor) + ".")) return true;
-  }
-  return false;
+  return is_written_up_to(repro, 10);
 }
 
 // Returns true if the list, which has commas, named the part.
@@ -50,14 +54,25 @@ void replace_retired(ScenarioSpec& scenario, sim::Repro& repro) {
     std::erase(repro.marks.required, mark);
     repro.marks.required.insert(repro.marks.required.begin(), mark);
   };
+  const auto has_drawn = [&repro](std::string_view part) {
+    const auto draws = repro.choices.find(fmt::format("{}{}", scenarios::kPartStreams, part));
+    return draws != repro.choices.end() && std::ranges::any_of(draws->second, &sim::Choice::value);
+  };
+  const scenarios::Retired& peer = scenarios::kRetiredPeer;
+  const auto names_mixing = [&peer](const std::string& list) {
+    return scenarios::names_in_list(list).contains(std::string(peer.nearest));
+  };
+  if (is_written_up_to(repro, 12) &&
+      (scenario.source == scenarios::kScenarioOfMixedPeers || has_drawn(peer.nearest) ||
+       names_mixing(scenario.storm.parts) || names_mixing(scenario.storm.with))) {
+    make_stale(peer);
+  }
   if (const auto* const retired = find_retired(scenarios::kRetiredScenarios, scenario.source)) {
     scenario.source = retired->nearest;
     make_stale(*retired);
   }
   for (const scenarios::Retired& part : scenarios::kRetiredParts) {
-    const auto draws = repro.choices.find(fmt::format("{}{}", scenarios::kPartStreams, part.name));
-    if (draws != repro.choices.end() && std::ranges::any_of(draws->second, &sim::Choice::value))
-      make_stale(part);
+    if (has_drawn(part.name)) make_stale(part);
     for (std::string* const list : {&scenario.storm.parts, &scenario.storm.with}) {
       if (replace_in_list(*list, part)) make_stale(part);
     }

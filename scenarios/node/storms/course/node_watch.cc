@@ -207,7 +207,7 @@ void NodeWatch::check_disk(std::size_t number, Node& node) {
                  : "takes writes, although its disk has long been full");
 }
 
-// A drain asks who else is there.
+// A drain, and the move of a lost value, ask who else is there.
 void NodeWatch::check_peers(std::size_t number, Node& node) {
   const raft::RaftNode& raft = node.raft();
   const NodeId id = cluster_.id_of(number);
@@ -215,6 +215,12 @@ void NodeWatch::check_peers(std::size_t number, Node& node) {
   const auto is_other = [&](NodeId other) { return other != id && !unheard.contains(other); };
   for (const GroupId group : raft.groups()) {
     const raft::Configuration& members = raft.core(group).configuration();
+    for (const NodeId peer : members.nodes()) {
+      if (peer == id || !unheard.contains(peer) || !raft.reaches_all_members(group)) continue;
+      fail(number, "connected",
+           fmt::format("believes that it reaches all of {}, but {} is gone", to_string(group),
+                       to_string(peer)));
+    }
     if (members.is_voter(id) && members.voters_count() > 1 &&
         !has_quorum_among(members, is_other) && !raft.group_that_needs_this_node()) {
       fail(number, "needed",

@@ -212,12 +212,12 @@ class FullListener : public DrawnEpisode {
 
   // The storm's own probes get the spare connections.
   void play() override {
-    const Duration span = draw_span();
+    const Duration span = has_rules_of_0_10() ? std::chrono::seconds(1) : draw_span();
     client_.start([this, span, node = leader()](Env& env) {
       const auto idle = connect(env, node, config().connections_max);
       env.scheduler.sleep_for(span);
     });
-    sleep(span);
+    if (!has_rules_of_0_10()) sleep(span);
   }
   void after_healing() override { end_process(client_); }
 

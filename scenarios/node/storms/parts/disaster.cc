@@ -205,7 +205,7 @@ class Disaster : public DrawnEpisode {
       laggard = nodes_of(laggard_);
     }
     for (sim::Machine* const node : laggard) node->kill();
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(600 + chance_.choose(600)) : draw_span());
     // A partial backup needs one group, and the planner may have moved all votes meanwhile.
     if (has("partial_restore") && !does_any_group_survive()) lost_.erase(lost_.begin());
     context_.world.trace().remark(fmt::format("the machines {} are lost", lost_));
@@ -216,7 +216,7 @@ class Disaster : public DrawnEpisode {
       for (sim::Machine* const node : nodes_of(machine)) node->kill();
     }
     for (sim::Machine* const node : laggard) node->restart();
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(100 + chance_.choose(400)) : draw_span());
   }
 
   // A machine that is started again for the loss may not answer in time for a backup.
@@ -280,7 +280,7 @@ class Disaster : public DrawnEpisode {
     returned_.give_up(std::move(machines));
     recover_lost_groups();
     loss_.note_recovery(now());
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());
     const bool are_wiped = chance_.choose(3) == 2;
     if (are_wiped) reached("all protocols: lost machines returned empty");
     const std::set<std::size_t> returned = std::exchange(lost_, {});
@@ -300,6 +300,7 @@ class Disaster : public DrawnEpisode {
   // group of two voters could never spare one.
   void meet_returned_machines() {
     is_choice_open_ = true;
+    if (has_rules_of_0_10()) return;
     (void)returned_.await_news(seconds(2));
     is_choice_open_ = !has("member_changes") && stream("rescuer/choice").chance(400'000);
     if (!is_choice_open_) returned_.choose_recovered_side();

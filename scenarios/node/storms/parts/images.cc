@@ -73,6 +73,8 @@ class Restoring : public ImageEpisode {
 
   // The storm lasts at least as long as the fault.
   void strike_for_a_while(FaultKind kind, std::size_t node) {
+    if (has_rules_of_0_10())
+      return strike(kind, {node}, (kind == FaultKind::crash ? 4 : 3) * timeout_);
     const Duration span = draw_span();
     strike(kind, {node}, span);
     storm_.rage_on(span);
@@ -415,7 +417,7 @@ class CopiedMachine : public ImageEpisode {
       for (sim::Machine* const copy : copies_) copy->restart();
     }
     sleep_up_to(timeout_);
-    const Duration span = draw_span();
+    const Duration span = has_rules_of_0_10() ? timeout_ : draw_span();
     strike(FaultKind::kill, {originals_[0] + 1}, span);
     sleep(span + timeout_);
     for (std::size_t number = 1; number <= cluster_.size(); ++number) {

@@ -214,7 +214,7 @@ void forge_row(BuiltInScript& s) {
     // old state leaves, so an operator adds space later.
     sim::SimDisk& disk = s.disk(victim);
     disk.leave_free(kRowBytes * (kBallastRows - s.choices().choose(kBallastRows / 2)));
-    s.sleep(s.draw_span());
+    s.sleep(s.has_rules_of_0_10() ? std::chrono::seconds(3) : s.draw_span());
     disk.set_capacity(std::nullopt);
   }
   // Each new leader begins the snapshot anew, so the transfers must pause at some time.

@@ -94,7 +94,7 @@ class LostKeys : public DrawnEpisode {
     are_lost_ = true;
     restart(victim_ + 1);
     client_.start([this](Env& env) { ask_unsigned(env); });
-    sleep(draw_span());
+    sleep(has_rules_of_0_10() ? milliseconds(1000) : draw_span());
     end_process(client_);
     are_lost_ = false;
     restart(victim_ + 1);
