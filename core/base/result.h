@@ -1,5 +1,5 @@
-// Result<T>: a value, or the reason there is none. It is a std::expected that an error converts to,
-// and that fails like a CHECK if the caller takes what it does not hold.
+// Result<T>: a value, or the reason there is none. It is a std::expected that fails like a CHECK if
+// the caller takes what it does not hold. The plain std::expected of transform() has no such check.
 //
 // Three kinds of trouble are never mixed: a bug is a CHECK; an expected failure is a Result; the
 // death of a node is no value at all: its fibers unwind.

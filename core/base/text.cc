@@ -67,12 +67,19 @@ std::size_t distance(std::string_view one, std::string_view other) {
 
 Result<std::string> utf8_text(std::string bytes, std::string_view file) {
   TRY(std::string text, bytes_after_signature(std::move(bytes), file));
-  // The next two kinds of file can be valid UTF-8, so their readers would misread them.
+  // The next three kinds of file can be valid UTF-8, so their readers would misread them.
   if (const std::size_t zero = text.substr(0, 2).find('\0'); zero != text.npos) {
     return needs_conversion(file, "the file has zero bytes, like UTF-16",
                             fmt::format("iconv -f UTF-16{} -t UTF-8", zero == 0 ? "BE" : "LE"));
   }
-  if (!text.contains('\n') && without_margins(text).contains('\r')) {
+  if (const std::size_t zero = text.find('\0'); zero != text.npos) {
+    // Windows PowerShell appends UTF-16 to any file.
+    const auto line = 1 + std::ranges::count(std::string_view(text).substr(0, zero), '\n');
+    return needs_conversion(file, fmt::format("line {} has zero bytes, like UTF-16", line),
+                            R"(tr -d '\0')");
+  }
+  if (const std::string_view lines = without_margins(text);
+      !lines.contains('\n') && lines.contains('\r')) {
     return needs_conversion(file, "the lines end with CR, not with LF or CRLF", R"(tr '\r' '\n')");
   }
   const std::string_view valid(text.data(), size_of_utf8(text));

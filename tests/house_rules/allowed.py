@@ -46,7 +46,7 @@ ALLOWED = [
     *[Allowed(rule, "core/runtime/knob.h", "present_", "constants have no Env; a run sets it for its own length")
       for rule in ("mutable_static", "banned_name")],
     Allowed("banned_name", "core/runtime/unwinding.cc", "throw FiberKilled", "this is how a fiber's stack is unwound"),
-    Allowed("banned_name", "scenarios/node/storms/user/cluster_script.cc", "throw RunHasFailed", "this is how a script's stack is unwound"),
+    Allowed("banned_name", "scenarios/node/storms/script.cc", "throw RunHasFailed", "this is how a script's stack is unwound"),
     *[Allowed(rule, f"core/runtime/{file}", name, "the C++ runtime keeps exceptions by thread, and calls back without a context")
       for rule in ("mutable_static", "banned_name")
       for file, name in [("fiber.cc", "thread_exceptions"), ("unwinding.cc", "kills"), ("unwinding.cc", "next_terminate_handler")]],

@@ -114,6 +114,7 @@ def include_direction(tree):
             yield path, 1, f"no rule says what {room} may include; add it to the README and to rooms.py"
             continue
         for line, target, _ in tree.includes(path):
+            target = f"tools/include/{target}" if target.startswith("keelson/") else target
             if target.split("/")[0] in CODE_FOLDERS and "/" in target and not may_include(room, target):
                 yield path, line, f"{room} may not include {target}"
 

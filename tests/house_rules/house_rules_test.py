@@ -49,6 +49,7 @@ OFFENDERS = [
     ("include_direction", "tools/simulate/gate/a.cc", '#include "tools/simulate/program.h"\n', 1),
     ("include_direction", "scenarios/node/storms/parts/a.cc", '#include "scenarios/programs/run/system_run.h"\n', 1),
     ("include_direction", "scenarios/programs/run/a.cc", '#include "scenarios/programs/command/verdict.h"\n', 1),
+    ("include_direction", "core/raft/a.cc", "#include <keelson/cluster.h>\n", 1),
     ("include_direction", "tools/extra.cc", "int f();\n", 1),
     *[("dropped_failure", "scenarios/programs/run/a.cc", f"void f() {{ {code}; }}\n", 1)
       for code in ("report.withdraw_failure()", "run.failure.reset()", "run.failure = {}", "std::erase_if(run.found, g)",

@@ -124,7 +124,7 @@ MAY_INCLUDE = {
     "scenarios/aws/promises": STORMS + ["core/aws_faults", "scenarios/aws", "scenarios/node/oracles",
                                         "scenarios/node/workloads"],
     # Examples include only their own files and <keelson/...>.
-    **dict.fromkeys(["scenarios/examples", "tools/simulate/tutorial", "tools/gtest/tutorial"], []),
+    **dict.fromkeys(["scenarios/examples", "tools/simulate/tutorial", "tools/gtest/tutorial"], ["tools/include"]),
 
     "tools/common": RUNTIME,
     "tools/show": ANY_SYSTEM,

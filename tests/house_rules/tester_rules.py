@@ -64,8 +64,8 @@ def stored_mark(tree: Any) -> Breaches:
 
 
 def dropped_failure(tree: Any) -> Breaches:
-    tester = ("scenarios/base/", "scenarios/programs/", "scenarios/aws/", ENGINE, "tools/simulate/", "tools/tester/",
-              "tools/gtest/")
+    tester = ("scenarios/base/", "scenarios/clients/", "scenarios/programs/", "scenarios/aws/", "scenarios/examples/",
+              ENGINE, "tools/simulate/", "tools/tester/", "tools/gtest/")
     advice = "record the failure, and give its excuse a row in scenarios/base/verdict/excuse_table.cc"
     return (each for each in matches(tree, DROPS_FAILURE, [], advice)
             if each[0].startswith(tester) and not each[0].startswith("scenarios/base/verdict/"))

@@ -1,5 +1,5 @@
-#include "scenarios/node/storms/script.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
+#include "scenarios/node/storms/built_in_script.h"
 
 #include <gtest/gtest.h>
 

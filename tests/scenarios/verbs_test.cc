@@ -9,7 +9,7 @@
 #include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/run.h"
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/user/user_storm.h"
 #include "sim/disk/sim_disk.h"
 #include "sim/network/sim_network.h"

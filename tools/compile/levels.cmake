@@ -47,7 +47,7 @@ function(keelson_use_level name)
   get_property(options GLOBAL PROPERTY KEELSON_OPTIONS_${level})
   target_compile_options(${name} PRIVATE ${options})
   # Line tables cost a twentieth of the time. The node keeps them for its backtraces, and so do sanitizers' builds.
-  if(level STREQUAL quick AND KEELSON_LARGE_UNITS AND folder MATCHES "^(scenarios/|sim/|tools/(show|simulate))")
+  if(level STREQUAL quick AND KEELSON_LARGE_UNITS AND folder MATCHES "^(scenarios/|sim/|tools/(show|engine|simulate|tester))")
     target_compile_options(${name} PRIVATE -g0)
   endif()
   if(TARGET keelson_headers_${level})

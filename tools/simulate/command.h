@@ -101,7 +101,7 @@ inline constexpr int kWorkersMost = 1024;
 void add_explain_flag(cli::Command& command, std::optional<std::int64_t>& ms);
 void add_coverage_flag(cli::Command& command, std::string& file);
 
-// Declares the flags of runs/scenario_flags.h.
+// Declares the flags of scenario_flags.h.
 void add_scenario_flags(cli::Command& command, ScenarioFlags& flags);
 // Declares only those that a command after "--" has.
 void add_command_flags(cli::Command& command, CommandScenario& flags);

@@ -8,7 +8,7 @@
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/catch_up_wait.h"
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "sim/side_by_side.h"
 
 namespace keelson::scenarios {

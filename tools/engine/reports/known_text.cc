@@ -76,6 +76,9 @@ std::string say_experiment(const scenarios::EarlierResult& before) {
     return "undecided, as no time was left to compare it with the earlier build";
   if (!before.can_pass)
     return "undecided, as it never passes before this change, so that checkout may be incomplete";
+  if (before.now.runs == 0)  // The reports of 0.9.0 and 0.10.0 lack this rate.
+    return before.is_found ? "far more frequent than before this change"
+                           : "not found before this change in " + counted(before.runs, "run");
   const std::string since = fmt::format("in {} of {} with it", before.now.failed, before.now.runs);
   if (!before.is_undecided && !before.is_found && before.then.failed == 0)
     return fmt::format("not found before this change in {}, but {}", counted(before.runs, "run"),

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/harm/announced_loss.h"
 #include "scenarios/node/storms/harm/epoch_checks.h"
-#include "scenarios/node/storms/script.h"
 
 namespace keelson::scenarios {
 

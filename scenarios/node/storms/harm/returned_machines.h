@@ -10,8 +10,8 @@
 #include <utility>
 
 #include "core/recovery/fork.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/harm/epoch_checks.h"
-#include "scenarios/node/storms/script.h"
 
 namespace keelson::scenarios {
 

@@ -1,7 +1,7 @@
 // The episodes that the rows of part_table.cc name, by the file that has them.
 #pragma once
 
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 
 namespace keelson::scenarios {
 

@@ -8,8 +8,8 @@
 #include "scenarios/base/controls.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/test_events.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/parts/rules_of_0_10.h"
-#include "scenarios/node/storms/script.h"
 #include "sim/stream_table.h"
 
 namespace keelson::scenarios {

@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "sim/disk/sim_disk.h"
 
 namespace keelson::scenarios {

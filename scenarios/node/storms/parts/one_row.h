@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 
 namespace keelson::scenarios {
 

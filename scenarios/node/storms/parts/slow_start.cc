@@ -10,8 +10,8 @@
 #include "core/date/doubts.h"
 #include "core/http/date.h"
 #include "scenarios/base/faults/calendar.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/parts/adders.h"
-#include "scenarios/node/storms/script.h"
 
 namespace keelson::scenarios {
 

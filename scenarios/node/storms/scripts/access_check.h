@@ -6,7 +6,7 @@
 
 #include <list>
 
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/tours/encoding.h"
 #include "scenarios/node/tours/tour_client.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/tours/tour_client.h"
 
 namespace keelson::scenarios {

@@ -2,7 +2,7 @@
 // subject, below their scripts. scenarios/node/README.md shows how to add one. START HERE.
 #pragma once
 
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 
 namespace keelson::scenarios::scripts {
 

@@ -10,7 +10,7 @@
 #include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/cluster.h"
-#include "scenarios/node/storms/script.h"
+#include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/user/chosen_faults.h"
 #include "scenarios/node/storms/user/storm_recipe.h"

@@ -12,8 +12,8 @@
 #include "scenarios/base/scenario.h"
 #include "scenarios/node/clients/cluster_client.h"
 #include "scenarios/node/oracles/probe_claim.h"
+#include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/user/cluster_options.h"
-#include "scenarios/node/storms/user/cluster_script.h"
 
 namespace keelson::scenarios {
 
