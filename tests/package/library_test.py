@@ -99,7 +99,7 @@ class Library(unittest.TestCase):
     @classmethod
     def write_users_of_headers(cls):
         """Both example projects get a library finds_NAME for each target, and alone_NAME for each header."""
-        finds = "".join(f"static_assert(__has_include(<{header}>));\n" for header in HEADERS)
+        finds = "".join(f"#if !__has_include(<{header}>)\n#error {header} is missing\n#endif\n" for header in HEADERS)
         users = [(f"finds_{name_of(target)}", finds, [target]) for target in TARGETS]
         users += [(f"alone_{name_of(header)}", f"#include <{header}>\n", links) for header, links in HEADERS.items()]
         cls.write("users.cmake", "".join(
