@@ -4,6 +4,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/recovery/recovery.h"
 #include "core/transport/handshake.h"
 #include "scenarios/programs/protocols/http/http_client.h"
 #include "tests/core/node/world_of_nodes.h"
