@@ -44,6 +44,13 @@ TEST(TextTest, TheAdviceForUtf16KeepsItsByteOrder) {
   }
 }
 
+TEST(TextTest, AFileThatIsOddOnlyInPartIsRefusedToo) {
+  for (const auto& [bytes, words] :
+       {std::pair("# a\nb\0\r\0\n\0"s, "line 2 has zero bytes"), {"# a\rb\r\n"s, "end with CR"}}) {
+    EXPECT_TRUE(utf8_text(bytes, "f").error().message.contains(words)) << words;
+  }
+}
+
 TEST(TextTest, AStrayByteIsReplacedAndWhatFollowsItStays) {
   EXPECT_EQ(to_valid_utf8("\"caf\xE9\" \xC3\xBC\xE2\x82"), "\"caf\uFFFD\" \u00FC\uFFFD\uFFFD");
 }
