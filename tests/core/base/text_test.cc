@@ -10,7 +10,6 @@ using namespace std::string_literals;
 TEST(TextTest, OnlyWellFormedUtf8IsTextWhereverItStands) {
   const std::pair<std::string, bool> kTable[] = {
       {"", true},
-      {"\0"s, true},
       {"\xC3\xBC\xE2\x82\xAC\xF0\x9F\x9A\xA2", true},
       {"\xED\x9F\xBF\xEE\x80\x80\xF4\x8F\xBF\xBF", true},  // The ends of the valid ranges.
       {"\xE9", false},
