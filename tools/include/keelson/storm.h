@@ -10,8 +10,8 @@
 #pragma once
 
 #include "scenarios/node/clients/cluster_client.h"       // ClusterClient
+#include "scenarios/node/storms/script.h"                // ClusterScript
 #include "scenarios/node/storms/user/cluster_options.h"  // ClusterOptions
-#include "scenarios/node/storms/script.h"   // ClusterScript
 #include "scenarios/node/storms/user/user_storm.h"       // The calls of ClusterStorm
 #include "tools/gtest/macros.h"                          // KEELSON_TEST and its siblings
 #include "tools/gtest/storm_values.h"
