@@ -101,6 +101,4 @@ std::string last_line_of(std::string_view output) {
   return lines.empty() ? "" : std::string(lines.back());
 }
 
-}
-
 }  // namespace keelson::scenarios
