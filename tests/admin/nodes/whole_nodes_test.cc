@@ -15,9 +15,12 @@ namespace {
 using namespace std::chrono_literals;
 using Json = boost::json::value;
 
+constexpr const char* kToken = "a token of thirty-two bytes or more";
+
 NodeConfig config_with_operators() {
   NodeConfig config = scenarios::scenario_config(3, 1);
   config.election_timeout = 1500ms;  // A node that hangs stays connected for twice as long.
+  config.admin_token = kToken;
   config.admin_keys = {.operators = {{"alice", {"wonderland", AdminRole::full}}},
                        .session_key = Bytes(kSessionKeyBytes, 'k'),
                        .previous_session_key = {}};
@@ -49,6 +52,7 @@ class WholeNodesTest : public testing::Test {
             {"Cookie", "admin_session=" + session_ + "; admin_csrf=" + csrf_});
         request.headers.push_back({"X-Admin-CSRF", csrf_});
       }
+      if (!token_.empty()) request.headers.push_back({"Authorization", "Bearer " + token_});
       request.body = body;
       called = client.call(request, Deadline::in(env.clock, 15s));
     });
@@ -76,6 +80,7 @@ class WholeNodesTest : public testing::Test {
   std::size_t follower() { return nodes_.leader() == 1 ? 2 : 1; }
 
   WorldOfNodes nodes_{config_with_operators()};
+  std::string token_;
   std::string session_;
   std::string csrf_;
 };
@@ -113,7 +118,7 @@ void greet_as_older_release(Env& env, const raft::Hello& hello) {
 }
 
 TEST_F(WholeNodesTest, ANodeBesideOlderReleasesNamesThemAndBeginsNoRecovery) {
-  log_in(3);
+  token_ = kToken;  // A session gives no orders without a majority.
   const auto said = [&](const char* method, const char* endpoint, const char* body = "") {
     return boost::json::serialize(ask(3, method, endpoint, body).body);
   };
