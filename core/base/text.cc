@@ -85,8 +85,8 @@ Result<std::string> utf8_text(std::string bytes, std::string_view file) {
   const std::string_view valid(text.data(), size_of_utf8(text));
   if (valid.size() == text.size()) return text;
   const auto line = 1 + std::ranges::count(valid, '\n');
-  Error error = needs_conversion(file, fmt::format("line {} is not UTF-8", line),
-                                 "iconv -f LATIN1 -t UTF-8");
+  Error error =
+      needs_conversion(file, fmt::format("line {} is not UTF-8", line), "iconv -f LATIN1 -t UTF-8");
   error.message += ", or put its encoding in the place of LATIN1";
   return error;
 }
