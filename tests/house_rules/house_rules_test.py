@@ -185,7 +185,7 @@ def tree_of(path, text):
         "tools/engine/workers/job.h": HEADER + '#include "tools/show/story.h"\n', "tools/show/story.h": HEADER,
         "LICENSE": None, ".gitignore": "",
     }
-    for folder in ["core", "core/extra", "tests", "tools", "scenarios", *MAY_INCLUDE]:
+    for folder in ["core", "core/extra", "tests", "tools", "scenarios", *MAY_INCLUDE.keys() - {"bench"}]:
         files[folder + "/README.md"] = "What is here.\n"
     files[path] = text
     return Tree(files)
