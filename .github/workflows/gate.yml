@@ -1,6 +1,6 @@
 # Every push to Keelson itself is gated by fresh seeds that its commit decides. A failure that the
-# build before the push has too is only a warning. The nightly run belongs to no change, so it excuses nothing.
-# It also runs the long tests, which .ci/run leaves out.
+# build before the push has too is only a warning, and one that may be new is red. The nightly run belongs to no
+# change, so it excuses nothing. It also runs the long tests, which .ci/run leaves out.
 name: gate
 on:
   push:
@@ -85,14 +85,14 @@ jobs:
           path: out/shares.json
           key: gate-shares-${{ matrix.shard }}-${{ github.sha }}
           restore-keys: gate-shares-${{ matrix.shard }}-
-      # A change of timing gives a seed another run, so a rare old failure is mostly undecided. The search near the
-      # stored failures also meets old ones, and does not ask the earlier build. So it runs only at night.
+      # The search near the stored failures also meets old ones, and does not ask the earlier build. So it runs only
+      # at night.
       - name: gate
         run: |
           mkdir -p out
           flags=()
           if [ "$IS_NIGHTLY" = true ]; then flags=(--search 2m); fi
-          if [ -e build/bin/keelson-sim-before ]; then flags=(--before build/bin/keelson-sim-before --allow-undecided); fi
+          if [ -e build/bin/keelson-sim-before ]; then flags=(--before build/bin/keelson-sim-before); fi
           build/bin/keelson-sim gate --time 5m --twice 100 --base "$BASE" --shard "$SHARD/$SHARDS" "${flags[@]}" \
             --shares out/shares.json --out "out/shard-$SHARD" --json > "out/shard-$SHARD.json"
       - uses: actions/upload-artifact@v6
@@ -159,7 +159,7 @@ jobs:
         run: |
           tools/setup
           chmod +x build/bin/keelson-sim
-          build/bin/keelson-sim merge out/shard-*.json --allow-undecided --junit out/junit.xml | tee out/verdict.txt
+          build/bin/keelson-sim merge out/shard-*.json --junit out/junit.xml | tee out/verdict.txt
       - name: summary
         if: always()
         run: |
