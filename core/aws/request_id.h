@@ -1,7 +1,7 @@
 // Identifiers of requests.
 //
 // Those of answers are for people who compare notes: they differ from request to request and
-// from start to start. Chance is drawn once, so that an answer costs the world none.
+// from start to start. One identifier is drawn, so that an answer costs the world none.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,7 @@ namespace keelson::api {
 
 class RequestIds {
  public:
-  RequestIds(RandomSource& random, std::string_view purpose)
-      : seed_(random.stream(purpose)->below(UINT64_MAX)) {}
+  explicit RequestIds(RandomSource& random) : seed_(hash64(random.identifier())) {}
 
   // 16 upper-case hex digits, as S3 has them.
   std::string next_short();

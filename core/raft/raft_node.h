@@ -396,7 +396,6 @@ class RaftNode {
   StateMachine& state_machine_;
   MessageSender& sender_;
   RaftObserver* const observer_;
-  const std::unique_ptr<Random> snapshot_numbers_;
   std::map<GroupId, std::unique_ptr<Group>> groups_;
   std::map<NodeId, Address> named_peers_;  // By the configurations, with an address.
 
