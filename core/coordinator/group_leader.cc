@@ -242,21 +242,20 @@ Result<Answer> GroupLeader::read(GroupId group, const ReadRequest& request, Dead
   // What is stamped from here on is after the snapshot; what was stamped before must be there.
   const raft::LogIndex stamped_before = raft_.core(group).last_log_index();
   while (true) {
-    TRY(raft_.linearizable_read(group, deadline));
-    CHECK(raft_.last_applied(group) > raft::LogIndex());  // So only a removal leaves no state.
+    TRY(const raft::LogIndex read_index, raft_.linearizable_read(group, deadline));
     // A new leader's clock may be behind its log. Readers rely on Store::now() being past all
     // versions that they could have read.
     timestamps_.observe(state_.memory(group).clock.last);
     if (request.at) TRY(apply_while_leading(raft_, env_.clock, group, stamped_before, deadline));
     if (request.at) TRY(cover_snapshot(group, *request.at, deadline));
-    auto outcome = state_.read(group, request);
-    if (!outcome) return failed_read(raft_, group, outcome.error());
-    // While the read waited, this node may have left the group, or made room for a snapshot. Its
-    // empty state would say that every key is absent.
-    if (state_.applied_index(group) == raft::LogIndex()) {
+    const raft::LogIndex needs = request.at ? std::max(read_index, stamped_before) : read_index;
+    auto outcome = state_.read(group, request, needs);
+    if (!outcome && outcome.error().code == kHasNoState) {
       SOMETIMES(env_.marks, "kv: a read outlasted the state of its group");
-      return Error{ErrorCode::not_leader, fmt::format("not leader of {}", to_string(group))};
     }
+    if (!outcome) return failed_read(raft_, group, outcome.error());
+    // Clients seldom notice an answer from an older state, so it is checked here.
+    CHECK(state_.applied_index(group) >= needs);
     if (outcome->reply) return Answer(*std::move(outcome->reply));
     if (!outcome->lock) return has_moved(group);
     TRY(get_past(group, *outcome->lock, deadline));

@@ -517,7 +517,7 @@ Result<LogIndex> RaftNode::confirm_leadership(GroupId id, Deadline deadline) {
   return *read.read_index;
 }
 
-Result<void> RaftNode::linearizable_read(GroupId id, Deadline deadline) {
+Result<LogIndex> RaftNode::linearizable_read(GroupId id, Deadline deadline) {
   Group& group = find(id);
   const Term term = group.core.current_term();
   auto read_index = group.core.lease_read_index(env_.clock.now());
@@ -530,7 +530,10 @@ Result<void> RaftNode::linearizable_read(GroupId id, Deadline deadline) {
   while (group.last_applied < *read_index) {
     if (!group.applied_changed.wait(group.end_of_wait(term, deadline))) break;
   }
-  if (group.last_applied >= *read_index) return {};
+  if (group.last_applied >= *read_index) {
+    TRY(require_state(group, *read_index));
+    return *read_index;
+  }
   if (env_.clock.now() >= deadline.at)
     return Error{ErrorCode::timed_out, fmt::format("{}: not applied in time", to_string(id))};
   return Error{ErrorCode::not_leader, fmt::format("lost leadership of {}", to_string(id))};
@@ -543,7 +546,14 @@ Result<void> RaftNode::wait_until_applied(GroupId id, LogIndex index, Deadline d
       return Error{ErrorCode::timed_out, fmt::format("{}: not applied in time", to_string(id))};
     }
   }
-  return {};
+  return require_state(group, index);
+}
+
+// `last_applied` stays when a node leaves the group, or makes room for a snapshot.
+Result<void> RaftNode::require_state(const Group& group, LogIndex index) const {
+  if (!group.core.needs_snapshot() || state_machine_.label(group.id).index >= index) return {};
+  SOMETIMES(env_.marks, "raft: a wait outlasted the state of its group");
+  return Error{ErrorCode::not_leader, "this node has no state of " + to_string(group.id)};
 }
 
 bool RaftNode::wait_for_leader_change(GroupId group, Deadline deadline) {

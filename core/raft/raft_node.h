@@ -174,10 +174,12 @@ class RaftNode {
   Result<LogIndex> confirm_leadership(GroupId group, Deadline deadline);
 
   // confirm_leadership, or a valid lease instead of the round; then waits until the state machine
-  // has applied enough. Errors: as confirm_leadership.
-  Result<void> linearizable_read(GroupId group, Deadline deadline);
+  // has applied the read index, which it returns. A caller that waits again must demand that index
+  // of the state. Errors: as confirm_leadership, and not_leader if the state has gone.
+  Result<LogIndex> linearizable_read(GroupId group, Deadline deadline);
 
-  // Waits until the state machine has applied the index. Errors: timed_out.
+  // Waits until the state machine has applied the index. Errors: timed_out, and not_leader if the
+  // state that had applied it has gone.
   Result<void> wait_until_applied(GroupId group, LogIndex index, Deadline deadline);
 
   // --- what an operator asks for ---
@@ -353,6 +355,7 @@ class RaftNode {
   void apply_entries();
   void finish_applying(const Committed& committed, Bytes result);
   void remove_state(Group& group);
+  Result<void> require_state(const Group& group, LogIndex index) const;
 
   // epoch.cc
   void commit_log(Group& group);

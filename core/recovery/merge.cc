@@ -230,7 +230,7 @@ Result<void> Merge::finish(const std::function<bool(BytesView key)>& holds_data,
 
 // A value of which no node has a good copy now leaves nothing.
 Result<std::vector<kv::Row>> Merge::find_remains(const Bytes& key, const RemainsOf& remains_of) {
-  const auto old = state_.scan(group_, key, key + '\0', 1);
+  const auto old = state_.scan(group_, key, key + '\0', 1, kv::kMayBeEmpty);
   if (!old && old.error().code != kv::kValueIsLost && old.error().code != ErrorCode::unavailable) {
     return old.error();
   }
@@ -261,7 +261,8 @@ Result<void> Merge::store_gaps(Doubts gaps, std::uint64_t version) {
 
 Result<void> Merge::replay(raft::LogIndex last, const std::vector<NodeId>& donors) {
   TRY(const std::vector<kv::Row> prepared,
-      state_.scan(group_, kv::kPreparedRows, kv::end_of(kv::kPreparedRows), SIZE_MAX));
+      state_.scan(group_, kv::kPreparedRows, kv::end_of(kv::kPreparedRows), SIZE_MAX,
+                  kv::kMayBeEmpty));
   doubts_.note_all_prepared(prepared);
   while (follows_log() && at_.index < std::min(last, core_.last_log_index())) {
     Result<raft::Entry> entry = core_.log_entry(at_.index.next());
@@ -391,7 +392,7 @@ std::optional<kv::BatchOutcome> Merge::decide_again(const kv::Batch& batch, kv::
     const kv::KeyRange row = range_of_key(condition.key);
     std::optional<std::uint64_t> version = logged.version_before(row.from, at);
     if (!logged.wants(row) && !doubts_.intersects(row)) {
-      const auto found = state_.scan(group_, row.from, row.to, 1);
+      const auto found = state_.scan(group_, row.from, row.to, 1, kv::kMayBeEmpty);
       if (found) version = found->empty() ? 0 : found->front().value.version;
     }
     if (!version || condition.kind == Kind::range_is) return std::nullopt;

@@ -197,7 +197,7 @@ Look Recovery::look_after_step(GroupId group) const {
 Result<Reply> Recovery::carry_out(const RowsRequest& request, Deadline) {
   const GroupId group = request.group;
   const auto scan = [&](const kv::KeyRange& range, std::size_t limit) {
-    auto rows = state_.scan_with_lost(group, range.from, range.to, limit);
+    auto rows = state_.scan_with_lost(group, range.from, range.to, limit, kv::kMayBeEmpty);
     // Such a request only serves to name what is affected, which must not fail for the damage.
     if (!rows && request.has_unapplied) rows = std::vector<kv::Row>();
     return rows;

@@ -55,7 +55,7 @@ Result<void> Repairs::request(Deadline deadline, const std::string& discarded) {
 
 void Repairs::notice_request() {
   const auto rows = requests_.scan(kGroupOfRepairs, 1);
-  if (!rows || !rows->empty()) cleared_.reset();
+  if (rows ? !rows->empty() : rows.error().code != kv::kHasNoState) cleared_.reset();
 }
 
 Result<RepairOrder> Repairs::read_order(Deadline deadline) {

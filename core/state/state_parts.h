@@ -38,7 +38,7 @@ class StateStore::Parts {
   // Returns read(rows) for one moment of the group, and repairs damaged values on the way. With
   // `marks_lost`, scans mark the rows whose values are lost. It is in state_store.cc.
   template <typename Read>
-  auto read_rows(GroupId id, bool is_scan, bool marks_lost, const Read& read);
+  auto read_rows(GroupId id, raft::LogIndex needs, bool is_scan, bool marks_lost, const Read& read);
 
   // --- the size on the disk: state_space.cc ---
 

@@ -2,6 +2,7 @@
 #include "core/state/state_store.h"
 
 #include <algorithm>
+#include <type_traits>
 #include <utility>
 
 #include "core/kv/command.h"
@@ -256,15 +257,20 @@ StateStore::SetAside& StateStore::set_aside_state() {
 // A repair holds no lock, since it waits for peers. So the row may change meanwhile, and the read
 // begins anew even after a repair that failed.
 template <typename Read>
-auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, const Read& read) {
+auto StateStore::Parts::read_rows(GroupId id, raft::LogIndex needs, bool is_scan, bool marks_lost,
+                                  const Read& read) {
   std::vector<DamagedValue> lost;
   std::map<std::uint64_t, Bytes> copies;  // The disk has not taken these.
   std::optional<DamagedValue> damaged;
-  const auto read_once = [&] {
+  const auto read_once = [&]() -> std::invoke_result_t<Read, StoreRows&> {
     std::optional<FiberLock::Hold> scanning;
     if (is_scan) scanning.emplace(scans);
     // Nothing is applied while the lock is held: what is read one by one is one moment.
     const FiberLock::Hold reading(applied.lock);
+    if (group(id).label.index < needs) {
+      damaged.reset();
+      return Error{kHasNoState, "this node does not have the state of " + to_string(id)};
+    }
     StoreRows rows(reader, group(id).store);
     rows.use_copies(copies);
     if (marks_lost) {
@@ -293,7 +299,8 @@ auto StateStore::Parts::read_rows(GroupId id, bool is_scan, bool marks_lost, con
   return result;
 }
 
-Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) {
+Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request,
+                                     raft::LogIndex needs) {
   const auto read_once = [&](StoreRows& rows) -> Result<ReadOutcome> {
     auto outcome = kv::read(rows, memory(group), request);
     parts_->saver.after_scan();
@@ -308,7 +315,7 @@ Result<ReadOutcome> StateStore::read(GroupId group, const ReadRequest& request) 
     }
     return outcome;
   };
-  return parts_->read_rows(group, request.range.has_value(), false, read_once);
+  return parts_->read_rows(group, needs, request.range.has_value(), false, read_once);
 }
 
 Result<std::vector<RememberedToken>> StateStore::tokens(GroupId group, std::uint64_t first,
@@ -326,24 +333,24 @@ Result<std::vector<RememberedToken>> StateStore::tokens(GroupId group, std::uint
     }
     return found;
   };
-  return parts_->read_rows(group, false, false, read_once);
+  return parts_->read_rows(group, kFirstEntry, false, false, read_once);
 }
 
 Result<std::vector<Row>> StateStore::scan(GroupId group, BytesView from, BytesView to,
-                                          std::size_t limit) {
-  return parts_->read_rows(group, false, false,
+                                          std::size_t limit, raft::LogIndex needs) {
+  return parts_->read_rows(group, needs, false, false,
                            [&](StoreRows& rows) { return rows.scan(from, to, limit); });
 }
 
 Result<std::vector<Row>> StateStore::scan_with_lost(GroupId group, BytesView from, BytesView to,
-                                                    std::size_t limit) {
-  return parts_->read_rows(group, false, /*marks_lost=*/true,
+                                                    std::size_t limit, raft::LogIndex needs) {
+  return parts_->read_rows(group, needs, false, /*marks_lost=*/true,
                            [&](StoreRows& rows) { return rows.scan(from, to, limit); });
 }
 
 Result<std::vector<RowSize>> StateStore::scan_sizes(GroupId group, BytesView from, BytesView to,
-                                                    std::size_t limit) {
-  return parts_->read_rows(group, false, false,
+                                                    std::size_t limit, raft::LogIndex needs) {
+  return parts_->read_rows(group, needs, false, false,
                            [&](StoreRows& rows) { return rows.scan_sizes(from, to, limit); });
 }
 

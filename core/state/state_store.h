@@ -102,6 +102,14 @@ struct RememberedToken {
   Timestamp time = {};  // The batch was stamped at this time, or a little earlier.
 };
 
+// A read needs a state that has applied a certain entry, and at least the first. The state of a
+// group can go while a reader waits, and an empty one would say that every key is absent.
+inline constexpr raft::LogIndex kFirstEntry{1};
+// With this, a group without a state has no rows. It is for a recovery, which builds states anew.
+inline constexpr raft::LogIndex kMayBeEmpty{0};
+// The error of a read that lacks its entry. Nothing happened, and another node may answer.
+inline constexpr ErrorCode kHasNoState = ErrorCode::not_leader;
+
 class TokenIndex;
 
 // All groups of a node at one moment between two calls of StateStore::apply(). The store outlives
@@ -183,17 +191,20 @@ class StateStore final : public raft::StateMachine {
   // A read repairs the large values that it finds damaged. If it cannot, it fails with kValueIsLost
   // (core/kv/lost_value.h), or with unavailable while a peer may have a copy. Other damage gives
   // corrupt or io_error. damage() hears of all of it, so no caller has to act on it.
+  // A read fails with kHasNoState unless the state that it reads has applied the entry `needs`.
 
   // All of one moment, between two calls of apply(). May suspend. Errors: conflict (as read() of
   // core/kv/versions.h says), those above.
-  Result<ReadOutcome> read(GroupId group, const ReadRequest& request);
+  Result<ReadOutcome> read(GroupId group, const ReadRequest& request,
+                           raft::LogIndex needs = kFirstEntry);
   // Of the group's rows, those of core/kv/rows.h included; as Rows::scan(). May suspend.
-  Result<std::vector<Row>> scan(GroupId group, BytesView from, BytesView to, std::size_t limit);
+  Result<std::vector<Row>> scan(GroupId group, BytesView from, BytesView to, std::size_t limit,
+                                raft::LogIndex needs = kFirstEntry);
   // For copying rows: a lost value is no error, and its row is marked.
   Result<std::vector<Row>> scan_with_lost(GroupId group, BytesView from, BytesView to,
-                                          std::size_t limit);
+                                          std::size_t limit, raft::LogIndex needs = kFirstEntry);
   Result<std::vector<RowSize>> scan_sizes(GroupId group, BytesView from, BytesView to,
-                                          std::size_t limit);
+                                          std::size_t limit, raft::LogIndex needs = kFirstEntry);
   // Returns the oldest tokens of the ring from the number `first` on. May suspend.
   Result<std::vector<RememberedToken>> tokens(GroupId group, std::uint64_t first,
                                               std::size_t limit);

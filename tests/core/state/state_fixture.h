@@ -59,7 +59,7 @@ inline void expect_model(StateStore& store, std::uint64_t seed, GroupId group = 
 inline Result<std::vector<std::optional<VersionedValue>>> values_of(StateStore& store,
                                                                     GroupId group,
                                                                     std::vector<Bytes> keys) {
-  auto outcome = store.read(group, {.keys = std::move(keys)});
+  auto outcome = store.read(group, {.keys = std::move(keys)}, kMayBeEmpty);
   if (!outcome) return std::move(outcome).error();
   if (!outcome->reply) return Error{ErrorCode::unavailable, "locked"};
   return std::move(outcome->reply->values);

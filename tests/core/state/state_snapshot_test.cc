@@ -103,14 +103,14 @@ TEST_F(StateSnapshotTest, AGroupThatIsRemovedLeavesNothingAndMayComeBack) {
     const auto removed = store->remove_group(kGroup);
     ASSERT_TRUE(removed.has_value()) << removed.error().message;
     EXPECT_TRUE(store->label(kGroup) == raft::StateLabel{});
-    EXPECT_TRUE(store->scan(kGroup, "", "", 10)->empty());
+    EXPECT_TRUE(store->scan(kGroup, "", "", 10, kMayBeEmpty)->empty());
     EXPECT_EQ(*store->staged(kGroup, id_of(sent.label)), 0u);
   });
   // What is left is what a restart finds, and no damage.
   machine_.run([&](Env& env) {
     const auto store = opened(env);
     EXPECT_TRUE(store->label(kGroup) == raft::StateLabel{});
-    EXPECT_TRUE(store->scan(kGroup, "", "", 10)->empty());
+    EXPECT_TRUE(store->scan(kGroup, "", "", 10, kMayBeEmpty)->empty());
     expect_model(*store, 1, GroupId(2));
     for (const raft::SnapshotChunk& chunk : sent.chunks) {
       ASSERT_TRUE(store->stage(kGroup, id_of(sent.label), chunk));

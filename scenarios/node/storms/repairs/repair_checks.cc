@@ -141,7 +141,7 @@ void RepairChecks::on_merged(std::size_t node, const recovery::Merge& merge) {
 // A read of a large value would repair it. So such a row has only its size, and the version 0.
 std::optional<RepairChecks::Rows> RepairChecks::read_rows(const Copy& copy) {
   kv::StateStore& state = cluster_.node(copy.node)->state();
-  const auto sizes = state.scan_sizes(group_, {}, {}, SIZE_MAX);
+  const auto sizes = state.scan_sizes(group_, {}, {}, SIZE_MAX, kv::kMayBeEmpty);
   if (!sizes || has_lost_track_) return std::nullopt;
   Rows rows;
   for (const auto& [key, bytes] : *sizes) {

@@ -455,7 +455,7 @@ class RepairWalk {
       on(node, 1s, [&](Node& its, Deadline) {
         const bool has_gaps = !its.recovery().losses().problem().empty();
         if (its.disk_problems().size() > (has_gaps ? 1 : 0) ||
-            !its.state().scan_with_lost(group_, {}, {}, SIZE_MAX) ||
+            !its.state().scan_with_lost(group_, {}, {}, SIZE_MAX, kv::kMayBeEmpty) ||
             (its.state().damage().values_repaired() > 0 && !waiting.contains(node)))
           context_.fail("repair", "damage is left", fmt::format("n{} is still damaged", node));
         context_.report.reached("repair walk: a repair outlasted a loss of power");
