@@ -242,6 +242,12 @@ void Machine::set_slowness(Duration span) {
   touch();
 }
 
+void Machine::watch_waits(std::function<void(SourceLine)> watcher) {
+  if (starts_ > 0) misuse("call watch_waits() before the machine's first start");
+  if (!schedule_) schedule_ = std::make_unique<SimSchedulePolicy>(world_.choices(), name_, 0);
+  schedule_->watch_waits(std::move(watcher));
+}
+
 void Machine::occupy(Duration span) {
   if (span < Duration::zero()) misuse("occupy() got a negative time");
   busy_until_ = std::max(busy_until_, world_.now()) + span;

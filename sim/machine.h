@@ -91,6 +91,9 @@ class Machine : public EventTarget {
   // Books this much processor time. No fiber gets another turn until all booked time has passed, so
   // a harness that knows what work costs can limit the machine's throughput. Fibers may call it.
   void occupy(Duration span);
+  // Each fiber calls the watcher when it goes on from a wait for another fiber, a lock or the disk.
+  // The watcher may let it sleep there. REQUIRES: the machine has not started yet.
+  void watch_waits(std::function<void(SourceLine)> watcher);
 
   // --- questions ---
 

@@ -54,7 +54,12 @@ SimSchedulePolicy::SimSchedulePolicy(Choices& choices, std::string_view machine,
 
 std::size_t SimSchedulePolicy::pick(std::size_t ready_count) {
   CHECK(ready_count >= 2);
-  return stream_.rarely(per_million_, ready_count);
+  return per_million_ == 0 ? 0 : stream_.rarely(per_million_, ready_count);
+}
+
+void SimSchedulePolicy::at_wait(SourceLine site) {
+  const Fiber* const fiber = Fiber::current();
+  if (watcher_ && fiber != nullptr && !fiber->is_being_killed()) watcher_(site);
 }
 
 }  // namespace keelson::sim

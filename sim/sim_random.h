@@ -1,9 +1,11 @@
 // Chance and the order of fibers, drawn from the run's choices.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/runtime/random.h"
 #include "core/runtime/scheduler.h"
@@ -37,10 +39,13 @@ class SimSchedulePolicy : public SchedulePolicy {
  public:
   SimSchedulePolicy(Choices& choices, std::string_view machine, std::uint32_t per_million);
   std::size_t pick(std::size_t ready_count) override;
+  void at_wait(SourceLine site) override;
+  void watch_waits(std::function<void(SourceLine)> watcher) { watcher_ = std::move(watcher); }
 
  private:
   ChoiceStream& stream_;
   const std::uint32_t per_million_;
+  std::function<void(SourceLine)> watcher_;
 };
 
 }  // namespace keelson::sim

@@ -4,6 +4,7 @@
 
 #include <boost/intrusive/list.hpp>
 
+#include "core/base/source_line.h"
 #include "core/runtime/scheduler.h"
 
 namespace keelson {
@@ -33,7 +34,8 @@ class FairLock {
   // Holds the lock from its construction, which may suspend, to its end.
   class Hold {
    public:
-    explicit Hold(FairLock& lock) : place_(lock) {
+    explicit Hold(FairLock& lock, SourceLine site = SourceLine::here())
+        : place_(lock.approached_at(site)) {
       while (!place_.is_first()) {
         place_.waiter = Fiber::current();
         lock.scheduler_.park();
@@ -47,6 +49,12 @@ class FairLock {
   bool is_held() const { return !queue_.empty(); }
 
  private:
+  // Also a free lock counts as a wait, because its caller cannot know that it is free.
+  FairLock& approached_at(SourceLine site) {
+    scheduler_.pass_wait(site);
+    return *this;
+  }
+
   Scheduler& scheduler_;
   boost::intrusive::list<Place, boost::intrusive::constant_time_size<false>> queue_;
 };

@@ -9,12 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "core/base/source_line.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/fiber.h"
 
 namespace keelson {
 
-// Decides which ready fiber runs next.
+// Decides which ready fiber runs next, and how long a fiber takes to get past a wait.
 class SchedulePolicy {
  public:
   virtual ~SchedulePolicy() = default;
@@ -22,6 +23,8 @@ class SchedulePolicy {
   // Returns the position, in the order of becoming ready, of the fiber to run; 0 is first in, first
   // out. REQUIRES: ready_count >= 2.
   virtual std::size_t pick(std::size_t ready_count) = 0;
+  // The running fiber is about to go on from the wait at `site`. This may suspend it.
+  virtual void at_wait(SourceLine /*site*/) {}
 };
 
 // A wish to be woken at a time: lives on the stack of the fiber that waits.
@@ -79,6 +82,10 @@ class Scheduler {
   void kill(Fiber& fiber);
   // Suspends the running fiber until wake(fiber).
   void park();
+  // The running fiber is at a place where its code must expect to wait. May suspend.
+  void pass_wait(SourceLine site) {
+    if (policy_ != nullptr) [[unlikely]] policy_->at_wait(site);
+  }
   // Makes a parked fiber ready; nothing happens if it is ready already.
   void wake(Fiber& fiber);
   // REQUIRES: the timer is not armed and is disarmed before it is destroyed.

@@ -35,12 +35,13 @@ void WaitQueue::unlink(Waiter& waiter) {
 }
 
 // The waiter needs a frame of its own, because the caller's frame may be abandoned.
-[[gnu::noinline]] bool WaitQueue::wait(Deadline deadline) {
+[[gnu::noinline]] bool WaitQueue::wait(Deadline deadline, SourceLine site) {
   Waiter waiter(*this, deadline);
   while (!waiter.notified) {
     if (!deadline.is_never() && scheduler_.clock().now() >= deadline.at) return false;
     scheduler_.park();
   }
+  waiter.scheduler.pass_wait(site);
   return true;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/source_line.h"
 #include "core/runtime/scheduler.h"
 
 namespace keelson {
@@ -23,7 +24,7 @@ class WaitQueue {
 
   // Suspends until notified (true) or the deadline (false). A notification that comes at the very
   // deadline counts as one.
-  [[nodiscard]] bool wait(Deadline deadline);
+  [[nodiscard]] bool wait(Deadline deadline, SourceLine site = SourceLine::here());
 
   // Wakes the fiber that has waited longest, or all. Never suspends; fine outside any fiber.
   void notify_one();
@@ -52,9 +53,9 @@ class Event {
   bool is_set() const { return is_set_; }
 
   // False if the deadline came first.
-  [[nodiscard]] bool wait(Deadline deadline) {
+  [[nodiscard]] bool wait(Deadline deadline, SourceLine site = SourceLine::here()) {
     while (!is_set_) {
-      if (!waiters_.wait(deadline)) return is_set_;
+      if (!waiters_.wait(deadline, site)) return is_set_;
     }
     return true;
   }
@@ -80,9 +81,9 @@ class Queue {
   }
 
   // Suspends until there is an item; nothing when the deadline came first.
-  [[nodiscard]] std::optional<T> pop(Deadline deadline) {
+  [[nodiscard]] std::optional<T> pop(Deadline deadline, SourceLine site = SourceLine::here()) {
     while (items_.empty()) {
-      if (!changed_.wait(deadline) && items_.empty()) return std::nullopt;
+      if (!changed_.wait(deadline, site) && items_.empty()) return std::nullopt;
     }
     T item = std::move(items_.front());
     items_.pop_front();

@@ -65,8 +65,9 @@ class GrowingWriter {
   // Suspends. `checkpoints` is the lock of checkpoints, or null if the caller holds it.
   GrowingWriter(Disk& disk, StateWriter& writer, FiberLock* checkpoints)
       : writer_(writer), takes_room_first_(is_short_of_space(disk, writer.wal_bytes())) {
-    if (takes_room_first_ && checkpoints != nullptr) no_checkpoint_.emplace(*checkpoints);
-    writing_.emplace(writer.lock);
+    if (takes_room_first_ && checkpoints != nullptr)
+      no_checkpoint_.emplace(*checkpoints, SourceLine::here());
+    writing_.emplace(writer.lock, SourceLine::here());
   }
 
   // See StateWriter::in_transaction.

@@ -264,7 +264,7 @@ auto StateStore::Parts::read_rows(GroupId id, raft::LogIndex needs, bool is_scan
   std::optional<DamagedValue> damaged;
   const auto read_once = [&]() -> std::invoke_result_t<Read, StoreRows&> {
     std::optional<FiberLock::Hold> scanning;
-    if (is_scan) scanning.emplace(scans);
+    if (is_scan) scanning.emplace(scans, SourceLine::here());
     // Nothing is applied while the lock is held: what is read one by one is one moment.
     const FiberLock::Hold reading(applied.lock);
     if (group(id).label.index < needs) {

@@ -162,6 +162,7 @@ TEST(StormPartsTest, EachRareEpisodeTakesItsPath) {
       {"needed_machine", "members: a leader got an order that needs an absent voter"},
       {"file_errors", "file errors: a small or rare file was not written"},
       {"step_faults", "step faults: a fault began at a step"},
+      {"stalls", "stalls: a fiber stalled at a wait"},
       {"wrong_row", "scrub: found damage"},
       {"tight_disk", "node: the old state made room for the new one"},
       {"fresh_damage", "damage: a new value was struck"},

@@ -20,11 +20,11 @@ std::vector<TimeShare> shares_of_gate() {
   using enum TimeShare::Start;
   return {
       // It has every workload and fault, and finds the widest range of bugs.
-      {48, first, {"storm"}},
+      {43, first, {"storm"}},
       // A run costs a fifth of a storm, in which each workload gets too few turns.
-      {14, early, {"one_workload"}},
-      // It still finds rare failures of unchanged code, so a gate runs it only on request.
-      {0, dealt, {"upheavals"}},
+      {13, early, {"one_workload"}},
+      // It reaches the faults of recoveries and repairs 4 to 12 times as often as `storm`.
+      {6, early, {"upheavals"}},
       // They bring nearly all probes to stale leaders, which are the evidence for the claim.
       {6, first, {"replaced_leader", "late_replies"}},
       // A walk costs a few milliseconds, and finds a bug of Raft far sooner than a storm.

@@ -445,6 +445,11 @@ Nemesis::End Nemesis::undo_with_last(const FaultAction& action, End undo) {
   };
 }
 
+void Nemesis::note_disturbance(std::size_t position) {
+  disturbances_.begin(node(position).name(), world_.now());
+  disturbances_.end(node(position).name(), world_.now());
+}
+
 Nemesis::End Nemesis::disturb(const FaultAction& action, End undo) {
   const sim::Machine& machine = node(action.targets[0]);
   disturbances_.begin(machine.name(), world_.now());

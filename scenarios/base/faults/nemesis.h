@@ -122,6 +122,8 @@ class Nemesis {
   // The two hear nothing of each other, until everything is healed again. REQUIRES: is_over().
   void part(std::size_t one, std::size_t other);
 
+  // A fault that is not the nemesis's own holds the node up at this moment.
+  void note_disturbance(std::size_t position);
   const Disturbances& disturbances() const { return disturbances_; }
   const FaultPlan& plan() const { return plan_; }
   // How many actions of each kind have begun.

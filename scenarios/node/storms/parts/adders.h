@@ -39,6 +39,9 @@ void add_lost_answers(StormDraft& draft);
 void add_file_errors(StormDraft& draft);
 void add_step_faults(StormDraft& draft);
 
+// stalls.cc
+void add_stalls(StormDraft& draft);
+
 // monitor.cc
 void add_monitor(StormDraft& draft);
 

@@ -525,7 +525,7 @@ std::vector<StormPart> shape_rows() {
   using enum StormOptions::Spread;
   return {
     upheaval(6, {"member_changes", "An operator adds and removes members",
-     add_member_changes, 120, 0, kFixedMembers, {{"few_voters", 400}}}),
+     add_member_changes, 120, 0, kFixedMembers, {{"few_voters", 400}, {"stalls", 700}}}),
     upheaval(6, {"few_voters", "Those changes of members go down to one voter",
      add_few_voters, 0, 0, kThreeVoters, {{"member_changes"}}}),
     {"transfers", "An operator hands leadership over", add_transfers, 120},
@@ -564,6 +564,7 @@ std::vector<StormPart> shape_rows() {
      add_needed_machine, 120},
     {"file_errors", "Any file of a node may give an error", add_file_errors, 200},
     {"step_faults", "Long faults begin at steps of a node", add_step_faults, 200},
+    {"stalls", "Single fibers stall at their waits, while their node goes on", add_stalls, 250},
   };
 }
 

@@ -78,7 +78,7 @@ void leave_out_further_faults(StormRecipe& recipe) {
   if (options.script.empty() && options.faults.kinds.empty() && options.faults.actions_most > 0 &&
       recipe.unwanted_faults.empty())
     return;
-  for (const char* const part : {"file_errors", "step_faults", "needed_machine"}) {
+  for (const char* const part : {"file_errors", "step_faults", "stalls", "needed_machine"}) {
     if (std::ranges::count(recipe.parts.odds, part, &Odds::part) == 0)
       recipe.parts.odds.push_back({part, 0});
   }
