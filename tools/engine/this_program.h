@@ -41,7 +41,7 @@ struct TimeShare {
     dealt,  // They take turns within their common share. The base says which is first.
   };
 
-  std::uint64_t percent = 0;  // With 0, a gate runs the scenarios only if they are named.
+  std::uint64_t percent = 0;
   Start start = Start::dealt;
   std::vector<std::string> scenarios = {};  // Empty: all that no earlier row names.
 };

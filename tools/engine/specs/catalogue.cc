@@ -125,11 +125,8 @@ const scenarios::Scenario* find_scenario(const ScenarioSpec& spec) {
 
 std::vector<ScenarioSpec> default_scenarios() {
   std::vector<ScenarioSpec> specs;
-  const std::optional<Claim>& claim = this_program().claim;
   for (const scenarios::Scenario& scenario : this_program().scenarios) {
-    const std::string name(scenario.name);
-    const bool has_share = !claim || claim->shares.empty() || claim->share_of(name).percent > 0;
-    if (has_share && !scenario.fails_by_design) specs.push_back(built_in(name));
+    if (!scenario.fails_by_design) specs.push_back(built_in(std::string(scenario.name)));
   }
   return specs;
 }
