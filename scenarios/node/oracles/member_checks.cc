@@ -58,7 +58,7 @@ bool have_same_roles(const raft::Configuration& one, const raft::Configuration& 
 }
 
 std::string find_lost_seat(const raft::Configuration& before, const raft::Configuration& after,
-                           bool may_be_ordered) {
+                           const std::set<NodeId>& ordered) {
   const std::set<NodeId> kept = seats_of(after);
   for (const NodeId id : seats_of(before)) {
     if (kept.contains(id)) continue;
@@ -68,7 +68,7 @@ std::string find_lost_seat(const raft::Configuration& before, const raft::Config
     const bool is_removed = is == after.members.end();
     const bool has_same_disk =
         !is_removed && (was.incarnation.value == 0 || was.incarnation == is->second.incarnation);
-    if (may_be_ordered && (is_removed || (was.is_voter && has_same_disk))) continue;
+    if (ordered.contains(id) && (is_removed || (was.is_voter && has_same_disk))) continue;
     return fmt::format("{} lost its vote for good, although no order took it: '{}' became '{}'",
                        to_string(id), raft::describe(before), raft::describe(after));
   }

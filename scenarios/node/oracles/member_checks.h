@@ -19,10 +19,10 @@ raft::Configuration members_after(raft::Configuration members,
 // True if both have the same members in the same roles.
 bool have_same_roles(const raft::Configuration& one, const raft::Configuration& other);
 
-// Only an order takes a member's seat, so a node that loses its disk keeps it. With
-// `may_be_ordered` the run has an operator or a planner that may have given one.
+// Only an order takes a member's seat, so a node that loses its disk keeps it. `ordered` has
+// the members for which an operator or a planner may have given one.
 std::string find_lost_seat(const raft::Configuration& before, const raft::Configuration& after,
-                           bool may_be_ordered);
+                           const std::set<NodeId>& ordered);
 
 // A configuration is in force before it is committed, and no leader can take it back. So a leader
 // must not propose one whose majority needs a node that it has not heard for long.

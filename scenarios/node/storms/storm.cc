@@ -34,6 +34,7 @@ Storm::Storm(RunContext& context, StormOptions options)
     operator_ = std::make_unique<Operator>(context_.world, cluster_, *options_.operations, claim(),
                                            context_.report);
     operator_->aim_at(victims_);
+    operator_->tell_orders_to(std::bind_front(&ClusterOracles::note_order, &oracles_));
     operator_->check_answers_by(
         [this] { return oracles_.follows_logs() ? &oracles_.raft() : nullptr; });
   }

@@ -260,6 +260,7 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const raft::Term term = leader.raft().core(group).current_term();
   const std::uint64_t alone_at = orders_.use_count() == 1 ? changes_ordered_ + 1 : 0;
   ++changes_ordered_;
+  if (on_order_) on_order_(group, seen, change);
   const std::size_t number = cluster_.number_of(leader.config().node_id);
   sim::Machine& machine = cluster_.machine(number);
   const std::string what = fmt::format("{} of {}", mark_of(change), to_string(group));

@@ -59,6 +59,10 @@ class Operator {
   void aim_at(Victims& victims) { victims_ = &victims; }
   // Each answer is compared with the logs that `logs` returns, unless that is null.
   void check_answers_by(std::function<const RaftChecks*()> logs) { logs_ = std::move(logs); }
+  // The listener hears of each change of members before a leader does.
+  using OrderListener =
+      std::function<void(GroupId, const raft::Configuration&, const raft::ConfigurationChange&)>;
+  void tell_orders_to(OrderListener listener) { on_order_ = std::move(listener); }
   // It gives no orders of its own while it rests.
   void set_resting(bool is_resting) { is_resting_ = is_resting; }
   // The same, for the storm's own reason. Its end must not end an episode's rest.
@@ -115,6 +119,7 @@ class Operator {
   bool is_stopped_ = false;
   bool is_settling_ = false;
   std::function<const RaftChecks*()> logs_;
+  OrderListener on_order_;
   std::uint64_t changes_ordered_ = 0;
   std::map<GroupId, Reign> confirmed_;
   // Every fiber that carries out an order holds a copy, until it ends or dies with its process.

@@ -215,6 +215,14 @@ void ClusterOracles::on_result(GroupId group, const raft::Entry& entry, BytesVie
     entries_.reset();
 }
 
+void ClusterOracles::note_order(GroupId group, const raft::Configuration& seen,
+                                const raft::ConfigurationChange& order) {
+  const std::set<NodeId> kept = seats_of(members_after(seen, order));
+  for (const NodeId id : seats_of(seen)) {
+    if (!kept.contains(id)) seats_ordered_away_[group].insert(id);
+  }
+}
+
 void ClusterOracles::note_members(GroupId group, const raft::Configuration& members) {
   const raft::Configuration before = members_of(group);
   const bool is_known = logs_->members.contains(group) || logs_->cluster_id == config_.cluster_id;
@@ -225,7 +233,15 @@ void ClusterOracles::note_members(GroupId group, const raft::Configuration& memb
   if (!is_known || is_recovered) return;
   // A planner adds a voter before it removes one of three.
   const bool is_planned = options_.places_groups && seats_of(members).size() >= 3;
-  const std::string wrong = find_lost_seat(before, members, may_have_orders() || is_planned);
+  const bool knows_orders = options_.knows_all_orders && !follows_members_ && !is_planned;
+  std::multiset<NodeId>& orders = seats_ordered_away_[group];
+  const std::set<NodeId> ordered =
+      knows_orders ? std::set(orders.begin(), orders.end()) : seats_of(before);
+  const std::string wrong = find_lost_seat(before, members, ordered);
+  // An order excuses one loss.
+  for (const NodeId id : seats_of(before)) {
+    if (!seats_of(members).contains(id) && orders.contains(id)) orders.erase(orders.find(id));
+  }
   if (!wrong.empty())
     context_.fail("members", "a vote was lost", "in " + to_string(group) + ", " + wrong);
 }

@@ -46,6 +46,9 @@ class ClusterOracles : public ApplyObserver {
   void end_logs();
   // A script changes members, so the logs say from now on who belongs to a group.
   void follow_members() { follows_members_ = true; }
+  // The storm's operator gives this order to a leader whose members are `seen`.
+  void note_order(GroupId group, const raft::Configuration& seen,
+                  const raft::ConfigurationChange& order);
   // False if nothing but a planner changes members.
   bool may_have_orders() const {
     return !options_.knows_all_orders || options_.changes_members() || follows_members_;
@@ -141,6 +144,7 @@ class ClusterOracles : public ApplyObserver {
   std::uint64_t logs_begun_ = 0;
   bool compares_leases_ = false;
   bool follows_members_ = false;
+  std::map<GroupId, std::multiset<NodeId>> seats_ordered_away_;
   std::set<std::size_t> rolled_back_;
   std::set<std::size_t> called_by_copy_;
   std::map<std::size_t, sim::TrueTime> last_stalled_;

@@ -87,8 +87,10 @@ class Disaster : public DrawnEpisode {
     if (!stamped) return;
     latest_stamp_ = std::max(latest_stamp_, stamped->stamp.at);
     const auto* const change = std::get_if<kv::ChangeShards>(&stamped->command);
-    if (change != nullptr && change->version == shards_.version())
-      (void)shards_.apply(change->change);
+    if (change == nullptr || change->version != shards_.version()) return;
+    const bool did_move = shards_.move().has_value();
+    (void)shards_.apply(change->change);
+    if (shards_.move() && !did_move) moved_.push_back(shards_.move()->range);
   }
 
  private:
@@ -155,6 +157,8 @@ class Disaster : public DrawnEpisode {
   void await_copies() {
     copied_until_ = now();
     shards_before_ = shards_;
+    moved_.clear();
+    if (shards_.move()) moved_.push_back(shards_.move()->range);
     const auto all_voters = [this](const std::function<bool(Node&, GroupId)>& holds) {
       for (const auto& [group, members] : groups_) {
         for (const NodeId id : members.nodes()) {
@@ -254,9 +258,9 @@ class Disaster : public DrawnEpisode {
   // A move may have taken old rows into the entries that are lost.
   void give_up(GroupId group, bool has_replica) {
     for (const auto& shard : shards_.shards()) loss_.note_cut(shard.from);
-    if (shards_before_.move() || shards_before_ != shards_) {
+    for (const kv::KeyRange& keys : moved_) {
       reached("all protocols: a group was lost during a move");
-      return loss_.give_up({}, {});
+      loss_.give_up(keys, {});
     }
     if (!has_replica) reached("all protocols: a group began empty");
     for (const auto& [owner, keys] : shards_before_.parts_of({})) {
@@ -501,6 +505,7 @@ class Disaster : public DrawnEpisode {
   sim::TrueTime copied_until_;
   std::map<GroupId, raft::Configuration> groups_before_;
   kv::ShardMap shards_before_;
+  std::vector<kv::KeyRange> moved_;  // Each has been on the move since then.
 };
 
 }  // namespace

@@ -35,8 +35,11 @@ TEST(MemberChecksTest, OnlyAnOrderTakesASeat) {
   for (const auto& row : rows) {
     const raft::Configuration before = members_of(row.before);
     const raft::Configuration after = members_of(row.after);
-    EXPECT_EQ(find_lost_seat(before, after, false).empty(), row.is_right_unordered) << row.after;
-    EXPECT_EQ(find_lost_seat(before, after, true).empty(), row.is_right_ordered) << row.after;
+    EXPECT_EQ(find_lost_seat(before, after, {}).empty(), row.is_right_unordered) << row.after;
+    EXPECT_EQ(find_lost_seat(before, after, {NodeId(3)}).empty(), row.is_right_ordered)
+        << row.after;
+    EXPECT_EQ(find_lost_seat(before, after, {NodeId(2)}).empty(), row.is_right_unordered)
+        << row.after;
   }
 }
 
