@@ -151,6 +151,11 @@ class ReleaseCheck(unittest.TestCase):
         self.assertEqual(self.check("--least", "10", "--storms", "3")[0], 0)
         self.assertEqual(self.check("--least", "10", "--storms", "4")[0], 1)
 
+    def test_a_release_needs_one_seed_of_upheavals_for_four_storms(self):
+        for upheavals, code in ((1, 1), (2, 0)):
+            self.keep("a", report("a", 0, 1, storm=8, upheavals=upheavals))
+            self.assertEqual(self.check("--least", "9", "--storms", "8")[0], code)
+
     def test_a_count_with_storms_must_have_tested_the_claim(self):
         for stale_probes, code in ((0, 1), (1, 0)):
             content = report("a", 0, 1, storm=3)
