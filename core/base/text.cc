@@ -72,8 +72,8 @@ Result<std::string> utf8_text(std::string bytes, std::string_view file) {
     return needs_conversion(file, "the file has zero bytes, like UTF-16",
                             fmt::format("iconv -f UTF-16{} -t UTF-8", zero == 0 ? "BE" : "LE"));
   }
-  if (const std::size_t zero = text.find('\0'); zero != text.npos) {
-    // Windows PowerShell appends UTF-16 to any file.
+  // Windows PowerShell appends lines of UTF-16 to any file. Other zero bytes may be in a value.
+  if (const std::size_t zero = text.find(std::string_view("\0\n\0", 3)); zero != text.npos) {
     const auto line = 1 + std::ranges::count(std::string_view(text).substr(0, zero), '\n');
     return needs_conversion(file, fmt::format("line {} has zero bytes, like UTF-16", line),
                             R"(tr -d '\0')");

@@ -48,6 +48,7 @@ TEST(TextTest, AFileThatIsOddOnlyInPartIsRefusedToo) {
        {std::pair("# a\nb\0\r\0\n\0"s, "line 2 has zero bytes"), {"# a\rb\r\n"s, "end with CR"}}) {
     EXPECT_TRUE(utf8_text(bytes, "f").error().message.contains(words)) << words;
   }
+  EXPECT_TRUE(utf8_text("{:value \"\0\"}\n"s, "f").has_value());
 }
 
 TEST(TextTest, AStrayByteIsReplacedAndWhatFollowsItStays) {
