@@ -233,11 +233,13 @@ Result<void> Coordinator::verify_leader(Deadline deadline) {
 }
 
 Result<void> Coordinator::verify_leader_of(GroupId group, Deadline deadline) {
-  if (draining_) return Error{ErrorCode::not_leader, "draining"};
+  // The drain begins only when the node's main fiber has seen the signal.
+  const auto is_stopping = [this] { return draining_ || env_.stop_requested.is_set(); };
+  if (is_stopping()) return Error{ErrorCode::not_leader, "draining"};
   const auto confirmed = raft_.confirm_leadership(group, deadline);
   if (!confirmed) return confirmed.error();
   // The answer is used after a suspension: what was confirmed may be over.
-  if (draining_ || !is_leader_of(group)) {
+  if (is_stopping() || !is_leader_of(group)) {
     return Error{ErrorCode::not_leader, "no longer leader"};
   }
   return {};

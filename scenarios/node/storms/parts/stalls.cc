@@ -1,7 +1,7 @@
 // One fiber stalls at one of its waits, while the rest of its node goes on. That finds code which
 // checks something, waits, and goes on without a second look. A pause cannot, because it stops the
 // fibers that would change what was checked.
-// Tested by tests/scenarios/storm_parts_test.cc and tests/regressions/read_from_a_removed_state.patch.
+// Tested by tests/scenarios/storm_parts_test.cc.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -36,8 +36,8 @@ class Stalls : public DrawnEpisode {
  private:
   using Milliseconds = std::chrono::milliseconds;
 
-  // A place where fibers of one name wait. Its stalls are spaced by time and not by count, so a rare
-  // wait is struck as often as a frequent one.
+  // A place where fibers of one name wait. Its stalls are spaced by time and not by count, so a
+  // rare wait is struck as often as a frequent one.
   struct Wait {
     sim::ChoiceStream* chance = nullptr;  // It is null if the run leaves this wait alone.
     sim::TrueTime rests_until;
@@ -76,8 +76,10 @@ class Stalls : public DrawnEpisode {
     wait.rests_until = now() + span + Milliseconds(pick<int>(*wait.chance, {400, 100, 0}));
     if (span == Duration()) return;
     reached("stalls: a fiber stalled at a wait");
-    world().trace().remark(fmt::format("n{}: the fiber '{}' stalls at {}:{} for {}", node + 1, fiber,
-                                       file, site.line, say(span)));
+    world().trace().remark(fmt::format("n{}: the fiber '{}' stalls at {}:{} for {}", node + 1,
+                                       fiber, file, site.line, say(span)));
+    // An operator that stalls cannot say when its handover has ended.
+    if (fiber == "client in the process") storm_.claim().handed_over(cluster_.id_of(node + 1));
     for (const sim::TrueTime end = now() + span; now() < end && storm_.is_raging();) {
       storm_.nemesis().note_disturbance(node);
       machine.scheduler().sleep_for(Milliseconds(30));
