@@ -167,6 +167,22 @@ TEST(ResumePlanTest, TheBestLogMustContinueTheOthers) {
 }
 
 // The map says that the keys from "m" on have moved from g0 to g1.
+// A recovery that was cut off has copied n3's image to n1, which was rolled back.
+TEST(ResumePlanTest, ANodeWithItsPlaceVouchesForACopyOfItsImage) {
+  for (const auto& [stamp_of_n3, is_continued] : {std::pair(30, true), std::pair(25, false)}) {
+    Reports reports = three_images();
+    reports[0].replicas = reports[2].replicas;
+    reports[1].incarnation = Incarnation(2);
+    reports[2].replicas[0].last_command.stamp = kv::Timestamp(stamp_of_n3);
+    const Survey survey = survey_of(reports);
+    const auto replica_of = [&survey](std::size_t node) -> const Replica& {
+      return survey.reports().at(NodeId(node)).replicas[0];
+    };
+    const auto lacks_entry = [](NodeId, const Request&) -> Result<Reply> { return Reply(); };
+    EXPECT_EQ(*continues(survey, replica_of(1), replica_of(2), lacks_entry), is_continued);
+  }
+}
+
 TEST(ResumePlanTest, AShardMustBeWhereTheMapSays) {
   enum Step { nothing, begun, ended };
   const kv::KeyRange moved{"m", ""};

@@ -104,6 +104,14 @@ TEST_F(StateSnapshotTest, AGroupThatIsRemovedLeavesNothingAndMayComeBack) {
     ASSERT_TRUE(removed.has_value()) << removed.error().message;
     EXPECT_TRUE(store->label(kGroup) == raft::StateLabel{});
     EXPECT_TRUE(store->scan(kGroup, "", "", 10, kMayBeEmpty)->empty());
+    EXPECT_EQ(store->read(kGroup, {.keys = {"key"}}).error().code, kHasNoState);
+    EXPECT_EQ(store->scan(kGroup, "", "", 10).error().code, kHasNoState);
+    EXPECT_EQ(store->scan_with_lost(kGroup, "", "", 10).error().code, kHasNoState);
+    EXPECT_EQ(store->scan_sizes(kGroup, "", "", 10).error().code, kHasNoState);
+    EXPECT_EQ(store->tokens(kGroup, 0, 10).error().code, kHasNoState);
+    const raft::LogIndex applied = store->applied_index(GroupId(2));
+    EXPECT_TRUE(store->scan(GroupId(2), "", "", 10, applied));
+    EXPECT_EQ(store->scan(GroupId(2), "", "", 10, applied.next()).error().code, kHasNoState);
     EXPECT_EQ(*store->staged(kGroup, id_of(sent.label)), 0u);
   });
   // What is left is what a restart finds, and no damage.

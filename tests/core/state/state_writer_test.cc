@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/runtime/task_group.h"
 #include "tests/core/state/state_files.h"
 
 namespace keelson::kv {
@@ -50,6 +51,27 @@ TEST(StateWriterTest, ATransactionIsAllOrNothing) {
     EXPECT_EQ(open.state.keys(), "a ");
     EXPECT_EQ(writer.committed().at(kGroup).label.index, raft::LogIndex(7));
     EXPECT_TRUE(writer.has_garbage());
+  });
+}
+
+TEST(StateWriterTest, NoTransactionBeginsInsideOneThatAStopHasKilled) {
+  OneMachine machine;
+  machine.run([](Env& env) {
+    OpenWriter open(env);
+    Event has_begun(env.scheduler);
+    TaskGroup killed(env.scheduler);
+    killed.spawn("writer", [&] {
+      (void)open.writer.in_transaction([&]() -> Result<void> {
+        has_begun.set();
+        env.scheduler.sleep_for(std::chrono::hours(1));
+        return {};
+      });
+    });
+    ASSERT_TRUE(has_begun.wait(Deadline::never()));
+    killed.stop();
+    const auto next = open.writer.in_transaction([] { return Result<void>(); });
+    ASSERT_FALSE(next);
+    EXPECT_TRUE(next.error().message.ends_with("no longer in use")) << next.error().message;
   });
 }
 
