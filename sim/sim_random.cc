@@ -24,6 +24,13 @@ class StreamRandom : public Random {
   const std::uint64_t zero_;
 };
 
+Bytes nth_identifier(std::uint64_t origin, std::uint64_t nth) {
+  Bytes octets;
+  append_u64(octets, origin);
+  append_u64(octets, hash64(octets, nth));
+  return octets;
+}
+
 }  // namespace
 
 // Multiples of the golden ratio lie far apart from each other, however many there are.
@@ -35,11 +42,12 @@ SimRandomSource::SimRandomSource(Choices& choices, std::string_view machine, std
       incarnation_(incarnation) {}
 
 Bytes SimRandomSource::identifier() {
-  const std::uint64_t machine = hash64(prefix_, incarnation_);
-  Bytes octets;
-  append_u64(octets, machine);
-  append_u64(octets, hash64(octets, ++identifiers_));
-  return octets;
+  return nth_identifier(hash64(prefix_, incarnation_), ++identifiers_);
+}
+
+Bytes SimRandomSource::identifier_for(std::string_view purpose) {
+  const std::string name = prefix_ + "for " + std::string(purpose);
+  return nth_identifier(hash64(name, incarnation_), ++identifiers_by_purpose_[name]);
 }
 
 std::unique_ptr<Random> SimRandomSource::stream(std::string_view purpose) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,6 +25,7 @@ class SimRandomSource : public RandomSource {
                   std::uint64_t incarnation);
   std::unique_ptr<Random> stream(std::string_view purpose) override;
   Bytes identifier() override;
+  Bytes identifier_for(std::string_view purpose) override;
 
  private:
   Choices& choices_;
@@ -31,6 +33,7 @@ class SimRandomSource : public RandomSource {
   const std::uint64_t zero_;  // What the choice 0 stands for, as a share of 2^64.
   const std::uint64_t incarnation_;
   std::uint64_t identifiers_ = 0;
+  std::map<std::string, std::uint64_t> identifiers_by_purpose_;
 };
 
 // Mostly first in, first out: another fiber than the oldest in `per_million` of picks, drawn from

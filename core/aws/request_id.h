@@ -16,7 +16,8 @@ namespace keelson::api {
 
 class RequestIds {
  public:
-  explicit RequestIds(RandomSource& random) : seed_(hash64(random.identifier())) {}
+  RequestIds(RandomSource& random, std::string_view purpose)
+      : seed_(hash64(random.identifier_for(purpose))) {}
 
   // 16 upper-case hex digits, as S3 has them.
   std::string next_short();

@@ -148,7 +148,7 @@ DynamoDbAdapter::DynamoDbAdapter(const Clock& clock, Scheduler& scheduler, Rando
       store_(scheduler, store, random),
       context_{clock, scheduler, store_, options_, cluster_},
       gate_(credentials, clock, store, "dynamodb"),
-      ids_(random) {}
+      ids_(random, "dynamodb/request_id") {}
 
 std::size_t DynamoDbAdapter::body_limit(const HttpRequest&) const {
   return kRequestBytesMax;

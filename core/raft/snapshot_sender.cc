@@ -45,7 +45,7 @@ bool RaftNode::CatchUp::send_snapshot() {
   StateLabel label = (*snapshot)->label();
   if (label.configuration.members.empty()) label.configuration = group_.founders;
   if (label.index.value == 0) return false;  // There is nothing to send.
-  snapshot_ = {.number = hash64(env.random.identifier()) | 1,
+  snapshot_ = {.number = hash64(env.random.identifier_for("raft/snapshots")) | 1,
                .index = label.index,
                .term = label.term};
   env.log.event("raft", fmt::format("{}: sends {} a snapshot at {}/{}", to_string(group_.id),

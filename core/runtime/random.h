@@ -33,6 +33,8 @@ class RandomSource {
   // 16 octets that no node gets twice, restarts included: for names, never for decisions. In a
   // simulation they are no choice, or shrinking all choices to 0 would give two things one name.
   virtual Bytes identifier() = 0;
+  // The same, but in a simulation it leaves the identifiers of all other purposes as they are.
+  virtual Bytes identifier_for(std::string_view /*purpose*/) { return identifier(); }
 };
 
 }  // namespace keelson

@@ -164,7 +164,7 @@ S3Adapter::S3Adapter(const Clock& clock, Scheduler& scheduler, RandomSource& ran
       undenied_operations_(undenied_context_, cors_),
       kv_store_(store),
       sessions_(credentials, clock, random, store),
-      ids_(random) {
+      ids_(random, "s3/request_id") {
   if (credentials != nullptr) {
     const std::string region = options_.follows_client_region ? "" : options_.region;
     callers_.emplace(*credentials, clock, store,

@@ -91,7 +91,7 @@ SqsAdapter::SqsAdapter(const Clock& clock, Scheduler& scheduler, RandomSource& r
       receivers_(context_),
       gate_(credentials, clock, store, "sqs"),
       topics_gate_(credentials, clock, store, "sns"),
-      ids_(random) {
+      ids_(random, "sqs/request_id") {
   kv_store_.set_write_listener(&receivers_);
 }
 

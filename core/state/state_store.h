@@ -105,7 +105,8 @@ struct RememberedToken {
 // A read needs a state that has applied a certain entry, and at least the first. The state of a
 // group can go while a reader waits, and an empty one would say that every key is absent.
 inline constexpr raft::LogIndex kFirstEntry{1};
-// With this, a group without a state has no rows. It is for a recovery, which builds states anew.
+// With this, a group without a state has no rows. It is for a recovery, which builds states anew,
+// and for a hint that may be late.
 inline constexpr raft::LogIndex kMayBeEmpty{0};
 // The error of a read that lacks its entry. Nothing happened, and another node may answer.
 inline constexpr ErrorCode kHasNoState = ErrorCode::not_leader;

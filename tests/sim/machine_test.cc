@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "core/runtime/task_group.h"
 #include "sim/choices.h"
 #include "sim/disk/sim_disk.h"
+#include "sim/sim_random.h"
 #include "sim/world.h"
 
 namespace keelson::sim {
@@ -36,6 +38,29 @@ class MachineTest : public testing::Test {
   Machine& machine_ = world_.add_machine("n1");
   std::vector<std::string> ends_;
 };
+
+// A shrunk run has such choices.
+TEST(IdentifierTest, NoTwoAreEqualAlthoughAllChoicesAreZero) {
+  Choices zeros{ChoicesByStream()};
+  std::set<Bytes> drawn;
+  for (const std::uint32_t machine : {1, 2}) {
+    for (const std::uint64_t start : {1, 2}) {
+      SimRandomSource random(zeros, "n" + std::to_string(machine), machine, start);
+      drawn.insert({random.identifier(), random.identifier(), random.identifier_for("a"),
+                    random.identifier_for("a"), random.identifier_for("b")});
+    }
+  }
+  EXPECT_EQ(drawn.size(), 20u);
+}
+
+TEST(IdentifierTest, ANewPurposeLeavesTheOthersAsTheyAre) {
+  Choices choices{1};
+  SimRandomSource before(choices, "n1", 1, 1);
+  SimRandomSource after(choices, "n1", 1, 1);
+  (void)after.identifier_for("new");
+  EXPECT_EQ(before.identifier(), after.identifier());
+  EXPECT_EQ(before.identifier_for("old"), after.identifier_for("old"));
+}
 
 struct Note {
   std::string& order;

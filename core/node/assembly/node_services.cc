@@ -19,7 +19,7 @@ namespace {
 bool may_have(kv::Coordinator& coordinator, kv::StateStore& state, const Bytes& key) {
   const GroupId group = coordinator.group_of(key);
   if (coordinator.client().is_outside(group)) return true;
-  const auto found = state.read(group, {.keys = {key}});
+  const auto found = state.read(group, {.keys = {key}}, kv::kMayBeEmpty);
   return !found || !found->reply || found->reply->values.at(0).has_value();
 }
 
