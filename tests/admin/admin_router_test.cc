@@ -248,8 +248,8 @@ TEST_F(AdminRouterTest, TheConsolesPageIsNeverStoredAndItsFilesAreConditional) {
   EXPECT_NE(policy.find("frame-ancestors 'none'"), std::string_view::npos);
   EXPECT_EQ(policy.find("unsafe"), std::string_view::npos);
   const api::HttpResponse script = ask("GET", "/admin/assets/app-Bx3kQ9zT.js");
-  EXPECT_EQ(built_in_script.headers.get("Cache-Control"), "public, max-age=31536000, immutable");
-  EXPECT_EQ(built_in_script.headers.get("ETag"), console.find("assets/app-Bx3kQ9zT.js")->etag);
+  EXPECT_EQ(script.headers.get("Cache-Control"), "public, max-age=31536000, immutable");
+  EXPECT_EQ(script.headers.get("ETag"), console.find("assets/app-Bx3kQ9zT.js")->etag);
 }
 
 TEST_F(AdminRouterTest, TheClustersStatusIsWhatTheNodeSees) {

@@ -46,14 +46,15 @@ def test_the_release_of_the_file_decides(programs, tmp_path, release, kept):
     ("storm --with old_versions", "", "old_versions"),
     ("s3_upgrade", "s3_upgrade/story 0 1", "s3_upgrade"),
     ("storm --without old_versions", "", None),
-    ("storm", "storm/part/old_versions 0 0", None),
+    ("storm", "storm/part/keys 0 1\nstorm/part/old_versions 0 0", None),
     ("storm --parts mixed_versions", "", "peer of an old protocol"),
     ("storm", "storm/part/mixed_versions 0 1", "peer of an old protocol"),
     ("mixed_version", "", "peer of an old protocol"),
 ])
 def test_a_file_that_needs_a_retired_part_is_stale(programs, tmp_path, scenario, choices, retired):
     (tmp_path / "old.repro").write_text(
-        f"keelson-repro 1\nscenario: {scenario}\nbuild: keelson 0.12.0 gcc 16.2.0\n\n{choices}\n")
+        f"keelson-repro 1\nscenario: {scenario}\nbuild: keelson 0.12.0 gcc 16.2.0\n"
+        f"fingerprint: liveness/too few voters\n\n{choices}\n")
     for search in [], ["--search", "1s"]:
         said = run(programs / "keelson-gate", "replay", "old.repro", *search, cwd=tmp_path, expect=4 if retired else 0)
         assert (f"STALE: the run does not reach its mark 'the retired {retired} runs'" in said.stdout) == bool(retired)
