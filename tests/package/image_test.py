@@ -109,7 +109,7 @@ class Image(unittest.TestCase):
         os.symlink(keelson, os.path.join(tree, "keelson"))
         in_container = shlex.join(self.command(KEELSON_DATA_DIR="/data/of-readme"))
         with open(os.path.join(tree, "docker"), "w", encoding="ascii") as docker:  # A stand-in that knows one command.
-            docker.write(f'#!/bin/sh\n[ "$*" = "run --publish 4566:4566 keelson" ] && exec {in_container}\n')
+            docker.write(f'#!/bin/sh\n[ "$*" = "run --publish 127.0.0.1:4566:4566 keelson" ] && exec {in_container}\n')
         os.chmod(os.path.join(tree, "docker"), 0o755)
         for number, way in enumerate(ways):
             with self.subTest(way):

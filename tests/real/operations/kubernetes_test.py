@@ -250,12 +250,15 @@ class Kubernetes(RealTest):
         self.follow_the_page(load.clients)
 
     def follow_the_page(self, clients):
-        grow, shrink, back_up, restore = re.findall("```sh\n(.*?)```", read_page(), re.DOTALL)
+        grow, leave, shrink, back_up, verify, restore = re.findall("```sh\n(.*?)```", read_page(), re.DOTALL)
         self.type_commands(grow)
         self.wait_ready(4)
         wait_until("the new pod holds data", lambda: any(
             "n4" in group["voters"] for group in self.growth()["groups"][1:]), PATIENCE_S, 0.5)
-        self.type_commands(shrink + back_up + restore)
+        self.type_in_a_shell(leave)
+        self.type_commands(shrink)
+        self.type_in_a_shell(back_up + verify)
+        self.type_commands(restore)
         for client in clients:
             self.assertEqual(client.missing_at(self.cluster.nodes[2]), [])
         wait_until("every group has three voters again", lambda: all(
@@ -264,13 +267,16 @@ class Kubernetes(RealTest):
     def growth(self):
         return json.loads(run(*self.in_pod(1), "/usr/bin/keelsonctl", "--json", "growth").stdout)
 
+    def type_in_a_shell(self, lines):
+        """Runs lines that use kubectl only for commands in the first pod."""
+        kubectl = f'kubectl() {{ while [ "$1" != -- ]; do shift; done; shift; {shlex.join(self.in_pod(1))} "$@"; }}\n'
+        run("bash", "-ec", kubectl + lines, cwd=self.children.folder, timeout=2 * PATIENCE_S)
+
     def type_commands(self, lines):
         """Does what kubectl and Kubernetes would do for each line."""
-        for line in lines.replace(" &&\n", "\n").splitlines():
-            program, verb, *words = shlex.split(line)
-            if program == "mv":
-                run(program, verb, *words, cwd=self.children.folder)
-            elif verb == "exec":
+        for line in lines.splitlines():
+            _, verb, *words = shlex.split(line)
+            if verb == "exec":
                 self.run_in_pod(self.in_pod(int(words[0][-1])), words[2:])
             elif verb == "scale":
                 self.scale(int(words[-1]))
@@ -293,16 +299,16 @@ class Kubernetes(RealTest):
                 self.assertRegex(line, "restore.yaml|keelson-restore")
 
     def run_in_pod(self, prefix, words):
-        """Honours a last `< FILE` or `> FILE`, through a pipe as kubectl does."""
-        direction, file = (words[-2], os.path.join(self.children.folder, words[-1]))
-        command = shlex.join([*prefix, *(words[:-2] if direction in "<>" else words)])
-        piped = {"<": f"cat {file} | {command}", ">": f"{command} | cat > {file}"}.get(direction, command)
+        """Honours a last `< FILE`, through a pipe as kubectl does."""
+        piped = shlex.join([*prefix, *words])
+        if words[-2] == "<":
+            piped = f"cat {os.path.join(self.children.folder, words[-1])} | {shlex.join([*prefix, *words[:-2]])}"
         subprocess.run(["bash", "-o", "pipefail", "-c", piped], check=True, timeout=PATIENCE_S)
 
     def scale(self, replicas):
         before, self.nodes["replicas"] = self.nodes["replicas"], replicas
         if 0 < replicas < before:
-            wait_until("the pod has left", lambda: len(self.growth()["machines"]) == replicas, PATIENCE_S, 0.5)
+            self.assertEqual(len(self.growth()["machines"]), replicas, "the page removes a pod that has not left")
         for node in self.cluster.nodes[replicas:before]:
             node.process.kill()
             node.process.wait()

@@ -134,7 +134,13 @@ class Runbooks(RealTest):
 
     def test_2_replace_node(self):
         self.begin()
-        self.follow(self.steps_of("replace-node", "Replace a lost disk"))
+        steps = self.steps_of("replace-node", "Replace a lost disk")
+        self.follow([("", ["n2"], "systemctl stop keelson")])
+        with self.assertRaisesRegex(AssertionError, "keelsonctl backup"):
+            self.follow(steps)
+        self.follow([("", ["n3"], "test -e /var/lib/keelson/IDENTITY"), ("", ["n2", "n3"], "systemctl start keelson"),
+                     ("", ["n1"], "keelsonctl overview --wait")])
+        self.follow(steps)
         self.expect_all_kept("n3")
         self.machines.pop("n3").destroy()
         self.add_copy_of_n1("n6")
