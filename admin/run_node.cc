@@ -26,9 +26,11 @@ admin::AdminSettings admin_settings(const Node& node) {
   const NodeConfig& config = node.config();
   const bool is_loopback = is_on_loopback(config.admin_listen) &&
                            (!shares_console(config) || is_on_loopback(config.shared_listen));
+  const auto lacks_keys = [&node] { return node.key_requirement().use() == raft::KeyUse::lacks; };
   return {.access = {.is_loopback = is_loopback,
                      .tokens = &node.admin_tokens(),
-                     .pages = *api::TrustedPages::parse(config.allowed_origins)},
+                     .pages = *api::TrustedPages::parse(config.allowed_origins),
+                     .lacks_keys = lacks_keys},
           .insecure_cookies = config.admin_insecure_cookies,
           .s3 = node.s3(),
           .region = node.s3().region,

@@ -73,6 +73,11 @@ Result<Caller, api::HttpResponse> Authenticator::admit_without_secret(
   const auto forbidden = [](std::string_view why) {
     return api::json_error(403, "forbidden", why);
   };
+  if (access_.lacks_keys()) {
+    return forbidden(
+        "the cluster requires access keys, and this node has none: start it with --credentials and "
+        "--admin-token-file. To switch keys off, start every node with --allow-unsigned");
+  }
   if (access_.is_loopback && came_through_proxy(request)) {
     return forbidden(
         "a request through a proxy must authenticate: start the node with --admin-token-file or "

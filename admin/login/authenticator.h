@@ -6,12 +6,14 @@
 //   nothing                       full, if there are neither a token nor operators. On loopback the
 //                                 request must then name the machine itself as its Host: a page in
 //                                 an operator's browser speaks for another (DNS rebinding). It must
-//                                 not have come through a proxy, or from a page of another origin
+//                                 not have come through a proxy, or from a page of another origin.
+//                                 A node that has lost its access keys admits nobody in this way
 //
 // What a node forwards for somebody goes with a proof, "Bearer TOKEN" or "Session TOKEN", which the
 // other node checks by itself.
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include "admin/login/sessions.h"
@@ -27,6 +29,8 @@ struct OperatorAccess {
   // Further tokens, which may change at any time. Null: none. They outlive the listener.
   const std::vector<Bytes>* tokens = nullptr;
   api::TrustedPages pages = {};  // Their hosts are the names under which a browser may come.
+  // True while the node refuses all clients, because its cluster requires keys and it has none.
+  std::function<bool()> lacks_keys = [] { return false; };
 };
 
 class Authenticator {

@@ -68,6 +68,10 @@ class Image(unittest.TestCase):
         self.assertLess(sum(os.path.getsize(path) for path in paths), UNPACKED_BYTES_MAX)
         self.assertEqual(sorted(os.listdir(f"{self.root}/usr/bin")), ["keelson", "keelsonctl"])
 
+    def test_it_does_not_serve_everybody_by_default(self):
+        self.assertEqual(self.start().wait(30), 2)
+        self.assertIn("KEELSON_ALLOW_UNSIGNED=true", self.children.log_of("image"))
+
     def test_three_services_answer_at_one_address(self):
         host = own_loopback_host()
         names = ["LISTEN", "S3_LISTEN", "DYNAMODB_LISTEN", "SQS_LISTEN", "ADMIN_LISTEN", "RAFT_LISTEN"]
@@ -107,9 +111,10 @@ class Image(unittest.TestCase):
         keelson = os.path.join(self.build, "bin", "keelson")
         tree = make_tree(self.children.folder, keelson)
         os.symlink(keelson, os.path.join(tree, "keelson"))
-        in_container = shlex.join(self.command(KEELSON_DATA_DIR="/data/of-readme"))
+        in_container = shlex.join(self.command(KEELSON_DATA_DIR="/data/of-readme", KEELSON_ALLOW_UNSIGNED="true"))
+        words = "run --publish 127.0.0.1:4566:4566 --env KEELSON_ALLOW_UNSIGNED=true keelson"
         with open(os.path.join(tree, "docker"), "w", encoding="ascii") as docker:  # A stand-in that knows one command.
-            docker.write(f'#!/bin/sh\n[ "$*" = "run --publish 127.0.0.1:4566:4566 keelson" ] && exec {in_container}\n')
+            docker.write(f'#!/bin/sh\n[ "$*" = "{words}" ] && exec {in_container}\n')
         os.chmod(os.path.join(tree, "docker"), 0o755)
         for number, way in enumerate(ways):
             with self.subTest(way):

@@ -13,6 +13,7 @@ ELECTION_MS = 1000  # Stalls of half a second are common where many tests share 
 HEARTBEAT_MS = 100
 DRAIN_GRACE_MS = 800
 DRAIN_TIMEOUT_MS = 5000
+ADMIN_TOKEN = "the-token-of-a-cluster-with-credentials"
 
 
 def leader_path(listener):
@@ -28,6 +29,7 @@ class Node:
         self.prefix = list(prefix)  # What the command line begins with: entering a namespace.
         self.peers = None           # The nodes that --peers names; None: all of the cluster's.
         self.tls = None             # The ssl context for requests, if the node speaks HTTPS.
+        self.token_file = None      # The file of ADMIN_TOKEN, if the cluster has given it to this node.
         self.bootstraps = True
         self.process = None
 
@@ -42,7 +44,13 @@ class Node:
         return len({self.addresses[listener] for listener in LISTENERS}) == 1
 
     def request(self, listener, method, path, **options):
+        if listener == "admin" and self.token_file:
+            options["headers"] = {"Authorization": f"Bearer {ADMIN_TOKEN}", **(options.get("headers") or {})}
         return request(self.addresses[listener], method, path, node=self.name, tls=self.tls, **options)
+
+    def token_flags(self):
+        """Returns the flags with which keelsonctl is admitted."""
+        return ["--token-file", self.token_file] if self.token_file else []
 
     def probe_leader(self, listener="s3", timeout=2.0):
         return self.request(listener, "GET", leader_path(listener), timeout=timeout)
@@ -65,6 +73,7 @@ class Cluster:
         self.name = name
         self.cluster_id = cluster_id
         self.is_sealed = is_sealed  # Whether nodes share a secret, and seal what they send each other.
+        self.needs_token = False    # It stays true once a node has had credentials and no token or operators.
         # Shorter than by default, so that tests are; empty: the defaults.
         self.timing = ["--election-timeout-ms", str(ELECTION_MS), "--heartbeat-ms", str(HEARTBEAT_MS),
                        "--drain-grace-ms", str(DRAIN_GRACE_MS), "--drain-timeout-ms", str(DRAIN_TIMEOUT_MS)]
@@ -88,12 +97,17 @@ class Cluster:
     def start_node(self, node, log_name=None):
         """Always with the same command line: --bootstrap founds no second cluster."""
         peers = ",".join(f"{each.name}={each.addresses['raft']}" for each in node.peers or self.nodes)
+        has_credentials = "--credentials" in self.arguments
+        if has_credentials and not {"--admin-token-file", "--admin-credentials"} & set(self.arguments):
+            self.needs_token = True
+        node.token_file = self.children.write("admin-token-of-" + node.name, ADMIN_TOKEN) if self.needs_token else None
         command = [
             self.binary, "serve", "--node-id", node.name, "--cluster-id", self.cluster_id,
             *(["--bootstrap"] if node.bootstraps else []),
             "--data-dir", self.data_directory(node),
             "--peers", peers, "--raft-listen", node.addresses["raft"],
             *(["--peer-secret-file", self.secret_file()] if self.is_sealed else []), *self.timing,
+            *(["--admin-token-file", node.token_file] if node.token_file else []),
         ]
         for listener in LISTENERS:
             own = f"{node.host()}:0" if node.shares_address() else node.addresses[listener]
@@ -143,7 +157,7 @@ class Cluster:
 def keelsonctl(binary, node, *arguments, expect=0):
     """Runs the keelsonctl that lies beside `binary` against a node."""
     return run(os.path.join(os.path.dirname(binary), "keelsonctl"), "--admin", f"http://{node.addresses['admin']}",
-               *arguments, expect=expect)
+               *node.token_flags(), *arguments, expect=expect)
 
 
 def peer_tls(folder):

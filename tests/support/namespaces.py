@@ -19,6 +19,8 @@ from tests.support.commands import run
 from tests.support.processes import find_program, skip, wait_until
 
 INSIDE = "KEELSON_TEST_IN_NAMESPACE"
+# The nodes of a fabric listen off loopback, so they need these flags if they have no credentials and no token.
+OPEN_TO_ALL = ("--allow-unsigned", "--admin-open-off-loopback")
 RAFT_PORT = 7000  # In namespaces of our own every port is free.
 CLIENT_PORTS = {name: 9000 + i for i, name in enumerate(LISTENERS)}
 

@@ -184,8 +184,11 @@ class Signed(unittest.TestCase):
         with open(credentials, "w", encoding="utf-8") as file:
             file.write('[[credential]]\naccess_key = "AKIDBENCH"\n'
                        'secret_key = "secret/of+the=bench"\n')
+        token = os.path.join(folder, "token")
+        with open(token, "w", encoding="utf-8") as file:
+            file.write("a token of sixteen bytes")
         raft, s3 = ("127.0.0.1:%d" % port for port in free_ports("127.0.0.1", 2))
-        server = Server(KEELSON, "serve", "--node-id", "n1", "--data-dir", folder + "/n1",
+        server = Server(KEELSON, "serve", "--node-id", "n1", "--data-dir", folder + "/n1", "--admin-token-file", token,
                         "--cluster-id", "bench", "--peers", "n1=" + raft, "--bootstrap",
                         "--s3-listen", s3, "--dynamodb-listen", "127.0.0.1:0", "--sqs-listen",
                         "127.0.0.1:0", "--admin-listen", "127.0.0.1:0", "--credentials", credentials,

@@ -151,7 +151,8 @@ void add_admin_flags(cli::Command& app, AdminOptions& options) {
   add_file(app, "--admin-token-file", options.token_file,
            "File with the token that operators must send to the admin API");
   app.add_switch("--admin-open-off-loopback", options.open_off_loopback,
-                 "Allow the admin API without authentication on addresses other than loopback");
+                 "Allow the admin API without authentication on addresses other than loopback, on "
+                 "a node without --credentials");
   add_file(app, kCredentials, options.credentials_file,
            "TOML file of the operators who may log in to the console, with their roles");
   add_file(app, "--admin-session-key-file", options.session_key_file,
@@ -173,6 +174,21 @@ void add_admin_flags(cli::Command& app, AdminOptions& options) {
 }
 
 namespace {
+
+// The admin API gives out all data and all users' keys. Loopback does not protect it: every user of
+// the machine gets there, and so does every client of a proxy on it.
+Result<void> check_is_closed(const AdminOptions& options, const NodeConfig& config) {
+  if (options.open_off_loopback) {
+    return wrong_flag("--admin-open-off-loopback",
+                      "contradicts --credentials, because the admin API gives out all data: remove "
+                      "it, and give --admin-token-file");
+  }
+  if (!config.admin_token.empty() || !config.admin_keys.operators.empty()) return {};
+  return wrong_flag("--credentials",
+                    "the admin API would give all data to every user of this machine: give all "
+                    "nodes the same --admin-token-file (openssl rand -hex 32), or "
+                    "--admin-credentials");
+}
 
 // Whoever reaches the admin API may change the cluster, so it is on loopback, or asks who it is.
 // The error says why it must not be at `address`; `encrypt` says how to protect what is sent there.
@@ -204,6 +220,7 @@ Result<void> read_admin_options(const AdminOptions& options, NodeConfig& config)
   TRY(config.admin_keys.tls, read_tls(options.tls_cert, options.tls_key));
   config.admin_insecure_cookies = options.insecure_cookies;
   if (options.token_file.is_given()) TRY(read_token(options, config));
+  if (!config.credentials.empty()) TRY(check_is_closed(options, config));
   TRY(check_reach("--admin-listen", config.admin_listen, !config.admin_keys.tls.empty(),
                   "give --admin-tls-cert", options, config));
   if (config.shared_listen.empty()) return {};

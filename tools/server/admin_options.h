@@ -33,7 +33,8 @@ Result<raft::TlsMaterial> read_tls(const FileFlag& cert, const FileFlag& key);
 void add_admin_flags(cli::Command& app, AdminOptions& options);
 
 // Reads the files, and refuses what would let in more people than was meant. REQUIRES:
-// config.admin_listen is set. Errors: invalid_argument, naming the flag that would help.
+// config has its listeners and credentials. Errors: invalid_argument, naming the flag that would
+// help.
 Result<void> read_admin_options(const AdminOptions& options, NodeConfig& config);
 
 }  // namespace keelson::server

@@ -2,6 +2,7 @@
 #include "tools/server/launch.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -10,7 +11,6 @@
 #include <utility>
 
 #include "core/node/secret_watch.h"
-#include "core/runtime/address.h"
 #include "core/transport/certificate_end.h"
 #include "net/descriptor.h"
 
@@ -65,6 +65,7 @@ Result<Bytes> describe_launch(const ServeOptions& options, std::size_t connectio
   Bytes launch;
   append_text(launch, std::to_string(connections_max));
   append_text(launch, options.admin.session_key);  // Which the environment may have brought.
+  append_text(launch, options.private_peer_secret);
   ServeOptions read;
   cli::Program app("keelson serve", "");
   TRY(const auto files, parse_flags(options.arguments, app, read));
@@ -93,6 +94,7 @@ Result<NodeConfig> config_of_launch(BytesView launch) {
   };
   const std::size_t connections_max = std::strtoull(next().c_str(), nullptr, 10);
   const std::string session_key = next();
+  const Bytes private_peer_secret = next();
   std::deque<MemoryFile> contents;
   for (std::size_t left = std::strtoull(next().c_str(), nullptr, 10); left > 0; --left) {
     contents.emplace_back(next());
@@ -101,6 +103,7 @@ Result<NodeConfig> config_of_launch(BytesView launch) {
   cli::Program app("keelson serve", "");
   TRY(const auto files, parse_flags({texts.begin(), texts.end()}, app, options));
   options.admin.session_key = session_key;
+  options.private_peer_secret = private_peer_secret;
   for (std::size_t i = 0; i < std::min(files.size(), contents.size()); ++i) {
     app.replace_value(files[i].flag, contents[i].path());
   }
@@ -124,17 +127,11 @@ void warn_of_invalid_certificates(const NodeConfig& config, std::int64_t wall_ms
 }
 
 void warn_of_open_listeners(const NodeConfig& config, EventLog& log) {
-  if (!config.credentials.empty()) return;
-  std::string open;
-  for (const Address& address :
-       {config.shared_listen, config.s3_listen, config.dynamodb_listen, config.sqs_listen}) {
-    const auto parts = split_address(address);
-    if (parts && !is_loopback(*parts)) open += (open.empty() ? "" : ", ") + address;
-  }
+  const std::vector<Address> open = open_client_addresses(config);
   if (open.empty()) return;
   log.event("node", fmt::format("warning: without --credentials, anyone who reaches {} may read "
                                 "and change all data",
-                                open));
+                                fmt::join(open, ", ")));
 }
 
 bool renew(Node& node, EventLog& log, const Result<NodeConfig>& renewed) {

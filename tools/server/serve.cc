@@ -14,12 +14,15 @@
 #include <cstdio>
 #include <cstdlib>
 #include <deque>
+#include <filesystem>
 #include <string_view>
 #include <system_error>
 
 #include "core/base/check.h"
+#include "core/node/key_requirement.h"
 #include "core/node/siblings.h"
 #include "core/storage/sqlite_vfs.h"
+#include "net/os_random.h"
 #include "tools/common/build_id.h"
 #include "tools/server/launch.h"
 #include "tools/server/real_nodes.h"
@@ -49,6 +52,24 @@ void log_warnings(const ServeOptions& options, const NodeConfig& config, Env& en
   for (const std::string& warning : options.warnings) env.log.event("node", warning);
   warn_of_invalid_certificates(config, env.clock.wall_ms(), env.log);
   warn_of_open_listeners(config, env.log);
+  if (!config.peer_secret.empty() && config.peer_secret == options.private_peer_secret) {
+    env.log.event("node",
+                  "admits no other machine, because access keys are required, and neither "
+                  "--peer-secret-file nor --peer-cert is given");
+  }
+}
+
+// A node that has lost its --credentials still has data to guard.
+ServeOptions with_private_peer_secret(ServeOptions options) {
+  std::error_code ignored;  // The node reports a directory that it cannot read.
+  const bool has_required_keys =
+      !options.config.allows_unsigned &&
+      std::filesystem::exists(options.data_dir + "/" + key_requirement_file().path, ignored);
+  if (!options.credentials_file.is_given() && !has_required_keys) return options;
+  OsRandom random;
+  options.private_peer_secret = random.identifier();
+  options.private_peer_secret += random.identifier();
+  return options;
 }
 
 void announce(const Node& node, EventLog& log, LogFormat log_format) {
@@ -151,7 +172,8 @@ int send_datagram(std::string_view name, std::string_view text) {
 
 }  // namespace
 
-Result<void> serve(const ServeOptions& options) {
+Result<void> serve(const ServeOptions& given) {
+  const ServeOptions options = with_private_peer_secret(given);
   TRY(NodeConfig config, to_config(options));
   TRY(check_is_mounted(options.data_dir));
   TRY(check_is_not_read_only("data-dir", options.data_dir));

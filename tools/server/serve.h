@@ -7,7 +7,7 @@
 namespace keelson::server {
 
 // Runs until SIGTERM or SIGINT, then drains. A second signal ends the process at once.
-Result<void> serve(const ServeOptions& options);
+Result<void> serve(const ServeOptions& given);
 
 // These let the server work with a service manager such as systemd.
 

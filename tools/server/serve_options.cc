@@ -100,6 +100,29 @@ Result<void> read_peer_files(const ServeOptions& options, NodeConfig& config) {
   return {};
 }
 
+// A peer gets every row, and every user of the machine can reach a port on loopback.
+Result<void> close_peer_port(const ServeOptions& options, NodeConfig& config) {
+  if (!config.peer_secret.empty() || !config.peer_tls.empty()) return {};
+  config.peer_secret = options.private_peer_secret;
+  const bool is_alone = config.peers.size() == 1 && config.join.empty();
+  if (config.credentials.empty() || (is_alone && !config.peer_secret.empty())) return {};
+  return wrong("--credentials",
+               "any user who reaches the peers' port could read all data: give all nodes the "
+               "same --peer-secret-file (openssl rand -hex 32), or --peer-cert, --peer-key and "
+               "--peer-ca");
+}
+
+Result<void> check_unsigned_reach(const NodeConfig& config) {
+  const std::vector<Address> open = open_client_addresses(config);
+  if (open.empty() || config.allows_unsigned) return {};
+  return wrong("--credentials",
+               fmt::format("is missing, so anyone who reaches {} could read and change all data: "
+                           "give it, or listen on loopback. To serve everybody, even if the "
+                           "cluster has required access keys, give --allow-unsigned "
+                           "(KEELSON_ALLOW_UNSIGNED=true)",
+                           open.front()));
+}
+
 // Declares a duration that is written as a whole number of `Unit`.
 template <typename Unit>
 void add_span(cli::Command& app, const std::string& declaration, Duration& field,
@@ -188,9 +211,11 @@ void add_client_flags(cli::Command& app, ServeOptions& options) {
   using std::chrono::seconds;
   NodeConfig& config = options.config;
   add_file(app, "--credentials", options.credentials_file,
-           "TOML file of access keys; without it, requests need no signature");
+           "TOML file of access keys; without it, requests need no signature. It needs an admin "
+           "token or operators, and in a cluster a peer secret or certificates");
   app.add_switch("--allow-unsigned", config.allows_unsigned,
-                 "Serve without --credentials, even if the cluster has required access keys");
+                 "Serve without --credentials on addresses other than loopback, and even if the "
+                 "cluster has required access keys");
   add_browser_flags(app, options.browsers);
   app.add("--region REGION", config.region,
           "Region that ARNs and S3's signatures name; \"any\" follows each client");
@@ -352,8 +377,21 @@ Result<NodeConfig> to_config(const ServeOptions& options) {
   apply_browser_options(options.browsers, config);
   TRY(config.tls, read_tls(options.tls_cert, options.tls_key));
   TRY(read_admin_options(options.admin, config));
+  TRY(close_peer_port(options, config));
   TRY(validate(config));
+  TRY(check_unsigned_reach(config));
   return config;
+}
+
+std::vector<Address> open_client_addresses(const NodeConfig& config) {
+  if (!config.credentials.empty()) return {};
+  std::vector<Address> open;
+  for (const Address& address :
+       {config.shared_listen, config.s3_listen, config.dynamodb_listen, config.sqs_listen}) {
+    const auto parts = split_address(address);
+    if (parts && !is_loopback(*parts)) open.push_back(address);
+  }
+  return open;
 }
 
 void add_browser_flags(cli::Command& app, BrowserOptions& options) {

@@ -42,6 +42,9 @@ struct ServeOptions {
   std::string peers;
   std::string advertise;
   FileFlag peer_secret_file;
+  // A secret that no other machine has. A node that guards its data uses it if it was given neither
+  // a peer secret nor a certificate, so that only its own cores can connect. Other nodes have none.
+  Bytes private_peer_secret;
   FileFlag peer_cert;
   FileFlag peer_key;
   FileFlag peer_ca;
@@ -59,6 +62,9 @@ void add_serve_flags(cli::Command& app, ServeOptions& options);
 
 // Errors: invalid_argument, not_found (a file that a flag names); the message names the flag.
 Result<NodeConfig> to_config(const ServeOptions& options);
+
+// Returns the addresses at which other machines can use the node without an access key.
+std::vector<Address> open_client_addresses(const NodeConfig& config);
 
 // "auto", "io_uring" or "threads".
 Result<DiskIo> parse_disk_io(const std::string& text);

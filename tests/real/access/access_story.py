@@ -59,7 +59,8 @@ class AccessStory(RealTest):
         return f"{'https' if self.authorities else 'http'}://{node.addresses[listener]}"
 
     def admin_flags(self):
-        return ["--admin", self.url(self.next_node(), "admin")]
+        node = self.next_node()
+        return ["--admin", self.url(node, "admin"), *node.token_flags()]
 
     def next_node(self):
         type(self).turn += 1

@@ -34,7 +34,8 @@ class HttpsTest(AccessStory):
         self.root = self.client()
 
     def admin_flags(self):
-        return ["--admin", self.url(self.cluster.nodes[0], "admin"), "--ca-file", self.authorities]
+        node = self.cluster.nodes[0]
+        return ["--admin", self.url(node, "admin"), "--ca-file", self.authorities, *node.token_flags()]
 
     def make_bucket(self, name, **settings):
         """Makes a bucket that refuses plain HTTP."""

@@ -8,7 +8,7 @@ import pytest
 
 from tests.support.browser import Browser
 from tests.support.clients import CREDENTIALS, boto
-from tests.support.cluster import Cluster, loopback_nodes
+from tests.support.cluster import ADMIN_TOKEN, Cluster, loopback_nodes
 from tests.support.http_client import Connection
 from tests.support.processes import Children, wait_until
 
@@ -31,6 +31,7 @@ def keys(children):
 
 def found(children, programs, *flags):
     cluster = Cluster(children, str(programs / "keelson"), arguments=flags)
+    cluster.needs_token = True  # All nodes have it before the first gets its keys.
     cluster.start()
     s3 = boto("s3", cluster.wait_settled().addresses["s3"], region="us-east-1")
     s3.create_bucket(Bucket="data")
@@ -86,6 +87,10 @@ def test_the_console_marks_a_node_that_refuses_its_clients(children, programs, k
     restart(cluster, cluster.nodes[2])
     with Browser() as browser:
         browser.visit(f"http://{cluster.nodes[0].addresses['admin']}/admin")
+        browser.wait_for("it asks for the token", "return document.querySelector('[name=token]') !== null")
+        browser.click("summary")
+        browser.type("[name=token]", ADMIN_TOKEN)
+        browser.click("details button")
         browser.wait_for("only the third card is marked", """return [...document.querySelectorAll('#nodes article')]
             .map((card) => card.textContent.includes('Refuses all clients')).join() === 'false,false,true'""")
 
@@ -110,6 +115,7 @@ def test_a_restore_names_the_keys_and_keeps_their_requirement(children, programs
     new.wait_served(node)
     if has_keys:
         expect_refusals(node)
+        assert node.request("admin", "GET", "/admin/api/v1/cluster/backup").status == 403
         restart(new, node, "--allow-unsigned")
     assert unsigned_status(node) == 200
 
@@ -162,7 +168,7 @@ def test_a_node_without_keys_warns_of_a_public_address(children, programs, keys)
     cluster = Cluster(children, str(programs / "keelson"))
     # Without its peers the node never opens that listener.
     public = ["--listen", "0.0.0.0:0"]
-    for name, flags in (("public", public), ("local", []), ("signed", public + keys)):
+    for name, flags in (("public", [*public, "--allow-unsigned"]), ("local", []), ("signed", public + keys)):
         cluster.arguments = flags
         cluster.start_node(cluster.nodes[0], name)
         wait_until("the node has started", lambda: "no session with" in children.log_of(name), PATIENCE_S)

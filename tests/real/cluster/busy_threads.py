@@ -108,7 +108,7 @@ class BusyCluster:
 
     def ctl(self, *words):
         command = [self.cluster.binary.with_name("keelsonctl"), "--admin", f"https://{self.node(0).addresses['admin']}",
-                   "--ca-file", self.certificate, *words]
+                   "--ca-file", self.certificate, *self.node(0).token_flags(), *words]
         wait_until(f"{words} succeeds", lambda: run(*command, expect=None).returncode == 0, PATIENCE_S, pause=0.5)
 
     def admin_page(self, name):

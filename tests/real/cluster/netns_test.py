@@ -10,7 +10,7 @@ import signal
 import time
 
 from tests.support.cluster import Cluster
-from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
+from tests.support.namespaces import OPEN_TO_ALL, Fabric, reenter_in_namespace, require_kernel_support
 from tests.support.objects import Write, missing_or_changed
 from tests.support.probing import Prober, judge
 from tests.support.processes import RealTest, main, require_programs, wait_until
@@ -30,7 +30,7 @@ class CutOffLeader(RealTest):
         cls.fabric = Fabric(cls.children, 3)
         # The namespaces are nobody's but this test's.
         cls.cluster = Cluster(cls.children, cls.binary, cls.fabric.nodes,
-                              arguments=("--admin-open-off-loopback",))
+                              arguments=OPEN_TO_ALL)
         cls.cluster.start()
         cls.cluster.wait_settled()
         cls.cluster.create_bucket(BUCKET)

@@ -12,7 +12,7 @@ import sys
 import time
 
 from tests.support.cluster import Cluster
-from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
+from tests.support.namespaces import OPEN_TO_ALL, Fabric, reenter_in_namespace, require_kernel_support
 from tests.support.probing import Prober, judge
 from tests.support.processes import Children, require_programs, wait_until
 
@@ -66,7 +66,7 @@ def measure(cluster, disturb):
 
 def run(children, binary, rounds):
     fabric = Fabric(children, 3)
-    cluster = Cluster(children, binary, fabric.nodes, arguments=("--admin-open-off-loopback",))
+    cluster = Cluster(children, binary, fabric.nodes, arguments=OPEN_TO_ALL)
     cluster.timing = []
     cluster.start()
     by = Disturbances(cluster, fabric)

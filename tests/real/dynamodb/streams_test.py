@@ -163,7 +163,7 @@ class Streams(RealTest):
 
         self.disturb(cluster)
         before_backup = list(self.acknowledged)
-        self.ctl("--admin", f"http://{cluster.nodes[0].addresses['admin']}", "backup", "--out", backup)
+        cluster.ctl("backup", "--out", backup)
         self.stopping.set()
         for writer in writers:
             writer.result()

@@ -180,7 +180,7 @@ class Machine:
         for key, value in values.items():
             text, found = re.subn(f'^#{key} = .*$', f'{key} = "{value}"', text, flags=re.MULTILINE)
             assert found == 1, key
-        text += TIMING + more
+        text += TIMING + "allow-unsigned = true\n" + more
         folder = os.path.join(self.folder, "etc", "keelson")
         for name, content in (("keelson.toml", text), ("secret", "a secret of sixteen octets and more\n")):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as file:

@@ -37,7 +37,7 @@ class Reboot(RealTest):
                  **{f"--{listener}-listen": node.addresses[listener] for listener in LISTENERS},
                  **dict(argument.split("=", 1) for argument in arguments)}
         node.process = self.children.start(name, [
-            *prefix, self.binary, "serve", "--bootstrap", "--peer-plaintext-off-loopback",
+            *prefix, self.binary, "serve", "--bootstrap", "--peer-plaintext-off-loopback", "--allow-unsigned",
             *(f"{flag}={value}" for flag, value in flags.items())])
         return node
 

@@ -7,14 +7,14 @@
 import time
 
 from tests.real.server.recordings import Puts, Recordings
-from tests.support.namespaces import Fabric, reenter_in_namespace, require_kernel_support
+from tests.support.namespaces import OPEN_TO_ALL, Fabric, reenter_in_namespace, require_kernel_support
 from tests.support.processes import main, require_programs, wait_until
 
 
 class CutRecorder(Recordings):
     def test_a_cut_and_a_kill_run_again(self):
         fabric = Fabric(self.children, 3)
-        cluster = self.recorded_cluster("cut", 256 << 20, "--admin-open-off-loopback", nodes=fabric.nodes)
+        cluster = self.recorded_cluster("cut", 256 << 20, *OPEN_TO_ALL, nodes=fabric.nodes)
         cluster.start()
         cluster.create_bucket("kept")
         bench = self.start_load(cluster, 6)

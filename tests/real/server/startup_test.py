@@ -160,7 +160,8 @@ class Startup(RealTest):
         keys = self.children.write("keys.toml", '[[credential]]\naccess_key = "old"\nsecret_key = "s"\n')
         text = (f'node-id = "n1"\r\ncluster-id = "typed"\r\nbootstrap = true\r\ngroups = 2\r\n'
                 f'peers = "n1={node.addresses["raft"]}"\r\ns3-listen = "127.0.0.1:1"\r\n')
-        serving = ["--data-dir=" + data, "--credentials=" + keys, *listeners]
+        token = self.children.write("typed-token", "a token of sixteen bytes")
+        serving = ["--data-dir=" + data, "--credentials=" + keys, "--admin-token-file=" + token, *listeners]
         for number, encoding in enumerate(("utf-8-sig", "utf-8")):
             process = self.serve(f"typed{number}", text.encode(encoding), *serving)
             wait_until("it serves where the flag says", lambda: request(

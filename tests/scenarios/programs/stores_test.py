@@ -56,9 +56,11 @@ name = "n1"
 root = "{root}"
 program = "/{folder}/keelson"
 arguments = ["serve", "--node-id=n1", "--cluster-id=c", "--data-dir=/srv/keelson", "--bootstrap",
-             "--peers=n1=10.0.0.1:7000", "--peer-plaintext-off-loopback", "--s3-listen=10.0.0.1:9000",
-             "--credentials=/srv/keys"]
-files = {{ "/srv/keys" = "[[credential]]\\naccess_key = 'a'\\nsecret_key = 'b'\\n" }}
+             "--peers=n1=10.0.0.1:7000", "--s3-listen=10.0.0.1:9000",
+             "--credentials=/srv/keys", "--admin-token-file=/srv/token"]
+[machine.files]
+"/srv/keys" = "[[credential]]\\naccess_key = 'a'\\nsecret_key = 'b'\\n"
+"/srv/token" = "a token of sixteen bytes"
 [[client]]
 name = "c"
 to = "n1:9000"

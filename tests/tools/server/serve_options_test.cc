@@ -10,9 +10,10 @@
 namespace keelson::server {
 namespace {
 
-Result<NodeConfig> config_of(std::vector<std::string> flags) {
+Result<NodeConfig> config_of(std::vector<std::string> flags, const Bytes& private_secret = {}) {
   flags.insert(flags.end(), {"--node-id=n2", "--cluster-id=c", "--data-dir=d", "--bootstrap"});
   ServeOptions options;
+  options.private_peer_secret = private_secret;
   cli::Program program("keelson serve", "");
   add_serve_flags(program, options);
   EXPECT_TRUE(program.parse_quietly(flags));
@@ -45,6 +46,52 @@ TEST(ServeOptionsTest, ANodeBootstrapsOnlyAsOneOfItsPeersAndWithoutJoin) {
       {{"--join=10.0.0.1:1", advertise}, "join: 10.0.0.1:1 is not on loopback"}};
   for (const auto& [flags, expected] : table) {
     EXPECT_THAT(part_in_cluster(flags), testing::StartsWith(expected));
+  }
+}
+
+TEST(ServeOptionsTest, NoDoorIsOpenUnlessAFlagOpensANodeWithoutCredentials) {
+  const TemporaryDirectory folder;
+  const auto file = [&folder](const std::string& flag, const std::string& text) {
+    std::ofstream(folder / flag) << text;
+    return fmt::format("--{}={}", flag, folder / flag);
+  };
+  const std::string key = "\naccess_key = 'a'\nsecret_key = 'b'\n";
+  const std::string keys = file("credentials", "[[credential]]" + key);
+  const std::string operators = file("admin-credentials", "[[operator]]" + key + "role = 'full'");
+  const std::string sessions = "--admin-session-key=" + std::string(128, 'a');
+  const std::string token = file("admin-token-file", std::string(16, 't'));
+  const std::string shared(16, 's');
+  const std::string secret = file("peer-secret-file", shared);
+  const std::string own(16, 'o');
+  const std::string alone = "--peers=n2=localhost:2";
+  const std::string two = "--peers=n1=localhost:1,n2=localhost:2";
+  const std::string no_token = "--credentials: the admin API would give all data";
+  const std::string no_secret = "--credentials: any user who reaches the peers' port";
+  const std::string no_keys = "--credentials: is missing, so anyone who reaches ";
+  // The second column begins the refusal, or is the peer secret of a node that starts.
+  const std::vector<std::pair<std::vector<std::string>, std::string>> table = {
+      {{alone, keys}, no_token},
+      {{two, keys, secret}, no_token},
+      {{alone, keys, token, "--admin-open-off-loopback"}, "--admin-open-off-loopback: contradicts"},
+      {{alone, keys, token}, own},
+      {{alone, keys, token, "--peer-plaintext-off-loopback", "--listen=0.0.0.0:1"}, own},
+      {{alone, keys, operators, sessions}, own},
+      {{alone, keys, token, secret}, shared},
+      {{two, keys, token, secret}, shared},
+      {{two, keys, token}, no_secret},
+      {{two, keys, token, "--peer-plaintext-off-loopback"}, no_secret},
+      {{alone, keys, token, "--join=localhost:1"}, no_secret},
+      {{alone, "--listen=0.0.0.0:1"}, no_keys + "0.0.0.0:1"},
+      {{alone, "--s3-listen=[::]:1"}, no_keys + "[::]:1"},
+      {{alone, "--dynamodb-listen=db:1"}, no_keys + "db:1"},
+      {{alone, token, "--sqs-listen=10.0.0.1:1"}, no_keys + "10.0.0.1:1"},
+      {{two, secret, "--listen=0.0.0.0:1", "--allow-unsigned"}, shared},
+      {{two, secret, "--listen=[::1]:1", "--metrics-listen=0.0.0.0:2"}, shared}};
+  for (const auto& [flags, expected] : table) {
+    const auto config = config_of(flags, own);
+    EXPECT_THAT(config ? config->peer_secret : config.error().message,
+                testing::StartsWith(expected))
+        << testing::PrintToString(flags);
   }
 }
 

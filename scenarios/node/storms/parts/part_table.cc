@@ -200,6 +200,12 @@ void require_admin_token(StormDraft& draft) {
   });
 }
 
+// Without a token, a node that has lost its keys refuses the storm's operators too.
+void add_lost_keys_with_token(StormDraft& draft) {
+  require_admin_token(draft);
+  add_lost_keys(draft);
+}
+
 template <typename Clients>
 void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
   draft.configure([](NodeConfig& config) { config.s3_part_bytes_min = 32; });
@@ -475,7 +481,7 @@ std::vector<StormPart> episode_rows() {
      add_joining_machine, 30, 0, 0, {{"file_errors", 500}}}),
     {"new_peer_secret", "The peers' secret is replaced", add_new_peer_secret, 30},
     {"lost_keys", "A machine starts without its credentials",
-     add_lost_keys, 30, 0, 0, {{"keys"}}},
+     add_lost_keys_with_token, 30, 0, 0, {{"keys"}}},
     {"replaced_leader", "The leader is replaced without knowing it, and is probed",
      add_replaced_leader, 250, 0, 0,
      {{"member_changes", 300}, {"transfers", 400}, {"two_cores", 200}, {"shared_port", 400}}},
