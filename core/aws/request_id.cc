@@ -8,6 +8,9 @@ namespace keelson::api {
 
 namespace {
 
+constexpr std::string_view kUsualIdHeader = "amz-sdk-invocation-id";
+constexpr std::string_view kIdHeaderOfPhpAndAndroid = "aws-sdk-invocation-id";
+
 std::string hex(std::uint64_t number, bool upper) {
   const char* const digits = upper ? "0123456789ABCDEF" : "0123456789abcdef";
   std::string out(16, '\0');
@@ -41,10 +44,9 @@ std::string RequestIds::next_uuid() {
   return id;
 }
 
-// The SDKs for PHP and Android spell their headers with "aws".
 std::string_view invocation_of(const HttpRequest& request) {
-  const std::string_view usual = request.headers.get("amz-sdk-invocation-id");
-  return usual.empty() ? request.headers.get("aws-sdk-invocation-id") : usual;
+  const std::string_view usual = request.headers.get(kUsualIdHeader);
+  return usual.empty() ? request.headers.get(kIdHeaderOfPhpAndAndroid) : usual;
 }
 
 // Most SDKs say "attempt=2; max=5". Others count the retries and their delay, as in "1/50".
@@ -60,17 +62,14 @@ std::uint32_t attempt_of(const HttpRequest& request) {
   return 0;
 }
 
-// Forked processes of the SDKs for C++ and Rust draw the same ids. That cannot be told from a
-// request which libcurl has repeated unchanged, because a kept connection closed before the answer.
+// Separate calls may share an id, as after a fork, or in a test that fixes its random numbers. That
+// cannot be told from a request that was sent again unchanged. A lost write is worse than one that
+// acts twice, so this lists the SDKs whose HTTP libraries are known to send copies.
 std::uint32_t trusted_attempt_of(const HttpRequest& request) {
   const std::uint32_t attempt = attempt_of(request);
-  if (attempt != 1) return attempt;
-  const std::string_view agent = request.headers.get("User-Agent");
-  // A program in C++ may replace that header, but its SDK still sends the API's version.
-  const bool repeats_ids = agent.find("aws-sdk-cpp") != agent.npos ||
-                           agent.find("aws-sdk-rust") != agent.npos ||
-                           !request.headers.get("x-amz-api-version").empty();
-  return repeats_ids ? 1 : 0;
+  const bool is_php_or_android = request.headers.get(kUsualIdHeader).empty() &&
+                                 !request.headers.get(kIdHeaderOfPhpAndAndroid).empty();
+  return attempt == 1 && is_php_or_android ? 0 : attempt;
 }
 
 Bytes token_of_invocation(const HttpRequest& request) {

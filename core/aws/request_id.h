@@ -38,8 +38,8 @@ std::string_view invocation_of(const HttpRequest& request);
 Bytes token_of_invocation(const HttpRequest& request);
 // Returns which attempt of its call the request is, from 1, or 0 if it does not say.
 std::uint32_t attempt_of(const HttpRequest& request);
-// Returns the same, but 1 only for an SDK whose calls may share an id. Each first attempt of that
-// SDK acts. Those of other clients give 0, because their HTTP library may have sent them twice.
+// Returns the same, but 0 for a first attempt of the SDKs for PHP and Android, whose HTTP libraries
+// may have sent it twice. A request that gives 1 is never taken for a copy of a first attempt.
 std::uint32_t trusted_attempt_of(const HttpRequest& request);
 
 }  // namespace keelson::api

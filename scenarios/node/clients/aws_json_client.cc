@@ -96,11 +96,13 @@ HttpRequest AwsJsonClient::encode(const AwsJsonRequest& request, const std::stri
   const bool has_prefix = request.operation.contains('.');
   const std::string_view prefix = has_prefix ? "" : service_.target_prefix;
   encoded.headers.push_back({"X-Amz-Target", fmt::format("{}{}", prefix, request.operation)});
-  encoded.headers.push_back({"amz-sdk-invocation-id", invocation});
+  // The node treats the first attempts of the SDK for PHP in another way, so half of the calls have
+  // its spelling.
+  const bool is_php = service_.is_told_attempts && hash64(invocation) % 2 == 1;
+  encoded.headers.push_back(
+      {is_php ? "aws-sdk-invocation-id" : "amz-sdk-invocation-id", invocation});
   if (service_.is_told_attempts) {
     encoded.headers.push_back({"amz-sdk-request", fmt::format("attempt={}; max=99", attempt)});
-    // The node treats the first attempts of this SDK in another way, so half of the calls are its.
-    if (hash64(invocation) % 2 == 0) encoded.headers.push_back({"User-Agent", "aws-sdk-cpp/1.11"});
   }
   return encoded;
 }

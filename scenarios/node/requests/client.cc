@@ -77,7 +77,7 @@ struct SdkHeaders {
   const char* attempt;
   const char* first;
   const char* retry;
-  bool is_forked = false;  // Another process makes the same call with the same id.
+  bool repeats_ids = false;  // A second call has the same id, as after a fork or with fixed ids.
 };
 constexpr SdkHeaders kSdkHeaders[] = {
     {"amz-sdk-invocation-id", "amz-sdk-request", "attempt=1", "attempt=2", true},
@@ -324,12 +324,10 @@ void Client::write_once(Request request, const Model& model) {
   if (!is_repeated_now && !do_shards_move()) return (void)write(request, model);
   const SdkHeaders& sdk = kSdkHeaders[++invocations_ % std::ssize(kSdkHeaders)];
   add(request.headers, {{sdk.id, name(decimal(invocations_))}});
-  // The node knows the SDK for C++ by this header too. Its User-Agent would matter to policies.
-  if (sdk.is_forked) add(request.headers, {{"x-amz-api-version", "2012-11-05"}});
   Request first = request;
   add(first.headers, {{sdk.attempt, sdk.first}});
   if (!write(first, model)) return;
-  if (sdk.is_forked && is_calm_) {
+  if (sdk.repeats_ids && is_calm_) {
     report_.reached("requests: two calls had the same id");
     return (void)write(first, model);
   }

@@ -44,16 +44,15 @@ class RememberingStore : public FakeStore {
 };
 
 // Requests with one id arrive with these numbers of attempts, and so many of them must act. A
-// request with 0 does not say which attempt it is. One with 1 is of the SDK for C++, and one with F
-// is the first attempt of another SDK.
+// request with 0 does not say which attempt it is. One with F is a first attempt of the SDK for
+// PHP, and one with 1 that of another SDK.
 inline const std::pair<std::string, int> kAttemptOrders[] = {
     {"123", 1}, {"21", 1}, {"000", 1}, {"111", 3}, {"1212", 2}, {"211", 2}, {"FF2", 1}, {"2FF", 1}};
 
 inline HttpHeaders sdk_headers(const std::string& call, char attempt) {
-  HttpHeaders headers{{"amz-sdk-invocation-id", call}};
+  HttpHeaders headers{{attempt == 'F' ? "aws-sdk-invocation-id" : "amz-sdk-invocation-id", call}};
   if (attempt == '0') return headers;
   headers.add("amz-sdk-request", std::string("attempt=") + (attempt == 'F' ? '1' : attempt));
-  headers.add("User-Agent", attempt == '1' ? "aws-sdk-cpp/1.11.833" : "aws-sdk-php/3.350.0");
   return headers;
 }
 

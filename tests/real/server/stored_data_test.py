@@ -41,7 +41,7 @@ def put(node, name, body):
 
 def call_orders(node, operation, call, attempt, **fields):
     headers = {"X-Amz-Target": f"DynamoDB_20120810.{operation}", "amz-sdk-invocation-id": call,
-               "amz-sdk-request": f"attempt={attempt}", "User-Agent": "aws-sdk-cpp/1.11.833"}
+               "amz-sdk-request": f"attempt={attempt}"}
     body = json.dumps({"TableName": "orders", **fields})
     return node.request("dynamodb", "POST", "/", body=body.encode(), headers=headers)
 
