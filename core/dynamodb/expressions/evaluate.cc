@@ -26,7 +26,7 @@ const AttributeValue* find_step(const AttributeValue& parent, const PathStep& st
 
 // The value of an operand, or nullptr; what has to be made is kept in `made`.
 const AttributeValue* value_of(const Operand& operand, const Item& item, AttributeValue& made) {
-  if (operand.kind == Operand::Kind::value) return &operand.value;
+  if (operand.kind == Operand::Kind::value) return &*operand.value;
   const AttributeValue* const found = find(item, operand.path);
   if (operand.kind == Operand::Kind::path || found == nullptr) return found;
   auto size = size_as_value(*found);
@@ -170,7 +170,7 @@ Outcome<AttributeValue> evaluate(const std::vector<ValueStep>& steps, const Item
   std::vector<Outcome<AttributeValue>> values;
   for (const ValueStep& step : steps) {
     if (step.kind == ValueStep::Kind::value) {
-      values.emplace_back(step.value);
+      values.emplace_back(*step.value);
     } else if (step.kind == ValueStep::Kind::path) {
       values.push_back(value_at(before, step.path));
     } else if (step.kind == ValueStep::Kind::if_not_exists) {
@@ -272,7 +272,11 @@ Outcome<void> remove(Item& item, const DocumentPath& path) {
 
 // What the update comes to for the item it was evaluated with.
 struct Changes {
-  std::vector<Update::Change> assigned;
+  struct Assigned {
+    DocumentPath path;
+    AttributeValue value;
+  };
+  std::vector<Assigned> assigned;
   std::vector<DocumentPath> removed;
   std::size_t bytes = 0;  // The size of all assigned values.
 
@@ -294,7 +298,7 @@ Outcome<Changes> evaluate(const Update& update, const Item& before) {
     TRY(changes.assign(assignment.path, std::move(value)));
   }
   for (const Update::Change& change : update.add) {
-    TRY(AttributeValue && value, added(find(before, change.path), change.value));
+    TRY(AttributeValue && value, added(find(before, change.path), *change.value));
     TRY(changes.assign(change.path, std::move(value)));
   }
   for (const Update::Change& change : update.delete_) {
@@ -303,7 +307,7 @@ Outcome<Changes> evaluate(const Update& update, const Item& before) {
       TRY(parent_in(before, change.path));
       continue;
     }
-    TRY(auto rest, without(*old, change.value));
+    TRY(auto rest, without(*old, *change.value));
     if (rest) {
       TRY(changes.assign(change.path, *std::move(rest)));
     } else {
@@ -375,7 +379,7 @@ Outcome<Item> apply_update(const Update& update, const Item& before) {
   std::sort(changes.removed.begin(), changes.removed.end(),
             [](const auto& a, const auto& b) { return b.steps < a.steps; });
   Item after = before;
-  for (Update::Change& change : changes.assigned) {
+  for (Changes::Assigned& change : changes.assigned) {
     TRY(assign(after, change.path, std::move(change.value)));
   }
   for (const DocumentPath& path : changes.removed) {

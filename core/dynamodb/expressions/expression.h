@@ -36,12 +36,15 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/immutable.h"
 #include "core/dynamodb/values/attribute_value.h"
 
 namespace keelson::api::dynamodb {
 
 inline constexpr std::size_t kOperatorsMax = 300;
 inline constexpr std::size_t kPathStepsMax = 32;
+// Each use of a name's placeholder is a copy. This is more than all names of the largest item.
+inline constexpr std::size_t kCopiedNameBytesMax = 512 << 10;
 
 // A field of a map, or an element of a list.
 using PathStep = std::variant<std::string, std::size_t>;
@@ -57,12 +60,15 @@ struct DocumentPath {
 // "[a, b, [0]]", as DynamoDB's messages have it.
 std::string describe(const DocumentPath& path);
 
+// A short expression can name one large value a thousand times, so its uses share it.
+using SharedValue = Immutable<AttributeValue>;
+
 // An operand of a comparison: an attribute of the item, a value, or a size.
 struct Operand {
   enum class Kind { path, value, size };
   Kind kind = Kind::value;
-  DocumentPath path = {};     // For `path` and `size`.
-  AttributeValue value = {};  // For `value`.
+  DocumentPath path = {};  // For `path` and `size`.
+  SharedValue value = {};  // For `value`.
 };
 
 // A comparison or a function that either holds for an item or does not.
@@ -115,7 +121,7 @@ struct ValueStep {
   };
   Kind kind = Kind::value;
   DocumentPath path = {};
-  AttributeValue value = {};
+  SharedValue value = {};  // For `value`.
 };
 
 // What an update does to an item.
@@ -126,7 +132,7 @@ struct Update {
   };
   struct Change {
     DocumentPath path;
-    AttributeValue value;
+    SharedValue value;
   };
   std::vector<Assignment> set = {};
   std::vector<DocumentPath> remove = {};

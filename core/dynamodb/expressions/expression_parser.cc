@@ -171,7 +171,7 @@ class ConditionParser {
   Outcome<Operand> parse_bare_operand(bool may_be_size) {
     if (reader_.is_call()) return parse_size(may_be_size);
     if (reader_.peek().kind == Token::Kind::value_placeholder) {
-      TRY(AttributeValue value, reader_.take_value());
+      TRY(SharedValue value, reader_.take_value());
       return Operand{.kind = Operand::Kind::value, .value = std::move(value)};
     }
     TRY(DocumentPath path, reader_.take_path());
@@ -201,7 +201,7 @@ class ConditionParser {
       measured.kind = Operand::Kind::size;
       return std::move(measured);
     }
-    auto size = size_as_value(measured.value);
+    auto size = size_as_value(*measured.value);
     if (!size) {
       reader_.note(Fault::other, size.error().message);
       return std::move(measured);
@@ -285,12 +285,13 @@ class UpdateParser {
 
   Outcome<void> parse_change(std::string_view clause, std::vector<Update::Change>& changes) {
     TRY(DocumentPath path, reader_.take_path());
-    TRY(AttributeValue value, reader_.take_value());
-    const bool may_be = value.is_set() || (clause == "ADD" && value.type == AttributeType::number);
+    TRY(SharedValue value, reader_.take_value());
+    const bool may_be =
+        value->is_set() || (clause == "ADD" && value->type == AttributeType::number);
     if (!may_be) {
       reader_.note(Fault::other, "Incorrect operand type for operator or function; operator: " +
                                      std::string(clause) +
-                                     ", operand type: " + std::string(long_name_of(value.type)) +
+                                     ", operand type: " + std::string(long_name_of(value->type)) +
                                      ", typeSet: ALLOWED_FOR_" + std::string(clause) + "_OPERAND");
     }
     changes.push_back({std::move(path), std::move(value)});
@@ -356,7 +357,7 @@ class UpdateParser {
       alternatives.push_back(std::move(path));
     }
     if (reader_.peek().kind == Token::Kind::value_placeholder) {
-      TRY(AttributeValue value, reader_.take_value());
+      TRY(SharedValue value, reader_.take_value());
       steps_.push_back({ValueStep::Kind::value, {}, std::move(value)});
     } else {
       TRY(DocumentPath path, reader_.take_path());
@@ -415,7 +416,7 @@ class UpdateParser {
   // The type of the value that was read last; of a path, none is known.
   std::optional<AttributeType> type_of_last() const {
     const ValueStep& last = steps_.back();
-    return last.kind == ValueStep::Kind::value ? std::optional(last.value.type) : std::nullopt;
+    return last.kind == ValueStep::Kind::value ? std::optional(last.value->type) : std::nullopt;
   }
 
   void check_type(std::string_view operation, std::optional<AttributeType> type,

@@ -182,7 +182,12 @@ Outcome<std::string> ExpressionReader::take_name() {
     }
     return text;
   }
-  if (const std::string* const name = placeholders_.name(text)) return *name;
+  if (const std::string* const name = placeholders_.name(text)) {
+    copied_name_bytes_ += name->size();
+    if (copied_name_bytes_ <= kCopiedNameBytesMax) return *name;
+    note(Fault::other, "The attribute names exceed 512 KiB, with each use of a name counted");
+    return text;
+  }
   note(Fault::other,
        "An expression attribute name used in the document path is not defined; attribute name: " +
            text);
@@ -219,13 +224,13 @@ Outcome<DocumentPath> ExpressionReader::take_path() {
   return path;
 }
 
-Outcome<AttributeValue> ExpressionReader::take_value() {
+Outcome<SharedValue> ExpressionReader::take_value() {
   if (peek().kind != Token::Kind::value_placeholder) return unexpected();
   const std::string text(take());
-  if (const AttributeValue* const value = placeholders_.value(text)) return *value;
+  if (SharedValue value = placeholders_.value(text)) return value;
   note(Fault::other,
        "An expression attribute value used in expression is not defined; attribute value: " + text);
-  return AttributeValue();
+  return SharedValue(AttributeValue());
 }
 
 std::vector<Token> tokenize(std::string_view expression) {

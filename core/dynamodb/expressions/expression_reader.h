@@ -71,7 +71,7 @@ class ExpressionReader {
   Outcome<void> demand_sign(std::string_view sign);
 
   Outcome<DocumentPath> take_path();
-  Outcome<AttributeValue> take_value();
+  Outcome<SharedValue> take_value();
 
   // Faults in the order in which they are told; of equal ones the first is.
   enum class Fault { parentheses, reserved_word, other };
@@ -97,6 +97,7 @@ class ExpressionReader {
   std::vector<Token> tokens_;
   std::size_t next_ = 0;
   std::size_t operators_ = 0;
+  std::size_t copied_name_bytes_ = 0;
   std::optional<Noted> noted_;
 };
 

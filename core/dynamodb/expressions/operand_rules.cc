@@ -84,7 +84,7 @@ Result<void> check_operand(const Rule& rule, const Operand& operand, unsigned al
                    std::string(rule.name));
   }
   const AttributeType type =
-      operand.kind == Operand::Kind::size ? AttributeType::number : operand.value.type;
+      operand.kind == Operand::Kind::size ? AttributeType::number : operand.value->type;
   if ((just(type) & allowed) != 0) return {};
   return wrong_operand(rule.name, name_of(type));
 }
@@ -92,21 +92,21 @@ Result<void> check_operand(const Rule& rule, const Operand& operand, unsigned al
 Result<void> check_type_name(const Operand& name) {
   if (name.kind != Operand::Kind::value) return wrong_operand("attribute_type", "path");
   for (std::size_t i = 0; i < kAttributeTypes; ++i) {
-    if (name_of(static_cast<AttributeType>(i)) == name.value.octets()) return {};
+    if (name_of(static_cast<AttributeType>(i)) == name.value->octets()) return {};
   }
-  return invalid("Invalid attribute type name found; type: " + name.value.octets() +
+  return invalid("Invalid attribute type name found; type: " + name.value->octets() +
                  ", valid types: {B,NULL,SS,BOOL,L,BS,N,NS,S,M}");
 }
 
 Result<void> check_bounds(const Operand& low, const Operand& high) {
   if (low.kind != Operand::Kind::value || high.kind != Operand::Kind::value) return {};
-  const std::string bounds = "lower bound operand: AttributeValue: " + describe(low.value) +
-                             ", upper bound operand: AttributeValue: " + describe(high.value);
-  if (low.value.type != high.value.type) {
+  const std::string bounds = "lower bound operand: AttributeValue: " + describe(*low.value) +
+                             ", upper bound operand: AttributeValue: " + describe(*high.value);
+  if (low.value->type != high.value->type) {
     return invalid("The BETWEEN operator requires same data type for lower and upper bounds; " +
                    bounds);
   }
-  if (compare(low.value, high.value) <= 0) return {};
+  if (compare(*low.value, *high.value) <= 0) return {};
   return invalid(
       "The BETWEEN operator requires upper bound to be greater than or equal to lower bound; " +
       bounds);

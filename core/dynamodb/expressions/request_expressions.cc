@@ -216,11 +216,11 @@ const std::string* Placeholders::name(std::string_view placeholder) {
   return &found->second;
 }
 
-const AttributeValue* Placeholders::value(std::string_view placeholder) {
+SharedValue Placeholders::value(std::string_view placeholder) {
   const auto found = values_.find(placeholder);
-  if (found == values_.end()) return nullptr;
+  if (found == values_.end()) return {};
   used_.insert(found->first);
-  return &found->second;
+  return found->second;
 }
 
 Outcome<void> Placeholders::check_all_used() const {

@@ -28,16 +28,16 @@ class Placeholders {
   static Outcome<Placeholders> of(const Members& request,
                                   const std::vector<std::string_view>& expressions);
 
-  // nullptr if it is not defined. Whatever was asked for has been used.
+  // The result is empty if it is not defined. Whatever was asked for has been used.
   const std::string* name(std::string_view placeholder);
-  const AttributeValue* value(std::string_view placeholder);
+  SharedValue value(std::string_view placeholder);
 
   // To be called after the last expression. Errors: one was never asked for.
   Outcome<void> check_all_used() const;
 
  private:
   std::map<std::string, std::string, std::less<>> names_;
-  std::map<std::string, AttributeValue, std::less<>> values_;
+  std::map<std::string, SharedValue, std::less<>> values_;
   std::set<std::string, std::less<>> used_;
 };
 

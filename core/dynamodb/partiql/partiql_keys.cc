@@ -136,11 +136,11 @@ class KeyFinder {
     for (const Operand& operand : test.operands) {
       if (&operand == &compared) continue;
       if (operand.kind != Operand::Kind::value) return {Box()};
-      if (operand.value.type != space_.table.attributes.find(attribute)->second) {
+      if (operand.value->type != space_.table.attributes.find(attribute)->second) {
         mismatched_ = attribute;
         return {};
       }
-      values.push_back(&operand.value);
+      values.push_back(&*operand.value);
     }
     Boxes boxes;
     if (is_partition) {
@@ -311,7 +311,7 @@ Outcome<DemandedKey> find_key(const Table& table, const Condition& where) {
       continue;
     }
     const std::string& attribute = test.operands[at].path.attribute();
-    if (!found.key.emplace(attribute, test.operands[1 - at].value).second) {
+    if (!found.key.emplace(attribute, *test.operands[1 - at].value).second) {
       return validation("Multiple conditions on same key " + attribute +
                         ". Only single item Update/Insert/Delete are supported");
     }

@@ -66,7 +66,7 @@ Test with_path_first(Test test) {
 Outcome<void> check_values(const RowSpace& rows, const std::string& attribute, const Test& test) {
   const AttributeType type = rows.table.attributes.find(attribute)->second;
   for (std::size_t i = 1; i < test.operands.size(); ++i) {
-    const AttributeValue& value = test.operands[i].value;
+    const AttributeValue& value = *test.operands[i].value;
     if (value.type != type) {
       return invalid_values("Condition parameter type does not match schema type");
     }
@@ -84,7 +84,7 @@ Outcome<void> check_values(const RowSpace& rows, const std::string& attribute, c
 Outcome<kv::KeyRange> narrow(kv::KeyRange all, const Bytes& prefix, const Test& test) {
   const auto at = [&](std::size_t operand) {
     Bytes key = prefix;
-    append_key_value(key, test.operands[operand].value);
+    append_key_value(key, *test.operands[operand].value);
     return key;
   };
   switch (test.kind) {
@@ -102,7 +102,7 @@ Outcome<kv::KeyRange> narrow(kv::KeyRange all, const Bytes& prefix, const Test& 
       return kv::KeyRange{at(1), kv::end_of(at(2))};
     case Kind::begins_with: {
       Bytes beginning = prefix;
-      append_key_beginning(beginning, test.operands[1].value.octets());
+      append_key_beginning(beginning, test.operands[1].value->octets());
       return beginning_with(std::move(beginning));
     }
     default:
@@ -140,7 +140,7 @@ Outcome<KeyedRows> find_rows(const RowSpace& rows, const Condition& condition) {
     return validation("Query condition missed key schema element: " + rows.key().partition);
   }
   if (partition->kind != Kind::equal) return unsupported();
-  const AttributeValue& value = partition->operands[1].value;
+  const AttributeValue& value = *partition->operands[1].value;
   const Bytes prefix = rows.prefix_of(value);
   kv::KeyRange range{prefix, kv::end_of(prefix)};
   if (sort) {

@@ -58,6 +58,30 @@ class EvaluateTest : public testing::Test {
                        R"("m":{"M":{"x":{"N":"5"},"y":{"S":"ö€"}}},"t":{"BOOL":true}})");
 };
 
+// A copy for each use would let a request of 1 MB take all memory.
+TEST_F(EvaluateTest, TheUsesOfAPlaceholderShareItsValue) {
+  const Condition condition = *parse("ConditionExpression", "n IN (:list, :list)").condition;
+  const auto& operands = std::get<dynamodb::Test>(condition.steps[0]).operands;
+  EXPECT_EQ(&*operands[1].value, &*operands[2].value);
+  const Update changes =
+      *parse("UpdateExpression", "SET a = :set ADD b :set DELETE z :set").update;
+  EXPECT_EQ(&*changes.set[0].value[0].value, &*changes.add[0].value);
+  EXPECT_EQ(&*changes.add[0].value, &*changes.delete_[0].value);
+}
+
+TEST_F(EvaluateTest, TheCopiesOfALongNameAreLimited) {
+  for (const auto& [path, is_valid] :
+       {std::pair("#n.#n.#n.#n.#n.#n.#n.#n", true), {"#n.#n.#n.#n.#n.#n.#n.#n.#n", false}}) {
+    const boost::json::value request = {
+        {"ProjectionExpression", path},
+        {"ExpressionAttributeNames", boost::json::object{{"#n", std::string(65535, 'n')}}}};
+    const auto parsed =
+        parse_expressions(*Members::of(request, "request"), {.has_projection = true});
+    EXPECT_EQ(parsed.has_value(), is_valid) << path;
+    EXPECT_TRUE(parsed || parsed.error().message.contains("exceed 512 KiB"));
+  }
+}
+
 TEST_F(EvaluateTest, ConditionsCompareWhatIsThere) {
   for (const char* text : {"n = :one",
                            "n <> :two",
