@@ -7,6 +7,7 @@
 
 #include "core/access/ip_range.h"
 #include "core/aws/characters.h"
+#include "core/aws/substring.h"
 #include "core/base/number.h"
 #include "core/base/text.h"
 #include "core/http/http.h"
@@ -83,7 +84,7 @@ bool wildcard_matches(std::string_view pattern, std::string_view text) {
   if (!text.starts_with(parts.front())) return false;
   text.remove_prefix(parts.front().size());
   for (std::size_t i = 1; i + 1 < parts.size(); ++i) {
-    const std::size_t found = text.find(parts[i]);
+    const std::size_t found = find_substring(text, parts[i]);
     if (found == std::string_view::npos) return false;
     text.remove_prefix(found + parts[i].size());
   }

@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/aws/substring.h"
 #include "core/base/check.h"
 #include "core/dynamodb/expressions/operand_rules.h"
 
@@ -44,7 +45,8 @@ bool contains(const AttributeValue& whole, const AttributeValue& part) {
   switch (whole.type) {
     case AttributeType::string:
     case AttributeType::binary:
-      return whole.type == part.type && whole.octets().find(part.octets()) != Bytes::npos;
+      return whole.type == part.type &&
+             find_substring(whole.octets(), part.octets()) != Bytes::npos;
     case AttributeType::string_set:
       return part.type == AttributeType::string && whole.octet_set().contains(part.octets());
     case AttributeType::binary_set:

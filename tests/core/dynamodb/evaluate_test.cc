@@ -5,6 +5,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/aws/substring.h"
 #include "core/dynamodb/expressions/request_expressions.h"
 #include "core/dynamodb/values/attribute_json.h"
 #include "core/http/json.h"
@@ -63,10 +64,25 @@ TEST_F(EvaluateTest, TheUsesOfAPlaceholderShareItsValue) {
   const Condition condition = *parse("ConditionExpression", "n IN (:list, :list)").condition;
   const auto& operands = std::get<dynamodb::Test>(condition.steps[0]).operands;
   EXPECT_EQ(&*operands[1].value, &*operands[2].value);
-  const Update changes =
-      *parse("UpdateExpression", "SET a = :set ADD b :set DELETE z :set").update;
+  const Update changes = *parse("UpdateExpression", "SET a = :set ADD b :set DELETE z :set").update;
   EXPECT_EQ(&*changes.set[0].value[0].value, &*changes.add[0].value);
   EXPECT_EQ(&*changes.add[0].value, &*changes.delete_[0].value);
+}
+
+TEST(FindSubstringTest, FindsWhatFindDoes) {
+  constexpr std::string_view kTexts[] = {{}, "a", "ab", "aab", "ba", {"a\0b", 3}, {"\0", 1}};
+  for (const std::string_view text : kTexts) {
+    for (const std::string_view part : kTexts) {
+      EXPECT_EQ(find_substring(text, part), text.find(part)) << text << " " << part;
+    }
+  }
+}
+
+// A quadratic search would run into the test's time limit.
+TEST_F(EvaluateTest, ContainsTakesLinearTime) {
+  item_ = {{"whole1", AttributeValue::string(Bytes(16 << 20, '0'))},
+           {"part1", AttributeValue::string(Bytes(8 << 20, '0') + "1")}};
+  EXPECT_FALSE(holds_for("contains(whole1, part1)"));
 }
 
 TEST_F(EvaluateTest, TheCopiesOfALongNameAreLimited) {
