@@ -396,7 +396,8 @@ json::value filtered_view(const sqs::Message& message, FilterScope scope) {
 }
 
 bool filter_matches(const json::object& policy, const json::value& view) {
-  return view.is_object() && policy_matches(policy, view, "");
+  // At AWS, even "exists": false needs a message that has some attribute or property.
+  return view.is_object() && !view.get_object().empty() && policy_matches(policy, view, "");
 }
 
 // Checks new filter policies.

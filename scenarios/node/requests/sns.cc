@@ -518,6 +518,7 @@ void deliver(Account& account, const std::string& name, std::string queue,
   const bool reads_body = !subscription.filter.text.empty() &&
                           get(subscription.attributes, "FilterPolicyScope") == "MessageBody";
   if (reads_body && !publication.message.body.starts_with('{')) return;
+  if (!reads_body && !subscription.filter.text.empty() && publication.in_attributes.empty()) return;
   if (!passes(subscription.filter, reads_body ? publication.in_body : publication.in_attributes))
     return;
   if (!can_deliver(account, name, queue, subscription))

@@ -71,6 +71,15 @@ TEST(FilterPolicyTest, AnAttributeMatchesOneEntryOfItsList) {
   }
 }
 
+TEST(FilterPolicyTest, AMessageWithoutAttributesPassesNoFilter) {
+  for (const char* const policy :
+       {R"({"a":[{"exists":false}]})", R"({"$or":[{"a":[{"exists":false}]},{"b":[1]}]})"}) {
+    const sqs::MessageAttributes other = {{"c", {"String", "1"}}};
+    EXPECT_TRUE(passes(policy, {.id = {}, .attributes = other}, FilterScope::attributes));
+    EXPECT_FALSE(passes(policy, {.id = {}}, FilterScope::attributes));
+  }
+}
+
 TEST(FilterPolicyTest, APolicyLooksIntoTheBody) {
   const std::tuple<std::string, std::string, bool> table[] = {
       {"{'a':{'b':[1]}}", "{'a':{'b':1.0}}", true},
@@ -84,6 +93,7 @@ TEST(FilterPolicyTest, APolicyLooksIntoTheBody) {
       {"{'a':[{'exists':true}]}", "{'a':{'b':1}}", false},
       {"{'a':[{'exists':true}]}", "{'a':[]}", false},
       {"{'a':[{'exists':false}]}", "not JSON", false},
+      {"{'a':[{'exists':false}]}", "{}", false},
       {"{'a':[null]}", "{'a':null}", true},
       {"{'a':[null]}", "{}", false},
       {"{'a':[{'numeric':['>',5]}]}", "{'a':1e999}", true},
