@@ -207,7 +207,7 @@ api::HttpResponse QueuesApi::describe(const std::string& name, Deadline deadline
     answer["oldest_sent_at"] = api::iso_date(counts->oldest_sent_ms);
   }
   json::object attributes;
-  for (const auto& [key, value] : sqs::settings_of(queue)) attributes[key] = value;
+  for (const auto& [key, value] : sqs::settings_of(*queues_, queue)) attributes[key] = value;
   answer["attributes"] = std::move(attributes);
   if (const auto policy = queue.redrive_policy()) {
     answer["dead_letter_queue"] = policy->dead_letter_queue;

@@ -103,6 +103,8 @@ struct NodeConfig {
   std::string region = api::s3::Options().region;
   std::vector<std::string> s3_domains;
   bool encrypted_at_rest = api::s3::Options().is_encrypted_at_rest;
+  // A node that stands in for AWS lets tables, queues and topics ask for encryption without it.
+  bool pretends_encryption = false;
   std::size_t s3_chunk_bytes = api::s3::Options().chunk_bytes;
   std::size_t s3_inline_bytes_max = api::s3::Options().inline_bytes_max;
   std::size_t s3_worker_bytes_least = api::s3::Options().worker_bytes_least;

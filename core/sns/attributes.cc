@@ -107,7 +107,7 @@ Outcome<std::string> valid_setting(const TopicSetting& setting, const std::strin
       if (!value.starts_with("arn:")) return invalid_value(name, value, "Must be a role's ARN.");
       break;
     case Setting::key:
-      // As for queues, only the key that AWS manages asks for nothing. It may come as an ARN.
+      // As for queues, only the key that AWS manages can be confirmed. It may come as an ARN.
       if (value.substr(value.rfind(':') + 1) == "alias/aws/sns") break;
       return not_supported("Encryption with " + name + "=" + value);
   }

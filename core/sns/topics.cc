@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "core/aws/characters.h"
+#include "core/aws/encryption.h"
 #include "core/digest/checksums.h"
 #include "core/http/json.h"
 #include "core/sns/actions.h"
@@ -124,6 +125,14 @@ Answer edit_statements(const Context& context, const Call& call,
   return json::object();
 }
 
+// set_attributes() refuses a key of the client's own.
+Outcome<void> check_topic_encryption(const Context& context, const NamedValues& attributes) {
+  const auto key = attributes.find("KmsMasterKeyId");
+  if (key == attributes.end() || trim(key->second).empty()) return {};
+  if (confirms_encryption(context.options.encryption)) return {};
+  return invalid("KmsMasterKeyId: " + std::string(kEncryptionNeedsDisks));
+}
+
 }  // namespace
 
 // Creating a topic again succeeds if the request would change nothing.
@@ -138,6 +147,7 @@ Answer create_topic(const Context& context, const Call& call) {
     TRY(const auto existing, find_topic(context, call, name));
     Topic topic = existing.value_or(Topic{.name = name});
     TRY(within_attributes(set_attributes(topic, attributes)));
+    TRY(check_topic_encryption(context, attributes));
     TRY(add_tags(topic, tags));
     if (existing) {
       TRY(check_is_as_asked(*existing, topic, arn));
@@ -183,14 +193,19 @@ Answer get_topic_attributes(const Context& context, const Call& call) {
   for (const auto& [key, value] : describe_topic(topic, topic_arn(context, name))) {
     attributes[key] = value;
   }
+  // The topic may have been stored by a node that confirmed more than this one.
+  if (!confirms_encryption(context.options.encryption)) attributes.erase("KmsMasterKeyId");
   return json::object{{"Attributes", std::move(attributes)}};
 }
 
 Answer set_topic_attributes(const Context& context, const Call& call) {
   TRY(const std::string name, topic_name_of(call));
   TRY(const auto attribute, attribute_to_set(call));
-  TRY(change_topic(context, call, name,
-                   [&](Topic& topic) { return set_attributes(topic, attribute); }));
+  const auto change = [&](Topic& topic) -> Outcome<void> {
+    TRY(set_attributes(topic, attribute));
+    return check_topic_encryption(context, attribute);
+  };
+  TRY(change_topic(context, call, name, change));
   return json::object();
 }
 

@@ -255,6 +255,7 @@ NodeConfig lone_node_config(const RegionNodes::Options& options, const std::stri
   config.s3_domains = options.s3_domains;
   config.s3_part_bytes_min = options.s3_part_bytes_min;
   config.encrypted_at_rest = true;  // Clients may then ask for server-side encryption.
+  config.pretends_encryption = true;
   config.connections_max = 1 << 16;
   config.scrub_interval = Duration::zero();
   config.wal_preallocate_bytes = 4 << 10;

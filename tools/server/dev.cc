@@ -142,6 +142,7 @@ NodeConfig config_of(NodeId id, const DevOptions& options) {
   config.bootstrap = true;
   config.bootstrap_wait = Duration::zero();  // All members run in this process.
   config.region = api::kAnyRegion;
+  config.pretends_encryption = true;
   config.listen_patience = Duration::zero();  // Somebody sits before it.
   std::size_t port = options.first_port == 0 ? 0 : options.first_port + 10 * (id.value - 1);
   for (Address* const listen :

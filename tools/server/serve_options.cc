@@ -204,7 +204,8 @@ void add_encryption_flags(cli::Command& app, ServeOptions& options) {
       .comma_separated()
       .by_default("none");
   app.add_switch("--encrypted-at-rest", options.config.encrypted_at_rest,
-                 "Declare that all nodes have encrypted disks, so S3 accepts and reports AES256");
+                 "Declare that all nodes have encrypted disks, so clients may ask for server-side "
+                 "encryption with the keys that AWS manages");
 }
 
 void add_client_flags(cli::Command& app, ServeOptions& options) {

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/aws/characters.h"
+#include "core/aws/encryption.h"
 #include "core/date/dates.h"
 #include "core/dynamodb/store/left_behind.h"
 #include "core/dynamodb/store/stream_catalogue.h"
@@ -30,10 +31,24 @@ Refusal being_changed(const Table& table) {
                 table.name);
 }
 
+// The key that AWS manages may be named too, also by its ARN.
+bool has_own_key(const Encryption& encryption) {
+  const std::string& key = encryption.key;
+  return !key.empty() && key.substr(key.rfind(':') + 1) != "alias/aws/dynamodb";
+}
+
+Outcome<void> check_table_encryption(const Context& context, const Encryption& asked) {
+  const bool is_own_key = has_own_key(asked);
+  if (asked.type.empty() || confirms_encryption(context.options.encryption, is_own_key)) return {};
+  if (is_own_key) return not_offered("SSESpecification.KMSMasterKeyId");
+  return validation("SSESpecification is not supported here. " +
+                    std::string(kEncryptionNeedsDisks));
+}
+
 std::string table_json(const Context& context, const Table& table, const TableSize& size,
                        std::string_view status, std::string_view member) {
   json::object answer;
-  answer.emplace(member, describe_table(table, context.options.region, status, size));
+  answer.emplace(member, describe_table(table, context.options, status, size));
   return json::serialize(answer);
 }
 
@@ -341,6 +356,7 @@ Outcome<bool> replace_table(const Context& context, const Table& table,
 
 Answer create_table(const Context& context, const Call& call) {
   TRY(Table table, parse_table(call.request));
+  TRY(check_table_encryption(context, table.encryption));
   TRY(table.tags, parse_tags(call.request));
   // Its first 8 octets alone tell the table's keys from those of others.
   table.id = context.store.new_identifier();
@@ -396,6 +412,9 @@ Answer update_table(const Context& context, const Call& call) {
     std::vector<kv::Mutation> more;
     if (table.is_backfilling()) return being_changed(table);
     TRY(change_settings(call.request, table));
+    if (call.request.has("SSESpecification")) {
+      TRY(check_table_encryption(context, table.encryption));
+    }
     TRY(change_indexes(call.request, table, more));
     TRY(apply_stream_specification(context, call, table, more));
     TRY(const TableSize size, read_size(context, table, call.deadline));
@@ -484,8 +503,9 @@ std::string arn_of(const Table& table, std::string_view region) {
   return table_arn(table.name, region);
 }
 
-json::value describe_table(const Table& table, std::string_view region, std::string_view status,
+json::value describe_table(const Table& table, const Options& options, std::string_view status,
                            const TableSize& size) {
+  const std::string_view region = options.region;
   const std::string arn = arn_of(table, region);
   json::object description{{"AttributeDefinitions", attributes_to_json(table)},
                            {"TableName", table.name},
@@ -501,9 +521,11 @@ json::value describe_table(const Table& table, std::string_view region, std::str
   add_capacity_settings(table.capacity, description);
   description["WarmThroughput"] =
       warm_throughput(table.capacity.warm, table.throughput, table.is_on_demand, status);
-  if (!table.encryption.type.empty()) {
+  // The table may have been stored by a node that confirmed more than this one.
+  if (!table.encryption.type.empty() && confirms_encryption(options.encryption)) {
     json::object encryption{{"Status", "ENABLED"}, {"SSEType", table.encryption.type}};
-    if (!table.encryption.key.empty()) {
+    if (!table.encryption.key.empty() &&
+        confirms_encryption(options.encryption, has_own_key(table.encryption))) {
       encryption["KMSMasterKeyArn"] = table.encryption.key;
     }
     description["SSEDescription"] = std::move(encryption);

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <string>
 
+#include "core/aws/encryption.h"
 #include "core/runtime/clock.h"
 
 namespace keelson::api::dynamodb {
@@ -21,6 +22,7 @@ struct Options {
   Duration sweep_interval = std::chrono::minutes(10);
   // Requests work in the region that they are signed for, and in `region` if they are unsigned.
   bool follows_client_region = false;
+  EncryptionSupport encryption = EncryptionSupport::none;
 };
 
 }  // namespace keelson::api::dynamodb

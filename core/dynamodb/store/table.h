@@ -42,7 +42,7 @@ struct CapacitySettings {
   NamedUnits warm = {};       // WarmThroughput
 };
 
-// SSESpecification. It encrypts nothing: clients find it again in the table's description.
+// SSESpecification. It encrypts nothing, so core/aws/encryption.h decides what is confirmed of it.
 struct Encryption {
   std::string type = {};  // "KMS", "AES256". Empty: it was not asked for.
   std::string key = {};

@@ -4,6 +4,7 @@
 #include <boost/json/fwd.hpp>
 #include <string>
 
+#include "core/dynamodb/store/options.h"
 #include "core/dynamodb/store/table.h"
 #include "core/dynamodb/values/members.h"
 
@@ -42,7 +43,7 @@ struct TableSize {
 };
 
 // As DescribeTable answers. `status` is that of the table.
-boost::json::value describe_table(const Table& table, std::string_view region,
+boost::json::value describe_table(const Table& table, const Options& options,
                                   std::string_view status, const TableSize& size);
 std::string table_arn(std::string_view name, std::string_view region);
 std::string arn_of(const Table& table, std::string_view region);

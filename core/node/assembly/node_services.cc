@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/aws/encryption.h"
 #include "core/aws/region.h"
 #include "core/dynamodb/store/table_keys.h"
 #include "core/node/key_owner.h"
@@ -62,6 +63,11 @@ api::s3::Options options_of_listener(const NodeConfig& config, Workers& workers,
   return options;
 }
 
+api::EncryptionSupport encryption_support(const NodeConfig& config) {
+  if (config.pretends_encryption) return api::EncryptionSupport::pretended;
+  return config.encrypted_at_rest ? api::EncryptionSupport::disks : api::EncryptionSupport::none;
+}
+
 api::sqs::Options sqs_options(const NodeConfig& config) {
   const auto self = config.peers.find(config.node_id);
   const Knob<Duration> sweep_interval{"sqs.sweep_interval", api::sqs::Options().sweep_interval,
@@ -73,7 +79,8 @@ api::sqs::Options sqs_options(const NodeConfig& config) {
           .upkeep_interval = 5 * config.dynamodb_upkeep_interval,
           .sweep_interval = sweep_interval(),
           .node = static_cast<std::uint32_t>(std::distance(config.peers.begin(), self)),
-          .nodes = static_cast<std::uint32_t>(config.peers.size())};
+          .nodes = static_cast<std::uint32_t>(config.peers.size()),
+          .encryption = encryption_support(config)};
 }
 
 }  // namespace
@@ -95,13 +102,13 @@ NodeServices::NodeServices(Env& env, const NodeConfig& config, kv::StateStore& s
                     .step_time = config.request_timeout}),
       s3_expirer(collectors.gate(s3.context()), coordinator,
                  {.interval = config.s3_collect_interval, .step_time = config.request_timeout}),
-      dynamodb(
-          env.clock, env.scheduler, env.random, guarded, credentials,
-          {.region = api::home_region(config.region),
-           .upkeep_interval = config.dynamodb_upkeep_interval,
-           .sweep_interval = config.dynamodb_sweep_interval,
-           .follows_client_region = config.region == api::kAnyRegion},
-          {config.cluster_id}),
+      dynamodb(env.clock, env.scheduler, env.random, guarded, credentials,
+               {.region = api::home_region(config.region),
+                .upkeep_interval = config.dynamodb_upkeep_interval,
+                .sweep_interval = config.dynamodb_sweep_interval,
+                .follows_client_region = config.region == api::kAnyRegion,
+                .encryption = encryption_support(config)},
+               {config.cluster_id}),
       dynamodb_catalogue(state, api::dynamodb::catalogue_keys()),
       dynamodb_janitor(collectors.gate(dynamodb.context()), coordinator,
                        [&] { return may_have_any(coordinator, state, dynamodb_catalogue); }),

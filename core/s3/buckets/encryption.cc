@@ -1,6 +1,10 @@
 // Tested by tests/core/s3/encryption_test.cc.
 #include "core/s3/buckets/encryption.h"
 
+#include <string>
+
+#include "core/aws/encryption.h"
+
 namespace keelson::api::s3 {
 
 namespace {
@@ -19,9 +23,7 @@ Outcome<void> check_encryption(const Options& options, const HttpHeaders& header
   const bool for_bucket = request.operation == Operation::put_bucket_setting &&
                           request.parameter("encryption") != nullptr;
   if (options.is_encrypted_at_rest || (!for_object && !for_bucket)) return {};
-  return Refusal{error::not_implemented,
-                 "Keelson does not encrypt data itself. Server-side encryption needs encrypted "
-                 "disks and nodes that run with --encrypted-at-rest. Nothing was changed."};
+  return Refusal{error::not_implemented, std::string(kEncryptionNeedsDisks)};
 }
 
 void confirm_encryption(const Options& options, Operation operation, HttpHeaders& headers) {

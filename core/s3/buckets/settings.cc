@@ -188,7 +188,10 @@ Answer Settings::get(const Call& call) {
   TRY(const FoundBucket found, context_.store.find_bucket(call.request.bucket, call.deadline()));
   const BucketSetting& setting = setting_of(call.request);
   const std::string* const kept = find_setting(found.record, setting.parameter);
-  if (kept == nullptr) return answer_unset(setting, call.request);
+  // The setting may have been stored by a node that had encrypted disks.
+  const bool is_untrue =
+      setting.parameter == "encryption" && !context_.options.is_encrypted_at_rest;
+  if (kept == nullptr || is_untrue) return answer_unset(setting, call.request);
   return HttpResponse{.headers = {{"Content-Type", "application/xml"}}, .body = *kept};
 }
 

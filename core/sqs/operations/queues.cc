@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "core/access/gate.h"
+#include "core/aws/encryption.h"
 #include "core/digest/checksums.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_metrics.h"
@@ -101,6 +102,19 @@ Outcome<std::map<std::string, std::string>> tags_of(const Members& request) {
   return request.text_map(request.has("tags") ? "tags" : "Tags");  // As CreateQueue calls them.
 }
 
+// set_attributes() refuses a key of the client's own.
+Outcome<void> check_queue_encryption(const Context& context,
+                                     const std::map<std::string, std::string>& attributes) {
+  if (confirms_encryption(context.options.encryption)) return {};
+  for (const auto& [name, value] : attributes) {
+    if ((name == "SqsManagedSseEnabled" && parse_flag(value) == true) ||
+        (name == "KmsMasterKeyId" && !trim(value).empty())) {
+      return invalid_attribute_value(name, std::string(kEncryptionNeedsDisks));
+    }
+  }
+  return {};
+}
+
 Outcome<Queue> queue_as_asked(const Context& context, const Call& call, const std::string& name,
                               const std::map<std::string, std::string>& attributes) {
   TRY(validate_queue_name(name));
@@ -119,6 +133,7 @@ Outcome<Queue> queue_as_asked(const Context& context, const Call& call, const st
   queue.id.replace(0, 8, digest_of_name(queue.id));
   queue.modified_ms = queue.created_ms;
   TRY(set_attributes(queue, attributes));
+  TRY(check_queue_encryption(context, attributes));
   TRY(const auto tags, tags_of(call.request));
   TRY(set_tags(queue.tags, tags));
   return queue;
@@ -209,7 +224,7 @@ Outcome<json::object> values_of(const Context& context, const Queue& queue,
       values.emplace(json::string_view(name.data(), name.size()), value);
     }
   };
-  for (const auto& [name, value] : settings_of(queue)) add(name, value);
+  for (const auto& [name, value] : settings_of(context, queue)) add(name, value);
   add("CreatedTimestamp", std::to_string(queue.created_ms / 1000));
   add("LastModifiedTimestamp", std::to_string(queue.modified_ms / 1000));
   add("QueueArn", arn_of(context, queue.name));
@@ -230,11 +245,16 @@ bool is_known_attribute(std::string_view name) {
 
 }  // namespace
 
-Attributes settings_of(const Queue& queue) {
+Attributes settings_of(const Context& context, const Queue& queue) {
   Attributes settings;
   for (const std::string_view name : kSettable) {
     std::string value = queue.attribute(name);
     if (!value.empty()) settings.emplace(name, std::move(value));
+  }
+  // The queue may have been stored by a node that confirmed more than this one.
+  if (!confirms_encryption(context.options.encryption)) {
+    settings["SqsManagedSseEnabled"] = "false";
+    settings.erase("KmsMasterKeyId");
   }
   return settings;
 }
@@ -333,6 +353,7 @@ Answer set_queue_attributes(const Context& context, const Call& call) {
   if (attributes.empty()) return missing_parameter("Attributes");
   return change_settings(context, call, [&](Queue& queue) -> Outcome<void> {
     TRY(set_attributes(queue, attributes));
+    TRY(check_queue_encryption(context, attributes));
     if (attributes.contains("Policy")) TRY(enforce_policy(queue));
     queue.modified_ms = context.store.now_ms();
     if (!attributes.contains("RedrivePolicy")) return {};

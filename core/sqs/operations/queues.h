@@ -9,7 +9,7 @@ namespace keelson::api::sqs {
 inline constexpr std::int64_t kPurgePauseMs = 60'000;
 
 // What can be set of a queue: what was, or else the default.
-Attributes settings_of(const Queue& queue);
+Attributes settings_of(const Context& context, const Queue& queue);
 
 Answer add_permission(const Context& context, const Call& call);
 Answer create_queue(const Context& context, const Call& call);

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/aws/encryption.h"
 #include "core/runtime/clock.h"
 #include "core/runtime/scheduler.h"
 #include "core/sqs/store/queue_store.h"
@@ -39,6 +40,7 @@ struct Options {
   std::uint32_t nodes = 1;
   // The adapter sets this if it has credentials (core/aws/account.h).
   bool refuses_other_accounts = false;
+  EncryptionSupport encryption = EncryptionSupport::none;
 };
 
 // What actions share.

@@ -141,8 +141,8 @@ Outcome<std::string> valid_value(const AttributeRule& rule, const std::string& v
       // An alias may come as an ARN.
       const std::string_view alias = trim(value).substr(trim(value).rfind(':') + 1);
       if (treat(kEncryptionKeys, rule.name, alias) == Treatment::accept) return std::string(value);
-      return invalid_attribute_value(
-          rule.name, "Messages are not encrypted by keys of KMS here; alias/aws/sqs is accepted.");
+      return invalid_attribute_value(rule.name,
+                                     "Messages are not encrypted by keys of your own here.");
     }
     case Attribute::redrive:
     case Attribute::redrive_allow:

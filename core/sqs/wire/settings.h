@@ -27,8 +27,8 @@ inline constexpr SettingRule kFurtherQueueAttributes[] = {
     {"FifoThroughputLimit", kQueueLimit},
 };
 
-// Messages are not encrypted. The key that AWS manages for SQS costs and asks nothing of anybody,
-// so it is remembered as SqsManagedSseEnabled is; a key of the client's own is a demand.
+// The key that AWS manages for SQS counts as SqsManagedSseEnabled does (core/aws/encryption.h). A
+// key of the client's own is always refused.
 inline constexpr std::string_view kManagedKey[] = {"", "alias/aws/sqs"};
 inline constexpr SettingRule kEncryptionKeys[] = {{"KmsMasterKeyId", kManagedKey}};
 

@@ -92,29 +92,25 @@ TEST_F(TablesTest, AnUpdateChangesSomething) {
 
 // Settings that have no effect here are still described.
 TEST_F(TablesTest, SettingsWithoutAnEffectAreRemembered) {
-  create("abc", "",
-         ",{'AttributeName':'q','AttributeType':'S'}],'SSESpecification':{'Enabled':true,"
-         "'KMSMasterKeyId':'arn:aws:kms:r:0:key/1'},'OnDemandThroughput':{'MaxReadRequestUnits':10,"
-         "'MaxWriteRequestUnits':20},'WarmThroughput':{'ReadUnitsPerSecond':13000},"
-         "'GlobalSecondaryIndexes':[{'IndexName':'by-q','KeySchema':[{'AttributeName':'q',"
-         "'KeyType':'HASH'}],'Projection':{'ProjectionType':'ALL'},'OnDemandThroughput':"
-         "{'MaxReadRequestUnits':30}}]");
+  create(
+      "abc", "",
+      ",{'AttributeName':'q','AttributeType':'S'}],'OnDemandThroughput':{'MaxReadRequestUnits':10,"
+      "'MaxWriteRequestUnits':20},'WarmThroughput':{'ReadUnitsPerSecond':13000},"
+      "'GlobalSecondaryIndexes':[{'IndexName':'by-q','KeySchema':[{'AttributeName':'q',"
+      "'KeyType':'HASH'}],'Projection':{'ProjectionType':'ALL'},'OnDemandThroughput':"
+      "{'MaxReadRequestUnits':30}}]");
   const auto has = [&](const std::string& part) {
     return ask("DescribeTable", "{'TableName':'abc'}").find(part) != std::string::npos;
   };
-  EXPECT_TRUE(
-      has("'SSEDescription':{'Status':'ENABLED','SSEType':'KMS','KMSMasterKeyArn':"
-          "'arn:aws:kms:r:0:key/1'}"));
   EXPECT_TRUE(has("'OnDemandThroughput':{'MaxReadRequestUnits':10,'MaxWriteRequestUnits':20}"));
   EXPECT_TRUE(has("'OnDemandThroughput':{'MaxReadRequestUnits':30}"));
   EXPECT_TRUE(has("'WarmThroughput':{'ReadUnitsPerSecond':13000,'WriteUnitsPerSecond':4000,"));
 
   ask("UpdateTable",
-      "{'TableName':'abc','SSESpecification':{'Enabled':false},'OnDemandThroughput':"
+      "{'TableName':'abc','OnDemandThroughput':"
       "{'MaxReadRequestUnits':-1},'GlobalSecondaryIndexUpdates':[{'Update':{'IndexName':'by-q',"
       "'OnDemandThroughput':{'MaxWriteRequestUnits':40},'WarmThroughput':{'WriteUnitsPerSecond':"
       "5000}}}]}");
-  EXPECT_FALSE(has("SSEDescription"));
   EXPECT_TRUE(has("'OnDemandThroughput':{'MaxWriteRequestUnits':20}"));
   EXPECT_TRUE(has("'OnDemandThroughput':{'MaxReadRequestUnits':30,'MaxWriteRequestUnits':40}"));
   EXPECT_TRUE(has("'WarmThroughput':{'ReadUnitsPerSecond':12000,'WriteUnitsPerSecond':5000,"));

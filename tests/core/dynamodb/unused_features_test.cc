@@ -33,14 +33,13 @@ TEST_F(UnusedFeaturesTest, EachMemberIsAcceptedOrRefusedByName) {
       // Settings that are remembered.
       {"UpdateTable", "'OnDemandThroughput':{'MaxWriteRequestUnits':5}"},
       {"UpdateTable", "'WarmThroughput':{'ReadUnitsPerSecond':12001.0}"},
-      {"UpdateTable", "'SSESpecification':{'Enabled':true,'SSEType':'KMS','KMSMasterKeyId':'k'}"},
-      {"UpdateTable", "'SSESpecification':{'Enabled':true,'SSEType':'AES256'}"},
       {"UpdateTable", "'TableClass':'STANDARD_INFREQUENT_ACCESS'"},
       // Features that are not there, switched off and on.
       {"UpdateTable", "'ReplicaUpdates':[],'BillingMode':'PAY_PER_REQUEST'"},
       {"UpdateTable", "'ReplicaUpdates':[{'Create':{'RegionName':'eu-west-1'}}]", "ReplicaUpdates"},
       {"UpdateTable", "'GlobalTableWitnessUpdates':[{'Create':{'RegionName':'eu-west-1'}}]",
        "GlobalTableWitnessUpdates"},
+      {"UpdateTable", "'SSESpecification':{'Enabled':true,'SSEType':'AES256'}", "SSESpecification"},
       {"UpdateTable", "'MultiRegionConsistency':'EVENTUAL'"},
       {"UpdateTable", "'MultiRegionConsistency':'STRONG'", "MultiRegionConsistency"},
       {"UpdateTable", "'GlobalTableSettingsReplicationMode':'DISABLED'"},

@@ -39,6 +39,9 @@ TEST_F(S3EncryptionTest, IsConfirmedForEveryObjectOnEncryptedDisks) {
     EXPECT_EQ(answer.headers.get(kEncryptionHeader), request.query == "encryption" ? "" : "AES256");
   }
   EXPECT_EQ(error_of(put("x", {{kEncryptionHeader, "aws:kms"}})), "501 NotImplemented");
+  EXPECT_EQ(ask("GET", "/bucket?encryption").status, 200);
+  s3_ = make(nullptr, {});
+  EXPECT_EQ(ask("GET", "/bucket?encryption").status, 404);
 }
 
 }  // namespace

@@ -169,7 +169,6 @@ TEST_F(TopicsTest, TheSettingsOfTemplatesAreReportedAgain) {
   const std::pair<std::string, std::string> table[] = {
       {"SignatureVersion", "2"},
       {"MaximumMessageSize", "1024"},
-      {"KmsMasterKeyId", "alias/aws/sns"},
       {"TracingConfig", "Active"},
       {"DeliveryPolicy", "{}"},
       {"SQSSuccessFeedbackSampleRate", "50"},
@@ -195,9 +194,10 @@ TEST_F(TopicsTest, ATopicOfAnEarlierReleaseWorksAndKeepsItsFormat) {
                               std::uint64_t{1}, unknown_id_.substr(1), Bytes("arn:aws:sqs:::a"),
                               Bytes("a"), true, Bytes(R"({"k":[{"exists":false}]})"));
   store_.values.at(topic_key("news")).value = stored;
-  call("Publish&Message=old&MessageAttributes.entry.1.Name=other"
-       "&MessageAttributes.entry.1.Value.DataType=String"
-       "&MessageAttributes.entry.1.Value.StringValue=x");
+  call(
+      "Publish&Message=old&MessageAttributes.entry.1.Name=other"
+      "&MessageAttributes.entry.1.Value.DataType=String"
+      "&MessageAttributes.entry.1.Value.StringValue=x");
   EXPECT_EQ(bodies("a"), Texts{"old"});
   EXPECT_EQ(Topic::decode({stored, 1})->encode(), stored);
 }

@@ -58,8 +58,8 @@ TEST_F(SqsSettingsTest, QueueAttributesFollowOneRule) {
       {"q", "ApproximateNumberOfMessagesNotVisible", "0", ""},
       // Encryption, which there is none of.
       {"q", "KmsMasterKeyId", "", ""},
-      {"q", "KmsMasterKeyId", "alias/aws/sqs", ""},
-      {"q", "KmsMasterKeyId", "arn:aws:kms:us-east-1:000000000000:alias/aws/sqs", ""},
+      {"q", "KmsMasterKeyId", "alias/aws/sqs", kValue},
+      {"q", "KmsMasterKeyId", "arn:aws:kms:us-east-1:000000000000:alias/aws/sqs", kValue},
       {"q", "KmsMasterKeyId", "alias/mine", kValue},
       {"q", "KmsDataKeyReusePeriodSeconds", "300", ""},
       {"q", "KmsDataKeyReusePeriodSeconds", "", ""},

@@ -170,7 +170,7 @@ class Operations:
     def op_set_queue_attributes_are_read_back(self):
         queue = self.create()
         wanted = {"VisibilityTimeout": "43200", "MessageRetentionPeriod": "60", "DelaySeconds": "0",
-                  "ReceiveMessageWaitTimeSeconds": "1", "MaximumMessageSize": "1024", "SqsManagedSseEnabled": "true"}
+                  "ReceiveMessageWaitTimeSeconds": "1", "MaximumMessageSize": "1024", "SqsManagedSseEnabled": "false"}
         self.ask("SetQueueAttributes", QueueUrl=queue, Attributes=wanted)
         found = self.attributes(queue)
         demand_equal({name: found.get(name) for name in wanted}, wanted)
