@@ -51,6 +51,7 @@ api::HttpHeaders without_content_encoding(const api::HttpHeaders& headers) {
 
 api::S3Adapter& BucketsApi::s3() {
   if (!s3_) {
+    options_.bucket_acl_opens_objects = true;
     s3_ = std::make_unique<api::S3Adapter>(clock_, scheduler_, random_, store_, nullptr, options_);
   }
   return *s3_;
@@ -135,10 +136,13 @@ api::HttpResponse BucketsApi::bucket(const api::HttpRequest& request, const std:
     return api::json_error(is_missing ? 404 : 400, is_missing ? "not_found" : "invalid_request",
                            refusal.error.message);
   }
-  return json_answer(200,
-                     json::object{{"name", name},
-                                  {"created_at", api::iso_date(found->record.created_ms)},
-                                  {"acl", found->record.public_read ? "public-read" : "private"}});
+  const api::s3::BucketRecord& record = found->record;
+  const char* const acl = record.public_read      ? "public-read"
+                          : record.public_listing ? "public-listing"
+                                                  : "private";
+  return json_answer(
+      200,
+      json::object{{"name", name}, {"created_at", api::iso_date(record.created_ms)}, {"acl", acl}});
 }
 
 api::HttpResponse BucketsApi::set_acl(const api::HttpRequest& request, const std::string& name,

@@ -64,7 +64,7 @@ class BucketsApi {
   Scheduler& scheduler_;
   RandomSource& random_;
   kv::Store& store_;
-  const api::s3::Options options_;
+  api::s3::Options options_;
   const bool checks_signatures_;
   std::unique_ptr<api::S3Adapter> s3_;  // Made when somebody asks for the first time.
 };

@@ -114,10 +114,12 @@ interface Switch {
   deed?: Deed;
 }
 
-function accessOf(path: string, isPublic: boolean): Switch {
+function accessOf(path: string, acl: string): Switch {
+  const isPublic = acl !== "private";
+  const opened = acl === "public-listing" ? "Everybody may list its keys." : "Everybody may read it.";
   return {
     heading: "Access",
-    state: isPublic ? "Everybody may read it." : "It is private.",
+    state: isPublic ? opened : "It is private.",
     deed: {
       title: isPublic ? "Make it private" : "Let everybody read it",
       what: isPublic
@@ -182,7 +184,7 @@ export function BucketSettings(props: { bucket: string }): JSX.Element {
   const switches =
     settings === undefined || about.value === undefined
       ? []
-      : [accessOf(path, about.value.acl === "public-read"), versioningOf(path, settings), lockOf(path, settings)];
+      : [accessOf(path, about.value.acl), versioningOf(path, settings), lockOf(path, settings)];
   return (
     <>
       <Link to={["buckets", bucket]} isHere={false}>

@@ -60,6 +60,7 @@ export function Bucket(props: { name: string }): JSX.Element {
           <Name>{name}</Name>
         </h1>
         {about.value?.acl === "public-read" ? <span class="badge">Everybody may read it</span> : null}
+        {about.value?.acl === "public-listing" ? <span class="badge">Everybody may list its keys</span> : null}
         <Link to={["buckets", name, "settings"]}>Settings</Link>
         <fieldset disabled={settings.value === undefined}>
           <Verb isGrave onClick={empty}>

@@ -80,7 +80,7 @@ Outcome<CannedAcl> asked_acl(const Call& call, const std::optional<CannedAcl>& c
 }
 
 CannedAcl acl_of(const BucketRecord& bucket) {
-  return bucket.public_read ? CannedAcl::public_read : CannedAcl::private_;
+  return bucket.has_public_acl() ? CannedAcl::public_read : CannedAcl::private_;
 }
 
 // There is one owner, so two more names mean the same as private for an object.
@@ -98,7 +98,7 @@ constexpr std::string_view kPublicRead = "public-read";
 // Refuses to make an object of the bucket public if the bucket's settings forbid it.
 Outcome<void> check_public_object(const BucketRecord& bucket) {
   BucketRecord as_public = bucket;
-  as_public.public_read = true;
+  as_public.public_listing = true;
   return check_public_acl(as_public, /*is_new=*/true);
 }
 
@@ -123,6 +123,13 @@ Outcome<std::string> acl_of_upload(const Context& context, const Call& call) {
   return std::string(kPublicRead);
 }
 
+void set_bucket_acl(const Options& options, CannedAcl acl, BucketRecord& bucket) {
+  const bool is_opened = acl == CannedAcl::public_read;
+  // A tool that sets the same ACL again must not close the objects of a bucket that has them open.
+  bucket.public_read = is_opened && (bucket.public_read || options.bucket_acl_opens_objects);
+  bucket.public_listing = is_opened && !bucket.public_read;
+}
+
 bool is_public(const BucketRecord& bucket, const ObjectRecord& object) {
   return object.acl.empty() ? bucket.public_read : object.acl == kPublicRead;
 }
@@ -135,9 +142,9 @@ Answer Acls::get_of_bucket(const Call& call) {
 Answer Acls::put_of_bucket(const Call& call) {
   TRY(const auto canned, canned_acl(call.http.headers));
   TRY(const CannedAcl acl, asked_acl(call, canned));
-  const BucketChange change = [acl](BucketRecord& record) -> Outcome<void> {
+  const BucketChange change = [this, acl](BucketRecord& record) -> Outcome<void> {
     TRY(check_acls_enabled(record));
-    record.public_read = acl == CannedAcl::public_read;
+    set_bucket_acl(context_.options, acl, record);
     return check_public_acl(record, /*is_new=*/true);
   };
   TRY(change_bucket(context_, call, change));

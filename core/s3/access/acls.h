@@ -1,5 +1,5 @@
-// ACLs of buckets and objects. They say what everyone may do: read an object, or a bucket and what
-// is in it; or nothing. judge.h heeds them.
+// ACLs of buckets and objects. They say what everyone may do: read an object, list a bucket, or
+// nothing. judge.h heeds them.
 #pragma once
 
 #include <optional>
@@ -19,6 +19,8 @@ Outcome<std::optional<CannedAcl>> canned_acl(const HttpHeaders& headers);
 // access block forbids it), NoSuchBucket; those of the
 // store.
 Outcome<std::string> acl_of_upload(const Context& context, const Call& call);
+
+void set_bucket_acl(const Options& options, CannedAcl acl, BucketRecord& bucket);
 
 // Whether ACLs let everyone read the object. REQUIRES: heeds_public_acls(bucket).
 bool is_public(const BucketRecord& bucket, const ObjectRecord& object);

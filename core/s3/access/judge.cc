@@ -134,7 +134,7 @@ bool BucketRules::acl_allows(const Right& right) const {
     return object_ ? is_public(*bucket_, *object_) : knows_object_ && bucket_->public_read;
   }
   const bool lists = right.action == "s3:ListBucket" || right.action == "s3:ListBucketVersions";
-  return lists && bucket_->public_read;
+  return lists && bucket_->has_public_acl();
 }
 
 Outcome<void> BucketRules::check(const access::Identity& who, const Call& call,

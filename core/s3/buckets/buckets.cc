@@ -176,7 +176,7 @@ Answer Buckets::create(const Call& call) {
   TRY(const NewBucket asked, parse_new_bucket(call));
   TRY(const std::string region, region_of_new_bucket(context_.options, call.http, asked.location));
   const BucketChange describe = [&](BucketRecord& record) -> Outcome<void> {
-    record.public_read = asked.acl == CannedAcl::public_read;
+    set_bucket_acl(context_.options, asked.acl, record);
     if (asked.tags) record.tags = *asked.tags;
     TRY(keep_ownership(call.http.headers, record));
     TRY(check_public_acl(record, /*is_new=*/false));

@@ -254,7 +254,7 @@ bool heeds_public_acls(const BucketRecord& record) {
 }
 
 Outcome<void> check_public_acl(const BucketRecord& record, bool is_new) {
-  if (!record.public_read) return {};
+  if (!record.has_public_acl()) return {};
   if (is_owner_enforced(record)) {
     return Refusal{is_new ? error::acl_not_supported : error::acl_with_ownership};
   }

@@ -43,6 +43,8 @@ struct Options {
   RequestMemory* memory = nullptr;          // It bounds the bodies that arrive. Null: nothing does.
   const Clock* machine_clock = nullptr;     // Is set if the context's clock is that of a majority.
   kv::BegunTransfers* transfers = nullptr;  // Null: the store ends no call early.
+  // The console's "Everybody may read it" sets a bucket's ACL, and also means its objects.
+  bool bucket_acl_opens_objects = false;
 };
 
 // How long a blob that was condemned stays for its readers. They say that they are still there

@@ -36,7 +36,8 @@ constexpr auto wire_form(Of<BucketRecord>) {
   using Bucket = BucketRecord;
   return std::tuple(field(1, &Bucket::created_ms), field(2, &Bucket::public_read),
                     field(3, &Bucket::tags), field(4, &Bucket::cors), field(5, &Bucket::settings),
-                    field(6, &Bucket::has_versions), field(7, &Bucket::has_rules));
+                    field(6, &Bucket::has_versions), field(7, &Bucket::has_rules),
+                    field(8, &Bucket::public_listing));
 }
 constexpr auto wire_form(Of<EventRule>) {
   using Rule = EventRule;

@@ -42,6 +42,8 @@ struct CorsRule {
 
 struct BucketRecord {
   std::int64_t created_ms = 0;
+  // Everybody may list the bucket, and read each object that has no ACL of its own. The console
+  // sets this. Until 0.12.0, the bucket's ACL did too.
   bool public_read = false;
   Fields tags = {};
   std::vector<CorsRule> cors = {};
@@ -51,6 +53,10 @@ struct BucketRecord {
   // With either, there is a VersioningRecord.
   bool has_versions = false;  // They were on at some time.
   bool has_rules = false;     // Of lifecycle.h.
+  // The ACL is public-read, so everybody may list the bucket. 0.12.0 takes it for private.
+  bool public_listing = false;
+
+  bool has_public_acl() const { return public_read || public_listing; }
 
   Bytes encode() const;
   static Result<BucketRecord> decode(BytesView bytes);

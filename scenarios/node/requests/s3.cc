@@ -12,9 +12,8 @@ namespace {
 
 bool acl_grants(const Bucket& bucket, const Version* version, Text action) {
   if (!has_acls(bucket) || is_blocked(bucket, "IgnorePublicAcls")) return false;
-  if (action == "GetObject" && version != nullptr && !version->acl.empty())
-    return version->acl == "public-read";
-  return bucket.is_public && is_among(action, "GetObject|ListBucket|ListBucketVersions");
+  if (action == "GetObject") return version != nullptr && version->acl == "public-read";
+  return bucket.is_public && is_among(action, "ListBucket|ListBucketVersions");
 }
 
 void add_facts_of_headers(Prediction& must) {

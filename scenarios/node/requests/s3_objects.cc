@@ -369,9 +369,7 @@ void get_tags_or_acl(Client& client) {
     const Version* const object =
         open_version(must, target, is_acl ? "GetObjectAcl" : "GetObjectTagging");
     if (object == nullptr) return;
-    const bool is_public = object->acl.empty() ? must.account.buckets[target.bucket].is_public
-                                               : object->acl == "public-read";
-    must.body = is_acl ? xml_of_acl(is_public)
+    must.body = is_acl ? xml_of_acl(object->acl == "public-read")
                        : element("Tagging", element("TagSet", xml_of_tags(object->tags)));
   });
 }

@@ -258,7 +258,7 @@ TEST_F(S3BucketsTest, ObjectsHaveTheAclOfTheirBucketOrTheirOwn) {
   EXPECT_EQ(ask("PUT", "/bucket/copy", {{"x-amz-copy-source", "bucket/key"}}).status, 200);
   EXPECT_EQ(grants("/bucket/copy?acl"), private_grants_);
   EXPECT_EQ(ask("PUT", "/bucket?acl", {{"x-amz-acl", "public-read"}}).status, 200);
-  EXPECT_EQ(grants("/bucket/copy?acl"), public_grants_);
+  EXPECT_EQ(grants("/bucket/copy?acl"), private_grants_);
   EXPECT_EQ(set("bucket-owner-full-control"), "200 ");
   EXPECT_EQ(grants("/bucket/key?acl"), private_grants_);
   EXPECT_EQ(error_of(ask("POST", "/bucket/key?uploads", {{"x-amz-acl", "public-read"}})), "200 ");
@@ -295,7 +295,9 @@ class S3EveryoneTest : public S3BucketsTest {
   S3EveryoneTest() {
     credentials_.add("key", "secret");
     closed_ = make(&credentials_, {});
-    EXPECT_EQ(ask("PUT", "/public", {{"x-amz-acl", "public-read"}}).status, 200);
+    const auto console = make(nullptr, {.bucket_acl_opens_objects = true});
+    const HttpRequest creation = make_request("PUT", "/public", {{"x-amz-acl", "public-read"}});
+    EXPECT_EQ(ask(*console, creation).status, 200);
     for (const std::string bucket : {"bucket", "public"}) {
       EXPECT_EQ(ask("PUT", "/" + bucket + "/key", {}, "content").status, 200);
     }

@@ -232,9 +232,9 @@ TEST_F(S3JudgeTest, HeedsThePublicAccessBlock) {
   EXPECT_EQ(set_policy(everyone_reads_), "403 AccessDenied");
   EXPECT_EQ(ask("DELETE", "/bucket?policy").status, 204);
   EXPECT_EQ(root_ask("PUT", "/bucket?acl", {{"x-amz-acl", "public-read"}}), "200 ");
-  EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "200 ");
+  EXPECT_EQ(unsigned_ask("GET", "/bucket"), "200 ");
   EXPECT_EQ(block("IgnorePublicAcls"), "200 ");
-  EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "403 AccessDenied");
+  EXPECT_EQ(unsigned_ask("GET", "/bucket"), "403 AccessDenied");
   EXPECT_EQ(root_ask("PUT", "/bucket?acl", {{"x-amz-acl", "public-read"}}), "200 ");
   EXPECT_EQ(block("BlockPublicAcls"), "200 ");
   EXPECT_EQ(root_ask("PUT", "/bucket?acl", {{"x-amz-acl", "public-read"}}), "403 AccessDenied");
@@ -251,7 +251,23 @@ TEST_F(S3JudgeTest, LetsEveryoneReadAPublicObject) {
   EXPECT_EQ(root_ask("PUT", "/bucket?acl", open), "200 ");
   EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "403 AccessDenied");
   EXPECT_EQ(put("content").status, 200);
-  EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "200 ");
+  EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), "403 AccessDenied");
+  EXPECT_EQ(unsigned_ask("GET", "/bucket"), "200 ");
+}
+
+TEST_F(S3JudgeTest, ABucketThatIsStoredAsPublicKeepsItsObjectsOpenUntilItIsClosed) {
+  EXPECT_EQ(put("content").status, 200);
+  Bytes& stored = store_.values[bucket_record_key("bucket")].value;
+  BucketRecord record = *BucketRecord::decode(stored);
+  record.public_read = true;
+  stored = record.encode();
+  const std::pair<std::string, std::string> steps[] = {{"public-read", "200 "},
+                                                       {"private", "403 AccessDenied"},
+                                                       {"public-read", "403 AccessDenied"}};
+  for (const auto& [acl, answer] : steps) {
+    EXPECT_EQ(root_ask("PUT", "/bucket?acl", {{"x-amz-acl", acl}}), "200 ");
+    EXPECT_EQ(unsigned_ask("GET", "/bucket/key"), answer) << acl;
+  }
 }
 
 TEST_F(S3JudgeTest, APrefixCountsOnlyForListingsAndForMissingKeys) {

@@ -152,7 +152,7 @@ class AwsCli(Client):
     def op_bucket_acl(self):
         self.put("a")
         self.api("put-bucket-acl", "--acl", "public-read")
-        self.demand_equal(self.fetch(f"http://{self.address}/{self.bucket}/a"), self.read("body"))
+        self.demand(b"<Key>a</Key>" in self.fetch(f"http://{self.address}/{self.bucket}"), "the key is not listed")
         self.api("put-bucket-acl", "--access-control-policy", json.dumps(self.api("get-bucket-acl")))
         self.api("put-bucket-acl", "--acl", "private")
         self.demand_equal(len(self.api("get-bucket-acl")["Grants"]), 1)

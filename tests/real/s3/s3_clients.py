@@ -85,9 +85,9 @@ class Boto3(Client):
         self.demand_equal(self.call("get_bucket_request_payment")["Payer"], "BucketOwner")
 
     def op_bucket_acl(self):
-        sent = self.put("a")
+        self.put("a")
         self.call("put_bucket_acl", ACL="public-read")
-        self.demand_equal(self.fetch(f"http://{self.address}/{self.bucket}/a"), sent)
+        self.demand(b"<Key>a</Key>" in self.fetch(f"http://{self.address}/{self.bucket}"), "the key is not listed")
         self.call("put_bucket_acl", ACL="private")
         self.demand_equal(len(self.call("get_bucket_acl")["Grants"]), 1)
         self.call("get_object_acl", Key="a")
