@@ -268,7 +268,7 @@ class Page(unittest.TestCase):
         self.browser.press("j")
         self.assertLessEqual(before, self.browser.run("return keelson.model.startOf(keelson.diagram.selected)"))
         self.assertNotEqual(self.browser.text("#selected"), "")
-        self.assertRegex(self.browser.text("#stop code"), r"^keelson-sim replay .* --stop-at \d+\.\d{9}s$")
+        self.assertRegex(self.browser.text("#stop code"), r"^keelson-sim replay --stop-at \d+\.\d{9}s \S")
         self.browser.press("?")
         self.assertTrue(self.browser.run("return document.getElementById('help').open"))
         self.browser.press("Escape")

@@ -16,4 +16,9 @@ inline std::string shell_word(std::string_view text) {
   return word + "'";
 }
 
+// The same for a path, which a program must not take for a flag.
+inline std::string shell_path(std::string_view path) {
+  return shell_word((path.starts_with('-') ? "./" : "") + std::string(path));
+}
+
 }  // namespace keelson

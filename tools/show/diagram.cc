@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
+#include <map>
 
 #include "core/base/check.h"
 #include "tools/show/explanation.h"
@@ -148,10 +149,16 @@ json::array clients_to_blame(const Timeline& timeline) {
   return clients;
 }
 
-// Puts `content` in each place of `marker`.
-void fill(std::string& page, std::string_view marker, std::string_view content) {
-  CHECK(page.find(marker) != std::string::npos);
-  boost::replace_all(page, marker, content);
+// Replaces each "{{name}}" of the form. It takes one pass, so the contents may have such marks too.
+std::string filled(std::string_view form, const std::map<std::string_view, std::string>& contents) {
+  std::string page;
+  for (std::size_t open = 0; (open = form.find("{{")) != form.npos;) {
+    const std::size_t close = form.find("}}", open);
+    CHECK(close != form.npos);
+    page.append(form.substr(0, open)).append(contents.at(form.substr(open + 2, close - open - 2)));
+    form.remove_prefix(close + 2);
+  }
+  return page.append(form);
 }
 
 std::string escape_html(std::string text) {
@@ -229,15 +236,13 @@ std::string to_json(const Timeline& timeline, const std::vector<CausePoint>& cau
 std::string to_page(const Timeline& timeline, const std::vector<CausePoint>& cause) {
   // Nothing in the data may end the element that it stands in.
   const std::string data = boost::replace_all_copy(to_json(timeline, cause), "<", "\\u003c");
-  std::string page(kPageHtml);
-  fill(page, "{{title}}",
-       escape_html(fmt::format("{}, seed {}", timeline.scenario, timeline.seed)));
-  fill(page, "{{style}}", kPageCss);
+  const std::string title = fmt::format("{}, seed {}", timeline.scenario, timeline.seed);
   std::string script;
   for (const std::string_view part : kPageScripts) script.append(part).append("\n");
-  fill(page, "{{script}}", script);
-  fill(page, "{{run}}", data);  // Last: what is in it stays as it is.
-  return page;
+  return filled(kPageHtml, {{"title", escape_html(title)},
+                            {"style", std::string(kPageCss)},
+                            {"script", script},
+                            {"run", data}});
 }
 
 }  // namespace keelson::show

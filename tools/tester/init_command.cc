@@ -297,7 +297,7 @@ Result<int> run_init(const InitFlags& flags, const ScenarioFlags& shared) {
   }
   TRY(files::write(flags.out_file, text));
   fmt::print("Wrote {}. Read it, and then run:\n  {} run {} --seeds 10\n", flags.out_file,
-             shell_word(this_program().called_as), shell_word(flags.out_file));
+             shell_word(this_program().called_as), shell_path(flags.out_file));
   return 0;
 }
 

@@ -22,7 +22,7 @@ TellingOrder completed_order(WorkerPool& pool, const sim::Repro& repro, TellingO
 }
 
 std::string replay_line(const std::string& program, const std::string& file) {
-  return shell_word(program) + " replay " + shell_word(file) + this_program().images_flag +
+  return shell_word(program) + " replay " + shell_path(file) + this_program().images_flag +
          this_program().known_flag;
 }
 

@@ -23,6 +23,11 @@ namespace keelson::simulate {
 namespace {
 
 Result<scenarios::Scenario> make_scenario(const ScenarioSpec& spec) {
+  // The name goes into one line of a .repro file.
+  for (const std::string& path : {spec.source, spec.program}) {
+    if (path.find_first_of("\r\n") != path.npos)
+      return bad_input(fmt::format("the path {:?} has a line end; rename it", path));
+  }
   if (spec.is_described()) return this_program().read_scenario(spec);
   if (spec.is_chosen_storm()) {
     if (this_program().storm.make != nullptr) return this_program().storm.make(spec.storm);

@@ -204,7 +204,7 @@ std::string words_of_run(const ScenarioSpec& scenario, std::uint64_t seed) {
   }
   if (!scenario.is_command() || scenario.faults != scenarios::FaultSelection() ||
       !scenario.skipped.empty())
-    return shell_word(scenario.name()) + " " + line;
+    return shell_path(scenario.name()) + " " + line;
   for (const std::string& each : arguments_of(scenario.command)) {
     line += " " + (each.empty() ? "''" : shell_word(each));
   }

@@ -73,9 +73,9 @@ class Page {
   }
 
   // Returns the command that repeats the run, with another verb. A test program has no verbs.
-  #commandTo(verb) {
+  #commandTo(words) {
     const found = this.model.repeat.match(/^('[^']*'|\S+) (?:run|replay) (.*)$/s);
-    return found && `${found[1]} ${verb} ${found[2]}`;
+    return found && `${found[1]} ${words} ${found[2]}`;
   }
 
   // The first screen of a failure belongs to its steps. A newcomer begins with a stale leader, and needs
@@ -210,11 +210,12 @@ class Page {
 
   // The command that runs to this time again and looks into the programs.
   #sayHowToStop(time) {
-    const replay = this.#commandTo("replay");
-    if (!replay) return;
     const seconds = `${Math.floor(time / 1e9)}.${String(time % 1e9).padStart(9, "0")}`;
+    // The flag comes first, because all words behind "--" belong to a tested command.
+    const replay = this.#commandTo(`replay --stop-at ${seconds}s`);
+    if (!replay) return;
     byId("stop").hidden = false;
-    byId("stop").querySelector("code").textContent = `${replay} --stop-at ${seconds}s`;
+    byId("stop").querySelector("code").textContent = replay;
     byId("stop").querySelector("button").textContent = "copy";
   }
 

@@ -142,7 +142,7 @@ void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
   print_script(shrunk.repro.script);
   print_rates(shrunk.repro);
   const std::string& program = this_program().called_as;
-  fmt::print("  details: {} show {} --format text{}\n", shell_word(program), shell_word(out_file),
+  fmt::print("  details: {} show {} --format text{}\n", shell_word(program), shell_path(out_file),
              this_program().images_flag);
   fmt::print("  repeat: {}\n", replay_line(program, out_file));
 }
