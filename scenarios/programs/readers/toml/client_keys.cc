@@ -59,9 +59,11 @@ Request read_request(const Keys& keys, const std::vector<Host>& machines) {
                   .until = keys.text("until", "\n"),
                   .expect = keys.text("expect"),
                   .must_grow = keys.flag("must_grow", false),
-                  .only_one = keys.text("only_one"),
-                  .is_strict = keys.flag("strict", false)};
-  if (request.is_strict && (request.expect.empty() || !request.only_one.empty())) {
+                  .only_one = keys.text("only_one")};
+  const bool can_be_strict = !request.expect.empty() && request.only_one.empty();
+  // HTTP says "not ready" with a status. Other protocols say it with a reply like any other.
+  request.is_strict = keys.flag("strict", can_be_strict && keys.has("get"));
+  if (request.is_strict && !can_be_strict) {
     keys.refuse("strict", "needs 'expect', and does not go with 'only_one'");
   }
   const std::string_view key = keys.has("get") ? "get" : "to";

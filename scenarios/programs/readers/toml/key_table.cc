@@ -219,9 +219,9 @@ const KeyTable& request_table() {
     text("send", "nothing; it only connects", "What it sends to `to`."),
     text("until", "the end of a line", "How the reply ends. What follows is ignored."),
     text("expect", "any reply", "A string that the reply must contain."),
-    flag("strict", Request{}.is_strict, "A reply without `expect` fails the run even during the "
-         "fault phase, where it is otherwise a warning. For `get`, only status 200 counts as a "
-         "reply."),
+    plain("strict", KeyType::flag, "`true` for `get` without `only_one`", "A reply without "
+          "`expect` fails the run even during the fault phase, where it is otherwise a warning. "
+          "For `get`, only status 200 counts as a reply."),
     flag("must_grow", Request{}.must_grow, "The first number in each reply must be larger than in "
          "the previous one, even during the fault phase."),
     text("only_one", "none", "A label. Among clients with the same label, only one at a time may "

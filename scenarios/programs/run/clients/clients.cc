@@ -117,9 +117,22 @@ void Clients::report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime 
 
 Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
   const sim::TrueTime begin = context_.world.now();
+  const auto kills = [this]() -> std::uint64_t {
+    const auto& counts = context_.world.ledger().counts();
+    const auto found = counts.find("machine.kill");
+    return found == counts.end() ? 0 : found->second.injected;
+  };
+  const std::uint64_t kills_before = kills();
   Trouble trouble = requester.ask();
   if (dialogue.client.request.is_strict) context_.report.checked(scenarios::promise::kExpect);
-  if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester.reply());
+  if (requester.is_reply_wrong()) {
+    // A correct server may end between two writes of its reply.
+    const bool may_be_cut =
+        requester.lacks_length() &&
+        (kills() > kills_before || dialogue.good_reply.starts_with(requester.reply()));
+    note_wrong_reply(dialogue, requester.reply(), may_be_cut);
+  }
+  if (trouble.empty()) dialogue.good_reply = requester.reply();
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
   const std::optional<std::int64_t> number = number_in(requester.reply());
   if (!number) return fmt::format("there is no number in '{}'", printable(requester.reply()));
@@ -141,13 +154,17 @@ Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
   return "";
 }
 
-// Only the user knows if another reply is an honest "not now", so by default it is a warning.
-void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply) {
+// Without `strict`, another reply may be an honest "not now", so it is only a warning.
+void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply, bool may_be_cut) {
   const Request& asked = dialogue.client.request;
   if (!dialogue.answered || !asked.only_one.empty()) return;
   const std::string& name = dialogue.client.host.name;
   const std::string gist = scenarios::gist_of(printable(reply));
-  if (asked.is_strict) {
+  if (may_be_cut) {
+    context_.report.warn(fmt::format(
+        "{} got a reply without '{}' that may have been cut short; a Content-Length would tell",
+        name, printable(asked.expect)));
+  } else if (asked.is_strict) {
     context_.fail(scenarios::promise::kExpect, fmt::format("{}: {}", name, gist),
                   fmt::format("{}, but {} expects '{}'", unexpected_reply(asked.to, reply), name,
                               printable(asked.expect)),
@@ -338,6 +355,8 @@ Trouble RequestClient::ask_http(Deadline deadline) {
   if (result.end != scenarios::CallResult::End::answered) return request_.to + ": " + result.why;
   reply_ = result.response.body;
   headers_ = result.response.headers;
+  lacks_length_ = result.response.header("Content-Length") == nullptr &&
+                  result.response.header("Transfer-Encoding") == nullptr;
   constexpr int kOk = 200;
   return result.response.status == kOk
              ? ""

@@ -31,6 +31,8 @@ class RequestClient {
   const std::string& reply() const { return reply_; }
   // True if it was whole and had no status of an error, but lacks what is expected.
   bool is_reply_wrong() const { return is_reply_wrong_; }
+  // True for an HTTP reply that ends with its connection. If it is cut short, it still seems whole.
+  bool lacks_length() const { return lacks_length_; }
   // Its HTTP headers.
   const std::vector<scenarios::HttpField>& headers() const { return headers_; }
 
@@ -45,6 +47,7 @@ class RequestClient {
   scenarios::HttpClient http_;
   std::string reply_;
   bool is_reply_wrong_ = false;
+  bool lacks_length_ = false;
   std::vector<scenarios::HttpField> headers_;
 };
 
@@ -142,7 +145,8 @@ class Clients {
     std::optional<std::int64_t> number = {};     // In the last reply.
     GoodReply numbered = {};                     // That reply.
     bool has_warned = false;
-    std::string server = {};  // It is as in Unanswered.
+    std::string server = {};      // It is as in Unanswered.
+    std::string good_reply = {};  // The last one that was as expected.
   };
 
   // Asks once; returns why the answer was not as expected.
@@ -150,7 +154,7 @@ class Clients {
   void converse(Env& env, Dialogue& dialogue, const Ask& ask);
   void start_sessions(sim::Machine& machine, const Client& client, GeneratedWorkload& workload);
   Trouble request(RequestClient& requester, Dialogue& dialogue);
-  void note_wrong_reply(Dialogue& dialogue, const std::string& reply);
+  void note_wrong_reply(Dialogue& dialogue, const std::string& reply, bool may_be_cut);
   // Tells the client's group how the request from `begin` has ended, and pauses.
   void report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime begin);
   // `words` say what the server did: "answered 7".
