@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdint>
@@ -102,8 +103,9 @@ HISTORY is a history of Jepsen in EDN or JSON, or has JSON lines like these. It 
   node      for a read of a set: the replica that was asked
   time      a whole number. The order of the lines counts; times that contradict it get a warning
 
-Exit codes: 0 valid, 1 invalid, 2 bad usage, 3 unknown (not decided within the time limit or 2 GB of
-memory, or nothing was read), 4 the history is unreadable, malformed or larger than 2 GiB.)";
+Exit codes: 0 valid, 1 invalid, 2 bad usage, 3 unknown (not decided within the limits of time,
+steps and 2 GB of memory, or nothing succeeded or was read), 4 the history is unreadable, malformed
+or larger than 2 GiB.)";
 
 void print_order(const History& history, const HistoryResult& result) {
   for (const auto& order : result.orders) {
@@ -166,6 +168,7 @@ class Program {
         history, model, budget(), [&](std::size_t op) { return describe(history.operations[op]); });
     switch (result.verdict) {
       case Verdict::linearizable:
+        if (!has_success(history.operations)) return nothing_succeeded();
         std::cout << fmt::format("{}: linearizable ({}): {} operations on {} objects, {} steps\n",
                                  options_.file, options_.check.model, history.operations.size(),
                                  result.objects, result.steps);
@@ -200,6 +203,7 @@ class Program {
       }
       return kViolation;
     }
+    if (!has_success(history->operations)) return nothing_succeeded();
     const MessageFigures& seen = verdict.figures;
     std::cout << fmt::format(
         "{}: breaks no rule of message queues: {} operations, {} messages, received {} times, of "
@@ -207,6 +211,18 @@ class Program {
         options_.file, history->operations.size(), seen.messages, seen.deliveries,
         seen.received_again, seen.deleted, seen.dead);
     return kValid;
+  }
+
+  static bool has_success(const auto& operations) {
+    return std::ranges::any_of(operations,
+                               [](const auto& each) { return each.outcome == Outcome::ok; });
+  }
+
+  // Every system could have given such a history.
+  int nothing_succeeded() const {
+    std::cout << fmt::format("{}: unknown ({}): no operation succeeded\n", options_.file,
+                             options_.check.model);
+    return kUndecided;
   }
 
   bool is_late() const { return std::chrono::steady_clock::now() > deadline_; }

@@ -160,14 +160,11 @@ class CounterChecker : public ModelChecker {
       };
       anomalies.add("impossible sum", explain, {read.line});
     }
-    Conclusion conclusion = anomalies.conclusion();
-    if (unchecked > 0) {
-      conclusion.left_open = fmt::format(
-          "{} reads overlap too many adds, and were only checked against their lowest and highest "
-          "sum",
-          unchecked);
-    }
-    return conclusion;
+    if (unchecked == 0 || !anomalies.is_empty()) return anomalies.conclusion();
+    return {.kind = Conclusion::Kind::unknown,
+            .summary = fmt::format("{} reads overlap too many adds, and were only checked against "
+                                   "their lowest and highest sum",
+                                   unchecked)};
   }
 
   // Removes from `open` what was acknowledged before the read. Returns nothing if it gives up.

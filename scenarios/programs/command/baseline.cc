@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "scenarios/base/printed_text.h"
+#include "scenarios/base/unchecked.h"
 #include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/command/test_filter.h"
 
@@ -24,7 +25,7 @@ constexpr int kMaxBaselines = 8;
 std::string why_vacuous(const RunRecord& record, const scenarios::Chances& chances,
                         bool has_check) {
   using scenarios::ChanceKind;
-  if (record.tests.is_count_known && record.tests.count == 0) return "no test ran";
+  if (record.tests.is_count_known && record.tests.count == 0) return scenarios::kNoTestRan;
   if (!record.is_alone) return "";
   if (has_check) {
     return record.has_changed_files ? ""
@@ -34,7 +35,8 @@ std::string why_vacuous(const RunRecord& record, const scenarios::Chances& chanc
     return chances.count(ChanceKind::request) > 0 ? ""
                                                   : "AWS got no request that a fault could strike";
   }
-  if (record.processes == record.tool_processes) return "no test ran, only launchers and compilers";
+  if (record.processes == record.tool_processes)
+    return fmt::format("{}, only launchers and compilers", scenarios::kNoTestRan);
   if (chances.count(ChanceKind::thread) + chances.count(ChanceKind::process) > 0) return "";
   return "nothing could be preempted, so only the clock and the random numbers varied; for a "
          "command with one thread, try --check or --aws";

@@ -14,6 +14,7 @@
 #include "scenarios/base/controls.h"
 #include "scenarios/base/faults/fault_families.h"
 #include "scenarios/base/request_record.h"
+#include "scenarios/base/unchecked.h"
 #include "tools/engine/reports/test_report.h"
 #include "tools/engine/reports/turns.h"
 #include "tools/engine/reports/wording.h"
@@ -78,10 +79,13 @@ bool is_aws_unused(const Summary& summary) {
          !summary.reached.contains(std::string(scenarios::kRequestChancePath));
 }
 
-std::string why_unchecked(const std::string& promise) {
+std::string why_unchecked(const std::string& promise, const Summary& summary) {
   if (promise == "history" || promise == "linearizable") {
     return fmt::format(
-        "the promise '{}' is unchecked, because no acknowledged write was read again", promise);
+        "the promise '{}' is unchecked, because no acknowledged write was read again{}", promise,
+        summary.counts.contains(std::string(scenarios::kUndecidedHistories))
+            ? " in a history that the checker could decide"
+            : "");
   }
   return fmt::format(
       "the promise '{}' is unchecked, because no probe saw the leader change; run more seeds, or "
@@ -165,7 +169,7 @@ std::vector<std::string> missing_evidence(const Summary& summary) {
         "fix that failure");
   }
   for (const auto& [promise, runs] : evidence.promises) {
-    if (runs == 0) missing.push_back(why_unchecked(promise));
+    if (runs == 0) missing.push_back(why_unchecked(promise, summary));
   }
   if (is_blind_to_all(summary.controls)) {
     missing.emplace_back(
@@ -213,6 +217,32 @@ std::vector<std::string> warnings_of(const Summary& summary) {
                     summary.seeds < kSeedsToMissAnEntry ? "" : "; remove it if the bug is fixed"));
   }
   return warnings;
+}
+
+std::string say_no_test(const Summary& summary) {
+  if (!summary.findings) return "";
+  for (const std::string& sentence : summary.findings->baseline.vacuities) {
+    if (sentence.starts_with(scenarios::kNoTestRan)) return sentence;
+  }
+  return "";
+}
+
+std::string say_unchecked(const Summary& summary) {
+  std::vector<std::string> checks;
+  for (const auto& [warning, runs] : summary.evidence.warnings) {
+    const std::string_view what = scenarios::unchecked_in(warning);
+    if (what.empty()) continue;
+    checks.push_back(
+        fmt::format("{}{}", what, runs < summary.seeds ? " in " + counted(runs, "seed") : ""));
+  }
+  // The workloads of a cluster have counts such as "s3 objects undecided". A count with a colon is
+  // an assertion of a tested program.
+  constexpr std::string_view kEnd = " undecided";
+  for (const auto& [name, count] : summary.counts) {
+    if (count == 0 || !name.ends_with(kEnd) || name.contains(':')) continue;
+    checks.push_back(fmt::format("{} of the {}", count, name.substr(0, name.size() - kEnd.size())));
+  }
+  return checks.empty() ? "" : fmt::format(", but {} went unchecked", listed(checks));
 }
 
 std::string say_evidence(const Summary& summary) {

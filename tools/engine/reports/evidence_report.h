@@ -16,6 +16,12 @@ std::vector<std::string> missing_evidence(const Summary& summary);
 // Returns a sentence for each thing that limits the verdict without making the runs vacuous.
 std::vector<std::string> warnings_of(const Summary& summary);
 
+// Returns the sentence that says so if a tested command has run no test, and otherwise nothing.
+std::string say_no_test(const Summary& summary);
+
+// Returns ", but the history of w went unchecked" for the checks that could not run, or nothing.
+std::string say_unchecked(const Summary& summary);
+
 // Returns "120 operations, 9 faults (6 crash, 3 pause), and checks of 'program' and 'history'".
 std::string say_evidence(const Summary& summary);
 

@@ -279,7 +279,8 @@ ExitCode Summary::exit_code() const {
   if (has_ignored_damage(controls) || has_too_frequent()) return ExitCode::broken;
   if (is_broken()) return ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
-  if (!vacuities.empty() || (has_undecided() && !ledger.policy().allows_undecided))
+  if (!vacuities.empty() || !say_no_test(*this).empty() ||
+      (has_undecided() && !ledger.policy().allows_undecided))
     return ExitCode::vacuous;
   return ExitCode::held;
 }

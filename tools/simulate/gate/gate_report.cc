@@ -142,10 +142,11 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
     if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
     return;
   }
-  const char* const other = has_ignored_damage(summary.controls) ? kIgnoredDamage
-                            : summary.has_too_frequent()
-                                ? kTooFrequent
-                                : "not deterministic or vacuous";
+  const std::string no_test = say_no_test(summary);
+  const std::string other = has_ignored_damage(summary.controls) ? kIgnoredDamage
+                            : summary.has_too_frequent()         ? kTooFrequent
+                            : no_test.empty()                    ? "not deterministic or vacuous"
+                                                                 : no_test;
   add_failure(test,
               summary.has_failed() ? (summary.is_broken() ? "" : "undecided: ") +
                                          summary.kinds_of_failures().front().failure->message

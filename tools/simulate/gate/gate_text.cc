@@ -60,13 +60,14 @@ std::string bound(const Summary& each, const GateReport& report, ExitCode whole)
   if (whole == ExitCode::vacuous) return "no failure, but the gate is VACUOUS";
   if (whole != ExitCode::held) return "no failure in these seeds, but the gate has failed";
   if (report.is_shard()) return "no failure in this shard; `merge` gives the verdict";
+  const std::string unchecked = say_unchecked(each);
   if (const std::uint64_t excused = std::min(each.ledger.totals().accepted, each.seeds)) {
-    return fmt::format("held, apart from accepted failures in {}; {} passed",
-                       counted(excused, "seed"), each.seeds - excused);
+    return fmt::format("held, apart from accepted failures in {}{}; {} passed",
+                       counted(excused, "seed"), unchecked, each.seeds - excused);
   }
-  if (each.seeds <= 3) return "held; too few runs to estimate a failure rate";
-  return fmt::format("held; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
-                     3.0 / static_cast<double>(each.seeds), each.seeds);
+  if (each.seeds <= 3) return "held" + unchecked + "; too few runs to estimate a failure rate";
+  return fmt::format("held{}; with 95 % confidence fewer than {:.2g} of such runs fail (3/{})",
+                     unchecked, 3.0 / static_cast<double>(each.seeds), each.seeds);
 }
 
 // Returns one failure of each kind, with the line that repeats it.

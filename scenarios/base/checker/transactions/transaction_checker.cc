@@ -41,7 +41,13 @@ class TransactionChecker : public ModelChecker {
     }
     if (!anomalies.is_empty()) return anomalies.conclusion();
     const WriteOrderResult result = check_write_orders(transactions_, level_, std::move(graph));
-    if (result.contradiction.empty()) return {.left_open = left_open(result)};
+    if (!result.is_exact) {
+      return {.kind = Conclusion::Kind::unknown,
+              .summary =
+                  "the reads do not show the order of all writes, and there are too many to try "
+                  "every order"};
+    }
+    if (result.contradiction.empty()) return {.left_open = left_open()};
     const auto explain = [&] { return explain_contradiction(result); };
     anomalies.add(result.cycle.name, explain, shown_lines(result.contradiction));
     return anomalies.conclusion();
@@ -56,20 +62,14 @@ class TransactionChecker : public ModelChecker {
     return lines;
   }
 
-  std::string left_open(const WriteOrderResult& result) const {
-    std::string text;
-    if (!result.is_exact) {
-      text =
-          "the reads do not show the order of all writes, and there are too many to try every "
-          "order; an anomaly that depends on it may have been missed";
-    }
+  std::string left_open() const {
     std::uint32_t untimed = 0;
     for (std::uint32_t number = 0; number < transactions_.size(); ++number) {
       untimed += transactions_[number].has_invocation ? 0 : 1;
     }
-    if (level_.order != Order::real_time || untimed == 0) return text;
-    return fmt::format("{}{}{} transactions have no invocation, so their reads may have been stale",
-                       text, text.empty() ? "" : "; ", untimed);
+    if (level_.order != Order::real_time || untimed == 0) return "";
+    return fmt::format("{} transactions have no invocation, so their reads may have been stale",
+                       untimed);
   }
 
   std::string explain_contradiction(const WriteOrderResult& result) const {

@@ -9,6 +9,7 @@
 #include "scenarios/base/checker/history_checker.h"
 #include "scenarios/base/client_trace.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/unchecked.h"
 #include "scenarios/programs/protocols/base/wire.h"
 
 namespace keelson::programs {
@@ -59,8 +60,13 @@ void RecordedHistory::check(bool is_final) {
   checker::HistoryChecker history(operations_.telling_times(options_));
   for (const std::string& line : lines_) CHECK(history.add_line(line).has_value());
   const checker::Conclusion conclusion = history.check();
-  if (conclusion.kind != checker::Conclusion::Kind::invalid) return;
   const std::string& name = setting_.client.host.name;
+  if (is_final && conclusion.kind == checker::Conclusion::Kind::unknown) {
+    setting_.context.world.trace().remark(
+        fmt::format("history of {}: {}", name, conclusion.summary));
+    note_undecided_history(setting_.context.report, name);
+  }
+  if (conclusion.kind != checker::Conclusion::Kind::invalid) return;
   scenarios::fail_with_contradiction(
       setting_.context, scenarios::promise::kHistory, name,
       fmt::format("the history of {} is {}", name, checker::describe(conclusion)),

@@ -9,6 +9,7 @@
 #include "scenarios/base/checker/linearizability/smallest.h"
 #include "scenarios/base/client_trace.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/unchecked.h"
 #include "scenarios/programs/protocols/base/stale_read.h"
 #include "sim/stream_table.h"
 
@@ -288,7 +289,13 @@ void StoreHistory::check() {
   const auto describe = [this](std::size_t op) { return describe_with_times(history_, op); };
   const checker::HistoryResult result =
       checker::check_history(history_, model_, checker::Budget(), describe);
-  if (result.verdict == checker::Verdict::undecided) context_.report.count("keys not decided");
+  if (result.verdict == checker::Verdict::undecided) {
+    const bool are_all = result.undecided_objects == result.objects;
+    if (are_all) context_.report.count(scenarios::kUndecidedHistories);
+    note_unchecked(context_.report,
+                   fmt::format("{} keys of {}", are_all ? "all" : "some", client_.host.name),
+                   "too many of their operations overlap");
+  }
   if (result.verdict != checker::Verdict::not_linearizable) return;
   scenarios::Contradiction operations;
   std::string message;

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/runtime/task_group.h"
+#include "scenarios/base/unchecked.h"
 #include "scenarios/programs/run/clients/clients.h"
 
 namespace keelson::programs {
@@ -79,8 +80,8 @@ void LeaderPromise::leads(const std::string& machine, const std::string& client,
                           sim::TrueTime begin, std::string_view reply) {
   const auto term = sign_.term.empty() ? std::nullopt : number_named(sign_.term, reply);
   if (!sign_.term.empty() && !term) {
-    context_.report.warn(fmt::format(
-        "a leader's reply had no number after '{}', so it was not checked", sign_.term));
+    note_unchecked(context_.report, "a leader's reply",
+                   fmt::format("it had no number after '{}'", sign_.term));
     return does_not_lead(machine);
   }
   const Probe probe{.client = client,

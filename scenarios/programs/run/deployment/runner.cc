@@ -13,6 +13,7 @@
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/secrets.h"
 #include "scenarios/base/stated_reason.h"
+#include "scenarios/base/unchecked.h"
 #include "scenarios/programs/run/deployment/deployment.h"
 #include "scenarios/programs/run/deployment/exits.h"
 #include "scenarios/programs/run/deployment/output/printed.h"
@@ -155,7 +156,8 @@ Runner::End Runner::run(Env& env, sim::Machine& machine, const Host& host,
     if (what != packaged::kLeakCheck) {
       return unsupported_.on_call(host.name, what, context_.world.now());
     }
-    context_.report.warn("The sanitizer's leak check is off, because it cannot work under ptrace.");
+    note_unchecked(context_.report, "memory leaks (LeakSanitizer)",
+                   "the leak check cannot work under ptrace");
   };
   const posix::Exit exit = packaged::run(env, machine, program);
   std::string last_line = printed.end();

@@ -19,6 +19,7 @@
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/stated_reason.h"
+#include "scenarios/base/unchecked.h"
 #include "scenarios/programs/protocols/base/timed_operations.h"
 #include "scenarios/programs/run/deployment/output/printed.h"
 #include "scenarios/programs/run/harness/checks.h"
@@ -469,9 +470,8 @@ class WorkloadRun final : public Extension {
       if (copy.is_done || context_.report.failed()) continue;
       const sim::TrueTime half = began + waited / 2;
       if (is_steady(copy, half) || is_idle(copy, half)) {
-        context_.report.warn(fmt::format(
-            "workload {} did not exit in its final phase, so it may not have read everything",
-            name_));
+        note_unchecked(context_.report, fmt::format("any further final reads of {}", name_),
+                       "that workload did not exit in its final phase");
         continue;
       }
       context_.fail(
@@ -499,6 +499,7 @@ class WorkloadRun final : public Extension {
     // A gate in which no history could be decided has checked nothing.
     tally(deployment_, AssertionType::sometimes, fmt::format("the history of {} is decided", name_),
           conclusion.kind != Kind::unknown);
+    if (conclusion.kind == Kind::unknown) note_undecided_history(context_.report, name_);
     if (conclusion.kind == Kind::invalid) report_anomalies(conclusion);
   }
 

@@ -6,6 +6,7 @@
 
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/unchecked.h"
 #include "sim/fault_ledger.h"
 
 namespace keelson::programs {
@@ -34,6 +35,10 @@ void complete_evidence(scenarios::RunContext& context, const System& system,
   if (!system.never_printed.empty()) report.checked(scenarios::promise::kNeverPrinted);
   for (const scenarios::PromiseRow& row : scenarios::promise_table()) {
     if (!row.count.empty() && report.counts().contains(row.count)) report.checked(row.name);
+  }
+  if (!report.counts().contains(scenarios::kUndecidedHistories)) return;
+  for (const char* const name : {scenarios::promise::kHistory, scenarios::promise::kLinearizable}) {
+    if (evidence.promises.contains(name)) evidence.promises[name] = 0;
   }
 }
 
