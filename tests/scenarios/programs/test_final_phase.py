@@ -71,13 +71,35 @@ def test_a_workload_may_wait_for_a_replica_or_ignore_its_phase(sim, rest, warnin
     assert len(sim.passes(recording("did ok put a 1", f"did ok get a 1; {rest}"))["warnings"]) == warnings
 
 
-@pytest.mark.parametrize("status, is_wrong", [(200, True), (503, False)])
-def test_a_wrong_reply_in_the_storm_is_a_warning_or_a_failure(sim, status, is_wrong):
-    text = store(at_request=f'return $again && !$asked++ ? ({status}, "empty") : (200, "full")')
-    text += '[[client]]\nname = "c"\nget = "http://n1/"\nexpect = "full"\n'
-    assert ("warning: c got a reply without 'full': empty" in sim.run(text + ONE_KILL).stdout) == is_wrong
-    failures = sim.report(text + "strict = true\n" + ONE_KILL)["failures"]
-    assert [each["oracle"] for each in failures] == ["expect"] * is_wrong
+GET = 'get = "http://n1/"\n'
+SEND = 'to = "n1:80"\nsend = "GET / HTTP/1.1\\r\\n\\r\\n"\nuntil = "."\n'
+WITHOUT_LENGTH = r'(syswrite(C, "HTTP/1.0 200 -\r\n\r\n%s") && shutdown(C, 1))'
+
+
+@pytest.mark.parametrize("keys, reply, result", [
+    (GET, '(200, "empty.")', "broken"),
+    (GET, '(200, "")', "broken"),
+    (GET, '(503, "empty.")', ""),
+    (GET + "strict = false\n", '(200, "empty.")', "without 'full': empty"),
+    (GET + 'only_one = "leader"\n', '(200, "empty.")', ""),
+    (GET, WITHOUT_LENGTH % "empty.", "broken"),
+    (GET, WITHOUT_LENGTH % "fu", "may have been cut short"),
+    (SEND, '(200, "empty.")', "without 'full'"),
+    (SEND + "strict = true\n", '(200, "empty.")', "broken"),
+], ids=["200", "no body", "503", "not strict", "follower", "no length", "cut short", "TCP", "strict TCP"])
+def test_a_wrong_reply_in_the_storm_is_a_warning_or_a_failure(sim, keys, reply, result):
+    text = store(at_request=f'return $again && !$asked++ ? {reply} : (200, "full.")')
+    report = sim.report(f'{text}[[client]]\nname = "c"\nexpect = "full"\n{keys}{ONE_KILL}')
+    assert [each["oracle"] for each in report["failures"]] == ["expect"] * (result == "broken")
+    warnings = [result in each for each in report["warnings"] if "got a reply" in each]
+    assert warnings == [True] * (result not in ("", "broken"))
+
+
+def test_a_reply_without_a_length_that_a_stop_has_cut_is_no_wrong_answer(sim):
+    slow = r'syswrite(C, "HTTP/1.0 200 -\r\n\r\n" . ++$count); sleep 1; syswrite(C, " full"); return shutdown(C, 1)'
+    text = f'{store(at_request=slow)}[[client]]\nname = "c"\nexpect = "full"\nevery = "1ms"\n{GET}'
+    storm = ONE_KILL.replace('"2s"', '"5s"').replace("kill", "stop")
+    assert "may have been cut short" in sim.passes(text + storm)["warnings"][0]
 
 
 @pytest.mark.parametrize("goodbye", ["", "shutting down\\n"])

@@ -117,21 +117,9 @@ void Clients::report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime 
 
 Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
   const sim::TrueTime begin = context_.world.now();
-  const auto kills = [this]() -> std::uint64_t {
-    const auto& counts = context_.world.ledger().counts();
-    const auto found = counts.find("machine.kill");
-    return found == counts.end() ? 0 : found->second.injected;
-  };
-  const std::uint64_t kills_before = kills();
   Trouble trouble = requester.ask();
   if (dialogue.client.request.is_strict) context_.report.checked(scenarios::promise::kExpect);
-  if (requester.is_reply_wrong()) {
-    // A correct server may end between two writes of its reply.
-    const bool may_be_cut =
-        requester.lacks_length() &&
-        (kills() > kills_before || dialogue.good_reply.starts_with(requester.reply()));
-    note_wrong_reply(dialogue, requester.reply(), may_be_cut);
-  }
+  if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester);
   if (trouble.empty()) dialogue.good_reply = requester.reply();
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
   const std::optional<std::int64_t> number = number_in(requester.reply());
@@ -155,12 +143,16 @@ Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
 }
 
 // Without `strict`, another reply may be an honest "not now", so it is only a warning.
-void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply, bool may_be_cut) {
+void Clients::note_wrong_reply(Dialogue& dialogue, RequestClient& requester) {
   const Request& asked = dialogue.client.request;
   if (!dialogue.answered || !asked.only_one.empty()) return;
   const std::string& name = dialogue.client.host.name;
+  const std::string reply = requester.reply();
   const std::string gist = scenarios::gist_of(printable(reply));
-  if (may_be_cut) {
+  // A correct server may be stopped between two writes. It then gives no further reply.
+  const auto is_gone = [&] { return !requester.ask().empty() && !requester.is_reply_wrong(); };
+  if (asked.is_strict && requester.lacks_length() &&
+      (dialogue.good_reply.starts_with(reply) || is_gone())) {
     context_.report.warn(fmt::format(
         "{} got a reply without '{}' that may have been cut short; a Content-Length would tell",
         name, printable(asked.expect)));

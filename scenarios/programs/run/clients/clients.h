@@ -154,7 +154,8 @@ class Clients {
   void converse(Env& env, Dialogue& dialogue, const Ask& ask);
   void start_sessions(sim::Machine& machine, const Client& client, GeneratedWorkload& workload);
   Trouble request(RequestClient& requester, Dialogue& dialogue);
-  void note_wrong_reply(Dialogue& dialogue, const std::string& reply, bool may_be_cut);
+  // It may ask once more, and so suspend.
+  void note_wrong_reply(Dialogue& dialogue, RequestClient& requester);
   // Tells the client's group how the request from `begin` has ended, and pauses.
   void report_to_group(Env& env, const Dialogue& dialogue, sim::TrueTime begin);
   // `words` say what the server did: "answered 7".
