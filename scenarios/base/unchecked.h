@@ -1,5 +1,5 @@
-// What a run was to check, and could not. Each is a warning of a fixed form, so that it adds up over
-// seeds and shards, and the verdict's own sentence can name it.
+// What a run was to check, and could not. Each is a warning of a fixed form, so that it adds up
+// over seeds and shards, and the verdict's own sentence can name it.
 #pragma once
 
 #include <string_view>

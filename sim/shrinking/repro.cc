@@ -40,6 +40,7 @@ auto single_fields(auto& repro) {
 
 auto list_fields(auto& repro) {
   return std::array{std::pair{"landmark", &repro.landmarks},
+                    std::pair{"variable", &repro.variables},
                     std::pair{"fault", &repro.faults},
                     std::pair{"played script", &repro.played.lines},
                     std::pair{"played with", &repro.played.with},

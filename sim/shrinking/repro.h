@@ -4,7 +4,7 @@
 //   header  = ( "scenario" | "location" | "folder" | "build" | "oracle" | "fingerprint" | "seed"
 //             | "rules" | "shrunk" | "program" ) ":" SP value LF
 //   list    = ( "input:" SP name SP digest
-//             | ( "fault" | "landmark" ) ":" SP value
+//             | ( "fault" | "landmark" | "variable" ) ":" SP value
 //             | [ "played" SP ] ( "script" | "with" | "without" ) ":" SP value
 //             | "rate:" SP name SP failed "/" runs
 //             | "passes with:" SP choice
@@ -77,6 +77,7 @@ struct Repro {
   // For a simulated test: the path from the folder of the .repro file to the test's program.
   std::string program = {};
   GuardedMarks marks = {};
+  std::vector<std::string> variables = {};  // The run has taken these from its caller.
 
   bool operator==(const Repro&) const = default;
 };

@@ -17,6 +17,26 @@ std::uint32_t Texts::add(std::string_view text) {
   return number;
 }
 
+void Texts::change(const ChangeText& changed) {
+  for (std::string& text : all_) text = changed(text);
+}
+
+void change_texts(Timeline& timeline, const ChangeText& changed) {
+  const auto change = [&](std::string& text) { text = changed(text); };
+  timeline.texts.change(changed);
+  for (Fault& fault : timeline.faults) change(fault.title);
+  for (sim::PowerLossEvent& loss : timeline.power_losses) {
+    change(loss.summary);
+    for (auto& [path, words] : loss.files) change(path);
+  }
+  for (scenarios::Race& race : timeline.races) {
+    change(race.stood.text);
+    if (race.ran) change(race.ran->text);
+  }
+  for (Need& need : timeline.needs.all) change(need.text);
+  if (timeline.comparison) change(timeline.comparison->heading);
+}
+
 std::string_view name_of(EventKind kind) {
   constexpr std::string_view kNames[] = {
       "log", "note", "start", "end", "pause", "resume", "clock", "network fault",

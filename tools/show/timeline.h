@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -26,11 +27,15 @@ constexpr std::int64_t kNever = -1;
 // From this delay on, a link knows when its late messages arrive (sim::LinkCounters::late_until).
 constexpr std::int64_t kLongDelay = 10'000'000;
 
+using ChangeText = std::function<std::string(std::string_view)>;
+
 // Texts by number: most are said many times.
 class Texts {
  public:
   std::uint32_t add(std::string_view text);
   const std::vector<std::string>& all() const { return all_; }
+  // Each text keeps its number.
+  void change(const ChangeText& changed);
 
  private:
   std::map<std::string, std::uint32_t, std::less<>> numbers_;
@@ -180,6 +185,9 @@ struct Timeline {
   bool is_shrunk = false;
   Needs needs;  // Empty unless the run was shrunk.
 };
+
+// Replaces each text that may come from a program.
+void change_texts(Timeline& timeline, const ChangeText& changed);
 
 // Returns the name of the program if a log line of this component is a program's output.
 std::optional<std::string_view> program_in(std::string_view component);

@@ -1,12 +1,17 @@
 // Tested by tests/tools/test_command.py.
 #include "tools/tester/command_keys.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 #include <sstream>
 
 #include "core/aws_faults/fault.h"
 #include "scenarios/base/promise_table.h"
+#include "scenarios/base/secrets/secrets.h"
+#include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/readers/toml/storm_keys.h"
 #include "scenarios/programs/readers/toml/system_file.h"
 
@@ -98,6 +103,29 @@ toml::table keys_of_aws(const CommandScenario& command) {
   return keys;
 }
 
+// Puts the values of its variables where ScenarioFlags has put placeholders.
+Result<CommandScenario> with_values_of_variables(CommandScenario command) {
+  const programs::VariableValues offered = programs::variables_to_inherit();
+  programs::VariableValues values;
+  for (const std::string& each : command.environment) {
+    const std::size_t equals = each.find('=');
+    if (equals == each.npos && !offered.contains(each)) {
+      return Error{ErrorCode::invalid_argument,
+                   fmt::format("the command needs the variable {}, which is not set", each)};
+    }
+    values[each.substr(0, equals)] =
+        equals == each.npos ? offered.at(each) : each.substr(equals + 1);
+  }
+  for (const auto& [name, value] : values) {
+    const std::string placeholder = scenarios::placeholder_of(name);
+    boost::replace_all(command.check, placeholder, value);
+    for (auto* const texts : {&command.words, &command.environment}) {
+      for (std::string& text : *texts) boost::replace_all(text, placeholder, value);
+    }
+  }
+  return command;
+}
+
 }  // namespace
 
 toml::table keys_of(const CommandScenario& command) {
@@ -122,7 +150,8 @@ Result<programs::System> system_of(const CommandScenario& command) {
   std::error_code error;
   const std::filesystem::path here = std::filesystem::current_path(error);
   if (error) return Error{ErrorCode::invalid_argument, "the working directory: " + error.message()};
-  const toml::table keys = keys_of(command);
+  TRY(const CommandScenario completed, with_values_of_variables(command));
+  const toml::table keys = keys_of(completed);
   programs::Complaints complaints(here / "command line");
   programs::System system;
   allow_occasional_faults(system);

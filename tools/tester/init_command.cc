@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "scenarios/base/secrets/secrets.h"
 #include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/readers/compose/project.h"
 #include "tools/common/files.h"
@@ -272,8 +273,9 @@ Result<std::string> describe_compose_file(const InitFlags& flags) {
         "name a Compose file, or a command after \"--\": {} init -- ./run-tests", program_name()));
   }
   if (flags.port != 0) return bad_input("--port is for a command after \"--\"");
+  scenarios::Secrets unused;
   TRY(const compose::Project project,
-      compose::read_project({file}, programs::variables_of_caller()));
+      compose::read_project({file}, programs::variables_of_caller(), unused));
   return text_for_compose(project, seen_from_file(flags, file));
 }
 

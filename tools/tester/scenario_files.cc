@@ -19,6 +19,7 @@
 #include "core/base/bytes.h"
 #include "scenarios/aws/extension/with_aws.h"
 #include "scenarios/base/search.h"
+#include "scenarios/base/secrets/secrets.h"
 #include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/readers/compose/description.h"
 #include "scenarios/programs/readers/compose/project.h"
@@ -219,7 +220,8 @@ Result<int> print_normal_form(const std::vector<std::string>& files) {
   const compose::Variables environment = programs::variables_of_caller();
   TRY(const std::vector<std::string> all,
       files.size() == 1 ? compose::with_override_files(files.front(), environment) : files);
-  TRY(const compose::Project project, compose::read_project(all, environment));
+  scenarios::Secrets shown;  // The values are what the user asks to see.
+  TRY(const compose::Project project, compose::read_project(all, environment, shown));
   fmt::print("{}\n", compose::to_json(project.document));
   return 0;
 }

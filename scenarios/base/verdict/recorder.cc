@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "scenarios/base/fingerprint.h"
 #include "scenarios/base/promise_table.h"
 
 namespace keelson::scenarios {
@@ -54,6 +55,44 @@ Finding Recorder::decided(Finding finding) const {
   make_printable(finding);
   finding.signs.insert(signs_of_run_.begin(), signs_of_run_.end());
   finding.decision = decide(finding, policy_);
+  if (secrets.empty()) return finding;
+  // An entry may have been copied from a report, or may quote the program's own words.
+  if (finding.decision.rule != Rule::accept) finding.decision = decide(masked(finding), policy_);
+  return masked_for_this_process(finding);
+}
+
+// Filters for later runs need the names of tests.
+Finding Recorder::masked_for_this_process(const Finding& finding) const {
+  Finding kept = masked(finding);
+  kept.facts.test = finding.facts.test;
+  kept.short_name = finding.short_name;
+  return kept;
+}
+
+Finding Recorder::masked(Finding finding) const {
+  if (secrets.empty()) return finding;
+  const auto mask = [this](std::string_view text) { return secrets.masked(text); };
+  const std::vector<std::string> machines = finding.facts.machines;  // Every report names them.
+  finding.facts.clean(mask);
+  finding.facts.machines = machines;
+  for (std::string* const text : {&finding.message, &finding.short_name, &finding.diagnosis.text})
+    *text = mask(*text);
+  for (std::string& suspect : finding.diagnosis.suspects) suspect = mask(suspect);
+
+  const std::string fingerprint = secrets.masked_fingerprint(finding.fingerprint);
+  finding.fingerprint = fingerprint;
+  const auto keep_as_listed = [&](const std::string& listed, const std::string& listed_cause) {
+    const std::string hidden = secrets.masked_fingerprint(listed);
+    if (listed.empty() || !is_listed_as(hidden, fingerprint)) return;
+    if (hidden != listed) finding.fingerprint = listed;
+    const std::string hidden_cause = mask(listed_cause);
+    for (std::string& cause : finding.facts.causes) {
+      if (cause == hidden_cause || cause.starts_with(hidden_cause + kBeforeTypeOfError))
+        cause.replace(0, hidden_cause.size(), listed_cause);
+    }
+  };
+  for (const KnownCause& entry : policy_.list) keep_as_listed(entry.fingerprint, entry.cause);
+  for (const auto& entry : policy_.accepted) keep_as_listed(entry.fingerprint, "");
   return finding;
 }
 
@@ -118,7 +157,9 @@ void Recorder::end() {
       return is_last || (is_deferred(each) && stays_down);
     });
     // A test was decided by its own words, before the run added those of other programs.
-    if (!last.has(Sign::tested_command)) {
+    if (last.has(Sign::tested_command)) {
+      last = masked_for_this_process(last);
+    } else {
       last.note(Sign::ends_run);
       last = decided(std::move(last));
     }

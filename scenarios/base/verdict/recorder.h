@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "scenarios/base/scenario.h"
+#include "scenarios/base/secrets/secrets.h"
 #include "scenarios/base/verdict/excuse_table.h"
 
 namespace keelson::scenarios {
@@ -16,6 +17,12 @@ namespace keelson::scenarios {
 class Recorder {
  public:
   Policy policy_of_job;
+  Secrets secrets;  // The readers of the scenario fill it in.
+
+  // Returns the finding without the values of secrets. But a fingerprint or a cause that an entry
+  // of the policy spells out stays as it is there, so that a process without the secrets can match
+  // it.
+  Finding masked(Finding finding) const;
 
   // --- for a run ---
 
@@ -45,6 +52,7 @@ class Recorder {
 
  private:
   Finding decided(Finding finding) const;
+  Finding masked_for_this_process(const Finding& finding) const;
   bool may_go_on_after(Finding finding);
   void add(const Finding& finding);
 

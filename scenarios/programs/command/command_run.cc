@@ -8,7 +8,6 @@
 
 #include "scenarios/base/promise_table.h"
 #include "scenarios/base/search.h"
-#include "scenarios/base/secrets.h"
 #include "scenarios/programs/command/hang_watch.h"
 #include "scenarios/programs/command/preemptions.h"
 #include "scenarios/programs/command/verdict.h"
@@ -171,8 +170,7 @@ class CommandRun final : public Extension {
   bool needs_more_storm() override { return is_running_; }
 
   std::string last_lines() const override {
-    const std::string lines = watch_ ? watch_->last_lines.show("the command") : "";
-    return scenarios::without_secrets(lines, test_.program.environment);
+    return watch_ ? watch_->last_lines.show("the command") : "";
   }
 
   void on_healed() override {

@@ -3,29 +3,14 @@
 
 #include <unistd.h>
 
-#include "scenarios/base/secrets.h"
+#include "scenarios/base/secrets/secrets.h"
+#include "scenarios/base/secrets/toolchain_variables.h"
 
 namespace keelson::programs {
 
 namespace {
 
 // clang-format off
-constexpr const char* kToolchainVariables[] = {
-    "PATH", "HOME", "USER", "LANG", "LC_ALL", "TZ", "XDG_*_HOME", "LD_LIBRARY_PATH",
-    "CC", "CXX", "AR", "CFLAGS", "CXXFLAGS", "CPPFLAGS", "LDFLAGS", "LDLIBS", "CPATH",
-    "*_INCLUDE_PATH", "LIBRARY_PATH", "PKG_CONFIG_*", "CMAKE_*", "CTEST_*", "GTEST_*",
-    "*SAN_OPTIONS",
-    "PYTHON*", "PYTEST_ADDOPTS", "PYTEST_PLUGINS", "PYTEST_DISABLE_PLUGIN_AUTOLOAD", "CONDA_PREFIX",
-    "VIRTUAL_ENV", "PYENV_ROOT", "PYENV_VERSION", "DJANGO_SETTINGS_MODULE",
-    "GOROOT", "GOPATH", "GOFLAGS", "GO*CACHE", "GO*PROXY", "GO*SUMDB", "GOPRIVATE", "GO111MODULE",
-    "GOWORK", "GOENV", "GOTOOLCHAIN", "GOEXPERIMENT", "GODEBUG", "GOMAXPROCS", "GOGC", "GORACE",
-    "GOAMD64", "GOTRACEBACK", "CGO_*",
-    "CARGO_*", "RUSTUP_*", "RUSTC*", "RUST*FLAGS", "RUST_TEST_*", "RUST_MIN_STACK", "RUST_LOG",
-    "RUST_BACKTRACE",
-    "NODE_PATH", "NODE_ENV", "NODE_OPTIONS", "NPM_CONFIG_*", "NVM_DIR", "VOLTA_HOME", "ASDF_*",
-    "JAVA_*", "JDK_JAVA_OPTIONS", "CLASSPATH", "MAVEN_*", "GRADLE_*", "DOTNET_*",
-    "GEM_HOME", "GEM_PATH", "BUNDLE_GEMFILE", "BUNDLE_PATH", "BUNDLE_WITHOUT", "RUBYLIB", "RUBYOPT",
-    "RBENV_*", "RAILS_ENV", "RACK_ENV", "PERL5*"};
 constexpr const char* kSessionVariables[] = {
     "_", "SHELL", "SHLVL", "OLDPWD", "LOGNAME", "HOSTNAME", "MAIL", "TERM*", "COLOR*", "LS_COLORS",
     "LESS*", "*PAGER", "EDITOR", "VISUAL", "PS[1-4]", "HIST*", "*DISPLAY", "XDG_*", "DBUS_*",
@@ -48,11 +33,20 @@ VariableValues variables_of_caller() {
   return variables;
 }
 
+VariableValues variables_to_inherit() {
+  const std::string_view prefix = scenarios::kPrefixOfGivenVariable;
+  VariableValues variables = variables_of_caller();
+  for (const auto& [name, value] : variables_of_caller()) {
+    if (name.starts_with(prefix)) variables[name.substr(prefix.size())] = value;
+  }
+  return variables;
+}
+
 VariableValues variables_of_toolchains(const VariableValues& of_caller) {
   VariableValues passed = of_caller;
   std::erase_if(passed, [](const auto& each) {
-    return !matches_any(each.first, kToolchainVariables) ||
-           scenarios::looks_secret(each.first, each.second);
+    return !scenarios::steers_toolchain(each.first) ||
+           scenarios::is_secret(each.first, each.second);
   });
   return passed;
 }

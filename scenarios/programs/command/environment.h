@@ -18,6 +18,9 @@ using VariableValues = std::map<std::string, std::string>;
 // Returns the whole environment of this process.
 VariableValues variables_of_caller();
 
+// The same, with the values that `--env NAME=VALUE` has given.
+VariableValues variables_to_inherit();
+
 VariableValues variables_of_toolchains(const VariableValues& of_caller);
 
 // Returns the names that the command lacks, apart from those of the terminal and the session.

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "scenarios/base/search.h"
 #include "scenarios/programs/command/baseline.h"
 #include "scenarios/programs/command/diagnosis.h"
@@ -108,7 +109,7 @@ class CommandSearch final : public scenarios::Search {
     state().orders.on_test = std::move(setup.on_test);
     std::vector<SkippedTest>& skipped = state().test.skipped;
     for (const std::string& each : setup.skipped) {
-      const std::string name = each.substr(each.find(':') + 1);
+      const std::string name = recorder_->secrets.unmasked(each.substr(each.find(':') + 1));
       skipped.push_back({name, name, each.substr(0, each.find(':'))});
     }
     skip_by_variables(state().test.program, skipped);
@@ -119,7 +120,9 @@ class CommandSearch final : public scenarios::Search {
   }
   void narrow_to(const std::string& format, const std::vector<std::string>& tests,
                  const Run& run) override {
-    (void)suite_.turn_to_tests(format, tests, run);
+    std::vector<std::string> names = tests;
+    for (std::string& name : names) name = recorder_->secrets.unmasked(name);
+    (void)suite_.turn_to_tests(format, names, run);
   }
   void aim_at(const scenarios::ChangedLines& lines) override { aim_ = lines; }
   bool gives_way(const Run& run) override { return suite_.gives_way(run); }
@@ -282,12 +285,12 @@ class CommandSearch final : public scenarios::Search {
 }  // namespace
 
 void add_tested_command(TestedCommand test, Host host, System& system) {
+  CHECK(system.recorder != nullptr);
   if (test.check) stop_buffering(test.program, host.program);
   // A check expects the work of the whole command, and the disk of a part has nothing prepared.
   test.may_be_divided = !test.check && host.prepare.empty();
   const auto kept = std::make_shared<KeptResults>();
   host.program.observer = kept;
-  system.recorder = std::make_shared<scenarios::Recorder>();
   const auto search = std::make_shared<CommandSearch>(std::move(test), kept, system.recorder);
   system.machines.push_back(std::move(host));
   system.search = search;

@@ -13,7 +13,6 @@
 #include "scenarios/base/fingerprint.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
-#include "scenarios/base/secrets.h"
 #include "scenarios/base/stated_reason.h"
 #include "scenarios/programs/command/command_run.h"
 #include "scenarios/programs/command/slowness.h"
@@ -295,10 +294,6 @@ void note_beside_skipped(Finding& failure) {
 
 AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& test,
                           const Ending& ending, const EarlierFailures& earlier, RunRecord& record) {
-  const auto cleaned = [&](std::string_view text) {
-    return scenarios::printable_text(
-        scenarios::without_secrets(std::string(text), test.program.environment));
-  };
   context.report.checked(ending.promise);
   ++context.report.evidence().operations;
   const bool has_succeeded = ending.result.succeeded();
@@ -306,7 +301,7 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
 
   // A hang or a crash comes first, so that no failed assertion hides it.
   const Finding whole = failure_of_whole(ending, test);
-  record.findings.fingerprint_of_command = cleaned(whole.fingerprint);
+  record.findings.fingerprint_of_command = scenarios::printable_text(whole.fingerprint);
   std::vector<Finding> failures;
   if (!has_succeeded) failures = failures_of_end(ending, whole, *earlier.reader);
   std::ranges::move(failures_of_tests(ending, *earlier.reader), std::back_inserter(failures));
@@ -316,8 +311,8 @@ AllFailures report_ending(scenarios::RunContext& context, const TestedCommand& t
     each.facts.machines = {test.machine};
     if (each.facts.program.empty())
       each.facts.program = (test.check && is_check ? *test.check : test.program).path;
-    each.facts.clean(cleaned);
-    for (std::string* const text : {&each.fingerprint, &each.message}) *text = cleaned(*text);
+    make_printable(each);
+    each.fingerprint = earlier.recorder->masked(each).fingerprint;  // The baseline's are masked.
     each.note(Sign::tested_command);
     if (each.fingerprint == earlier.of_skipping) note_beside_skipped(each);
     each.note(Sign::trial,

@@ -108,6 +108,7 @@ Result<scenarios::Scenario> scenario_of(const std::string& name, System system,
   }
   if (!system.recorder) system.recorder = std::make_shared<scenarios::Recorder>();
   const auto recorder = system.recorder;
+  for (const Host& host : system.machines) recorder->secrets.reveal(host.name);
   const auto described = std::make_shared<Described>(name, std::move(system));
   const auto run = [described](scenarios::RunContext& context) { described->run(context); };
   scenarios::Scenario scenario{

@@ -144,7 +144,8 @@ std::string content_of(const Tracee& tracee, char kind, std::uint64_t address, s
   }
   if (kind == 'V') {
     auto texts = read_texts(tracee, address).value_or(std::vector<std::string>());
-    for (std::string& text : texts) text = in_quotes(text.substr(0, kMostShown));
+    for (std::string& text : texts)
+      text = in_quotes(text.substr(0, kMostShown)) + (text.size() > kMostShown ? "..." : "");
     return fmt::format("[{}]", fmt::join(texts, ", "));
   }
   if (const auto both = read_value<std::array<int, 2>>(tracee, address); both && kind == 'D') {

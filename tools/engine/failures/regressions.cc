@@ -13,6 +13,7 @@
 #include "sim/stream_table.h"
 #include "tools/common/files.h"
 #include "tools/engine/failures/failure_search.h"
+#include "tools/engine/reports/evidence_report.h"
 #include "tools/engine/reports/wording.h"
 #include "tools/engine/runs/campaign.h"
 #include "tools/engine/runs/run_source.h"
@@ -20,6 +21,7 @@
 #include "tools/engine/specs/repro_location.h"
 #include "tools/engine/this_program.h"
 #include "tools/engine/workers/inputs.h"
+#include "tools/engine/workers/masking.h"
 #include "tools/engine/workers/struck_faults.h"
 #include "tools/engine/workers/worker.h"
 
@@ -132,7 +134,7 @@ Result<void> store_anew(OrderedRuns& runs, const SearchResult& result, const sim
   regression.answer = is_it ? "still there: found again in " + count
                             : "not found in " + count + ", but another failure was";
   regression.answer += "; the new file is " + regression.new_file;
-  return files::write(regression.new_file, sim::to_text(found));
+  return files::write(regression.new_file, stored_text(found, job.scenario));
 }
 
 struct Replay {
@@ -187,10 +189,14 @@ class RegressionRuns {
     }
     regression.review(settings_.policy);
     if (regression.failure) return regression;
+    regression.has_run_no_test = !say_no_test(outcome.findings).empty();
+    if (regression.has_run_no_test) return regression;
     // An accepted failure may end the run before its marks.
     if (!regression.is_accepted) regression.missed_marks = missed_marks(repro.marks, outcome);
     regression.missed_faults = repro.faults.empty() ? missed_sites(repro, outcome)
                                                     : missed_faults(repro.faults, outcome.struck);
+    for (std::string& fault : regression.missed_faults)
+      fault = secrets_of(job.scenario).masked(fault);
     if (regression.is_deterministic) TRY(search(repro, outcome, regression));
     return regression;
   }
@@ -272,6 +278,7 @@ void Regression::review(const Policy& policy) {
 
 std::string Regression::staleness() const {
   if (failure) return "";
+  if (has_run_no_test) return "its command runs no test";
   // No search makes up for this: the next gate may only replay the file.
   if (missed_marks.is_required) return say_missed(missed_marks);
   if (has_struck_in_search || is_out_of_time) return "";

@@ -31,6 +31,7 @@ struct Regression {
   bool is_out_of_time = false;  // or end the search early.
   std::vector<scenarios::Finding> found = {};  // `failure` is the first red one.
   MissedMarks missed_marks = {};               // The replay has missed them.
+  bool has_run_no_test = false;                // Its test may have been renamed.
 
   // Decides the red findings again.
   void review(const Policy& policy);

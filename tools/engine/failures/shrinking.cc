@@ -22,6 +22,7 @@
 #include "tools/engine/reruns/trials.h"
 #include "tools/engine/runs/run_source.h"
 #include "tools/engine/this_program.h"
+#include "tools/engine/workers/masking.h"
 #include "tools/engine/workers/worker.h"
 
 namespace keelson::simulate {
@@ -306,7 +307,7 @@ class Shrinking {
     }
     shrunk_.runs = runs_.count();
     repro.marks = marks_;
-    TRY(files::write(out_file_, sim::to_text(repro)));
+    TRY(files::write(out_file_, stored_text(repro, shrunk_.outcome.scenario)));
     return shrunk_;
   }
 

@@ -219,9 +219,9 @@ std::vector<std::string> warnings_of(const Summary& summary) {
   return warnings;
 }
 
-std::string say_no_test(const Summary& summary) {
-  if (!summary.findings) return "";
-  for (const std::string& sentence : summary.findings->baseline.vacuities) {
+std::string say_no_test(const std::optional<scenarios::Findings>& findings) {
+  if (!findings) return "";
+  for (const std::string& sentence : findings->baseline.vacuities) {
     if (sentence.starts_with(scenarios::kNoTestRan)) return sentence;
   }
   return "";

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/json/fwd.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,7 +18,7 @@ std::vector<std::string> missing_evidence(const Summary& summary);
 std::vector<std::string> warnings_of(const Summary& summary);
 
 // Returns the sentence that says so if a tested command has run no test, and otherwise nothing.
-std::string say_no_test(const Summary& summary);
+std::string say_no_test(const std::optional<scenarios::Findings>& findings);
 
 // Returns ", but the history of w went unchecked" for the checks that could not run, or nothing.
 std::string say_unchecked(const Summary& summary);

@@ -279,7 +279,7 @@ ExitCode Summary::exit_code() const {
   if (has_ignored_damage(controls) || has_too_frequent()) return ExitCode::broken;
   if (is_broken()) return ExitCode::simulator_fault;
   if (!divergences.empty()) return ExitCode::not_deterministic;
-  if (!vacuities.empty() || !say_no_test(*this).empty() ||
+  if (!vacuities.empty() || !say_no_test(findings).empty() ||
       (has_undecided() && !ledger.policy().allows_undecided))
     return ExitCode::vacuous;
   return ExitCode::held;

@@ -96,7 +96,8 @@ std::string say_verdict(const Summary& summary) {
                                                             : "the check passed";
   return fmt::format(
       "Held: {} in {}{}, with {}{}.{}", held, seeds, except, say_evidence(summary),
-      say_unchecked(summary), say_coverage(summary) + say_controls(summary.controls) + say_left_out(summary));
+      say_unchecked(summary),
+      say_coverage(summary) + say_controls(summary.controls) + say_left_out(summary));
 }
 
 std::string say_trials_of_claim(const Summary& summary) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "tools/engine/reruns/ordered_runs.h"
+#include "tools/engine/specs/catalogue.h"
 #include "tools/engine/this_program.h"
 #include "tools/engine/workers/time_limit.h"
 
@@ -49,7 +50,8 @@ EventTrace trace_of(Outcome outcome) {
   if (outcome.all_events.empty()) return trace;
   trace.events = std::move(outcome.all_events);
   for (const auto& [stream, choice, at] : outcome.choices) {
-    trace.choices.push_back({at.ns, fmt::format("{} {} {}", stream, choice.nth, choice.value)});
+    const std::string name = secrets_of(outcome.scenario).masked(stream);
+    trace.choices.push_back({at.ns, fmt::format("{} {} {}", name, choice.nth, choice.value)});
   }
   if (outcome.failure) trace.failure = outcome.failure->fingerprint;
   return trace;

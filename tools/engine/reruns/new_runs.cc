@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "scenarios/base/faults/fault_choices.h"
+#include "tools/engine/specs/catalogue.h"
 #include "tools/engine/specs/repro_location.h"
 
 namespace keelson::simulate {
@@ -28,7 +29,12 @@ scenarios::Likeness likeness_to(const sim::Repro& recorded, const Outcome& outco
   // Tests of 0.6.0 stored no fingerprint.
   if (recorded.fingerprint.empty() && outcome.scenario.is_test()) return scenarios::Likeness::same;
   const bool is_former = recorded.rules.empty() && scenario_of(recorded).is_described();
-  const auto compare = is_former ? scenarios::likeness_to_former : scenarios::likeness_of;
+  // Files up to 0.12.0 have the values of most variables in their fingerprints.
+  const auto compare = [&](std::string_view then, std::string_view now) {
+    const scenarios::Secrets& secrets = secrets_of(outcome.scenario);
+    return (is_former ? scenarios::likeness_to_former : scenarios::likeness_of)(
+        secrets.masked_fingerprint(then), secrets.masked_fingerprint(now));
+  };
   scenarios::Likeness best = compare(recorded.fingerprint, outcome.failure->fingerprint);
   if (!outcome.findings) return best;
   for (const scenarios::Finding& test : outcome.found) {

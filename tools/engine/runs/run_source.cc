@@ -17,6 +17,7 @@
 #include "tools/engine/specs/repro_location.h"
 #include "tools/engine/this_program.h"
 #include "tools/engine/workers/inputs.h"
+#include "tools/engine/workers/masking.h"
 
 namespace keelson::simulate {
 
@@ -99,6 +100,9 @@ Result<sim::Repro> read_repro(const std::string& path, std::span<const ScenarioS
   }
   if (const auto scenario = look_up_scenario(located); !scenario) {
     return bad_input(path + ": " + scenario.error().message);
+  }
+  if (const auto restored = restore_variables(*repro, located); !restored) {
+    return bad_input(path + ": " + restored.error().message);
   }
   const bool is_up_to_0_8 = repro->rules.empty() || repro->rules == "2";
   if (!is_up_to_0_8 && repro->rules != sim::kPresentRules) {

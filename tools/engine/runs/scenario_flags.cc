@@ -7,9 +7,10 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 
 #include "core/base/check.h"
-#include "scenarios/base/secrets.h"
+#include "scenarios/base/secrets/secrets.h"
 #include "tools/common/files.h"
 #include "tools/engine/specs/catalogue.h"
 #include "tools/engine/specs/scenario_name.h"
@@ -36,13 +37,25 @@ Result<void> check_variables(const CommandScenario& scenario) {
 
 // The scenario's name goes into reports and .repro files. Workers inherit the environment.
 void move_secrets_to_environment(CommandScenario& scenario) {
+  std::map<std::string, std::string> values;  // The last value of a name counts.
   for (std::string& each : scenario.environment) {
-    const std::size_t equals = each.find('=');
-    if (equals == std::string::npos) continue;
-    const std::string value = each.substr(equals + 1);
-    if (!scenarios::looks_secret(each.substr(0, equals), value)) continue;
-    each.resize(equals);
-    CHECK(setenv(each.c_str(), value.c_str(), 1) == 0);
+    const std::string name = each.substr(0, each.find('='));
+    const std::string value =
+        name == each ? std::getenv(name.c_str()) : each.substr(name.size() + 1);
+    values[name] = value;
+    if (name == each || scenarios::is_secret(name, value)) {
+      CHECK(setenv((scenarios::kPrefixOfGivenVariable + name).c_str(), value.c_str(), 1) == 0);
+      each = name;
+    }
+  }
+  // The caller's shell may have put a value into the command, too.
+  scenarios::Secrets secrets;
+  for (const auto& [name, value] : values) (void)secrets.take(name, values);
+  scenario.check = secrets.with_placeholders(scenario.check);
+  for (std::string& word : scenario.words) word = secrets.with_placeholders(word);
+  for (std::string& each : scenario.environment) {
+    const std::size_t value = each.find('=') + 1;
+    if (value > 0) each = each.substr(0, value) + secrets.with_placeholders(each.substr(value));
   }
 }
 

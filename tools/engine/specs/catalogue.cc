@@ -13,7 +13,10 @@
 #include <sstream>
 
 #include "core/base/check.h"
+#include "scenarios/base/controls.h"
 #include "scenarios/base/nearest_names.h"
+#include "scenarios/base/search.h"
+#include "scenarios/base/verdict/recorder.h"
 #include "tools/common/files.h"
 #include "tools/engine/subprocess.h"
 #include "tools/engine/this_program.h"
@@ -126,6 +129,21 @@ Result<const scenarios::Scenario*> look_up_scenario(const ScenarioSpec& spec) {
 const scenarios::Scenario* find_scenario(const ScenarioSpec& spec) {
   const auto scenario = look_up_scenario(spec);
   return scenario ? *scenario : nullptr;
+}
+
+scenarios::Recorder* recorder_of(const scenarios::Scenario& scenario) {
+  if (const auto* const run = scenario.run.target<scenarios::SearchedRun>())
+    return run->recorder.get();
+  const auto* const run = scenario.run.target<scenarios::ControlledRun>();
+  return run != nullptr ? run->recorder.get() : nullptr;
+}
+
+const scenarios::Secrets& secrets_of(const ScenarioSpec& spec) {
+  static const scenarios::Secrets kNone;
+  const scenarios::Scenario* const scenario = spec.is_described() ? find_scenario(spec) : nullptr;
+  const scenarios::Recorder* const recorder =
+      scenario != nullptr ? recorder_of(*scenario) : nullptr;
+  return recorder != nullptr ? recorder->secrets : kNone;
 }
 
 std::vector<ScenarioSpec> default_scenarios() {

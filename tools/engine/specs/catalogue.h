@@ -7,7 +7,12 @@
 
 #include "core/base/result.h"
 #include "scenarios/base/scenario.h"
+#include "scenarios/base/secrets/secrets.h"
 #include "tools/engine/specs/scenario_spec.h"
+
+namespace keelson::scenarios {
+class Recorder;
+}  // namespace keelson::scenarios
 
 namespace keelson::simulate {
 
@@ -15,6 +20,11 @@ namespace keelson::simulate {
 Result<const scenarios::Scenario*> look_up_scenario(const ScenarioSpec& spec);
 // The same, with null in the place of an error.
 const scenarios::Scenario* find_scenario(const ScenarioSpec& spec);
+
+// Returns null for a scenario in C++, whose first failure ends its run.
+scenarios::Recorder* recorder_of(const scenarios::Scenario& scenario);
+// Only a file or a command has any. This reads it, unless it has been looked up.
+const scenarios::Secrets& secrets_of(const ScenarioSpec& spec);
 
 // Returns the name of files about this run, without an ending: "redis-3" for seed 3 of
 // a/redis.toml.

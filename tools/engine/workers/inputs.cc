@@ -192,7 +192,7 @@ void warn_of_other_inputs(const std::string& file, const sim::Repro& repro) {
   }
   if (lines.empty()) return;
   fmt::print(stderr, "{}: warning: {} was recorded with other inputs, so this run may differ:\n{}",
-             program_name(), file, lines);
+             program_name(), file, secrets_of(scenario_of(repro)).masked(lines));
 }
 
 Result<void> use_images(const std::string& folder) {

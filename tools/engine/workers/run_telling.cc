@@ -7,6 +7,7 @@
 #include "sim/shrinking/repro.h"
 #include "tools/common/files.h"
 #include "tools/engine/workers/failure_text.h"
+#include "tools/engine/workers/masking.h"
 #include "tools/show/diagram.h"
 #include "tools/show/explanation.h"
 #include "tools/show/failure_steps.h"
@@ -32,8 +33,13 @@ show::Timeline RunTelling::take_timeline(const Outcome& outcome, const sim::Choi
   timeline.repeat = scenarios::printable_text(order_.repeat);
   timeline.digest = outcome.digest;
   if (!order_.comparison.heading.empty()) timeline.comparison = order_.comparison;
-  if (!outcome.failure) return timeline;
-  const scenarios::Failure& failure = *outcome.failure;
+  if (outcome.failure) add_failure(timeline, outcome, *outcome.failure, choices);
+  mask_timeline(timeline, outcome.scenario);
+  return timeline;
+}
+
+void RunTelling::add_failure(show::Timeline& timeline, const Outcome& outcome,
+                             const scenarios::Failure& failure, const sim::Choices& choices) const {
   timeline.end = std::max(timeline.end, failure.at.ns);
   timeline.violation = {
       .oracle = scenarios::printable_text(failure.oracle),
@@ -46,7 +52,6 @@ show::Timeline RunTelling::take_timeline(const Outcome& outcome, const sim::Choi
   if (timeline.is_shrunk) {
     timeline.needs = {needs_of(timeline, choices.recorded()), order_.shrunk != sim::kFullyShrunk};
   }
-  return timeline;
 }
 
 Telling RunTelling::tell(const Outcome& outcome, const sim::Choices& choices) {

@@ -21,6 +21,9 @@ class RunTelling {
   std::string text_of(show::Timeline timeline, const std::string& values = {}) const;
 
  private:
+  void add_failure(show::Timeline& timeline, const Outcome& outcome,
+                   const scenarios::Failure& failure, const sim::Choices& choices) const;
+
   const TellingOrder order_;
   show::TimelineBuilder builder_;
   std::string trace_;

@@ -37,6 +37,7 @@
 #include "tools/engine/workers/event_trace.h"
 #include "tools/engine/workers/inputs.h"
 #include "tools/engine/workers/job.h"
+#include "tools/engine/workers/masking.h"
 #include "tools/engine/workers/run_telling.h"
 #include "tools/engine/workers/struck_faults.h"
 #include "tools/engine/workers/world_evidence.h"
@@ -71,16 +72,9 @@ Outcome with_printable_texts(Outcome outcome) {
 Outcome decided(Outcome outcome, const Policy& policy) {
   outcome = with_printable_texts(std::move(outcome));
   outcome.found = findings_of(outcome);
+  mask_outcome(outcome);
   outcome.failure = review_run(outcome.found, policy);
   return outcome;
-}
-
-// Returns null for a scenario in C++, whose first failure ends its run.
-scenarios::Recorder* recorder_of(const scenarios::Scenario& scenario) {
-  if (const auto* const run = scenario.run.target<scenarios::SearchedRun>())
-    return run->recorder.get();
-  const auto* const run = scenario.run.target<scenarios::ControlledRun>();
-  return run != nullptr ? run->recorder.get() : nullptr;
 }
 
 void add_findings_of_preparation(const scenarios::Scenario& scenario, Outcome& outcome) {
@@ -293,6 +287,7 @@ scenarios::RunResult run_guarded(RunInProgress& in_progress, sim::Choices& choic
       in_progress.world = world;
       watchdog.watch(world);
     };
+    options.listener = masking_listener(std::move(options.listener), in_progress.job.scenario);
     watch_host_unless_used(options);
     const sim::TripwireArmed armed;
     result = run_scenario(in_progress.scenario, choices, options);
@@ -339,6 +334,7 @@ Outcome diagnose(const scenarios::Scenario& scenario, const Job& job, const OnEn
     diagnosis.text = scenarios::printable_text(diagnosis.text);
     outcome.diagnoses[fingerprint] = diagnosis;
   }
+  mask_outcome(outcome);
   return outcome;
 }
 
@@ -362,6 +358,7 @@ Outcome describe_build(const scenarios::Scenario& scenario, const Job& job, cons
   add_findings_of_preparation(scenario, outcome);
   if (const auto* const search = search_of(scenario))
     outcome.files_of_baseline = search->files_of_baseline();
+  mask_outcome(outcome);
   return outcome;
 }
 
@@ -530,8 +527,8 @@ sim::Repro repro_of(const Outcome& outcome, sim::ChoicesByStream choices, const 
 }
 
 void write_repro(const std::string& path, const Outcome& outcome, const sim::Choices& choices) {
-  const auto written =
-      files::write(path, sim::to_text(repro_of(outcome, choices.recorded(), path)));
+  const auto written = files::write(
+      path, stored_text(repro_of(outcome, choices.recorded(), path), outcome.scenario));
   if (!written) fmt::print(stderr, "{}\n", written.error().message);
 }
 

@@ -9,6 +9,7 @@
 #include "tools/engine/reports/summary.h"
 #include "tools/engine/reruns/inevitability.h"
 #include "tools/engine/runs/run_source.h"
+#include "tools/engine/specs/catalogue.h"
 #include "tools/simulate/command.h"
 
 namespace keelson::simulate {
@@ -57,8 +58,8 @@ void print_rise(const Outcome& failing, const std::vector<CurvePoint>& curve) {
   for (const auto& [stream, choice, at] : failing.choices) {
     if (at.ns < before.virtual_ns || at.ns >= after.virtual_ns) continue;
     if (++count <= kChoicesOfCauseShown) {
-      fmt::print("  [{:>10.6f}s] {} {} {}\n", seconds_number(at.ns), stream, choice.nth,
-                 choice.value);
+      fmt::print("  [{:>10.6f}s] {} {} {}\n", seconds_number(at.ns),
+                 secrets_of(failing.scenario).masked(stream), choice.nth, choice.value);
     }
   }
   if (count > kChoicesOfCauseShown) {

@@ -20,6 +20,7 @@
 #include "tools/engine/specs/repro_location.h"
 #include "tools/engine/this_program.h"
 #include "tools/engine/workers/json_forms.h"
+#include "tools/engine/workers/masking.h"
 #include "tools/engine/workers/time_limit.h"
 #include "tools/simulate/command.h"
 
@@ -41,11 +42,17 @@ std::string default_out_file(const ShrinkOptions& options, const Job& job) {
   return (run.ends_with(".repro") ? run.substr(0, run.rfind('.')) : run) + ".shrunk.repro";
 }
 
-void print_choices(const std::vector<sim::DrawnChoice>& choices) {
-  if (choices.size() > kShown) return;
-  for (const auto& [stream, choice, at] : choices) {
+sim::Script masked_script(const Shrunk& shrunk) {
+  sim::Script script = shrunk.repro.script;
+  for (std::string& line : script.lines) line = secrets_of(shrunk.outcome.scenario).masked(line);
+  return script;
+}
+
+void print_choices(const Outcome& outcome) {
+  if (outcome.choices.size() > kShown) return;
+  for (const auto& [stream, choice, at] : outcome.choices) {
     fmt::print("  [{:>3}.{:06}s] {} {} {}\n", at.ns / 1'000'000'000, at.ns / 1'000 % 1'000'000,
-               stream, choice.nth, choice.value);
+               secrets_of(outcome.scenario).masked(stream), choice.nth, choice.value);
   }
 }
 
@@ -57,7 +64,7 @@ std::size_t faults_of(const Outcome& outcome) {
 
 void print_json(const Shrunk& shrunk, std::int64_t took_ms, const std::string& out_file,
                 const Telling& telling) {
-  const sim::Script& script = shrunk.repro.script;
+  const sim::Script script = masked_script(shrunk);
   const boost::json::object object{{"scenario", shrunk.outcome.scenario.name()},
                                    {"seed", shrunk.outcome.seed},
                                    {"oracle", shrunk.outcome.failure->oracle},
@@ -125,9 +132,9 @@ void print_text(const Shrunk& shrunk, std::int64_t took_ms, const std::string& o
   const Outcome& left = shrunk.outcome;
   fmt::print("{} choices are left after {}.{:03} s and {} runs: {}\n", left.choices.size(),
              took_ms / 1000, took_ms % 1000, shrunk.runs, left.failure->message);
-  print_choices(left.choices);
+  print_choices(left);
   if (!telling.text.empty()) fmt::print("what happens:\n{}", telling.text);
-  print_script(shrunk.repro.script);
+  print_script(masked_script(shrunk));
   print_rates(shrunk.repro);
   fmt::print("  repeat: {}\n", replay_line(this_program().called_as, out_file));
 }
@@ -139,7 +146,7 @@ void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
   CHECK(failure.has_value());
   fmt::print("the shrunk run {}\n", verdict_of(*failure));
   if (!telling.text.empty()) fmt::print("what happens:\n{}", telling.text);
-  print_script(shrunk.repro.script);
+  print_script(masked_script(shrunk));
   print_rates(shrunk.repro);
   const std::string& program = this_program().called_as;
   fmt::print("  details: {} show {} --format text{}\n", shell_word(program), shell_path(out_file),
@@ -151,7 +158,7 @@ void print_summary_of_shrunk(const Shrunk& shrunk, const std::string& out_file,
 Result<void> copy_unshrunk(const std::string& file, const std::string& out_file) {
   TRY(sim::Repro repro, read_repro(file));
   record_scenario(repro, scenario_of(repro), out_file);
-  TRY(files::write(out_file, sim::to_text(repro)));
+  TRY(files::write(out_file, stored_text(repro, scenario_of(repro))));
   fmt::print(stderr, "{} has the run as it was\n", out_file);
   return {};
 }

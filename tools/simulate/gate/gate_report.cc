@@ -68,6 +68,7 @@ void list_regression(JsonMembers& members, Regression& regression) {
   members.added("new_file", regression.new_file);
   members.added("was_run", regression.was_run);
   members.added("out_of_time", regression.is_out_of_time);
+  members.added("ran_no_test", regression.has_run_no_test);
   members.added("findings", regression.found);
   members.derived("verdict", [&] { return verdict(regression); });
   members.if_set("failure", regression.failure, kFailureForm);
@@ -142,7 +143,7 @@ void add_cases_of(pugi::xml_node suite, const std::string& group, const Summary&
     if (!caveats.empty()) test.append_child("system-out").text() = caveats.c_str();
     return;
   }
-  const std::string no_test = say_no_test(summary);
+  const std::string no_test = say_no_test(summary.findings);
   const std::string other = has_ignored_damage(summary.controls) ? kIgnoredDamage
                             : summary.has_too_frequent()         ? kTooFrequent
                             : no_test.empty()                    ? "not deterministic or vacuous"

@@ -14,6 +14,7 @@
 #include <optional>
 #include <sstream>
 
+#include "scenarios/base/secrets/secrets.h"
 #include "tools/common/files.h"
 #include "tools/engine/specs/catalogue.h"
 #include "tools/engine/specs/repro_location.h"
@@ -51,7 +52,8 @@ void move_command(CommandScenario& command, const std::string& checkout) {
   for (std::size_t i = 0; i < variables.size(); ++i) {
     const std::string& each = variables[i];
     const std::string name = each.substr(0, each.find('='));
-    const char* const value = name == each ? std::getenv(name.c_str()) : &each[name.size() + 1];
+    const std::string holder = (i < inherited ? "" : scenarios::kPrefixOfGivenVariable) + name;
+    const char* const value = name == each ? std::getenv(holder.c_str()) : &each[name.size() + 1];
     if (value != nullptr && with_paths_in(checkout, value) != value) {
       command.environment.push_back(name + "=" + with_paths_in(checkout, value));
     } else if (i >= inherited) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/text.h"
+#include "scenarios/base/verdict/recorder.h"
 #include "scenarios/programs/readers/compose/emulators.h"
 #include "scenarios/programs/readers/compose/translation.h"
 #include "scenarios/programs/readers/compose/values.h"
@@ -168,10 +169,13 @@ Node emulators_named_in(const programs::Keys& keys, const std::string& path) {
   return list;
 }
 
+using SharedRecorder = std::shared_ptr<scenarios::Recorder>;
+
 // Unless the files are the whole description, the .toml file that names them sets the defaults.
 Result<Translation> read_compose_files(const Words& files, const Variables& environment,
-                                       bool is_whole, Node emulators = {}) {
-  TRY(Project project, read_project(files, environment));
+                                       const SharedRecorder& recorder, bool is_whole,
+                                       Node emulators = {}) {
+  TRY(Project project, read_project(files, environment, recorder->secrets));
   if (emulators.items.empty()) emulators = project.document["x-keelson"]["aws"]["replace"];
   TRY(const auto aws, replace_emulators(emulators, project));
   Translation read;
@@ -182,13 +186,15 @@ Result<Translation> read_compose_files(const Words& files, const Variables& envi
     programs::allow_occasional_faults(read.system);
   }
   read.system.aws = aws;
+  read.system.recorder = recorder;
   if (is_whole || !project.document["x-keelson"].is_null()) {
     TRY(apply_own_section(project, read.system));
   }
   return read;
 }
 
-Result<Translation> read_toml_file(const std::string& path, const Variables& environment) {
+Result<Translation> read_toml_file(const std::string& path, const Variables& environment,
+                                   const SharedRecorder& recorder) {
   TRY(const toml::table whole, programs::read_toml(path));
   if (!whole.contains("compose")) {
     TRY(programs::System system, programs::read_system(path));
@@ -207,22 +213,27 @@ Result<Translation> read_toml_file(const std::string& path, const Variables& env
   if (whole["compose"].is_string()) {
     TRY(files, with_override_files(files.front(), environment));
   }
-  TRY(Translation read, read_compose_files(files, environment, false, emulators));
+  TRY(Translation read, read_compose_files(files, environment, recorder, false, emulators));
   programs::extend_system(keys, folder_of(path), read.system);
   if (complaints.first()) return *complaints.first();
   return read;
 }
 
+Result<Translation> read_any_file(const std::string& path, const Variables& environment,
+                                  const SharedRecorder& recorder) {
+  if (to_lower(path).ends_with(".toml")) return read_toml_file(path, environment, recorder);
+  TRY(const Words files, with_override_files(path, environment));
+  return read_compose_files(files, environment, recorder, true);
+}
+
 }  // namespace
 
 Result<Description> read_description(const std::string& path, const Variables& environment) {
-  if (to_lower(path).ends_with(".toml")) {
-    TRY(Translation read, read_toml_file(path, environment));
-    return describe(std::move(read), folder_of(path));
-  }
-  TRY(const Words files, with_override_files(path, environment));
-  TRY(Translation read, read_compose_files(files, environment, true));
-  return describe(std::move(read), folder_of(path));
+  const auto recorder = std::make_shared<scenarios::Recorder>();
+  Result<Translation> read = read_any_file(path, environment, recorder);
+  // An error may quote a value in which a variable was replaced.
+  if (!read) return Error{read.error().code, recorder->secrets.masked(read.error().message)};
+  return describe(*std::move(read), folder_of(path));
 }
 
 Result<void> apply_own_section(const Project& project, programs::System& system) {

@@ -17,6 +17,8 @@ namespace {
 
 using images::Path;
 
+using scenarios::Secrets;
+
 constexpr std::size_t kMaxServices = 1000;
 constexpr const char* kSections[] = {"services", "networks", "volumes", "secrets", "configs"};
 constexpr std::string_view kStandardNames[] = {"compose.yaml", "compose.yml", "docker-compose.yml",
@@ -27,11 +29,12 @@ constexpr std::string_view kOverrideNames[] = {"compose.override.yml", "compose.
                                                "docker-compose.override.yaml"};
 
 // Adds the variables of `files`, or else of the folder's .env. Those that are set already stay.
-Result<Variables> with_env_files(Variables variables, const Path& folder, Words files = {}) {
+Result<Variables> with_env_files(Variables variables, const Path& folder, Words files,
+                                 Secrets& secrets) {
   if (files.empty() && images::is_file(folder / ".env")) files.push_back(folder / ".env");
   Variables all = variables;
   for (const std::string& file : files) {
-    TRY(const Variables more, read_env_file(file, variables, false, all));
+    TRY(const Variables more, read_env_file(file, variables, false, all, secrets));
     for (const auto& [name, value] : more) {
       if (!variables.contains(name)) all[name] = value;
     }
@@ -40,13 +43,14 @@ Result<Variables> with_env_files(Variables variables, const Path& folder, Words 
 }
 
 // Like --env-file, COMPOSE_ENV_FILES has paths from the caller's folder.
-Result<Variables> project_variables(const Variables& environment, const Path& folder) {
+Result<Variables> project_variables(const Variables& environment, const Path& folder,
+                                    Secrets& secrets) {
   Words files = split_at(value_or_empty(environment, "COMPOSE_ENV_FILES"), ',');
   std::erase(files, "");
   const Words yes = {"1", "t", "T", "true", "True", "TRUE"};
   const std::string disables = value_or_empty(environment, "COMPOSE_DISABLE_ENV_FILE");
   if (files.empty() && std::ranges::count(yes, disables) > 0) return environment;
-  return with_env_files(environment, folder, std::move(files));
+  return with_env_files(environment, folder, std::move(files), secrets);
 }
 
 Words one_or_more(const Node& node) {
@@ -57,14 +61,17 @@ Words one_or_more(const Node& node) {
 struct FileContext {
   Folders folders;
   Variables variables;
+  Secrets& secrets;
 };
 
 // In a list, a name without a value takes it from the variables of its own file.
-void inherit_listed_variables(Node& service, const Variables& variables) {
+void inherit_listed_variables(Node& service, const FileContext& context) {
   Node* const environment = service.find("environment");
   if (environment == nullptr || !environment->is_list()) return;
   for (Node& item : environment->items) {
-    if (variables.contains(item.text)) item.text += "=" + variables.at(item.text);
+    if (item.text.contains('=')) continue;
+    const std::string* const value = take_variable(item.text, context.variables, context.secrets);
+    if (value != nullptr) item.text += "=" + *value;
   }
 }
 
@@ -81,7 +88,7 @@ Result<void> normalize_sections(Node& document, const FileContext& context) {
     for (Node& entry : section->items) {
       if (!entry.is_null() && !entry.is_map()) return refusal(entry, "must be a mapping");
       if (section->key == "services") {
-        inherit_listed_variables(entry, context.variables);
+        inherit_listed_variables(entry, context);
         TRY(to_long_forms(entry, folders));
       } else if (Node* const file = entry.find("file")) {
         file->text = folders.absolute(file->text);
@@ -104,7 +111,7 @@ class Loader {
       Node included;
       for (const Node& include : includes.items) TRY(add_included(include, context, included));
       TRY(resolve_all_extends(document, included["services"], context));
-      note_secret_values(document, context.variables);
+      note_secret_values(document, context);
       if (!included.is_null()) merge(whole, included);
       merge(whole, document);
       drop_resets(whole);
@@ -115,12 +122,12 @@ class Loader {
   const Variables& secret_values() const { return secret_values_; }
 
  private:
-  void note_secret_values(const Node& document, const Variables& variables) {
+  void note_secret_values(const Node& document, const FileContext& context) {
     for (const char* const section : {"secrets", "configs"}) {
       for (const Node& entry : document[section].items) {
-        const auto found = variables.find(entry["environment"].text);
-        if (found == variables.end()) continue;
-        secret_values_[fmt::format("{}/{}", section, entry.key)] = found->second;
+        const std::string* const value =
+            take_variable(entry["environment"].text, context.variables, context.secrets);
+        if (value != nullptr) secret_values_[fmt::format("{}/{}", section, entry.key)] = *value;
       }
     }
   }
@@ -138,7 +145,7 @@ class Loader {
     for (Node& document : documents) {
       if (document.is_null()) continue;
       if (!document.is_map()) return document.error("a Compose file must be a mapping");
-      TRY(interpolate(document, context.variables));
+      TRY(interpolate(document, context.variables, context.secrets));
       TRY(normalize_sections(document, context));
       merge(whole, document);
     }
@@ -200,9 +207,11 @@ class Loader {
     const Node& directory = include["project_directory"];
     const Path base = directory.is_scalar() ? Path(context.folders.absolute(directory.text))
                                             : folder_of(files[0]);
-    TRY(const Variables variables, with_env_files(context.variables, base, env_files));
+    TRY(const Variables variables,
+        with_env_files(context.variables, base, env_files, context.secrets));
     ++include_depth_;
-    TRY(const Node included, load(files, {{base, context.folders.home}, variables}));
+    TRY(const Node included,
+        load(files, {{base, context.folders.home}, variables, context.secrets}));
     --include_depth_;
     Node sections = included.make(Node::Kind::map);
     for (const char* const name : kSections) {
@@ -218,14 +227,14 @@ class Loader {
 };
 
 // The name is a variable for the rest of the files, so it is read before them.
-Result<std::string> project_name(const Words& files, const Variables& variables) {
+Result<std::string> project_name(const Words& files, const Variables& variables, Secrets& secrets) {
   std::string name = folder_of(files[0]).filename();
   for (const std::string& file : files) {
     TRY(const std::string text, read_text_file(file));
     TRY(const std::vector<Node> documents, parse_yaml(text, file));
     for (const Node& document : documents) {
       Node given = document["name"];
-      TRY(interpolate(given, variables));
+      TRY(interpolate(given, variables, secrets));
       if (!given.text.empty()) name = given.text;
     }
   }
@@ -252,7 +261,7 @@ void drop_inactive(Node& services, const Variables& variables) {
   });
 }
 
-Result<void> resolve_environment(Node& service, const Variables& variables) {
+Result<void> resolve_environment(Node& service, const Variables& variables, Secrets& secrets) {
   Node environment = service.make(Node::Kind::map);
   Variables known = variables;
   for (const Node& item : service["environment"].items) {
@@ -265,15 +274,18 @@ Result<void> resolve_environment(Node& service, const Variables& variables) {
       if (file["required"].text == "false" || path == "/dev/null") continue;
       return refusal(file, "names a missing file: " + path);
     }
-    TRY(const Variables read, read_env_file(path, known, file["format"].text == "raw", earlier));
+    TRY(const Variables read,
+        read_env_file(path, known, file["format"].text == "raw", earlier, secrets));
     for (const auto& [name, value] : read) {
       environment.set(name, file.make_text(value));
       earlier[name] = value;
+      (void)take_variable(name, read, secrets);  // CI often writes its secrets to such a file.
     }
   }
   for (const Node& item : service["environment"].items) {
-    const bool inherits = item.is_null() && variables.contains(item.key);
-    environment.set(item.key, inherits ? item.make_text(variables.at(item.key)) : item);
+    const std::string* const inherited =
+        item.is_null() ? take_variable(item.key, variables, secrets) : nullptr;
+    environment.set(item.key, inherited != nullptr ? item.make_text(*inherited) : item);
   }
   service.erase("env_file");
   if (!environment.items.empty()) service.set("environment", std::move(environment));
@@ -350,7 +362,8 @@ Path folder_of(const Path& file) {
 
 Result<Words> with_override_files(const std::string& file, const Variables& environment) {
   const Path beside = Path(file).parent_path();
-  TRY(const Variables variables, project_variables(environment, folder_of(file)));
+  Secrets unused;  // read_project() reads the variables again.
+  TRY(const Variables variables, project_variables(environment, folder_of(file), unused));
   if (const std::string listed = value_or_empty(variables, "COMPOSE_FILE"); !listed.empty()) {
     const std::string separator = value_or_empty(variables, "COMPOSE_PATH_SEPARATOR") + ":";
     Words files = split_at(listed, separator[0]);
@@ -367,15 +380,15 @@ Result<Words> with_override_files(const std::string& file, const Variables& envi
   return Words{file};
 }
 
-Result<Project> read_project(const Words& files, const Variables& environment) {
+Result<Project> read_project(const Words& files, const Variables& environment, Secrets& secrets) {
   CHECK(!files.empty());
   const Path folder = folder_of(files[0]);
-  TRY(Variables variables, project_variables(environment, folder));
-  TRY(const std::string name, project_name(files, variables));
+  TRY(Variables variables, project_variables(environment, folder, secrets));
+  TRY(const std::string name, project_name(files, variables, secrets));
   variables["COMPOSE_PROJECT_NAME"] = name;
   const Folders folders{folder, value_or_empty(variables, "HOME")};
   Loader loader;
-  TRY(Node document, loader.load(files, {folders, variables}));
+  TRY(Node document, loader.load(files, {folders, variables, secrets}));
   document.set("name", document.make_text(name));
   document.erase("version");
   Node* const services = document.find("services");
@@ -384,7 +397,7 @@ Result<Project> read_project(const Words& files, const Variables& environment) {
     return document.error("the file has no 'services', or none in an active profile");
   }
   for (Node& service : services->items) {
-    TRY(resolve_environment(service, variables));
+    TRY(resolve_environment(service, variables, secrets));
     add_implied(service);
     TRY(check_references(service, document));
   }

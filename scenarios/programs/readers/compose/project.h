@@ -28,8 +28,10 @@ images::Path folder_of(const images::Path& file);
 Result<std::vector<std::string>> with_override_files(const std::string& file,
                                                      const Variables& environment);
 
-// Later files override earlier ones. REQUIRES: there is a file. Errors: invalid_argument.
-Result<Project> read_project(const std::vector<std::string>& files, const Variables& environment);
+// Later files override earlier ones. `secrets` gets the variables that the files use, even after an
+// error. REQUIRES: there is a file. Errors: invalid_argument.
+Result<Project> read_project(const std::vector<std::string>& files, const Variables& environment,
+                             scenarios::Secrets& secrets);
 
 // Combines Compose files, or a service with the one that it extends.
 

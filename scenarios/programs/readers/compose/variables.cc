@@ -16,6 +16,7 @@ namespace keelson::compose {
 namespace {
 
 using images::invalid;
+using scenarios::Secrets;
 
 constexpr std::size_t kMaxValueBytes = std::size_t{4} << 20;
 
@@ -38,29 +39,32 @@ std::size_t closing_brace(std::string_view text) {
   return text.rfind('}');
 }
 
-Result<std::string> expand(std::string_view text, const Variables& variables, int depth);
+Result<std::string> expand(std::string_view text, const Variables& variables, Secrets& secrets,
+                           int depth);
 
 // `inside` is what stands between "${" and "}".
-Result<std::string> expand_braces(std::string_view inside, const Variables& variables, int depth) {
+Result<std::string> expand_braces(std::string_view inside, const Variables& variables,
+                                  Secrets& secrets, int depth) {
   const std::string name(inside.substr(0, name_length(inside)));
   std::string_view rest = inside.substr(name.size());
-  const auto found = variables.find(name);
-  std::string value = found != variables.end() ? found->second : "";
+  const std::string* const found = take_variable(name, variables, secrets);
+  std::string value = found != nullptr ? *found : "";
   if (!name.empty() && rest.empty()) return value;
-  const bool is_set = rest.starts_with(':') ? !value.empty() : found != variables.end();
+  const bool is_set = rest.starts_with(':') ? !value.empty() : found != nullptr;
   if (rest.starts_with(':')) rest.remove_prefix(1);
   if (name.empty() || rest.find_first_of("-+?") != 0) {
     return invalid(
         fmt::format("'${{{}}}' is not a valid variable; write $$ for a dollar sign", inside));
   }
   if (rest[0] == '+' ? !is_set : is_set) return value;
-  TRY(std::string other, expand(rest.substr(1), variables, depth + 1));
+  TRY(std::string other, expand(rest.substr(1), variables, secrets, depth + 1));
   if (rest[0] != '?') return other;
   return invalid(
       fmt::format("the variable {} needs a value{}{}", name, other.empty() ? "" : ": ", other));
 }
 
-Result<std::string> expand(std::string_view text, const Variables& variables, int depth) {
+Result<std::string> expand(std::string_view text, const Variables& variables, Secrets& secrets,
+                           int depth) {
   if (depth > 64) return invalid("variables are nested more than 64 levels deep");
   std::string result;
   for (std::size_t dollar = text.find('$'); dollar != text.npos; dollar = text.find('$')) {
@@ -76,7 +80,7 @@ Result<std::string> expand(std::string_view text, const Variables& variables, in
     }
     TRY(const std::string value,
         expand_braces(has_braces ? text.substr(1, end - 1) : text.substr(0, end), variables,
-                      depth));
+                      secrets, depth));
     result += value;
     if (result.size() > kMaxValueBytes) return invalid("a value expands to more than 4 MiB");
     text.remove_prefix(has_braces ? end + 1 : end);
@@ -95,14 +99,15 @@ void skip(std::string_view& text, std::string_view letters) {
 }
 
 // The value may span lines. Only double quotes know escapes and variables.
-Result<std::string> take_quoted(std::string_view& text, const Variables& variables) {
+Result<std::string> take_quoted(std::string_view& text, const Variables& variables,
+                                Secrets& secrets) {
   constexpr std::string_view kEscapes = "abfnrtv\\", kMeanings = "\a\b\f\n\r\t\v\\";
   const char quote = text[0];
   std::string value;
   for (std::size_t at = 1; at < text.size(); ++at) {
     if (text[at] == quote) {
       text.remove_prefix(at + 1);
-      return quote == '"' ? expand(value, variables, 0) : value;
+      return quote == '"' ? expand(value, variables, secrets, 0) : value;
     }
     if (text[at] != '\\' || at + 1 == text.size()) {
       value += text[at];
@@ -126,7 +131,7 @@ Result<std::string> take_quoted(std::string_view& text, const Variables& variabl
 
 // Reads one assignment. `known` has the variables that values may use.
 Result<void> take_assignment(std::string_view& text, const Variables& outer, bool is_raw,
-                             Variables& known, Variables& set) {
+                             Variables& known, Variables& set, Secrets& secrets) {
   if (text.starts_with("export ") || text.starts_with("export\t")) text.remove_prefix(7);
   const std::size_t end = std::min(text.find_first_of(is_raw ? "=\n" : "=:\n"), text.size());
   const std::string name(without_margins(text.substr(0, end)));
@@ -135,7 +140,7 @@ Result<void> take_assignment(std::string_view& text, const Variables& outer, boo
   }
   text.remove_prefix(end);
   if (text.empty() || text[0] == '\n') {
-    if (outer.contains(name)) set[name] = outer.at(name);
+    if (const std::string* value = take_variable(name, outer, secrets)) set[name] = *value;
     return {};
   }
   text.remove_prefix(1);
@@ -144,10 +149,10 @@ Result<void> take_assignment(std::string_view& text, const Variables& outer, boo
   if (is_raw) {
     value = take_line(text);
   } else if (text.starts_with('"') || text.starts_with('\'')) {
-    TRY(value, take_quoted(text, known));
+    TRY(value, take_quoted(text, known, secrets));
   } else {
     const std::string_view line = take_line(text);
-    TRY(value, expand(without_margins(line.substr(0, line.find(" #"))), known, 0));
+    TRY(value, expand(without_margins(line.substr(0, line.find(" #"))), known, secrets, 0));
   }
   if (!outer.contains(name)) known[name] = value;
   return {};
@@ -160,10 +165,18 @@ std::string value_or_empty(const Variables& variables, const std::string& name) 
   return found != variables.end() ? found->second : "";
 }
 
-Result<void> interpolate(Node& tree, const Variables& variables) {
-  for (Node& item : tree.items) TRY(interpolate(item, variables));
+const std::string* take_variable(const std::string& name, const Variables& variables,
+                                 Secrets& secrets) {
+  // These say where and how the project runs, and every caller has other values.
+  const bool is_of_project = name == "PWD" || name == "COMPOSE_PROJECT_NAME";
+  if (!is_of_project) return secrets.take(name, variables);
+  return variables.contains(name) ? &variables.at(name) : nullptr;
+}
+
+Result<void> interpolate(Node& tree, const Variables& variables, Secrets& secrets) {
+  for (Node& item : tree.items) TRY(interpolate(item, variables, secrets));
   if (tree.kind != Node::Kind::text) return {};
-  Result<std::string> text = expand(tree.text, variables, 0);
+  Result<std::string> text = expand(tree.text, variables, secrets, 0);
   if (!text) return tree.error(text.error().message);
   tree.text = *std::move(text);
   return {};
@@ -175,7 +188,7 @@ Result<std::string> read_text_file(const images::Path& path) {
 }
 
 Result<Variables> read_env_file(const images::Path& path, const Variables& outer, bool is_raw,
-                                const Variables& earlier) {
+                                const Variables& earlier, Secrets& secrets) {
   TRY(std::string whole, read_text_file(path));
   boost::replace_all(whole, "\r\n", "\n");
   Variables known = outer, set;
@@ -185,7 +198,8 @@ Result<Variables> read_env_file(const images::Path& path, const Variables& outer
     const std::string_view before = std::string_view(whole).substr(0, whole.size() - text.size());
     if (text[0] == '#') {
       take_line(text);
-    } else if (const auto taken = take_assignment(text, outer, is_raw, known, set); !taken) {
+    } else if (const auto taken = take_assignment(text, outer, is_raw, known, set, secrets);
+               !taken) {
       return invalid(fmt::format("{}:{}: {}", path.string(), 1 + std::ranges::count(before, '\n'),
                                  taken.error().message));
     }

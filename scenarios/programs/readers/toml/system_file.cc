@@ -10,11 +10,13 @@
 #include <filesystem>
 #include <fstream>
 #include <map>
+#include <memory>
 #include <sstream>
 #include <utility>
 
 #include "core/aws_faults/fault.h"
 #include "core/base/text.h"
+#include "scenarios/base/verdict/recorder.h"
 #include "scenarios/programs/command/environment.h"
 #include "scenarios/programs/command/tested_command.h"
 #include "scenarios/programs/description/host_files.h"
@@ -389,20 +391,24 @@ std::string read_test_folder(const Keys& keys, const std::filesystem::path& besi
 }
 
 // The command runs as the caller would run it: in the folder, as the same user, with the same PATH.
-packaged::Program read_test_settings(const Keys& keys, const std::filesystem::path& beside) {
+packaged::Program read_test_settings(const Keys& keys, const std::filesystem::path& beside,
+                                     scenarios::Secrets& secrets) {
   packaged::Program settings{.path = ""};
   settings.working_directory = read_test_folder(keys, beside);
   settings.visible_paths = {settings.working_directory};
   // On one processor, runtimes such as Go's would run nothing in parallel.
   settings.resources.processors = 4;
   settings.user = fmt::format("{}:{}", geteuid(), getegid());
-  const VariableValues of_caller = variables_of_caller();
-  settings.environment = variables_of_toolchains(of_caller);
+  settings.environment = variables_of_toolchains(variables_of_caller());
+  const VariableValues offered = variables_to_inherit();
   for (const std::string& name : keys.texts("inherit")) {
-    if (of_caller.contains(name)) settings.environment[name] = of_caller.at(name);
+    if (const std::string* value = secrets.take(name, offered)) settings.environment[name] = *value;
   }
   settings.environment["PWD"] = settings.working_directory;
-  for (auto& [name, value] : keys.texts_by_name("environment")) settings.environment[name] = value;
+  for (auto& [name, value] : keys.texts_by_name("environment")) {
+    settings.environment[name] = value;
+    secrets.add_written(name, value);
+  }
   return settings;
 }
 
@@ -461,9 +467,10 @@ void read_test(const Keys& file, const std::filesystem::path& beside, System& sy
   if (!file.has("test")) return;
   const Keys keys = file.one("test");
   const bool is_alone = system.machines.empty() && !file.has("machine");
+  if (!system.recorder) system.recorder = std::make_shared<scenarios::Recorder>();
   Host host{.name = keys.text("name", "test"),
             .address = default_address(system.machines.size() + 1),
-            .program = read_test_settings(keys, beside),
+            .program = read_test_settings(keys, beside, system.recorder->secrets),
             .has_faults = is_alone};
   if (!is_name(host.name)) keys.refuse("name", "must have letters, digits, '-' and '_' alone");
   if (std::ranges::count(system.machines, host.name, &Host::name) > 0) {

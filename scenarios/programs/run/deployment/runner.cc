@@ -11,7 +11,6 @@
 #include "core/base/text.h"
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/promise_table.h"
-#include "scenarios/base/secrets.h"
 #include "scenarios/base/stated_reason.h"
 #include "scenarios/base/unchecked.h"
 #include "scenarios/programs/run/deployment/deployment.h"
@@ -76,17 +75,6 @@ bool has_own_error(const std::string& words) {
   const std::string reason = scenarios::reason_in(words).words;
   const auto says = [&](const char* word) { return reason.contains(word); };
   return !reason.empty() && !says("SIG") && !says("signal") && !says("exit status");
-}
-
-// A tested command gets variables of the caller, which no report may show.
-void hide_secrets(const Host& host, scenarios::Finding& finding) {
-  if (!finding.has(scenarios::Sign::inside_command)) return;
-  const auto cleaned = [&](std::string_view text) {
-    return scenarios::without_secrets(std::string(text), host.program.environment);
-  };
-  finding.facts.clean(cleaned);
-  finding.message = cleaned(finding.message);
-  finding.fingerprint = cleaned(finding.fingerprint);
 }
 
 constexpr sim::Duration kJustBefore = std::chrono::milliseconds(100);
@@ -209,7 +197,6 @@ void Runner::report_crash(const Host& host, const packaged::ProcessCrash& crash,
                crash.signal != "SIGABRT" && crash.signal != "SIGILL" && crash.signal != "SIGTRAP");
   finding.note(Sign::disk_error, is_recent(crash.disk_error_at, context_.world.now(), system_));
   finding.note(Sign::inside_command, system_.may_crash && system_.search && host.services.empty());
-  hide_secrets(host, finding);
   if (record_finding(system_, std::move(finding)) == scenarios::Rule::none)
     return unsupported_.on_failed_program(host.name, last_line, context_.world.now());
   printed.forget();  // Its words must not make the next crash look like this one.
