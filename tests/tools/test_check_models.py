@@ -40,6 +40,15 @@ def test_the_verdict_depends_on_the_level_and_not_on_how_the_file_was_saved(chec
     assert "history: valid" in check(saved, "--model list-append --isolation snapshot-isolation", expect=0)
 
 
+@pytest.mark.parametrize("model, operation", [
+    ("register", '"op":"write","value":1'), ("kv", '"op":"put","key":"k","value":1'),
+    ("queue", '"op":"enqueue","value":1'), ("queue", '"op":"send","key":"q","value":1'),
+    ("counter", '"op":"add","value":1'), ("list-append", '"op":"txn","value":[["append",1,1]]')])
+def test_a_history_without_a_success_is_not_valid(check, model, operation):
+    history = f'{{"event":"invoke","process":1,{operation}}}\n{{"event":"unknown","process":1}}\n'
+    assert "no operation succeeded" in check(history, f"--model {model}", expect=3)
+
+
 def test_a_register_of_jepsen_gets_the_usual_report(check, tmp_path):
     stale = in_sequence(("write", 1), ("cas", [1, 2]), ("read", 1))
     assert "=> process 0 read 1 (lines 5 and 6)" in check(stale, "--model cas-register --html v.html", expect=1)

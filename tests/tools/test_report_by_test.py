@@ -117,5 +117,5 @@ def test_a_junit_file_counts_only_if_the_command_wrote_it(sim):
                                                (["--", "sh", "-c", "ls; ls"], "nothing could be preempted"),
                                                (["--aws", "--", "./suite", "fine"], "AWS got no request")])
 def test_a_command_that_tests_nothing_is_vacuous(sim, arguments, reason):
-    text = run(sim, *arguments, seeds=3, expect=0)
+    text = run(sim, *arguments, seeds=3, expect=4 if reason.startswith("no test ran") else 0)
     assert f"vacuous: {reason}" in text and "Held" not in text

@@ -117,8 +117,12 @@ TEST(Models, Counter) {
 TEST(Models, ACounterSaysWhenItHasTooManySumsToTry) {
   std::string adds;
   for (int power = 1; power < 30; ++power) adds += done("add", std::to_string(2 << power), "info");
-  EXPECT_NE(checked_text(adds + seen("3"), {.model = "counter"}).find("left open: 1 reads overlap"),
-            std::string::npos);
+  const std::string words = checked_text(adds + seen("3"), {.model = "counter"});
+  EXPECT_TRUE(words.starts_with("unknown (counter): 1 reads overlap too many adds")) << words;
+  // An anomaly outranks the reads that were not checked.
+  EXPECT_EQ(verdict_on(seen("0") + done("add", "2", "info") + seen("1") + adds + seen("3"),
+                       {.model = "counter"}),
+            "impossible sum");
 }
 
 TEST(Models, Bank) {

@@ -156,11 +156,11 @@ TEST(Transactions, ALongHistoryIsSearchedInWindows) {
   EXPECT_EQ(verdict_on(history, {.model = "rw-register", .isolation = "serializable"}), "G2-item");
 }
 
-TEST(Transactions, ValidSaysWhatItLeavesOpen) {
+TEST(Transactions, AHistoryWithTooManyOrdersIsNotCalledValid) {
   const auto is_exact = [](const std::string& history) {
-    const std::string words = checked_text(history, {.model = "rw-register"});
-    EXPECT_TRUE(words.starts_with("valid")) << words;
-    return words.find("\nleft open: the reads do not show the order") == std::string::npos;
+    const std::string verdict = verdict_on(history, {.model = "rw-register"});
+    EXPECT_TRUE(verdict == "valid" || verdict.starts_with("the reads do not show the order"));
+    return verdict == "valid";
   };
   EXPECT_TRUE(is_exact(padding(0, 50)));
   EXPECT_FALSE(is_exact(padding(0, 400)));

@@ -41,7 +41,7 @@ def test_a_report_fails_the_run_and_a_correct_program_repeats(sim, build, compil
 
 
 def test_the_verdict_says_that_leaks_are_not_looked_for(sim, build):
-    assert "leak check is off" in sim.run(client(f'program = "{build("gcc", "address")}"')).stdout
+    assert "unchecked: memory leaks" in sim.run(client(f'program = "{build("gcc", "address")}"')).stdout
     assert "leak check" not in sim.run(client(f'program = "{build("gcc", "thread")}"')).stdout
 
 

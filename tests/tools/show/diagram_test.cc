@@ -91,6 +91,12 @@ TEST(Diagram, ThePageIsWholeAndAsksForNothing) {
   EXPECT_EQ(page.find(" src="), std::string::npos);
 }
 
+TEST(Diagram, TheMarksOfThePageStayTextInATitle) {
+  Timeline timeline = a_failure();
+  timeline.scenario = "{{run}} {{script}} {{style}} {{title}}";
+  EXPECT_TRUE(to_page(timeline, {}).contains("<h1>" + timeline.scenario + ", seed 7</h1>"));
+}
+
 TEST(Diagram, TheCurveOfCausesIsReadAndShown) {
   const auto cause =
       parse_cause(R"([{"virtual_ns": 5, "probability": 0.25, "runs": 8, "more": true},
