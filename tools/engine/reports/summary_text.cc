@@ -95,7 +95,8 @@ std::string say_verdict(const Summary& summary) {
                            : scenario.command.check.empty() ? "the command passed"
                                                             : "the check passed";
   return fmt::format(
-      "Held: {} in {}{}, with {}.{}", held, seeds, except, say_evidence(summary),
+      "Held: {} in {}{}, with {}{}.{}", held, seeds, except, say_evidence(summary),
+      say_unchecked(summary),
       say_coverage(summary) + say_controls(summary.controls) + say_left_out(summary));
 }
 

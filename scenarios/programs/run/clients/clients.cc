@@ -119,7 +119,8 @@ Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
   const sim::TrueTime begin = context_.world.now();
   Trouble trouble = requester.ask();
   if (dialogue.client.request.is_strict) context_.report.checked(scenarios::promise::kExpect);
-  if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester.reply());
+  if (requester.is_reply_wrong()) note_wrong_reply(dialogue, requester);
+  if (trouble.empty()) dialogue.good_reply = requester.reply();
   if (!trouble.empty() || !dialogue.client.request.must_grow) return trouble;
   const std::optional<std::int64_t> number = number_in(requester.reply());
   if (!number) return fmt::format("there is no number in '{}'", printable(requester.reply()));
@@ -141,13 +142,21 @@ Trouble Clients::request(RequestClient& requester, Dialogue& dialogue) {
   return "";
 }
 
-// Only the user knows if another reply is an honest "not now", so by default it is a warning.
-void Clients::note_wrong_reply(Dialogue& dialogue, const std::string& reply) {
+// Without `strict`, another reply may be an honest "not now", so it is only a warning.
+void Clients::note_wrong_reply(Dialogue& dialogue, RequestClient& requester) {
   const Request& asked = dialogue.client.request;
   if (!dialogue.answered || !asked.only_one.empty()) return;
   const std::string& name = dialogue.client.host.name;
+  const std::string reply = requester.reply();
   const std::string gist = scenarios::gist_of(printable(reply));
-  if (asked.is_strict) {
+  // A correct server may be stopped between two writes. It then gives no further reply.
+  const auto is_gone = [&] { return !requester.ask().empty() && !requester.is_reply_wrong(); };
+  if (asked.is_strict && requester.lacks_length() &&
+      (dialogue.good_reply.starts_with(reply) || is_gone())) {
+    context_.report.warn(fmt::format(
+        "{} got a reply without '{}' that may have been cut short; a Content-Length would tell",
+        name, printable(asked.expect)));
+  } else if (asked.is_strict) {
     context_.fail(scenarios::promise::kExpect, fmt::format("{}: {}", name, gist),
                   fmt::format("{}, but {} expects '{}'", unexpected_reply(asked.to, reply), name,
                               printable(asked.expect)),
@@ -338,6 +347,8 @@ Trouble RequestClient::ask_http(Deadline deadline) {
   if (result.end != scenarios::CallResult::End::answered) return request_.to + ": " + result.why;
   reply_ = result.response.body;
   headers_ = result.response.headers;
+  lacks_length_ = result.response.header("Content-Length") == nullptr &&
+                  result.response.header("Transfer-Encoding") == nullptr;
   constexpr int kOk = 200;
   return result.response.status == kOk
              ? ""
