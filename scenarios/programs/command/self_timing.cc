@@ -84,7 +84,7 @@ packaged::Offsets SelfTiming::places_in(const packaged::MappedCode& code,
     const auto offset = code.file->find_function(name);
     if (!offset) continue;
     offsets.push_back(*offset);
-    const packaged::Offsets& body = code.file->places_in(*code.file->function_at(*offset));
+    const packaged::Offsets& body = code.file->places_in(*code.file->function_at(*offset)).all;
     // The last place of a function in Go is the call that makes it start again.
     if (code.file->is_go() && !body.empty())
       offsets.insert(offsets.end(), body.begin(), body.end() - 1);

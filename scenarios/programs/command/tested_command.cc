@@ -31,7 +31,10 @@ std::map<std::string, scenarios::Coverage> coverage_of(const CommandState& state
     if (state.orders.threads.known.count > 0 && all[kind].struck.empty()) all.erase(kind);
   }
   if (const std::uint64_t places = state.orders.threads.known.count) {
-    all["place"] = {.wording = "threads were delayed at {} places in the code",
+    const std::string gaps = say_code_without_places(state.orders.threads.known);
+    all["place"] = {.wording = gaps.empty()
+                                   ? "threads were delayed at {} places in the code"
+                                   : "threads were delayed at {} known places, but " + gaps,
                     .chances = places,
                     .struck = state.record.threads.struck};
   }

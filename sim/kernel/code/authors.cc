@@ -25,19 +25,29 @@ bool has_any(std::string_view text, Parts parts) {
   return std::ranges::any_of(parts, [&](std::string_view part) { return text.contains(part); });
 }
 
+struct InterpreterFile {
+  const char* pattern;
+  std::string_view language;
+};
+
+// clang-format off
+constexpr InterpreterFile kInterpreterFiles[] = {
+    {"*/python", "Python"}, {"*/python[23]", "Python"}, {"*/python[23].[0-9]", "Python"},
+    {"*/python3.[0-9][0-9]", "Python"}, {"*/libpython*", "Python"},
+    {"*/bin/node", kJavaScript}, {"*/bin/nodejs", kJavaScript}, {"*/libnode.so*", kJavaScript},
+    {"*/bin/java", "Java"}, {"*/libjvm.so", "Java"}, {"*/libruby*", "Ruby"},
+    {"*/bin/ruby*", "Ruby"}, {"*/libperl*", "Perl"}, {"*/bin/perl*", "Perl"},
+    {"*/beam.smp", "Erlang"}, {"*/libcoreclr.so", ".NET"}};
+
 // The cryptographic libraries keep tables among their instructions, and some check their own code.
 // The addons of Node in this list compile tests, or find their modules.
-// clang-format off
 constexpr const char* kRuntimeBinaries[] = {
     "*/ld-*.so*", "*/libc.so*", "*/libc-2*", "*/libm.so*", "*/libpthread*", "*/libdl.so*",
     "*/librt.so*", "*/libgcc_s*", "*/libstdc++*", "*/libc++*", "*/libunwind*", "*/libstd-*.so",
     "*/lib[almt]san*", "*/libubsan*", "*/libclang_rt*", "*/lib[jt][ec]malloc*", "*/libvoidstar.so",
     "*/libcrypto*", "*/libgcrypt*", "*/libgnutls*", "*/fips.so", "*/.keelson-*",
-    "*/python", "*/python[23]", "*/python[23].[0-9]", "*/python3.[0-9][0-9]", "*/libpython*",
-    "*/lib-dynload/*", "*/bin/node", "*/bin/nodejs", "*/libnode.so*", "*/libicu*", "*/bin/java",
-    "*/lib/jvm/*", "*/libjvm.so", "*/libjli.so", "*/libjava.so", "*/libjimage.so", "*/libnio.so",
-    "*/libruby*", "*/bin/ruby*", "*/libperl*", "*/bin/perl*", "*/beam.smp", "*/libcoreclr.so",
-    "*/libclrjit.so", "*/bin/sh", "*/bin/dash", "*/bin/bash", "*/bin/busybox",
+    "*/lib-dynload/*", "*/libicu*", "*/lib/jvm/*", "*/libjli.so", "*/libjava.so", "*/libjimage.so",
+    "*/libnio.so", "*/libclrjit.so", "*/bin/sh", "*/bin/dash", "*/bin/bash", "*/bin/busybox",
     "*/rollup.*.node", "*/rolldown-*.node", "*/swc.*.node", "*/@unrs/*.node"};
 // clang-format on
 
@@ -97,7 +107,15 @@ std::string names_in_rust_symbol(std::string_view symbol) {
 
 }  // namespace
 
+std::string_view language_of_binary(const std::string& path) {
+  for (const auto& [pattern, language] : kInterpreterFiles) {
+    if (fnmatch(pattern, path.c_str(), 0) == 0) return language;
+  }
+  return {};
+}
+
 Author author_of_binary(const std::string& path) {
+  if (!language_of_binary(path).empty()) return Author::runtime;
   for (const char* const pattern : kRuntimeBinaries) {
     if (fnmatch(pattern, path.c_str(), 0) == 0) return Author::runtime;
   }

@@ -9,8 +9,12 @@
 
 namespace keelson::packaged {
 
+inline constexpr std::string_view kJavaScript = "JavaScript";
+
 // Takes the path of a program or a shared library.
 Author author_of_binary(const std::string& path);
+// Returns the language that this program or shared library interprets, or "".
+std::string_view language_of_binary(const std::string& path);
 Author author_of_source(std::string_view path);
 // Takes a symbol of C, C++ or Rust as it stands in the file.
 Author author_of_symbol(std::string_view symbol);

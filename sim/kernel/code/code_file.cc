@@ -119,17 +119,27 @@ Author CodeFile::author_of(const CodeFunction& function) {
              lines().author_of(at_addresses(function)).value_or(is_go_ ? Author::library : by_name);
 }
 
-const Offsets& CodeFile::places_in(const CodeFunction& function) {
+const FunctionPlaces& CodeFile::places_in(const CodeFunction& function) {
   const auto [known, is_new] = places_.try_emplace(function.begin);
   if (!is_new) return known->second;
-  known->second = find_places(image_, at_addresses(function), is_go_);
-  for (std::uint64_t& place : known->second) place -= to_address_;
+  const auto at_address = [this](std::uint64_t address) {
+    const CodeFunction* const found = function_at(address - to_address_);
+    return found == nullptr ? std::nullopt : std::optional(at_addresses(*found));
+  };
+  known->second = find_places(image_, at_addresses(function), is_go_, at_address);
+  for (std::uint64_t& place : known->second.all) place -= to_address_;
+  for (std::uint64_t& place : known->second.in_frame) place -= to_address_;
   return known->second;
 }
 
 bool CodeFile::is_place(std::uint64_t offset) {
   const CodeFunction* const function = function_at(offset);
-  return function != nullptr && std::ranges::binary_search(places_in(*function), offset);
+  return function != nullptr && std::ranges::binary_search(places_in(*function).all, offset);
+}
+
+bool CodeFile::is_place_in_frame(std::uint64_t offset) {
+  const CodeFunction* const function = function_at(offset);
+  return function != nullptr && std::ranges::binary_search(places_in(*function).in_frame, offset);
 }
 
 bool CodeFile::begins_instruction(std::uint64_t offset) const {
@@ -163,7 +173,7 @@ Offsets CodeFile::offsets_of(const std::string& file, int line) {
     // The rows of discarded code can seem to lie inside the instructions of other code.
     const CodeFunction* const function = function_at(address - to_address_);
     if (function == nullptr) continue;
-    const Offsets& places = places_in(*function);
+    const Offsets& places = places_in(*function).all;
     const auto next = std::ranges::lower_bound(places, address - to_address_);
     if (next != places.end()) known->second.push_back(*next);
   }

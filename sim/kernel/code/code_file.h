@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "sim/kernel/code/elf_image.h"
+#include "sim/kernel/code/instructions.h"
 #include "sim/kernel/places.h"
 
 namespace keelson::packaged {
@@ -38,9 +39,9 @@ class CodeFile {
   std::optional<std::uint64_t> find_function(const std::string& symbol);
 
   Author author_of(const CodeFunction& function);
-  // They are sorted. instructions.h says which instructions are places.
-  const Offsets& places_in(const CodeFunction& function);
+  const FunctionPlaces& places_in(const CodeFunction& function);
   bool is_place(std::uint64_t offset);
+  bool is_place_in_frame(std::uint64_t offset);
   bool begins_instruction(std::uint64_t offset) const;
   // REQUIRES: a function has this offset.
   std::string_view code_at(std::uint64_t offset) const;
@@ -63,7 +64,7 @@ class CodeFile {
   std::uint64_t shape_ = 0;
 
   // These keep earlier results. A number is where a function begins.
-  std::map<std::uint64_t, Offsets> places_;
+  std::map<std::uint64_t, FunctionPlaces> places_;
   std::map<std::uint64_t, Author> authors_;
   std::map<std::string, std::optional<std::uint64_t>> by_symbol_;
   std::map<std::pair<std::string, int>, Offsets> by_line_;

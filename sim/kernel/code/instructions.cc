@@ -1,10 +1,13 @@
-// Tested by tests/tools/test_places.py.
+// Tested by tests/tools/test_places.py and test_shared_locals.py.
 #include "sim/kernel/code/instructions.h"
 
 #include <Zydis/Zydis.h>
 
 #include <algorithm>
+#include <ranges>
+#include <set>
 #include <span>
+#include <vector>
 
 #include "core/base/check.h"
 
@@ -32,19 +35,35 @@ class Instruction {
     return (head_.attributes & ZYDIS_ATTRIB_HAS_LOCK) != 0 || is(ZYDIS_MNEMONIC_XCHG);
   }
 
-  bool sets_frame_pointer() const {
-    const auto is_register = [this](int operand, ZydisRegister name) {
-      return operands_[operand].type == ZYDIS_OPERAND_TYPE_REGISTER &&
-             operands_[operand].reg.value == name;
-    };
-    return is(ZYDIS_MNEMONIC_MOV) && is_register(0, ZYDIS_REGISTER_RBP) &&
-           is_register(1, ZYDIS_REGISTER_RSP);
+  bool pushes_rbp() const { return is(ZYDIS_MNEMONIC_PUSH) && names(0, ZYDIS_REGISTER_RBP); }
+  bool copies_rsp_to_rbp() const {
+    return is(ZYDIS_MNEMONIC_MOV) && names(0, ZYDIS_REGISTER_RBP) && names(1, ZYDIS_REGISTER_RSP);
+  }
+  bool sets_rsp() const {
+    return names(0, ZYDIS_REGISTER_RSP) &&
+           (operands_[0].actions & ZYDIS_OPERAND_ACTION_MASK_WRITE) != 0;
   }
 
-  bool is_tail_call(std::uint64_t address, const CodeFunction& function) const {
-    if (!is(ZYDIS_MNEMONIC_JMP) || operands_[0].type != ZYDIS_OPERAND_TYPE_IMMEDIATE) return false;
-    const std::uint64_t target = address + size() + operands_[0].imm.value.s;
-    return target < function.begin || target >= function.end;
+  // True if it uses the register's value other than to reach memory.
+  bool reads(ZydisRegister name) const {
+    const auto reads_it = [name](const ZydisDecodedOperand& each) {
+      if (each.type == ZYDIS_OPERAND_TYPE_REGISTER)
+        return each.reg.value == name && (each.actions & ZYDIS_OPERAND_ACTION_MASK_READ) != 0;
+      return each.type == ZYDIS_OPERAND_TYPE_MEMORY && each.mem.type == ZYDIS_MEMOP_TYPE_AGEN &&
+             (each.mem.base == name || each.mem.index == name);
+    };
+    return std::ranges::any_of(std::span(operands_, head_.operand_count_visible), reads_it);
+  }
+
+  bool jumps() const {
+    return head_.meta.category == ZYDIS_CATEGORY_COND_BR ||
+           head_.meta.category == ZYDIS_CATEGORY_UNCOND_BR;
+  }
+
+  // Returns nothing unless it is a direct jump. `address` is its own.
+  std::optional<std::uint64_t> target_from(std::uint64_t address) const {
+    if (!jumps() || head_.raw.imm[0].is_relative == 0) return std::nullopt;
+    return address + size() + head_.raw.imm[0].value.s;
   }
 
   // Returns null unless it loads or stores memory that is not thread-local.
@@ -66,6 +85,12 @@ class Instruction {
   }
 
  private:
+  bool names(int operand, ZydisRegister name) const {
+    return operand < head_.operand_count_visible &&
+           operands_[operand].type == ZYDIS_OPERAND_TYPE_REGISTER &&
+           operands_[operand].reg.value == name;
+  }
+
   ZydisDecodedInstruction head_ = {};
   ZydisDecodedOperand operands_[ZYDIS_MAX_OPERAND_COUNT] = {};
 };
@@ -78,33 +103,156 @@ std::uint64_t value_of_register(ZydisRegister name, const user_regs_struct& all)
   return is_general ? values[name - ZYDIS_REGISTER_RAX] : 0;
 }
 
-}  // namespace
+bool is_within(const CodeFunction& function, std::uint64_t address) {
+  return address >= function.begin && address < function.end;
+}
 
-std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction& function,
-                                       bool is_go) {
+// Follows a function's use of its frame, in the order in which the instructions are stored.
+class FrameTracker {
+ public:
+  explicit FrameTracker(bool has_frame_pointer) : has_frame_pointer_(has_frame_pointer) {}
+
+  // Returns true if the instruction makes a pointer into the frame.
+  bool follow(const Instruction& next) {
+    // Anywhere else, optimised code uses rbp to point to the variable at the top of the stack.
+    if (next.copies_rsp_to_rbp() && has_just_saved_rbp_) {
+      has_frame_pointer_ = true;
+      return false;
+    }
+    const ZydisDecodedOperand* const operand = next.memory();
+    const bool reaches_up = operand != nullptr && operand->mem.base == ZYDIS_REGISTER_RSP &&
+                            operand->mem.disp.value >= 0;
+    lacks_prologue_ |= !has_moved_stack_ && (reaches_up || next.is(ZYDIS_MNEMONIC_CALL));
+    if (next.sets_rsp() || next.is(ZYDIS_MNEMONIC_PUSH)) {
+      has_moved_stack_ = true;
+      has_just_saved_rbp_ = next.pushes_rbp();
+    }
+    return !next.sets_rsp() && (next.reads(ZYDIS_REGISTER_RSP) ||
+                                (has_frame_pointer_ && next.reads(ZYDIS_REGISTER_RBP)));
+  }
+
+  bool points_to_frame(ZydisRegister name) const {
+    return name == ZYDIS_REGISTER_RSP || (name == ZYDIS_REGISTER_RBP && has_frame_pointer_);
+  }
+  // The code uses a frame that other code has made, as the unlikely part of a function does.
+  bool lacks_prologue() const { return lacks_prologue_; }
+
+ private:
+  bool has_frame_pointer_;
+  bool has_moved_stack_ = false;
+  bool has_just_saved_rbp_ = false;
+  bool lacks_prologue_ = false;
+};
+
+struct ListedInstruction {
+  std::uint64_t address = 0;
+  bool is_always_place = false;
+  bool uses_frame = false;
+  bool takes_address = false;  // The address is one in the frame.
+  bool jumps = false;
+  std::optional<std::uint64_t> target = {};  // Only a direct jump has one.
+};
+
+struct CodeListing {
+  std::vector<ListedInstruction> instructions;
+  bool has_frame_pointer = false;
+  bool borrows_frame = false;
+};
+
+// Returns nothing if the function has bytes that are no instructions.
+std::optional<CodeListing> list_instructions(const ElfImage& image, const CodeFunction& function,
+                                             bool is_go, bool has_frame_pointer) {
   const ElfImage::Part& code = image.code();
   CHECK(function.begin >= code.address && function.end <= code.address + code.bytes.size());
-  std::vector<std::uint64_t> places;
-  Instruction next;
-  bool has_frame_pointer = false;
+  // The end of main() ends all other threads.
+  const bool is_main = function.symbol == "main" || function.symbol == "main.main";
+  FrameTracker frame(has_frame_pointer);
   const auto may_be_shared = [&](const ZydisDecodedOperandMem& memory, std::uint64_t end) {
     if (memory.base == ZYDIS_REGISTER_RIP) return image.is_writable(end + memory.disp.value);
-    if (memory.base == ZYDIS_REGISTER_RBP) return !has_frame_pointer;
     if (memory.base == ZYDIS_REGISTER_R14) return !is_go;  // Go keeps its goroutine there.
-    return memory.base != ZYDIS_REGISTER_RSP;
+    return !frame.points_to_frame(memory.base);
   };
+  CodeListing listing;
+  Instruction next;
   for (std::uint64_t at = function.begin; at < function.end; at += next.size()) {
-    if (!next.decode(code.bytes.substr(at - code.address, function.end - at))) return {};
-    has_frame_pointer |= next.sets_frame_pointer();
+    if (!next.decode(code.bytes.substr(at - code.address, function.end - at))) return std::nullopt;
+    const bool takes_address = frame.follow(next);
     const ZydisDecodedOperand* const operand = next.memory();
-    // The end of main() ends all other threads.
-    if (next.is(ZYDIS_MNEMONIC_CALL) || next.is_tail_call(at, function) ||
-        (next.is(ZYDIS_MNEMONIC_RET) &&
-         (function.symbol == "main" || function.symbol == "main.main")) ||
-        (operand != nullptr &&
-         (next.is_atomic() || may_be_shared(operand->mem, at + next.size())))) {
-      places.push_back(at);
-    }
+    const std::optional<std::uint64_t> target = next.target_from(at);
+    const bool is_tail_call =
+        next.is(ZYDIS_MNEMONIC_JMP) && target && !is_within(function, *target);
+    const bool shares =
+        operand != nullptr && (next.is_atomic() || may_be_shared(operand->mem, at + next.size()));
+    listing.instructions.push_back(
+        {.address = at,
+         .is_always_place = shares || is_tail_call || next.is(ZYDIS_MNEMONIC_CALL) ||
+                            (is_main && next.is(ZYDIS_MNEMONIC_RET)),
+         .uses_frame = operand != nullptr && frame.points_to_frame(operand->mem.base),
+         .takes_address = takes_address,
+         .jumps = next.jumps(),
+         .target = target});
+  }
+  listing.has_frame_pointer = frame.points_to_frame(ZYDIS_REGISTER_RBP);
+  listing.borrows_frame = frame.lacks_prologue() || function.symbol.contains(".cold");
+  return listing;
+}
+
+// Returns the instructions of the function's unlikely parts, which lie outside it.
+std::vector<ListedInstruction> list_unlikely_parts(const ElfImage& image,
+                                                   const CodeFunction& function,
+                                                   const CodeListing& own,
+                                                   const FindFunction& find_function) {
+  const auto jumps_back = [&](const ListedInstruction& each) {
+    return each.target && *each.target != function.begin && is_within(function, *each.target);
+  };
+  std::vector<ListedInstruction> all;
+  std::set<std::uint64_t> seen;
+  for (const ListedInstruction& each : own.instructions) {
+    if (!each.target || is_within(function, *each.target)) continue;
+    const std::optional<CodeFunction> other = find_function(*each.target);
+    if (!other || !seen.insert(other->begin).second) continue;
+    const auto part = list_instructions(image, *other, /*is_go=*/false, own.has_frame_pointer);
+    if (part && (part->borrows_frame || std::ranges::any_of(part->instructions, jumps_back)))
+      all.insert(all.end(), part->instructions.begin(), part->instructions.end());
+  }
+  return all;
+}
+
+// Returns the function's lowest address that can run after an address in its frame was taken.
+std::uint64_t start_of_shared_frame(const ElfImage& image, const CodeFunction& function,
+                                    const CodeListing& own, const FindFunction& find_function) {
+  if (own.borrows_frame) return function.begin;
+  const auto unlikely = list_unlikely_parts(image, function, own, find_function);
+  const auto taking = std::ranges::find_if(own.instructions, &ListedInstruction::takes_address);
+  const bool is_taken_here = taking != own.instructions.end();
+  if (!is_taken_here && std::ranges::none_of(unlikely, &ListedInstruction::takes_address))
+    return function.end;
+  std::uint64_t start = is_taken_here ? taking->address : function.end;
+  const auto follow_jump = [&](const ListedInstruction& each) {
+    if (each.jumps && !each.target) start = function.begin;  // A table can lead anywhere.
+    if (each.target && is_within(function, *each.target)) start = std::min(start, *each.target);
+  };
+  std::ranges::for_each(unlikely, follow_jump);
+  for (const ListedInstruction& each : own.instructions | std::views::reverse) {
+    if (each.address >= start) follow_jump(each);
+  }
+  return start;
+}
+
+}  // namespace
+
+FunctionPlaces find_places(const ElfImage& image, const CodeFunction& function, bool is_go,
+                           const FindFunction& find_function) {
+  const auto listing = list_instructions(image, function, is_go, /*has_frame_pointer=*/false);
+  if (!listing) return {.all = {}, .in_frame = {}, .is_readable = false};
+  const std::uint64_t shared_from =
+      is_go ? function.end : start_of_shared_frame(image, function, *listing, find_function);
+  FunctionPlaces places;
+  for (const ListedInstruction& each : listing->instructions) {
+    const bool is_in_frame =
+        !each.is_always_place && each.uses_frame && each.address >= shared_from;
+    if (is_in_frame) places.in_frame.push_back(each.address);
+    if (is_in_frame || each.is_always_place) places.all.push_back(each.address);
   }
   return places;
 }

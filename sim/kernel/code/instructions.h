@@ -4,6 +4,7 @@
 #include <sys/user.h>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,11 +15,24 @@
 
 namespace keelson::packaged {
 
-// Returns the addresses of the function's calls, and of its accesses to memory other than its own
-// frame and constants. Returns none if the function has bytes that are no instructions.
-// REQUIRES: the function lies in the image's code.
-std::vector<std::uint64_t> find_places(const ElfImage& image, const CodeFunction& function,
-                                       bool is_go);
+// A function's places are its calls, and its accesses to memory that another thread may know. That
+// is all memory but constants, thread-local variables, and a frame whose address was never taken.
+//
+// Machine code does not say where a local variable begins or ends. So once a function may have
+// taken any address in its frame, all accesses to that frame are places. Go needs none of them,
+// because it moves a shared variable to the heap.
+struct FunctionPlaces {
+  Offsets all;              // They are sorted.
+  Offsets in_frame;         // These are among `all`. Most only touch the compiler's temporaries.
+  bool is_readable = true;  // A function with bytes that are no instructions has no places.
+};
+
+// It takes an address. Compilers move the unlikely parts of a function to another one.
+using FindFunction = std::function<std::optional<CodeFunction>(std::uint64_t)>;
+
+// The result has addresses. REQUIRES: the functions lie in the image's code.
+FunctionPlaces find_places(const ElfImage& image, const CodeFunction& function, bool is_go,
+                           const FindFunction& find_function);
 
 // `function` has all the code of one function. Returns false if that has bytes which are no
 // instructions, since these may be data.

@@ -19,7 +19,8 @@ namespace {
 
 // A seed spreads its delays over all known places, of which a part runs only a share.
 void expect_share_of_places(KnownPlaces& known, std::uint64_t own, std::uint64_t all) {
-  for (std::uint64_t* const count : {&known.count, &known.of_user, &known.calls})
+  for (std::uint64_t* const count :
+       {&known.count, &known.of_user, &known.of_libraries, &known.calls})
     *count = (*count * own + all - 1) / all;
 }
 

@@ -195,7 +195,7 @@ TestSurvey::Next TestSurvey::on_visit(packaged::Visit& visit) {
   Next next = Next::remove;
   for (TestLister& lister : listers_of(visit.thread().process)) {
     if (function != kStartOfGoroutine && function != kStartOfGoTest) {
-      lister.on_changed_line(focus_at(visit.offset));
+      lister.on_changed_line(focus_near(*visit.code.file, visit.offset));
     } else if (lister.count_goroutines(function == kStartOfGoroutine ? 1 : -1)) {
       next = Next::keep;
     }

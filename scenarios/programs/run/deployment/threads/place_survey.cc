@@ -2,9 +2,12 @@
 #include "scenarios/programs/run/deployment/threads/place_survey.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/base/check.h"
@@ -21,6 +24,7 @@ namespace {
 
 constexpr std::uint64_t kVisitsOfLongBurst = 24;
 constexpr std::size_t kMaxListedBursts = 100'000;
+constexpr std::uint64_t kFullWeight = 1'000'000;
 
 }  // namespace
 
@@ -38,6 +42,31 @@ std::uint64_t focus_at(std::uint64_t offset) {
 
 std::uint64_t focus_at(const packaged::SourceLine& line) {
   return hash64(line.brief()) % scenarios::kFoci;
+}
+
+std::uint64_t focus_near(packaged::CodeFile& file, std::uint64_t offset) {
+  if (!file.is_place_in_frame(offset)) return focus_at(offset);
+  std::uint64_t nearest = offset;
+  for (const std::uint64_t each : file.places_in(*file.function_at(offset)).all) {
+    if (file.is_place_in_frame(each)) continue;
+    nearest = each;
+    if (each > offset) break;
+  }
+  return focus_at(nearest);
+}
+
+std::string say_code_without_places(const KnownPlaces& known) {
+  std::vector<std::string> gaps;
+  for (const auto& [language, has_spoken] : known.languages) {
+    if (!has_spoken) {
+      gaps.push_back(fmt::format("the code in {} had none", language));
+    } else if (language == packaged::kJavaScript) {
+      gaps.emplace_back("JavaScript has them only at file operations and Atomics");
+    }
+  }
+  if (known.has_unreadable_function || !known.unreadable_files.empty())
+    gaps.emplace_back("some functions cannot be read and have none");
+  return fmt::format("{}", fmt::join(gaps, ", and "));
 }
 
 std::string say_unreadable(const std::string& path) {
@@ -62,12 +91,27 @@ std::uint64_t PlaceSurvey::round_for(const packaged::WatchedThread& thread) {
   return ScopedWatcher::round_for(thread);
 }
 
+// The kernel asks about each file of a process that has rivals. It reads no interpreter, so this is
+// the only word of one.
+bool PlaceSurvey::watches_file(const std::string& path) const {
+  const std::string_view language = packaged::language_of_binary(path);
+  if (!language.empty()) known_.languages.try_emplace(std::string(language), false);
+  return ScopedWatcher::watches_file(path);
+}
+
+void PlaceSurvey::note_if_unreadable(const packaged::MappedCode& code, std::uint64_t offset) {
+  const packaged::CodeFunction* const function = code.file->function_at(offset);
+  if (function == nullptr || author_at(code, offset) != packaged::Author::user) return;
+  known_.has_unreadable_function |= !code.file->places_in(*function).is_readable;
+}
+
 packaged::Offsets PlaceSurvey::places_in(const packaged::MappedCode& code,
                                          const packaged::Offsets& running) {
   const bool is_users = packaged::author_of_binary(code.path) == packaged::Author::user;
   if (is_users && code.file->functions().empty()) known_.unreadable_files.insert(code.path);
   if (is_users && !code.file->is_go() && !known_.errors_of_dwarf.contains(code.path))
     known_.errors_of_dwarf[code.path] = packaged::error_of_dwarf(code.file->image());
+  for (const std::uint64_t offset : running) note_if_unreadable(code, offset);
   const auto& seen = known_.in_files[code.file->shape()];
   packaged::Offsets offsets = functions_.places_in(code, running);
   std::erase_if(offsets, [&](std::uint64_t each) { return seen.contains(each); });
@@ -75,7 +119,10 @@ packaged::Offsets PlaceSurvey::places_in(const packaged::MappedCode& code,
 }
 
 PlaceSurvey::Next PlaceSurvey::on_visit(packaged::Visit& visit) {
-  if (!functions_.on_visit(visit)) return Next::remove;
+  if (!functions_.on_visit(visit)) {
+    note_if_unreadable(visit.code, visit.offset);
+    return Next::remove;
+  }
   // A later test may come here with threads. Waiting for that is too costly in a framework's code.
   const packaged::Author author = author_at(visit.code, visit.offset);
   if (!scope_.may_race(visit.thread())) {
@@ -84,9 +131,12 @@ PlaceSurvey::Next PlaceSurvey::on_visit(packaged::Visit& visit) {
   const auto [place, is_new] = known_.in_files[visit.code.file->shape()].try_emplace(visit.offset);
   if (!is_new) return Next::remove;
   // The threads of Go have nothing to do with its goroutines.
-  count(place->second, author, visit.code.file->is_go() ? 0 : visit.thread().id);
+  count(place->second, author, visit.code.file->is_go() ? 0 : visit.thread().id,
+        visit.code.file->is_place_in_frame(visit.offset));
   const bool starts_goroutine = packaged::is_go_statement(*visit.code.file, visit.offset);
-  if (author == packaged::Author::user) {
+  // The counters of unoptimised loops would only add fresh starts beside those of their bodies.
+  if (author == packaged::Author::user &&
+      2 * weight_of_place(*visit.code.file, visit.offset) >= kFullWeight) {
     visit.read_counts();
     // Not every hot place can be counted. A new thread renews their credit, but a goroutine not.
     const FreshStart here{name_of_place(visit.code, visit.offset), visit.offset};
@@ -122,14 +172,18 @@ std::optional<Duration> PlaceSurvey::on_agent(const packaged::WatchedThread& thr
                                               const packaged::AgentPlace& place) {
   // Java's breakpoints are slow. Its places beyond these are listed although they may never run.
   constexpr std::uint64_t kWatchedOffers = 2000;
+  const bool is_python = place.line.file.ends_with(".py");
+  // Any program can embed Python.
+  const std::string_view language =
+      is_python ? "Python" : packaged::language_of_binary(std::string(thread.process.executable));
+  if (!language.empty()) known_.languages[std::string(language)] = true;
   if (place.is_offer_of_module() || (place.is_offer && ++offers_ <= kWatchedOffers)) {
     return Duration::zero();
   }
   known_.has_shared_arrays |= place.part.ends_with("atomic");
   const std::string name = name_of_place(place);
   const auto [known, is_new] = known_.of_agents.try_emplace(name);
-  if (is_new)
-    count(known->second, place.line.author, place.line.file.ends_with(".py") ? thread.id : 0);
+  if (is_new) count(known->second, place.line.author, is_python ? thread.id : 0, false);
   if (is_new && !place.is_offer && place.line.author == packaged::Author::user) {
     agent_visits_[name].label = hot_code_.add_place({name}, false);
   }
@@ -148,9 +202,10 @@ void PlaceSurvey::count_visit(const packaged::WatchedThread& thread, AgentVisits
   order_ = packaged::AgentOrder::report_each_visit;
 }
 
-void PlaceSurvey::count(KnownPlaces::Place& place, packaged::Author author, int thread) {
+void PlaceSurvey::count(KnownPlaces::Place& place, packaged::Author author, int thread,
+                        bool is_in_frame) {
   constexpr std::size_t kMaxRecentPlaces = 256;
-  if (author == packaged::Author::user) ++known_.of_user;
+  if (!is_in_frame) ++(author == packaged::Author::user ? known_.of_user : known_.of_libraries);
   place = {known_.count++, author};
   recent_[thread].push_back(&place);
   if (recent_[thread].size() > kMaxRecentPlaces) recent_[thread].pop_front();
@@ -232,17 +287,26 @@ bool EnteredFunctions::watches_entry(packaged::CodeFile& file,
 packaged::Offsets EnteredFunctions::places_of(packaged::CodeFile& file,
                                               const packaged::CodeFunction& function) {
   if (file.author_of(function) == packaged::Author::runtime) return {};
-  return file.places_in(function);
+  return file.places_in(function).all;
 }
 
 packaged::Offsets places_in_block(packaged::CodeFile& file, std::uint64_t begin) {
   packaged::Offsets offsets;
   for (const auto& function : file.functions_between(begin, begin + kBytesOfBlock)) {
     if (file.author_of(function) == packaged::Author::runtime) continue;
-    std::ranges::copy_if(file.places_in(function), std::back_inserter(offsets),
+    std::ranges::copy_if(file.places_in(function).all, std::back_inserter(offsets),
                          [&](std::uint64_t place) { return place - begin < kBytesOfBlock; });
   }
   return offsets;
+}
+
+// The places in a frame together get up to half the weight of the function's other places.
+std::uint32_t weight_of_place(packaged::CodeFile& file, std::uint64_t offset) {
+  if (!file.is_place_in_frame(offset)) return kFullWeight;
+  const packaged::FunctionPlaces& places = file.places_in(*file.function_at(offset));
+  const std::uint64_t in_frame = places.in_frame.size(), others = places.all.size() - in_frame;
+  return static_cast<std::uint32_t>(
+      std::clamp(kFullWeight * others / (2 * in_frame), kFullWeight / 8, kFullWeight));
 }
 
 packaged::Author author_at(const packaged::MappedCode& code, std::uint64_t offset) {

@@ -71,6 +71,10 @@ packaged::Offsets places_in_block(packaged::CodeFile& file, std::uint64_t begin)
 // REQUIRES: a function has this offset.
 packaged::Author author_at(const packaged::MappedCode& code, std::uint64_t offset);
 
+// Returns the weight of a place in a million, which is a million outside frames. Unoptimised code
+// has several places in its frame for each other one, and their delays would bury the useful ones.
+std::uint32_t weight_of_place(packaged::CodeFile& file, std::uint64_t offset);
+
 struct FreshStart {
   std::string place;         // "bank+0x11c9", or as from name_of_place().
   std::uint64_t offset = 0;  // Only machine code has one.
@@ -123,11 +127,16 @@ struct KnownPlaces {
   std::map<std::uint64_t, std::map<std::uint64_t, Place>> in_files;
   std::map<std::string, Place> of_agents;  // By name_of_place().
   std::uint64_t count = 0;
+  // These two leave out the places in frames, which must not thin the search for the others.
   std::uint64_t of_user = 0;
+  std::uint64_t of_libraries = 0;
   std::vector<FreshStart> starts;  // In the order of the run.
   std::uint64_t calls = 0;
   bool exits_early = false;  // A process has ended while another of its threads could run.
   std::set<std::string> unreadable_files;
+  bool has_unreadable_function = false;  // It is the user's, and has run.
+  // A process with rivals has loaded their interpreters. The value is true if an agent has spoken.
+  std::map<std::string, bool> languages;
   bool has_agent = false;          // A process got one.
   bool has_shared_arrays = false;  // Node's threads use Atomics. Plain accesses are no places.
   std::map<std::string, std::string> errors_of_dwarf;  // By the path of a file. Most are empty.
@@ -140,7 +149,11 @@ std::string name_of_place(const packaged::MappedCode& code, std::uint64_t offset
 // These return the focus of a seed (suite_part.h) that is aimed there.
 std::uint64_t focus_at(std::uint64_t offset);
 std::uint64_t focus_at(const packaged::SourceLine& line);
+// A place in a frame has no focus of its own, so this returns that of the next other place.
+std::uint64_t focus_near(packaged::CodeFile& file, std::uint64_t offset);
 std::string say_unreadable(const std::string& path);
+// Returns a clause like "Ruby has none", or "" if no code is known to lack its places.
+std::string say_code_without_places(const KnownPlaces& known);
 
 class PlaceSurvey final : public ScopedWatcher {
  public:
@@ -152,6 +165,7 @@ class PlaceSurvey final : public ScopedWatcher {
   PlaceSurvey& operator=(const PlaceSurvey&) = delete;
 
   std::uint64_t round_for(const packaged::WatchedThread& thread) override;
+  bool watches_file(const std::string& path) const override;
   packaged::Offsets places_in(const packaged::MappedCode& code,
                               const packaged::Offsets& running) override;
   Next on_visit(packaged::Visit& visit) override;
@@ -171,7 +185,8 @@ class PlaceSurvey final : public ScopedWatcher {
     bool is_counted = false;
   };
   void count_visit(const packaged::WatchedThread& thread, AgentVisits& place);
-  void count(KnownPlaces::Place& place, packaged::Author author, int thread);
+  void count(KnownPlaces::Place& place, packaged::Author author, int thread, bool is_in_frame);
+  void note_if_unreadable(const packaged::MappedCode& code, std::uint64_t offset);
 
   KnownPlaces& known_;
   const bool delays_exits_;

@@ -73,7 +73,7 @@ std::uint64_t SlowPlaces::round_for(const packaged::WatchedThread& thread) {
 std::uint32_t SlowPlaces::rate_for(packaged::Author author) const {
   const bool is_user = author == packaged::Author::user;
   if (!is_user && !plan_.has_libraries) return 1;
-  const std::uint64_t listed = is_user ? known_.of_user : known_.count - known_.of_user;
+  const std::uint64_t listed = is_user ? known_.of_user : known_.of_libraries;
   // Without a survey, the places that have been met so far must do.
   const std::uint64_t count = known_.count > 0 ? listed : of_agents_.size();
   return possible_rate(kCertain * plan_.budget / (is_user ? 1 : 4) / (count + 1));
@@ -100,13 +100,18 @@ void SlowPlaces::find_focus(const packaged::MappedCode& code) {
   constexpr std::ptrdiff_t kPlacesBefore = 2, kPlacesFromThere = 8;
   in_focus_.clear();
   if (!plan_.is_focused() || !known_.in_files.contains(code.file->shape())) return;
-  packaged::Offsets own;
+  packaged::Offsets own, in_frames;
   for (const auto& [offset, place] : known_.in_files.at(code.file->shape())) {
-    if (place.author == packaged::Author::user) own.push_back(offset);
+    if (place.author != packaged::Author::user) continue;
+    (code.file->is_place_in_frame(offset) ? in_frames : own).push_back(offset);
   }
+  // Places in frames do not count for the window's size, or it would shrink in unoptimised code.
   const auto add_near = [&](packaged::Offsets::iterator at) {
-    in_focus_.insert(at - std::min(at - own.begin(), kPlacesBefore),
-                     at + std::min(own.end() - at, kPlacesFromThere));
+    const auto first = at - std::min(at - own.begin(), kPlacesBefore);
+    const auto end = at + std::min(own.end() - at, kPlacesFromThere);
+    in_focus_.insert(first, end);
+    in_focus_.insert(std::ranges::upper_bound(in_frames, first == own.begin() ? 0 : first[-1]),
+                     std::ranges::lower_bound(in_frames, end == own.end() ? UINT64_MAX : *end));
   };
   for (auto at = own.begin(); at != own.end(); ++at) {
     if (focus_at(*at) == plan_.focus) add_near(at);
@@ -172,7 +177,9 @@ bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t off
   };
   const bool is_wanted =
       plan_.is_focused() ? in_focus_.contains(offset) : plan_.has_libraries || is_in_own_code();
-  Place place = draw_place(name_of_place(code, offset), plan_, is_wanted ? plan_.share : 0);
+  const std::uint32_t share =
+      is_wanted ? std::uint64_t{plan_.share} * weight_of_place(*code.file, offset) / kCertain : 0;
+  Place place = draw_place(name_of_place(code, offset), plan_, share);
   if (place.level == 0) return false;
   place.has_main_thread = !code.file->is_go();
   const auto file = known_.in_files.find(code.file->shape());
