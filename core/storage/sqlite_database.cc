@@ -18,7 +18,8 @@ namespace keelson {
 namespace {
 
 // What every connection is told. Commits sync nothing and checkpoints are ours; without spilling,
-// a transaction touches the -wal file only when it commits.
+// a transaction touches the -wal file only when it commits. There are no files for temporary data,
+// so the journals of statements stay in memory.
 constexpr char kSettings[] =
     "PRAGMA synchronous=NORMAL;"
     "PRAGMA wal_autocheckpoint=0;"
@@ -39,7 +40,10 @@ class SqliteDatabase::Call {
   }
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
-  ~Call() { database_.is_in_call_ = false; }
+  ~Call() {
+    database_.vfs_.leave();
+    database_.is_in_call_ = false;
+  }
 
   bool fiber_was_killed() const { return database_.vfs_.fiber_was_killed(); }
 
@@ -82,9 +86,10 @@ Result<std::unique_ptr<SqliteDatabase>> SqliteDatabase::open(SqliteFiles& files,
 Result<void> SqliteDatabase::open_connection(const Options& options) {
   {
     const Call call(*this);
-    const int code = call.ended(sqlite3_open_v2(
-        files_.path().c_str(), &connection_,
-        SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX, vfs_.name()));
+    constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX |
+                           SQLITE_OPEN_PRIVATECACHE;
+    const int code =
+        call.ended(sqlite3_open_v2(files_.path().c_str(), &connection_, kFlags, vfs_.name()));
     if (code != SQLITE_OK) return error_of(code, "open");
   }
   CHECK(sqlite3_db_config(connection_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr) == SQLITE_OK);
@@ -93,8 +98,7 @@ Result<void> SqliteDatabase::open_connection(const Options& options) {
 }
 
 SqliteDatabase::~SqliteDatabase() {
-  CHECK(!is_in_call_);
-  vfs_.enter();
+  const Call call(*this);
   for (sqlite3_stmt* const statement : idle_) (void)sqlite3_finalize(statement);
   CHECK(sqlite3_close(connection_) == SQLITE_OK);  // Fails when statements are left.
 }

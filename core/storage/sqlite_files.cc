@@ -420,4 +420,6 @@ void SqliteFiles::draw(std::span<char> into) {
   for (char& octet : into) octet = static_cast<char>(hash64({}, chance_ + ++drawn_));
 }
 
+std::uint64_t SqliteFiles::spare_seed() { return hash64("spare", chance_ + ++spare_seeds_); }
+
 }  // namespace keelson

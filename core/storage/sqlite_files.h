@@ -163,6 +163,8 @@ class SqliteFiles {
 
   // Bytes for SQLite's generator of chance (salts of the -wal file): never the same twice.
   void draw(std::span<char> into);
+  // Returns a new seed for other users of that generator. It does not affect draw().
+  std::uint64_t spare_seed();
 
  private:
   struct OneFile {
@@ -221,6 +223,7 @@ class SqliteFiles {
   SharedMemory shared_memory_;
   std::uint64_t chance_;
   std::uint64_t drawn_ = 0;
+  std::uint64_t spare_seeds_ = 0;
 };
 
 }  // namespace keelson

@@ -5,8 +5,10 @@
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 #include <new>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,6 +23,40 @@ namespace {
 // allow_threads() sets this before any other thread runs. SQLite's own mode is global, too.
 bool has_threads = false;
 
+// SQLite's generator takes its seed from the default VFS, so this is the default while one of our
+// connections runs. In all else it is the system's VFS, and it is never destroyed: another thread
+// of the process may open a database just then.
+struct SeedingVfs : sqlite3_vfs {
+  SeedingVfs() : sqlite3_vfs(system_vfs()) {
+    zName = "keelson-seed";
+    xRandomness = [](sqlite3_vfs* self, int count, char* out) {
+      static_cast<SeedingVfs*>(self)->fill({out, static_cast<std::size_t>(count)});
+      return count;
+    };
+  }
+
+  static const sqlite3_vfs& system_vfs() {
+    const sqlite3_vfs* const found = sqlite3_vfs_find("unix");
+    CHECK(found != nullptr);
+    return *found;
+  }
+
+  void fill(std::span<char> seed) const {
+    if (files != nullptr) return files->draw(seed);
+    CHECK(seed.size() >= sizeof seed_for_others);
+    std::ranges::fill(seed, '\0');
+    std::memcpy(seed.data(), &seed_for_others, sizeof seed_for_others);
+  }
+
+  SqliteFiles* files = nullptr;  // They belong to the connection that runs.
+  std::uint64_t seed_for_others = 0;
+};
+
+SeedingVfs& seeding_vfs() {
+  static SeedingVfs vfs;
+  return vfs;
+}
+
 }  // namespace
 
 struct SqliteVfs::Parts {
@@ -34,11 +70,26 @@ struct SqliteVfs::Parts {
   bool fiber_was_killed = false;
   std::function<Result<void>()> sync_wal;
 
-  // After a suspension, too, another connection may have been in SQLite.
-  void become_default() {
+  void take_generator() {
     if (has_threads) return;
-    if (sqlite3_vfs_find(nullptr) != &vfs) CHECK(sqlite3_vfs_register(&vfs, 1) == SQLITE_OK);
+    SeedingVfs& seeding = seeding_vfs();
+    seeding.files = &files;
+    CHECK(sqlite3_vfs_register(&seeding, /*makeDflt=*/1) == SQLITE_OK);
     sqlite3_randomness(0, nullptr);
+  }
+
+  // The generator is left with a new seed. Without one, the next user of SQLite would read the
+  // system's randomness, even for a database in memory.
+  void return_generator() {
+    if (has_threads) return;
+    SeedingVfs& seeding = seeding_vfs();
+    if (seeding.files != &files) return;
+    seeding.files = nullptr;
+    seeding.seed_for_others = files.spare_seed();
+    char unused = 0;
+    sqlite3_randomness(0, nullptr);
+    sqlite3_randomness(1, &unused);
+    CHECK(sqlite3_vfs_unregister(&seeding) == SQLITE_OK);  // The former default is first again.
   }
 };
 
@@ -78,9 +129,10 @@ struct SqliteVfsMethods {
   static int run(sqlite3_file* file, const Operation& operation, bool only_reads = false) {
     Parts& parts = *of(file).parts;
     if (parts.fiber_was_killed) return SQLITE_IOERR;
+    parts.return_generator();  // Any other code may run while this fiber is suspended.
     try {
       auto done = operation(parts.files);
-      parts.become_default();
+      parts.take_generator();
       if (done) return SQLITE_OK;
       return fail(parts, std::move(done).error());
     } catch (const FiberKilled&) {
@@ -242,10 +294,6 @@ struct SqliteVfsMethods {
     std::memcpy(out, name, length + 1);
     return SQLITE_OK;
   }
-  static int randomness(sqlite3_vfs* vfs, int count, char* out) {
-    parts_of(vfs).files.draw({out, static_cast<std::size_t>(count)});
-    return count;
-  }
   static int sleep(sqlite3_vfs*, int microseconds) { return microseconds; }
   // Noon of 2000-01-01: nothing that SQLite does for us asks for the time.
   static int current_time(sqlite3_vfs*, sqlite3_int64* milliseconds) {
@@ -300,25 +348,16 @@ int SqliteVfsMethods::open(sqlite3_vfs* vfs, const char*, sqlite3_file* file, in
   return SQLITE_OK;
 }
 
-void SqliteVfs::configure_sqlite() {
-  // These fail once SQLite is initialised, which is after the first of them succeeded: only this
-  // function makes use of SQLite first. One thread needs no mutexes, and a fiber that is suspended
-  // within SQLite would keep them. Journals of statements stay in memory: there are no other files.
-  if (!has_threads) (void)sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
-  (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
-  (void)sqlite3_config(SQLITE_CONFIG_STMTJRNL_SPILL, -1);
-  CHECK(sqlite3_initialize() == SQLITE_OK);
-}
-
-// This mode locks only SQLite's global state, and no call of a VFS runs under such a lock.
+// This mode locks only SQLite's global state, and no call of a VFS runs under such a lock. The same
+// holds in SQLite's default mode, because our connections have no mutex and share no cache.
 void SqliteVfs::allow_threads() {
   CHECK(sqlite3_config(SQLITE_CONFIG_MULTITHREAD) == SQLITE_OK);
+  CHECK(sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) == SQLITE_OK);
+  CHECK(sqlite3_initialize() == SQLITE_OK);
   has_threads = true;
-  configure_sqlite();
 }
 
 SqliteVfs::SqliteVfs(SqliteFiles& files) : parts_(std::make_unique<Parts>(files)) {
-  if (!has_threads) configure_sqlite();
   sqlite3_vfs& vfs = parts_->vfs;
   vfs.iVersion = 2;
   vfs.szOsFile = sizeof(OpenFile);
@@ -329,7 +368,6 @@ SqliteVfs::SqliteVfs(SqliteFiles& files) : parts_(std::make_unique<Parts>(files)
   vfs.xDelete = Methods::remove;
   vfs.xAccess = Methods::access;
   vfs.xFullPathname = Methods::full_pathname;
-  vfs.xRandomness = Methods::randomness;
   vfs.xSleep = Methods::sleep;
   vfs.xGetLastError = Methods::last_error;
   vfs.xCurrentTimeInt64 = Methods::current_time;
@@ -347,8 +385,10 @@ void SqliteVfs::set_sync_wal(std::function<Result<void>()> sync_wal) {
 void SqliteVfs::enter() {
   parts_->error.reset();
   parts_->fiber_was_killed = false;
-  parts_->become_default();
+  parts_->take_generator();
 }
+
+void SqliteVfs::leave() { parts_->return_generator(); }
 
 const std::optional<Error>& SqliteVfs::error() const { return parts_->error; }
 bool SqliteVfs::fiber_was_killed() const { return parts_->fiber_was_killed; }

@@ -7,9 +7,9 @@
 // goes on unwinding. If something was being written, the files are given up for good: every later
 // call fails without touching the Disk. A read that fails leaves nothing behind.
 //
-// SQLite has one generator of chance in a process, seeded from its default VFS. Simulated nodes
-// must not share it: the VFS of the connection in use is the default one, and the generator is
-// reset, whenever SQLite is entered, be it by a call or by a return from the Disk.
+// The process may be a user's test with databases of its own. So outside its calls, a connection
+// leaves SQLite's settings and its default VFS alone. SQLite has one generator of randomness, which
+// simulated nodes must not share. It is reseeded on each way into SQLite, and on each way out.
 #pragma once
 
 #include <functional>
@@ -30,8 +30,9 @@ class SqliteVfs {
   SqliteVfs(const SqliteVfs&) = delete;
   SqliteVfs& operator=(const SqliteVfs&) = delete;
 
-  // A call of SQLite begins: SQLite's default VFS is this one now, and what went wrong is nothing.
+  // These two surround each call of SQLite. The first forgets what went wrong before.
   void enter();
+  void leave();
 
   // What SQLite gets for a sync of the -wal file, if it is set, in the place of that.
   void set_sync_wal(std::function<Result<void>()> sync_wal);
@@ -40,11 +41,8 @@ class SqliteVfs {
   const std::optional<Error>& error() const;
   bool fiber_was_killed() const;
 
-  // How SQLite is set up for the process; nothing happens when it is already.
-  static void configure_sqlite();
-
   // Lets several threads use SQLite, each with connections of its own. SQLite then takes its chance
-  // from the system. REQUIRES: nothing has used SQLite yet.
+  // from the system. REQUIRES: the process is a real node, and nothing has used SQLite yet.
   static void allow_threads();
 
   // Returns the name under which SQLite knows this VFS.

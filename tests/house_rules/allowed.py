@@ -65,6 +65,8 @@ ALLOWED = [
             "the process's CHECK handler, installed by the outermost harness before a run"),
     Allowed("mutable_static", "core/storage/sqlite_vfs.cc", "has_threads",
             "SQLite's threading mode belongs to the process; no simulated run sets it"),
+    Allowed("mutable_static", "core/storage/sqlite_vfs.cc", "SeedingVfs vfs",
+            "SQLite's generator belongs to the process; each call of SQLite seeds it anew"),
     Allowed("banned_name", "tests/tools/broken_promises.cc", "assert", "it breaks the promise of that name"),
     Allowed("banned_name", "sim/tripwire/tripwire.cc", "",
             "it defines the banned functions, so that whoever calls one in a simulated run is ended"),

@@ -122,6 +122,18 @@ TEST_F(SqliteVfsTest, ALossOfPowerTakesCommitsThatWereNotSyncedAndNoOthers) {
   });
 }
 
+// By default, SQLite moves such a journal to a file of its own at 64 KiB.
+TEST_F(SqliteVfsTest, ALargeJournalOfAStatementNeedsNoFile) {
+  make_checkpointed();
+  machine_.run([&](Env& env) {
+    const auto texts = opened(env);
+    EXPECT_TRUE(texts->database->execute(
+        "BEGIN; UPDATE t SET text=upper(text)||'a'; SAVEPOINT s; UPDATE t SET text=zeroblob(9000);"
+        "ROLLBACK TO s; COMMIT"));
+    EXPECT_EQ(*texts->get(19), long_text(19) + "a");
+  });
+}
+
 TEST_F(SqliteVfsTest, ACommitSyncsNothing) {
   machine_.run([&](Env& env) {
     const auto texts = opened(env);
