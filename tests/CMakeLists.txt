@@ -146,8 +146,9 @@ set(cluster_examples calls claim fixed_counter lock outbox replacement)
 list(TRANSFORM cluster_examples REPLACE ".+" "${PROJECT_SOURCE_DIR}/tools/gtest/tutorial/\\0_test.cc")
 add_executable(cluster-specimens tools/gtest/cluster_specimens.cc tools/gtest/buggy_applications.cc
                tools/gtest/client_specimens.cc tools/gtest/real_timeouts.cc ${cluster_examples})
-target_sources(cluster-specimens PRIVATE tools/gtest/blame_specimens.cc tools/gtest/storm_specimens.cc)
-target_link_libraries(cluster-specimens PRIVATE keelson_gtest keelson_cluster GTest::gtest_main)
+target_sources(cluster-specimens PRIVATE tools/gtest/blame_specimens.cc tools/gtest/storm_specimens.cc
+               tools/gtest/neighbour_specimens.cc)
+target_link_libraries(cluster-specimens PRIVATE keelson_gtest keelson_cluster GTest::gtest_main sqlite3 OpenSSL::Crypto)
 keelson_test_options(cluster-specimens)
 if(NOT CMAKE_CROSSCOMPILING)
   add_executable(sanitized-specimen tools/gtest/sanitized.cc)

@@ -30,43 +30,6 @@ class RunningDigest {
 
 namespace {
 
-template <const char* name>
-class EvpDigest : public RunningDigest {
- public:
-  // EVP_sha1() names an algorithm that OpenSSL 3 then looks up at each use, which takes longer than
-  // digesting a small object. Looked up once, it stays for the life of the process.
-  EvpDigest() : context_(EVP_MD_CTX_new()) {
-    use_openssl_without_configuration();
-    static const EVP_MD* const algorithm = EVP_MD_fetch(nullptr, name, nullptr);
-    CHECK(context_ != nullptr && algorithm != nullptr);
-    CHECK(EVP_DigestInit_ex(context_, algorithm, nullptr) == 1);
-  }
-  ~EvpDigest() override { EVP_MD_CTX_free(context_); }
-
-  void put(BytesView octets) override {
-    restart_if_taken();
-    CHECK(EVP_DigestUpdate(context_, octets.data(), octets.size()) == 1);
-  }
-  Bytes take() override {
-    unsigned char out[EVP_MAX_MD_SIZE];
-    unsigned int size = 0;
-    restart_if_taken();
-    CHECK(EVP_DigestFinal_ex(context_, out, &size) == 1);
-    is_taken_ = true;
-    return Bytes(reinterpret_cast<const char*>(out), size);
-  }
-
- private:
-  // Most digests are taken once, so they restart only when they are used again.
-  void restart_if_taken() {
-    if (is_taken_) CHECK(EVP_DigestInit_ex(context_, nullptr, nullptr) == 1);
-    is_taken_ = false;
-  }
-
-  EVP_MD_CTX* const context_;
-  bool is_taken_ = false;
-};
-
 template <typename Hash>
 class PlainDigest : public RunningDigest {
  public:
@@ -119,9 +82,6 @@ std::uint64_t extend_crc64nvme(std::uint64_t before, BytesView more) {
   return Crc::nvme().extend(before, more);
 }
 
-constexpr char kSha1[] = "SHA1";
-constexpr char kSha512[] = "SHA512";
-
 template <typename Digest>
 std::unique_ptr<RunningDigest> begin() {
   return std::make_unique<Digest>();
@@ -134,9 +94,9 @@ struct KnownDigest {
 };
 constexpr KnownDigest kDigests[] = {
     {DigestKind::md5, 16, begin<PlainDigest<Md5>>},
-    {DigestKind::sha1, 20, begin<EvpDigest<kSha1>>},
+    {DigestKind::sha1, 20, begin<PlainDigest<Sha1>>},
     {DigestKind::sha256, 32, begin<PlainDigest<Sha256>>},
-    {DigestKind::sha512, 64, begin<EvpDigest<kSha512>>},
+    {DigestKind::sha512, 64, begin<PlainDigest<Sha512>>},
     {DigestKind::crc32, 4, begin<CrcDigest<extend_crc32, 32>>},
     {DigestKind::crc32c, 4, begin<CrcDigest<extend_crc32c, 32>>},
     {DigestKind::crc64nvme, 8, begin<CrcDigest<extend_crc64nvme, 64>>},

@@ -1,12 +1,14 @@
 // Tested by tests/core/digest/digest_test.cc and tests/core/aws/sigv4_test.cc.
 #include "core/digest/digest.h"
 
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
 #include <climits>
 
 #include "core/base/check.h"
+#include "core/digest/openssl_configuration.h"
 #include "core/digest/plain_hash.h"
 
 namespace keelson {
@@ -14,9 +16,11 @@ namespace keelson {
 namespace {
 
 // OpenSSL 3 would look the algorithm up at each use. This one stays for the life of the process.
+// It has a library context of its own, so the providers that a user's test loads do not affect it.
 const EVP_CIPHER* fetched_gcm() {
   use_openssl_without_configuration();
-  static const EVP_CIPHER* const algorithm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
+  static OSSL_LIB_CTX* const library = OSSL_LIB_CTX_new();
+  static const EVP_CIPHER* const algorithm = EVP_CIPHER_fetch(library, "AES-256-GCM", nullptr);
   CHECK(algorithm != nullptr);
   return algorithm;
 }
@@ -26,6 +30,15 @@ const unsigned char* octets(BytesView bytes) {
 }
 
 }  // namespace
+
+// Both results only say whether that file could be used, which concerns its owner and no node.
+void use_openssl_without_configuration() {
+  (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+}
+
+void load_openssl_configuration() {
+  (void)OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, nullptr);
+}
 
 // RFC 2104. Both hashes have taken their block of the key, and each message uses copies of them.
 // OpenSSL's own HMAC allocates for that, and before 3.0.3 it cannot restart without its key.

@@ -1,8 +1,7 @@
-// The hashes that nearly every request needs, for this folder alone. OpenSSL 3 deprecates these
-// calls, but making and freeing an EVP context takes longer than the digest of a small request.
+// OpenSSL's hashes, for this folder alone. OpenSSL 3 deprecates these calls, but making and freeing
+// an EVP context takes longer than the digest of a small request. They also need no configuration.
 #pragma once
 
-#include <openssl/crypto.h>
 #include <openssl/md5.h>
 #include <openssl/sha.h>
 
@@ -13,12 +12,6 @@
 #include "core/base/check.h"
 
 namespace keelson {
-
-// Left to itself, OpenSSL reads a configuration file of the machine at its first use: what a digest
-// is must not depend on that, and a simulated world has no files. Cheap after the first call.
-inline void use_openssl_without_configuration() {
-  CHECK(OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr) == 1);
-}
 
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
@@ -44,8 +37,11 @@ class PlainHash {
 };
 
 using Md5 = PlainHash<MD5_CTX, MD5_DIGEST_LENGTH, MD5_Init, MD5_Update, MD5_Final>;
+using Sha1 = PlainHash<SHA_CTX, SHA_DIGEST_LENGTH, SHA1_Init, SHA1_Update, SHA1_Final>;
 using Sha256 =
     PlainHash<SHA256_CTX, SHA256_DIGEST_LENGTH, SHA256_Init, SHA256_Update, SHA256_Final>;
+using Sha512 =
+    PlainHash<SHA512_CTX, SHA512_DIGEST_LENGTH, SHA512_Init, SHA512_Update, SHA512_Final>;
 
 #pragma GCC diagnostic pop
 

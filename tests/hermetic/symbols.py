@@ -40,7 +40,7 @@ ALLOWED_C = [
     (r"crc32_z", "zlib: arithmetic"),
     (r"inflate(Init2_|Reset|End)?", "zlib: unpacks in memory"),
     (r"sqlite3_\w+", "SQLite over our VFS, which replaces its clock, files and entropy"),
-    (r"EVP_\w+|HMAC\w*|SHA\d*\w*|MD5\w*|CRYPTO_memcmp|CRYPTO_free|OPENSSL_\w+|ERR_\w+", "OpenSSL: digests"),
+    (r"EVP_\w+|HMAC\w*|SHA\d*\w*|MD5\w*|CRYPTO_memcmp|CRYPTO_free|OPENSSL_\w+|OSSL_LIB_CTX_new|ERR_\w+", "OpenSSL: digests"),
     (r"SSL_\w+|TLS_\w+|BIO_\w+|X509_\w+|PEM_\w+|d2i_\w+|i2d_\w+", "OpenSSL: TLS over memory"),
     (r"ASN1_TIME_(set|diff|free)", "OpenSSL: the span between two dates that are both given"),
 ]

@@ -97,7 +97,7 @@ MAY_INCLUDE = {
 
     "scenarios/node/explore": RUNTIME + ["core/raft", "sim/explore"],
     "scenarios/node/walk": RUNTIME + ["core/raft", "sim", "scenarios/base", "scenarios/node/explore"],
-    "scenarios/node/cluster": STAGE + ["scenarios/base", "scenarios/node/walk/raft_narration.h",
+    "scenarios/node/cluster": STAGE + ["scenarios/base", "sim/tripwire", "scenarios/node/walk/raft_narration.h",
                                        "scenarios/clients/signing_keys.h"],
     "scenarios/node/model": STAGE + ["scenarios/base", "scenarios/node/cluster"],
     **layers(below("scenarios/node", "clients", "oracles", "workloads", "routines"), STORMS),

@@ -1,4 +1,5 @@
 // keelson-sim: Keelson's own scenarios. docs/testing/keelson-sim.md is the manual.
+#include "core/digest/openssl_configuration.h"
 #include "scenarios/aws/promises/aws_promises.h"
 #include "scenarios/aws/referee/aws_referee.h"
 #include "tools/engine/specs/scenario_spec.h"
@@ -10,6 +11,7 @@
 #include "tools/tester/scenario_files.h"
 
 int main(int argc, char** argv) {
+  keelson::use_openssl_without_configuration();  // A seed must give the same run on each machine.
   namespace simulate = keelson::simulate;
   simulate::ProgramParts parts = simulate::built_in_storms();
   parts.scenarios.push_back(keelson::scenarios::aws_promises());

@@ -1,1 +1,1 @@
-keelson_library(keelson_nodes keelson_sim keelson_admin keelson_walk)
+keelson_library(keelson_nodes keelson_sim keelson_admin keelson_walk keelson_tripwire)

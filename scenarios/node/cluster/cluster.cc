@@ -4,10 +4,12 @@
 
 #include "admin/run_node.h"
 #include "core/base/check.h"
+#include "core/digest/openssl_configuration.h"
 #include "core/node/siblings.h"
 #include "core/runtime/address.h"
 #include "scenarios/node/cluster/cluster_narrator.h"
 #include "sim/hosted_system.h"
+#include "sim/tripwire/tripwire.h"
 
 namespace keelson::scenarios {
 
@@ -164,6 +166,11 @@ Cluster::Cluster(sim::World& world, const NodeConfig& config, ApplyObserver* obs
       start_failures_(nodes_.size()),
       protocol_versions_(nodes_.size(), config.protocol_version_max),
       admin_keys_(nodes_.size(), config.admin_keys) {
+  {
+    // A node would otherwise switch the configuration off for the test that hosts it.
+    const sim::TripwireLifted lifted;
+    load_openssl_configuration();
+  }
   for (std::size_t number = 1; number <= nodes_.size(); ++number) {
     sim::Machine& machine = world_.add_machine(fmt::format("n{}", number));
     machines_.push_back(&machine);
