@@ -17,9 +17,10 @@ set(KEELSON_LONG_TESTS
   scenarios_programs_healing scenarios_programs_sanitizers scenarios_programs_scripts scenarios_programs_tactics
   scenarios_programs_workloads scenarios_programs_zookeeper tools_before tools_built_files tools_campaigns
   tools_configuring tools_excuses tools_fronts tools_gate_verdict tools_gtest_clients tools_gtest_cluster
-  tools_gtest_late_requests tools_gtest_marks tools_known_causes tools_lasting_failures tools_needed_faults
+  tools_gtest_late_requests tools_gtest_marks tools_gtest_newest_googletest
+  tools_known_causes tools_lasting_failures tools_needed_faults
   tools_one_verdict tools_places tools_production tools_race_reports tools_renames tools_report_pages tools_rewording
-  tools_runners tools_self_timing tools_suite_parts)
+  tools_runners tools_self_timing tools_shared_locals tools_suite_parts)
 
 # Without an option, `tools/test` runs only the basic tests below. They cover every part, take little time, and need only
 # the packages of `tools/setup --tests`.

@@ -37,7 +37,7 @@ keelson_lane(foreground 4 planted_bugs:100 keelson_bench:99 real_s3_large:98)
 keelson_lane(background 1
   short_logs:29 node_test:150 scenarios_test:50 damage_table:29 posix_test:25 tools_gtest_clients:150
   package_archive:31 tools_command:22 tools_races:60 tools_report_by_test:30 tools_power_losses:10
-  tools_known_causes:15 tools_before:10 tools_kept_baselines:2
+  tools_known_causes:15 tools_before:10 tools_kept_baselines:2 tools_gtest_newest_googletest:60 tools_shared_locals:20
   tools_gate_verdict:40 tools_lasting_failures:20 tools_repro_files:3 tools_needed_faults:20 tools_gtest_cluster:10
   scenarios_compose_web_shop:12 scenarios_compose_manual:12 scenarios_compose_failures:6
   proof:8 proof_of_logs:4 proof_traces:15 scenarios_programs_one_leader:8 scenarios_programs_balancers:75

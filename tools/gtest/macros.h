@@ -22,15 +22,15 @@
 #define KEELSON_TEST(suite, name, ...) KEELSON_PROPERTY(suite, name, (), __VA_ARGS__)
 
 // The same, but rapidcheck generates and shrinks the parameters, such as (int n, std::string key).
-#define KEELSON_PROPERTY(suite, name, parameters, ...)          \
-  KEELSON_DEFINE_TEST(suite, name, parameters, ::testing::Test, \
-                      ::testing::internal::GetTestTypeId(), __VA_ARGS__)
+#define KEELSON_PROPERTY(suite, name, parameters, ...)                                   \
+  KEELSON_DEFINE_TEST(suite, name, parameters, ::testing::Test, GTEST_TEST(suite, name), \
+                      __VA_ARGS__)
 
 // These two have a fixture. Each run gets a fresh one, tears it down and destroys it.
 #define KEELSON_TEST_F(fixture, name, ...) KEELSON_PROPERTY_F(fixture, name, (), __VA_ARGS__)
-#define KEELSON_PROPERTY_F(fixture, name, parameters, ...) \
-  KEELSON_DEFINE_TEST(fixture, name, parameters, fixture,  \
-                      ::testing::internal::GetTypeId<fixture>(), __VA_ARGS__)
+#define KEELSON_PROPERTY_F(fixture, name, parameters, ...)                                       \
+  KEELSON_DEFINE_TEST(fixture, name, parameters, fixture, KEELSON_HEAD_OF_TEST_F(fixture, name), \
+                      __VA_ARGS__)
 
 // These two run for each value of INSTANTIATE_TEST_SUITE_P, which GetParam() returns.
 #define KEELSON_TEST_P(fixture, name, ...) KEELSON_PROPERTY_P(fixture, name, (), __VA_ARGS__)
@@ -45,25 +45,35 @@
 
 // In a simulated run, a trace belongs to its fiber. Elsewhere this is GoogleTest's macro.
 #undef SCOPED_TRACE
-#define SCOPED_TRACE(message)                                                      \
-  const ::keelson::gtest::ScopedTrace GTEST_CONCAT_TOKEN_(gtest_trace_, __LINE__)( \
-      __FILE__, __LINE__, (message))
+#define SCOPED_TRACE(message) \
+  const ::keelson::gtest::ScopedTrace KEELSON_TRACE_NAME(__LINE__)(__FILE__, __LINE__, (message))
 
 // The rest of this file is what the macros need.
 
 #define KEELSON_WITH_CONTEXT(...) \
   ([[maybe_unused]] ::keelson::scenarios::RunContext & context __VA_OPT__(, ) __VA_ARGS__)
 
+#define KEELSON_TRACE_NAME(line) KEELSON_TRACE_NAME_AT(line)
+#define KEELSON_TRACE_NAME_AT(line) keelson_trace_##line
+
 // NOLINTBEGIN(bugprone-macro-parentheses)
-#define KEELSON_DEFINE_TEST(suite, name, parameters, fixture, fixture_id, ...) \
-  struct suite##_##name : fixture {                                            \
-    void TestBody() override {}                                                \
-    void simulate KEELSON_WITH_CONTEXT parameters;                             \
-  };                                                                           \
-  GTEST_TEST_(suite, name, ::keelson::gtest::SuiteOf<fixture>, fixture_id) {   \
-    ::keelson::gtest::keep_label("\001keelson test 1: " #suite "." #name);     \
-    ::keelson::gtest::run_with<suite##_##name, fixture>({__VA_ARGS__});        \
-  }                                                                            \
+
+// GoogleTest's public ways to add a test all build its fixture, which only a run may do. So this
+// macro, add_for_each_value() and add_for_each_type() use what TEST_F, TEST_P and TYPED_TEST use.
+// tests/tools/gtest/test_newest_googletest.py tries them with the newest release.
+#define KEELSON_HEAD_OF_TEST_F(fixture, name)                    \
+  GTEST_TEST_(fixture, name, ::keelson::gtest::SuiteOf<fixture>, \
+              ::testing::internal::GetTypeId<fixture>())
+
+#define KEELSON_DEFINE_TEST(suite, name, parameters, fixture, head, ...)   \
+  struct suite##_##name : fixture {                                        \
+    void TestBody() override {}                                            \
+    void simulate KEELSON_WITH_CONTEXT parameters;                         \
+  };                                                                       \
+  head {                                                                   \
+    ::keelson::gtest::keep_label("\001keelson test 1: " #suite "." #name); \
+    ::keelson::gtest::run_with<suite##_##name, fixture>({__VA_ARGS__});    \
+  }                                                                        \
   void suite##_##name::simulate KEELSON_WITH_CONTEXT parameters
 
 // GoogleTest gives the instances their names as the program starts, so the label has only the stem.
@@ -73,18 +83,18 @@
     ::keelson::gtest::run_with<test, fixture>({__VA_ARGS__});                   \
   }
 
-#define KEELSON_DEFINE_TEST_P(suite, name, parameters, ...)                                     \
-  struct suite##_##name : suite {                                                               \
-    void TestBody() override {}                                                                 \
-    void simulate KEELSON_WITH_CONTEXT parameters;                                              \
-  };                                                                                            \
-  struct suite##_##name##_Test : ::keelson::gtest::SuiteOf<suite>,                              \
-                                 ::testing::WithParamInterface<suite::ParamType> {              \
-    KEELSON_RUN_INSTANCE(suite, name, suite##_##name, suite, __VA_ARGS__)                       \
-  };                                                                                            \
-  [[maybe_unused]] static const bool suite##_##name##_is_added =                                \
-      ::keelson::gtest::add_for_each_value<suite, suite##_##name##_Test>(#suite, #name,         \
-                                                                         {__FILE__, __LINE__}); \
+#define KEELSON_DEFINE_TEST_P(suite, name, parameters, ...)                                       \
+  struct suite##_##name : suite {                                                                 \
+    void TestBody() override {}                                                                   \
+    void simulate KEELSON_WITH_CONTEXT parameters;                                                \
+  };                                                                                              \
+  struct suite##_##name##_Test : ::keelson::gtest::SuiteOf<suite>,                                \
+                                 ::testing::WithParamInterface<suite::ParamType> {                \
+    KEELSON_RUN_INSTANCE(suite, name, suite##_##name, suite, __VA_ARGS__)                         \
+  };                                                                                              \
+  [[maybe_unused]] static const bool suite##_##name##_is_added =                                  \
+      ::keelson::gtest::add_for_each_value<suite, suite##_##name##_Test>(#suite, #name, __FILE__, \
+                                                                         __LINE__);               \
   void suite##_##name::simulate KEELSON_WITH_CONTEXT parameters
 
 #define KEELSON_DEFINE_TYPED_TEST(suite, name, parameters, ...)                                    \
@@ -100,8 +110,8 @@
   };                                                                                               \
   [[maybe_unused]] static const bool suite##_##name##_is_added =                                   \
       ::keelson::gtest::add_for_each_type<suite, suite##_##name##_Test, GTEST_TYPE_PARAMS_(suite), \
-                                          GTEST_NAME_GENERATOR_(suite)>(#suite, #name,             \
-                                                                        {__FILE__, __LINE__});     \
+                                          GTEST_NAME_GENERATOR_(suite)>(#suite, #name, __FILE__,   \
+                                                                        __LINE__);                 \
   template <typename TypeParam>                                                                    \
   void suite##_##name<TypeParam>::simulate KEELSON_WITH_CONTEXT parameters
 // NOLINTEND(bugprone-macro-parentheses)
@@ -112,13 +122,13 @@ namespace keelson::gtest {
 // without printing it. Only an explicit instantiation may name those private members.
 namespace {  // NOLINT(google-build-namespaces, cert-dcl59-cpp)
 struct Private {
-  friend ::testing::internal::Mutex& lock_of_results(Private);
+  friend void release_lock_of_results(Private);
   friend void add_result(Private, ::testing::TestResult& all, const ::testing::TestPartResult& one);
 };
 template <auto kLock, auto kAdd>
 struct Exposed {
-  friend ::testing::internal::Mutex& lock_of_results(Private) {
-    return ::testing::UnitTest::GetInstance()->*kLock;
+  friend void release_lock_of_results(Private) {
+    std::construct_at(&(::testing::UnitTest::GetInstance()->*kLock));
   }
   friend void add_result(Private, ::testing::TestResult& all,
                          const ::testing::TestPartResult& one) {
@@ -164,7 +174,7 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
   void abandon_report() {
     if (pthread_equal(reporting_thread_, pthread_self()) == 0) return;
     reporting_thread_ = {};
-    new (&lock_of_results(Private()))::testing::internal::Mutex();
+    release_lock_of_results(Private());
   }
 
   // HasFailure() and its siblings then see the result, within this run.
@@ -190,7 +200,7 @@ class PresentTest final : public TestFramework {
     relay_->abandon_report();
     if (!has_failed || ::testing::Test::HasFailure()) return;
     relay_->show_to_fixture(
-        {::testing::TestPartResult::kFatalFailure, nullptr, -1, "the run has failed"});
+        {::testing::TestPartResult::kFatalFailure, "", -1, "the run has failed"});
   }
 
   std::vector<std::string> failures_of_tear_down(RunFixture& fixture) override {
@@ -255,37 +265,46 @@ inline bool has_test(const std::string& name) {
   return false;
 }
 
+// A fixture may make these steps protected, so they are reached through a subclass.
+template <typename Fixture>
+struct StepsOfSuite : Fixture {
+  // GoogleTest still takes the names from before its release 1.10, unless it is built without them.
+  static void set_up_suite() {
+    Fixture::SetUpTestSuite();
+    if constexpr (requires { Fixture::SetUpTestCase(); }) Fixture::SetUpTestCase();
+  }
+  static void tear_down_suite() {
+    Fixture::TearDownTestSuite();
+    if constexpr (requires { Fixture::TearDownTestCase(); }) Fixture::TearDownTestCase();
+  }
+};
+
 // GoogleTest builds this in place of the fixture, and so runs only what the whole suite shares.
 template <typename Fixture>
 struct SuiteOf : ::testing::Test {
-  using Shared = ::testing::internal::SuiteApiResolver<Fixture>;
-
-  static void SetUpTestSuite() {  // NOLINT(readability-identifier-naming)
-    if (const auto set_up = Shared::GetSetUpCaseOrSuite(__FILE__, __LINE__)) set_up();
-  }
-  static void TearDownTestSuite() {  // NOLINT(readability-identifier-naming)
-    if (const auto tear_down = Shared::GetTearDownCaseOrSuite(__FILE__, __LINE__)) tear_down();
-  }
+  // NOLINTBEGIN(readability-identifier-naming)
+  static void SetUpTestSuite() { StepsOfSuite<Fixture>::set_up_suite(); }
+  static void TearDownTestSuite() { StepsOfSuite<Fixture>::tear_down_suite(); }
+  // NOLINTEND(readability-identifier-naming)
 };
 
 // These two register `Runner` as TEST_P and TYPED_TEST would register a subclass of the fixture.
 template <typename Fixture, typename Runner>
-bool add_for_each_value(const char* suite, const char* name,
-                        const ::testing::internal::CodeLocation& place) {
+bool add_for_each_value(const char* suite, const char* name, const char* file, int line) {
   ::testing::UnitTest::GetInstance()
       ->parameterized_test_registry()
-      .GetTestSuitePatternHolder<Fixture>(suite, place)
-      ->AddTestPattern(suite, name, new ::testing::internal::TestMetaFactory<Runner>(), place);
+      .GetTestSuitePatternHolder<Fixture>(suite, {file, line})
+      ->AddTestPattern(suite, name, new ::testing::internal::TestMetaFactory<Runner>(),
+                       {file, line});
   return true;
 }
 
 template <template <typename> class Fixture, template <typename> class Runner, typename Types,
           typename Names>
-bool add_for_each_type(const char* suite, const char* name,
-                       const ::testing::internal::CodeLocation& place) {
+bool add_for_each_type(const char* suite, const char* name, const char* file, int line) {
   namespace internal = ::testing::internal;
   return internal::TypeParameterizedTest<Fixture, internal::TemplateSel<Runner>, Types>::Register(
-      "", place, suite, name, 0, internal::GenerateNames<Names, Types>());
+      "", {file, line}, suite, name, 0, internal::GenerateNames<Names, Types>());
 }
 
 // A fixture may make these two private, so they are reached through its base.

@@ -1,6 +1,8 @@
-// Marks, and tests with parameters or types. test_marks.py and test_instances.py check what they
-// print.
+// Marks, the steps of suites, and tests with parameters or types. test_marks.py, test_macros.py and
+// test_instances.py check what they print.
 #include <keelson/test.h>
+
+#include <cstdio>
 
 namespace keelson::scenarios {
 namespace {
@@ -23,6 +25,20 @@ KEELSON_TEST(Marks, AreMissed, .must_reach = {"met", "missed"}) {
 KEELSON_TEST(Marks, AreMany) {
   for (int tag = 0; tag < 100; ++tag) RC_TAG(tag);
 }
+
+class WithSuiteSteps : public testing::Test {
+ protected:
+  static void SetUpTestSuite() { std::puts("suite: up"); }
+  static void TearDownTestSuite() { std::puts("suite: down"); }
+};
+KEELSON_TEST_F(WithSuiteSteps, Runs, .seeds = 2) {}
+
+class WithOldSuiteSteps : public testing::Test {
+ protected:
+  static void SetUpTestCase() { std::puts("suite: up"); }
+  static void TearDownTestCase() { std::puts("suite: down"); }
+};
+KEELSON_TEST_F(WithOldSuiteSteps, Runs, .seeds = 2) {}
 
 struct Limit : testing::TestWithParam<int> {
   void SetUp() override { limit = GetParam(); }

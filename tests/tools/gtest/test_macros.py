@@ -68,6 +68,11 @@ def test_each_run_has_its_own_fixture_and_tears_it_down(specimen, tmp_path, deed
     assert re.fullmatch("suite (built up down destroyed ){2,}done ", (tmp_path / "steps").read_text())
 
 
+@pytest.mark.parametrize("suite", ["WithSuiteSteps", "WithOldSuiteSteps"])
+def test_the_steps_of_a_suite_run_once_under_either_name(specimen, suite):
+    assert re.findall(r"suite: (\w+)", specimen(f"{suite}.Runs", expect=0)) == ["up", "down"]
+
+
 def test_an_unmet_mock_does_not_hold_up_the_clean_up_after_a_failure(specimen):
     began = time.monotonic()
     specimen("Shop.Order", DEED="assertion", KEELSON_JOBS="1", KEELSON_SHRINK_SECONDS="0")
