@@ -4,6 +4,7 @@
 #include <Zydis/Zydis.h>
 
 #include <algorithm>
+#include <map>
 #include <ranges>
 #include <set>
 #include <span>
@@ -53,6 +54,16 @@ class Instruction {
              (each.mem.base == name || each.mem.index == name);
     };
     return std::ranges::any_of(std::span(operands_, head_.operand_count_visible), reads_it);
+  }
+
+  // Returns the register if it moves one that a function must preserve to or from memory.
+  ZydisRegister preserved_register() const {
+    if (!is(ZYDIS_MNEMONIC_MOV)) return ZYDIS_REGISTER_NONE;
+    for (const ZydisRegister each : {ZYDIS_REGISTER_RBX, ZYDIS_REGISTER_RBP, ZYDIS_REGISTER_R12,
+                                     ZYDIS_REGISTER_R13, ZYDIS_REGISTER_R14, ZYDIS_REGISTER_R15}) {
+      if (names(0, each) || names(1, each)) return each;
+    }
+    return ZYDIS_REGISTER_NONE;
   }
 
   bool jumps() const {
@@ -151,6 +162,8 @@ struct ListedInstruction {
   bool takes_address = false;  // The address is one in the frame.
   bool jumps = false;
   std::optional<std::uint64_t> target = {};  // Only a direct jump has one.
+  std::optional<std::int64_t> slot = {};     // It uses the memory at this distance from rsp.
+  ZydisRegister preserved = ZYDIS_REGISTER_NONE;
 };
 
 struct CodeListing {
@@ -190,7 +203,11 @@ std::optional<CodeListing> list_instructions(const ElfImage& image, const CodeFu
          .uses_frame = operand != nullptr && frame.points_to_frame(operand->mem.base),
          .takes_address = takes_address,
          .jumps = next.jumps(),
-         .target = target});
+         .target = target,
+         .slot = operand != nullptr && operand->mem.base == ZYDIS_REGISTER_RSP
+                     ? std::optional(operand->mem.disp.value)
+                     : std::nullopt,
+         .preserved = next.preserved_register()});
   }
   listing.has_frame_pointer = frame.points_to_frame(ZYDIS_REGISTER_RBP);
   listing.borrows_frame = frame.lacks_prologue() || function.symbol.contains(".cold");
@@ -239,6 +256,26 @@ std::uint64_t start_of_shared_frame(const ElfImage& image, const CodeFunction& f
   return start;
 }
 
+// GCC saves a register only on the paths that need it, above all variables. Such an instruction has
+// the line of unrelated code, which a report would name. Returns the lowest of those slots.
+std::int64_t start_of_saved_registers(const CodeListing& listing) {
+  std::map<std::int64_t, std::vector<ZydisRegister>> uses;
+  for (const ListedInstruction& each : listing.instructions) {
+    if (each.slot) uses[*each.slot].push_back(each.preserved);
+  }
+  std::int64_t start = INT64_MAX;
+  for (const auto& [slot, registers] : uses | std::views::reverse) {
+    const auto is_same = [&](ZydisRegister each) { return each == registers.front(); };
+    // A save has a restore. The lowest slot may be the very variable whose address is taken.
+    if (registers.size() < 2 || registers.front() == ZYDIS_REGISTER_NONE ||
+        !std::ranges::all_of(registers, is_same) || slot == uses.begin()->first) {
+      break;
+    }
+    start = slot;
+  }
+  return start;
+}
+
 }  // namespace
 
 FunctionPlaces find_places(const ElfImage& image, const CodeFunction& function, bool is_go,
@@ -247,10 +284,11 @@ FunctionPlaces find_places(const ElfImage& image, const CodeFunction& function, 
   if (!listing) return {.all = {}, .in_frame = {}, .is_readable = false};
   const std::uint64_t shared_from =
       is_go ? function.end : start_of_shared_frame(image, function, *listing, find_function);
+  const std::int64_t saved_from = start_of_saved_registers(*listing);
   FunctionPlaces places;
   for (const ListedInstruction& each : listing->instructions) {
-    const bool is_in_frame =
-        !each.is_always_place && each.uses_frame && each.address >= shared_from;
+    const bool is_in_frame = !each.is_always_place && each.uses_frame &&
+                             each.address >= shared_from && each.slot < saved_from;
     if (is_in_frame) places.in_frame.push_back(each.address);
     if (is_in_frame || each.is_always_place) places.all.push_back(each.address);
   }

@@ -130,13 +130,12 @@ PlaceSurvey::Next PlaceSurvey::on_visit(packaged::Visit& visit) {
   }
   const auto [place, is_new] = known_.in_files[visit.code.file->shape()].try_emplace(visit.offset);
   if (!is_new) return Next::remove;
+  const bool is_in_frame = visit.code.file->is_place_in_frame(visit.offset);
   // The threads of Go have nothing to do with its goroutines.
-  count(place->second, author, visit.code.file->is_go() ? 0 : visit.thread().id,
-        visit.code.file->is_place_in_frame(visit.offset));
+  count(place->second, author, visit.code.file->is_go() ? 0 : visit.thread().id, is_in_frame);
   const bool starts_goroutine = packaged::is_go_statement(*visit.code.file, visit.offset);
-  // The counters of unoptimised loops would only add fresh starts beside those of their bodies.
-  if (author == packaged::Author::user &&
-      2 * weight_of_place(*visit.code.file, visit.offset) >= kFullWeight) {
+  // A loop's counter and temporaries would only add fresh starts beside those of its body.
+  if (author == packaged::Author::user && !is_in_frame) {
     visit.read_counts();
     // Not every hot place can be counted. A new thread renews their credit, but a goroutine not.
     const FreshStart here{name_of_place(visit.code, visit.offset), visit.offset};

@@ -32,6 +32,15 @@ bool is_short_replay(scenarios::RunContext& context) {
   return choices > 0 && choices <= (context.world.trace().is_told(sim::Kind::note) ? 2000 : 32);
 }
 
+// Many delays in frames hide the races that need few delays elsewhere. So unless a program has few
+// such places, only a third of the seeds use them.
+bool delays_in_frames(const PlacePlan& plan, const KnownPlaces& known) {
+  constexpr std::uint64_t kFewInFrames = 32;
+  const bool has_few =
+      known.count > 0 && known.count <= known.of_user + known.of_libraries + kFewInFrames;
+  return has_few || plan.salt % 3 == 0;
+}
+
 }  // namespace
 
 SlowPlaces::SlowPlaces(scenarios::RunContext& context, const PlaceScope& scope,
@@ -177,8 +186,9 @@ bool SlowPlaces::add_if_slow(const packaged::MappedCode& code, std::uint64_t off
   };
   const bool is_wanted =
       plan_.is_focused() ? in_focus_.contains(offset) : plan_.has_libraries || is_in_own_code();
-  const std::uint32_t share =
-      is_wanted ? std::uint64_t{plan_.share} * weight_of_place(*code.file, offset) / kCertain : 0;
+  const bool is_left_out = code.file->is_place_in_frame(offset) && !delays_in_frames(plan_, known_);
+  const std::uint64_t weight = is_wanted && !is_left_out ? weight_of_place(*code.file, offset) : 0;
+  const auto share = static_cast<std::uint32_t>(plan_.share * weight / kCertain);
   Place place = draw_place(name_of_place(code, offset), plan_, share);
   if (place.level == 0) return false;
   place.has_main_thread = !code.file->is_go();
@@ -371,6 +381,7 @@ PlacePlan for_late_start(const PlacePlan& plan) {
           .slowest_level = 5,
           .stops = 250'000,
           .budget = kMaxSlowPlaces / 2,
+          .salt = plan.salt,
           .follows_one_thread = true};
 }
 
