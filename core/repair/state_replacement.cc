@@ -139,7 +139,6 @@ void StateReplacement::hand_over(GroupId group) {
   });
   if (!std::ranges::is_sorted(peers))
     SOMETIMES(env_.marks, "node: a peer that had handed a group back was asked last");
-  std::set<ErrorCode> refusals;
   for (const NodeId peer : peers) {
     if (!client_.leads(group)) return;
     if (!members.is_voter(peer) || !raft_.is_fit_to_lead(group, peer)) continue;
@@ -148,18 +147,12 @@ void StateReplacement::hand_over(GroupId group) {
     const bool gives_back = !raft_.would_keep_lead(group, peer);
     const auto handed = raft_.transfer_leadership(
         group, peer, Deadline::in(env_.clock, 2 * options_.election_timeout));
-    if (!handed) refusals.insert(handed.error().code);
     // That peer leads only until its own next look, so this node must ask it for a check before
     // then. But a new leader refuses that until it has heard from the other voters.
     if (handed && gives_back) {
       SOMETIMES(env_.marks, "node: waited for a leader that hands its group back");
       env_.scheduler.sleep_for(options_.heartbeat_interval / 2);
     }
-  }
-  // The oldest peer protocols have no transfer, and a damaged leader can send no snapshot.
-  if (refusals == std::set{ErrorCode::unsupported} && client_.leads(group) &&
-      state_.damage().is_corrupt(group) && !raft_.group_that_needs_this_node()) {
-    env_.process.fail_stop("it ends, so that a node with a whole state can lead: " + problem());
   }
 }
 
