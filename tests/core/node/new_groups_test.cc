@@ -3,6 +3,7 @@
 
 #include "core/kv/spread.h"
 #include "core/node/siblings.h"
+#include "core/placement/messages.h"
 #include "core/placement/placement.h"
 #include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
@@ -11,6 +12,23 @@ namespace keelson {
 namespace {
 
 using namespace std::chrono_literals;
+
+// The planner calls only the members of the default group, and those that they name.
+TEST(RollCallTest, AFollowerNamesALeaderThatThePlannerHasNotHeard) {
+  WorldOfNodes nodes(3, 2);
+  const GroupId group(1);
+  const NodeId leader(nodes.elect(group));
+  nodes.elect();
+  const auto named_after = [&](std::vector<placement::GroupReport> heard) {
+    return nodes.on(leader.value % 3 + 1, [&](Node& node) {
+      const placement::Request call{placement::RollCall{.groups = heard}};
+      return placement::decode_reply(node.placement().serve(encode(call)))->survey.unheard_leaders;
+    });
+  };
+  const placement::GroupReport first{.id = GroupId(0), .leader = NodeId(nodes.leader())};
+  EXPECT_THAT(named_after({first}), testing::ElementsAre(leader));
+  EXPECT_THAT(named_after({first, {.id = group, .leader = leader}}), testing::IsEmpty());
+}
 
 class NewGroupsTest : public testing::Test {
  protected:

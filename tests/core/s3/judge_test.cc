@@ -218,6 +218,23 @@ TEST_F(S3JudgeTest, AnETagInDeleteObjectsCountsAsIfMatch) {
   EXPECT_EQ(error_with("<ETag>*</ETag>"), "");
 }
 
+TEST_F(S3JudgeTest, TheAclOfAnObjectLetsABatchCompareItsETag) {
+  const auto error_of_batch = [&] {
+    const Bytes body = "<Delete><Object><Key>key</Key><ETag>other</ETag></Object></Delete>";
+    const HttpRequest request = make_request(
+        "POST", "/bucket?delete",
+        {{"Content-MD5", base64_encode(md5(body))}, {"Content-Length", std::to_string(body.size())}},
+        body);
+    return std::string(xml_of(ask(*closed_, request)).children.at(0).get("Code"));
+  };
+  EXPECT_EQ(set_policy("'Effect':'Allow','Principal':'*','Action':'s3:DeleteObject',"
+                       "'Resource':'arn:aws:s3:::bucket/*'"),
+            "204 ");
+  EXPECT_EQ(error_of_batch(), "AccessDenied");
+  EXPECT_EQ(put("content", {{"x-amz-acl", "public-read"}}).status, 200);
+  EXPECT_EQ(error_of_batch(), "PreconditionFailed");
+}
+
 TEST_F(S3JudgeTest, HeedsThePublicAccessBlock) {
   const auto block = [&](const std::string& flag) {
     return root_ask("PUT", "/bucket?publicAccessBlock", {},

@@ -40,6 +40,23 @@ TEST_F(S3PresignedTest, MetadataAndTagsAreKept) {
   EXPECT_EQ(head().headers.get("x-amz-tagging-count"), "2");
 }
 
+TEST_F(S3PresignedTest, APolicySeesThatABatchOfDeletionsByETagWasPresigned) {
+  const auto error_of_batch = [&] {
+    const Bytes body = "<Delete><Object><Key>key</Key><ETag>other</ETag></Object></Delete>";
+    const HttpRequest request =
+        presigned("POST", "/bucket?delete", body, {{"Content-MD5", base64_encode(md5(body))}});
+    return std::string(xml_of(ask(*closed_, request)).children.at(0).get("Code"));
+  };
+  EXPECT_EQ(put("content").status, 200);
+  EXPECT_EQ(error_of_batch(), "PreconditionFailed");
+  const std::string policy = quoted(
+      "{'Statement':{'Effect':'Deny','Principal':'*','Action':'s3:DeleteObject',"
+      "'Resource':'arn:aws:s3:::bucket/*',"
+      "'Condition':{'StringEquals':{'s3:authType':'REST-QUERY-STRING'}}}}");
+  EXPECT_EQ(ask("PUT", "/bucket?policy", {}, policy).status, 204);
+  EXPECT_EQ(error_of_batch(), "AccessDenied");
+}
+
 TEST_F(S3PresignedTest, ChecksumsAreCompared) {
   const std::string claim =
       "x-amz-checksum-crc32=" + percent_encode(base64_encode(digest(DigestKind::crc32, "x"))) +

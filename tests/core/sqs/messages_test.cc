@@ -1,4 +1,5 @@
 // Sending, receiving and deleting, on standard queues.
+#include "core/sqs/store/delivery.h"
 #include "tests/core/sqs/sqs_fixture.h"
 
 namespace keelson::api::sqs {
@@ -238,6 +239,34 @@ TEST_F(SqsMessagesTest, ARequestThatIsSentAgainActsOnce) {
   EXPECT_EQ(ask("SendMessage", body, headers), sent);
   const std::string received = receive("jobs", ",'MaxNumberOfMessages':10");
   EXPECT_EQ(values_of(received, "MessageId"), Bodies{value_of(sent, "MessageId")});
+}
+
+TEST_F(SqsMessagesTest, ARepeatedSendActsOnceAlthoughItsFirstAttemptMetAChangedQueue) {
+  create("jobs");
+  post("jobs", "first");  // This node now has the queue in its cache.
+  SqsAdapter other{clock_, scheduler_, chance_, store_, nullptr, metrics_, {}};
+  const HttpRequest change = json_request(
+      "SetQueueAttributes", "{'QueueUrl':'jobs','Attributes':{'VisibilityTimeout':'40'}}");
+  EXPECT_EQ(on_fiber([&] { return other.handle(change, Deadline::never()); }).status, 200);
+  const std::string body = "{'QueueUrl':'jobs','MessageBody':'second'}";
+  for (const char attempt : {'1', '2'}) ask("SendMessage", body, sdk_headers("call", attempt));
+  EXPECT_EQ(bodies("jobs").size(), 2u);
+}
+
+// Such a date would let the message expire as soon as the clock is corrected.
+TEST_F(SqsMessagesTest, AClockThatMayBeSlowDatesNoMessage) {
+  constexpr std::int64_t kDayMs = 86'400'000;
+  struct DoubtedClock : ManualClock {
+    WallBounds wall_bounds() const override { return {.latest_ms = wall_ms() + behind_peers_ms}; }
+    std::int64_t behind_peers_ms = 0;
+  } clock;
+  clock.advance_to(clock_.now() + 1h);  // The node has not heard the log's time for that long.
+  const Context& usual = adapter_.context();
+  const Context context{clock,           usual.scheduler, usual.store,  usual.receivers,
+                        usual.catalogue, usual.metrics,   usual.options};
+  EXPECT_EQ(own_date_ms(context), clock.wall_ms());
+  clock.behind_peers_ms = 30 * kDayMs;
+  EXPECT_EQ(own_date_ms(context), 0);
 }
 
 TEST_F(SqsMessagesTest, CallsWithTheSameIdSendMessagesOfTheirOwn) {
