@@ -41,6 +41,8 @@ def test_no_output_of_a_command_has_the_value(sim, monkeypatch, scenario):
     monkeypatch.setenv("DB_PWD", VALUE)
     sim.save(FILE)
     stored = assert_hidden(sim, sim.folder, *scenario)
+    monkeypatch.setenv("DB_PWD", "")  # CI gives a fork no secrets, but sets their variables.
+    assert "needs the variable DB_PWD" in sim("replay", stored, expect=2).stderr
     monkeypatch.delenv("DB_PWD")
     for words in (("replay", stored), (*GATE, "--regressions", "out", "--", "true")):
         assert "needs the variable DB_PWD" in sim(*words, expect=2).stderr
@@ -62,8 +64,10 @@ def test_no_output_of_a_compose_file_has_the_value(programs, tmp_path, keys, fil
     else:
         project.environment["DB_PWD"] = VALUE
     stored = assert_hidden(project.sim, project.folder, "compose.yaml")
-    if project.environment.pop("DB_PWD", None):
-        assert "needs the variable DB_PWD" in project.sim("replay", stored, expect=2).stderr
+    project.environment.pop("DB_PWD", None)
+    if file:
+        project.write(file, "OTHER=1\n")
+    assert "needs the variable DB_PWD" in project.sim("replay", stored, expect=2).stderr
 
 
 def test_an_error_in_a_compose_file_does_not_quote_the_value(programs, tmp_path):
@@ -100,6 +104,25 @@ def test_entries_and_stored_runs_that_spell_the_value_out_still_match(sim, monke
         (sim.folder / "known.txt").write_text(entry.replace("$MODE", value))
         shard = sim(*GATE, "--known", "known.txt", "--json", *command, expect=4).stdout
         assert json.loads(shard)["failure_count"] == 0
+
+
+@pytest.mark.parametrize("name, flag, code", [("MODE", "MODE=production", 2), ("MODE", "MODE", 0),
+                                              ("API_TOKEN", "API_TOKEN=production", 0)])
+def test_a_stored_run_needs_the_setting_that_its_command_line_spelled_out(sim, monkeypatch, name, flag, code):
+    monkeypatch.setenv(name, "production")
+    sim("run", "--out", "out", "--env", flag, "--", "sh", "-c", f'case ${name} in pro*) exit 1; esac', expect=1)
+    sim("shrink", *(sim.folder / "out").glob("*.repro"), "--budget", "200ms", "--out", "least.repro")
+    sim("replay", "least.repro", expect=1)
+    monkeypatch.setenv(name, "staging")
+    assert (f"another value of the variable {name}" in sim("replay", "least.repro", expect=code).stderr) == (code == 2)
+
+
+def test_a_value_in_the_path_of_the_checkout_does_not_give_the_earlier_one_the_new_files(sim):
+    for folder, code in (sim.folder, 1), (sim.folder / "old", 0):
+        folder.mkdir(exist_ok=True)
+        (folder / "test.sh").write_text(f"echo wrong sum; exit {code}")
+    flags = ("--before", "old", "--search", "500ms", "--env", f"SERVICE={sim.folder.parent.name}/{sim.folder.name}")
+    assert "not found before this change" in sim(*GATE, *flags, "--", "sh", sim.folder / "test.sh", expect=1).stdout
 
 
 def test_a_given_variable_does_not_change_the_tester_itself(sim):

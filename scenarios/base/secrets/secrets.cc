@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <boost/algorithm/string/replace.hpp>
 #include <cctype>
+#include <cstdint>
 #include <functional>
 #include <iterator>
 #include <tuple>
 
+#include "core/base/bytes.h"
 #include "scenarios/base/secrets/spellings.h"
 #include "scenarios/base/secrets/toolchain_variables.h"
 
@@ -48,10 +50,8 @@ std::string placeholder_of(std::string_view name) {
 const std::string* Secrets::take(const std::string& name,
                                  const std::map<std::string, std::string>& variables) {
   const auto found = variables.find(name);
-  if (found == variables.end()) {
-    missing_.insert(name);
-    return nullptr;
-  }
+  if (found == variables.end() || found->second.empty()) missing_.insert(name);
+  if (found == variables.end()) return nullptr;
   if (!steers_toolchain(name)) given_.insert(name);
   if (is_secret(name, found->second)) add(name, found->second);
   return &found->second;
@@ -140,6 +140,17 @@ std::vector<std::string> Secrets::needed() const {
   // One Compose file may lack a variable that another has.
   std::ranges::set_difference(given_, missing_, std::back_inserter(names));
   return names;
+}
+
+bool Secrets::lacks(const std::string& name) const {
+  return missing_.contains(name) || (has_file_of_variables_ && !given_.contains(name));
+}
+
+std::string Secrets::short_digest(const std::string& name) const {
+  constexpr std::uint64_t kDigests = 0x1000;
+  const auto secret = std::ranges::find(secrets_, name, &Secret::name);
+  if (secret == secrets_.end() || secret->looks_secret) return "";
+  return fmt::format("{:03x}", hash64(name + "=" + secret->value) % kDigests);
 }
 
 }  // namespace keelson::scenarios

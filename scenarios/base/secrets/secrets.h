@@ -29,6 +29,8 @@ class Secrets {
   // The scenario asks for this variable. Returns its value, or null if `variables` lack it.
   const std::string* take(const std::string& name,
                           const std::map<std::string, std::string>& variables);
+  // The scenario takes whatever a file has, so it cannot ask for a name that the file lacks.
+  void note_file_of_variables() { has_file_of_variables_ = true; }
   // A scenario file spells this value out, so only its name or a password makes it a secret.
   void add_written(const std::string& name, const std::string& value);
   // Every report shows this text, such as a machine's name. To mask it would only give it away.
@@ -48,9 +50,13 @@ class Secrets {
 
   std::string with_placeholders(std::string_view text) const;
   std::string without_placeholders(std::string text) const;
-  // Returns the variables that were set. A run may depend on each.
+  // Returns the variables that had a value. A run may depend on each.
   std::vector<std::string> needed() const;
-  const std::set<std::string>& missing() const { return missing_; }
+  // True if the scenario would take the variable, and got no value. CI makes a missing secret empty.
+  bool lacks(const std::string& name) const;
+  // Returns three digits that tell most values of a setting apart, and are too few to reveal one.
+  // It is empty for a variable that is not masked, or that looks secret.
+  std::string short_digest(const std::string& name) const;
 
  private:
   struct Secret {
@@ -66,6 +72,7 @@ class Secrets {
   std::vector<Secret> secrets_;  // Of two with the same value, the first one names it.
   std::set<std::string> given_;
   std::set<std::string> missing_;
+  bool has_file_of_variables_ = false;
 };
 
 }  // namespace keelson::scenarios

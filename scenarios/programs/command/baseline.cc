@@ -35,7 +35,7 @@ std::string why_vacuous(const RunRecord& record, const scenarios::Chances& chanc
     return chances.count(ChanceKind::request) > 0 ? ""
                                                   : "AWS got no request that a fault could strike";
   }
-  if (record.processes == record.tool_processes)
+  if (record.processes == record.tool_processes && !record.tests.is_count_known)
     return fmt::format("{}, only launchers and compilers", scenarios::kNoTestRan);
   if (chances.count(ChanceKind::thread) + chances.count(ChanceKind::process) > 0) return "";
   return "nothing could be preempted, so only the clock and the random numbers varied; for a "

@@ -95,6 +95,11 @@ def test_a_wrong_reply_in_the_storm_is_a_warning_or_a_failure(sim, keys, reply, 
     assert warnings == [True] * (result not in ("", "broken"))
 
 
+def test_a_short_reply_without_a_length_that_is_repeated_is_a_wrong_answer(sim):
+    text = store(at_request=f'return $again && $asked++ < 2 ? {WITHOUT_LENGTH % "fu"} : (200, "full.")')
+    assert sim.failure(f'{text}[[client]]\nname = "c"\nexpect = "full"\n{GET}{ONE_KILL}')["oracle"] == "expect"
+
+
 def test_a_reply_without_a_length_that_a_stop_has_cut_is_no_wrong_answer(sim):
     slow = r'syswrite(C, "HTTP/1.0 200 -\r\n\r\n" . ++$count); sleep 1; syswrite(C, " full"); return shutdown(C, 1)'
     text = f'{store(at_request=slow)}[[client]]\nname = "c"\nexpect = "full"\nevery = "1ms"\n{GET}'

@@ -84,7 +84,7 @@ TEST(Secrets, PlaceholdersGiveTheTextBack) {
   EXPECT_EQ(stored, "/users/ann/{{env:X:2}}/{{env:X}}/$X");
   EXPECT_EQ(secrets.without_placeholders(stored), text);
   EXPECT_EQ(secrets.needed(), (std::vector<std::string>{"SHORT", "X"}));
-  EXPECT_TRUE(secrets.missing().contains("UNSET"));
+  EXPECT_TRUE(secrets.lacks("UNSET"));
 }
 
 }  // namespace

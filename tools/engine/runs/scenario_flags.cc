@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <filesystem>
 #include <map>
 
 #include "core/base/check.h"
@@ -43,14 +44,23 @@ void move_secrets_to_environment(CommandScenario& scenario) {
     const std::string value =
         name == each ? std::getenv(name.c_str()) : each.substr(name.size() + 1);
     values[name] = value;
-    if (name == each || scenarios::is_secret(name, value)) {
-      CHECK(setenv((scenarios::kPrefixOfGivenVariable + name).c_str(), value.c_str(), 1) == 0);
+    const std::string holder = scenarios::kPrefixOfGivenVariable + name;
+    if (name == each) {
+      CHECK(unsetenv(holder.c_str()) == 0);
+    } else if (scenarios::is_secret(name, value)) {
+      CHECK(setenv(holder.c_str(), value.c_str(), 1) == 0);
       each = name;
     }
   }
   // The caller's shell may have put a value into the command, too.
   scenarios::Secrets secrets;
-  for (const auto& [name, value] : values) (void)secrets.take(name, values);
+  std::error_code ignored;
+  const std::string checkout = std::filesystem::current_path(ignored);
+  for (const auto& [name, value] : values) {
+    (void)secrets.take(name, values);
+    // A path must still show that it is in the checkout, or it would not move to another one.
+    if (checkout.contains(value)) secrets.reveal(value);
+  }
   scenario.check = secrets.with_placeholders(scenario.check);
   for (std::string& word : scenario.words) word = secrets.with_placeholders(word);
   for (std::string& each : scenario.environment) {

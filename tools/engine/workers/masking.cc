@@ -2,12 +2,12 @@
 #include "tools/engine/workers/masking.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
-#include <vector>
 
+#include "core/base/check.h"
 #include "scenarios/base/secrets/secrets.h"
 #include "scenarios/base/verdict/recorder.h"
 #include "tools/engine/specs/catalogue.h"
@@ -16,6 +16,10 @@
 namespace keelson::simulate {
 
 namespace {
+
+std::string holder_of(const std::string& variable) {
+  return scenarios::kPrefixOfGivenVariable + variable;
+}
 
 // Two keys may become the same. `merge` then gets the value of the first, and that of the second.
 template <typename Map>
@@ -87,6 +91,11 @@ std::string stored_text(sim::Repro repro, const ScenarioSpec& scenario) {
   const auto hidden = [&](const std::string& text) { return secrets.with_placeholders(text); };
   repro.variables = secrets.needed();
   std::erase_if(repro.variables, [](const std::string& name) { return name.contains('\n'); });
+  // A value that the command line has spelled out is part of the scenario, as a plain setting.
+  for (std::string& name : repro.variables) {
+    const std::string digest = secrets.short_digest(name);
+    if (!digest.empty() && std::getenv(holder_of(name).c_str()) != nullptr) name += "=" + digest;
+  }
   repro.fingerprint = secrets.masked_fingerprint(repro.fingerprint);
   // These are needed before the scenario, and with it the values, can be read.
   std::erase_if(repro.landmarks, [&](const std::string& name) { return hidden(name) != name; });
@@ -96,16 +105,34 @@ std::string stored_text(sim::Repro repro, const ScenarioSpec& scenario) {
 
 Result<void> restore_variables(sim::Repro& repro, const ScenarioSpec& scenario) {
   const scenarios::Secrets& secrets = secrets_of(scenario);
-  std::vector<std::string> unset = repro.variables;
-  std::erase_if(unset, [&](const std::string& name) { return !secrets.missing().contains(name); });
-  if (!unset.empty()) {
-    return Error{ErrorCode::invalid_argument,
-                 fmt::format("the run needs the variable{} {}, which {} not set",
-                             unset.size() > 1 ? "s" : "", fmt::join(unset, ", "),
-                             unset.size() > 1 ? "are" : "is")};
-  }
   change_texts_of_repro(
       repro, [&](const std::string& text) { return secrets.without_placeholders(text); });
+  for (const std::string& line : repro.variables) {
+    const std::string name = line.substr(0, line.find('='));
+    const std::string placeholder = scenarios::placeholder_of(name);
+    // A value that is too short to be masked has not replaced its placeholders.
+    bool has_placeholder = false;
+    change_texts_of_repro(repro, [&](const std::string& text) {
+      has_placeholder = has_placeholder || text.contains(placeholder);
+      return text;
+    });
+    if (secrets.lacks(name) || has_placeholder) {
+      return Error{ErrorCode::invalid_argument,
+                   fmt::format("the run needs the variable {0}, which is unset or too short; "
+                               "set it, or delete the file's line 'variable: {1}'",
+                               name, line)};
+    }
+    if (line == name) continue;
+    if (line != name + "=" + secrets.short_digest(name)) {
+      return Error{ErrorCode::invalid_argument,
+                   fmt::format("the run needs another value of the variable {0}; if any value will "
+                               "do, shorten the file's line 'variable: {1}' to 'variable: {0}'",
+                               name, line)};
+    }
+    // The files that are made from this run need that value too.
+    const std::string value = secrets.without_placeholders(placeholder);
+    CHECK(setenv(holder_of(name).c_str(), value.c_str(), 1) == 0);
+  }
   return {};
 }
 

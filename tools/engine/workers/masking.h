@@ -29,7 +29,8 @@ void mask_timeline(show::Timeline& timeline, const ScenarioSpec& scenario);
 // Returns the text of the file. It names the run's variables, and has placeholders for their
 // values.
 std::string stored_text(sim::Repro repro, const ScenarioSpec& scenario);
-// Undoes that. Errors: invalid_argument if the caller lacks one of the variables.
+// Undoes that. Errors: invalid_argument if the caller lacks one of the variables, or has another
+// value of one that the command line had spelled out.
 Result<void> restore_variables(sim::Repro& repro, const ScenarioSpec& scenario);
 
 }  // namespace keelson::simulate

@@ -52,7 +52,8 @@ void move_command(CommandScenario& command, const std::string& checkout) {
   for (std::size_t i = 0; i < variables.size(); ++i) {
     const std::string& each = variables[i];
     const std::string name = each.substr(0, each.find('='));
-    const std::string holder = (i < inherited ? "" : scenarios::kPrefixOfGivenVariable) + name;
+    std::string holder = scenarios::kPrefixOfGivenVariable + name;
+    if (i < inherited || std::getenv(holder.c_str()) == nullptr) holder = name;
     const char* const value = name == each ? std::getenv(holder.c_str()) : &each[name.size() + 1];
     if (value != nullptr && with_paths_in(checkout, value) != value) {
       command.environment.push_back(name + "=" + with_paths_in(checkout, value));

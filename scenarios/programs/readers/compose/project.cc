@@ -268,6 +268,7 @@ Result<void> resolve_environment(Node& service, const Variables& variables, Secr
     if (!item.is_null()) known.emplace(item.key, item.text);
   }
   Variables earlier;
+  if (!service["env_file"].items.empty()) secrets.note_file_of_variables();
   for (const Node& file : service["env_file"].items) {
     const std::string& path = file["path"].text;
     if (!images::is_file(path)) {

@@ -149,10 +149,12 @@ void Clients::note_wrong_reply(Dialogue& dialogue, RequestClient& requester) {
   const std::string& name = dialogue.client.host.name;
   const std::string reply = requester.reply();
   const std::string gist = scenarios::gist_of(printable(reply));
-  // A correct server may be stopped between two writes. It then gives no further reply.
-  const auto is_gone = [&] { return !requester.ask().empty() && !requester.is_reply_wrong(); };
-  if (asked.is_strict && requester.lacks_length() &&
-      (dialogue.good_reply.starts_with(reply) || is_gone())) {
+  // A correct server may be stopped between two writes. Its next reply is then good, or missing.
+  const auto may_be_cut_short = [&] {
+    const bool is_good = requester.ask().empty();
+    return is_good ? dialogue.good_reply.starts_with(reply) : !requester.is_reply_wrong();
+  };
+  if (asked.is_strict && requester.lacks_length() && may_be_cut_short()) {
     context_.report.warn(fmt::format(
         "{} got a reply without '{}' that may have been cut short; a Content-Length would tell",
         name, printable(asked.expect)));
