@@ -60,6 +60,7 @@ Result<bool> has_missed_a_move(const Replica& replica, const kv::ShardMap& map,
     const kv::KeyRange of_users{kv::first_user_key(range.from), range.to};
     if (!of_users.contains(of_users.from)) continue;
     TRY(const Reply reply, ask(replica.node, {RowsRequest{replica.group, of_users, 1}}));
+    TRY(check_has_state(replica, reply));
     if (reply.rows.empty()) continue;
     const Bytes& key = reply.rows.front().key;
     // The target of a move owns the rows before the map says so.

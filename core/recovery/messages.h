@@ -105,6 +105,14 @@ struct Request {
 
 struct Reply {
   NodeReport report = {};
+
+// The state of a replica can go after the survey, and then seems to have no rows. `reply` answers a
+// RowsRequest without `has_unapplied`. Errors: unavailable.
+inline Result<void> check_has_state(const Replica& surveyed, const Reply& reply) {
+  if (surveyed.applied == raft::LogIndex() || reply.at.index > raft::LogIndex()) return {};
+  return Error{ErrorCode::unavailable,
+               to_string(surveyed.node) + " has lost its state of " + to_string(surveyed.group)};
+}
   std::vector<kv::Row> rows = {};
   std::string refusal = {};
   raft::LogStart at = {};  // It names the entry, or the state that the rows and ranges are of.

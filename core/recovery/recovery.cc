@@ -318,7 +318,8 @@ Result<Survey> Recovery::seal(const Survey& before, const ReportRequest& request
   sealed.add(std::move(own.report));
   for (const auto& [node, report] : before.reports()) {
     if (node == options_.self) continue;
-    TRY(Reply reply, call(node, {request}, deadline));
+    TRY(Reply reply, call(replica.node, {request}, deadline));
+    if (!request.has_unapplied) TRY(check_has_state(replica, reply));
     sealed.add(std::move(reply.report));
   }
   return sealed;
@@ -370,6 +371,7 @@ Result<kv::ShardMap> Recovery::shard_map(const Survey& survey, Deadline deadline
     const Replica* const best = survey.best_replica(group);
     if (best == nullptr) return false;
     TRY(const Reply reply, call(best->node, {RowsRequest{group, range, 1}}, deadline));
+    TRY(check_has_state(*best, reply));
     return !reply.rows.empty();
   };
   return repair_map(survey.newest_map(), groups, has_rows);
@@ -412,18 +414,18 @@ Result<std::map<GroupId, kv::Batch>> Recovery::remove_mirrors(const Survey& surv
 Result<void> Recovery::visit_rows(const Replica& replica, kv::KeyRange range,
                                   const std::function<void(const kv::Row&)>& visit,
                                   Deadline deadline) {
-  return visit_pages(replica.node, {replica.group, std::move(range)}, visit, deadline);
+  return visit_pages(replica, {replica.group, std::move(range)}, visit, deadline);
 }
 
 Result<void> Recovery::visit_rows_with_log(const Replica& replica, kv::KeyRange range,
                                            const std::function<void(const kv::Row&)>& visit,
                                            Deadline deadline) {
-  return visit_pages(replica.node,
+  return visit_pages(replica,
                      {.group = replica.group, .range = std::move(range), .has_unapplied = true},
                      visit, deadline);
 }
 
-Result<void> Recovery::visit_pages(NodeId node, RowsRequest request,
+Result<void> Recovery::visit_pages(const Replica& replica, RowsRequest request,
                                    const std::function<void(const kv::Row&)>& visit,
                                    Deadline deadline) {
   static constexpr Knob<std::size_t> kRowsAtOnce{"recovery.recovery.rows_at_once", 100, 2};

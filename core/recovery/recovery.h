@@ -157,7 +157,7 @@ class Recovery {
   Result<std::map<GroupId, kv::Batch>> remove_mirrors(const Survey& survey, const kv::ShardMap& map,
                                                       const std::set<GroupId>& lost,
                                                       Deadline deadline);
-  Result<void> visit_pages(NodeId node, RowsRequest request,
+  Result<void> visit_pages(const Replica& replica, RowsRequest request,
                            const std::function<void(const kv::Row&)>& visit, Deadline deadline);
   Result<Reply> call(NodeId node, const Request& request, Deadline deadline);
 

@@ -183,6 +183,14 @@ TEST(ResumePlanTest, ANodeWithItsPlaceVouchesForACopyOfItsImage) {
   }
 }
 
+TEST(ResumePlanTest, AReplicaThatHasLostItsStateSinceTheSurveyIsNotTakenForEmpty) {
+  Replica replica;
+  EXPECT_TRUE(check_has_state(replica, Reply()));
+  replica.applied = raft::LogIndex(3);
+  EXPECT_FALSE(check_has_state(replica, Reply()));
+  EXPECT_TRUE(check_has_state(replica, {.at = {raft::LogIndex(4), raft::Term(1)}}));
+}
+
 TEST(ResumePlanTest, AShardMustBeWhereTheMapSays) {
   enum Step { nothing, begun, ended };
   const kv::KeyRange moved{"m", ""};
