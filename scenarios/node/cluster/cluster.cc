@@ -254,11 +254,12 @@ void Cluster::renew_admin(std::size_t number, const AdminKeys& keys) {
   if (Node* const its_node = node(number)) CHECK(its_node->renew_admin(keys));
 }
 
-bool Cluster::spawn_client(std::size_t number, std::function<void(Env&, Node&)> body) {
+bool Cluster::spawn_client(std::size_t number, std::function<void(Env&, Node&)> body,
+                           std::string name) {
   Clients* const clients = clients_.at(number - 1);
   Node* const its_node = node(number);
   if (clients == nullptr || its_node == nullptr) return false;
-  clients->fibers.spawn("client in the process",
+  clients->fibers.spawn(std::move(name),
                         [&env = clients->env, its_node, run = std::move(body)] {
                           run(env, *its_node);
                         });

@@ -105,7 +105,8 @@ class Cluster {
   // protocol: false when the node does not serve. It is killed with the process, wherever it is; a
   // process that is told to stop waits for it first, as it does for requests. REQUIRES: all that it
   // asks has deadlines.
-  bool spawn_client(std::size_t number, std::function<void(Env&, Node&)> body);
+  bool spawn_client(std::size_t number, std::function<void(Env&, Node&)> body,
+                    std::string name = "client in the process");
   // True if the node has been told to stop, and has not ended yet.
   bool is_stopping(std::size_t number) const {
     return node(number) != nullptr && clients_.at(number - 1) == nullptr;

@@ -216,7 +216,7 @@ void Operator::transfer(Node& leader, GroupId group) {
                  fmt::format("{} answered that {} has taken over {}, which is not so",
                              to_string(node), to_string(*done), to_string(group)),
                  world_.now());
-  });
+  }, group == GroupId(0) ? kFiberOfHandover : "handover of another group");
 }
 
 std::optional<Operator::Change> Operator::draw_change(GroupId group,

@@ -23,6 +23,9 @@
 
 namespace keelson::scenarios {
 
+// This fiber tells the claim when a handover of the default group has ended.
+inline constexpr const char* kFiberOfHandover = "handover by the operator";
+
 // Returns the next change that brings the node to this role, or nothing if it has the role. Without
 // an `address`, a new member has that of its simulated machine.
 std::optional<raft::ConfigurationChange> step_to_role(const raft::Configuration& present, NodeId id,

@@ -18,6 +18,7 @@
 #include "scenarios/base/words.h"
 #include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/parts/adders.h"
+#include "scenarios/node/workloads/operator.h"
 
 namespace keelson::scenarios {
 
@@ -79,7 +80,7 @@ class Stalls : public DrawnEpisode {
     world().trace().remark(fmt::format("n{}: the fiber '{}' stalls at {}:{} for {}", node + 1,
                                        fiber, file, site.line, say(span)));
     // An operator that stalls cannot say when its handover has ended.
-    if (fiber == "client in the process") storm_.claim().handed_over(cluster_.id_of(node + 1));
+    if (fiber == kFiberOfHandover) storm_.claim().handed_over(cluster_.id_of(node + 1));
     for (const sim::TrueTime end = now() + span; now() < end && storm_.is_raging();) {
       storm_.nemesis().note_disturbance(node);
       machine.scheduler().sleep_for(Milliseconds(30));
