@@ -85,12 +85,14 @@ Outcome<void> check_dead_letter_queue(const Context& context, const Queue& queue
 }
 
 // Errors: QueueNameExists: an attribute that the request names is not what the queue has.
-Outcome<void> check_is_as_asked(const Queue& queue,
+Outcome<void> check_is_as_asked(const Context& context, const Queue& queue,
                                 const std::map<std::string, std::string>& attributes) {
   Queue asked = queue;
   TRY(set_attributes(asked, attributes));
   for (const auto& [name, value] : attributes) {
     if (asked.attribute(name) == queue.attribute(name)) continue;
+    // This node reports no encryption, whatever is stored, and has refused any wish for it.
+    if (name == "SqsManagedSseEnabled" && !confirms_encryption(context.options.encryption)) continue;
     return Refusal{
         ErrorType::queue_name_exists,
         "A queue already exists with the same name and a different value for attribute " + name};
@@ -281,7 +283,7 @@ Answer create_queue(const Context& context, const Call& call) {
   while (context.clock.now() < call.deadline.at) {
     TRY(const auto existing, if_exists(read_queue(context, call, name)));
     if (existing) {
-      TRY(check_is_as_asked(*existing, attributes));
+      TRY(check_is_as_asked(context, *existing, attributes));
       return json::object{{"QueueUrl", url_of(context, call, name)}};
     }
     if (!asked.tags.empty()) TRY(check_right(context, call, "sqs:TagQueue", arn_of(context, name)));
