@@ -105,14 +105,6 @@ struct Request {
 
 struct Reply {
   NodeReport report = {};
-
-// The state of a replica can go after the survey, and then seems to have no rows. `reply` answers a
-// RowsRequest without `has_unapplied`. Errors: unavailable.
-inline Result<void> check_has_state(const Replica& surveyed, const Reply& reply) {
-  if (surveyed.applied == raft::LogIndex() || reply.at.index > raft::LogIndex()) return {};
-  return Error{ErrorCode::unavailable,
-               to_string(surveyed.node) + " has lost its state of " + to_string(surveyed.group)};
-}
   std::vector<kv::Row> rows = {};
   std::string refusal = {};
   raft::LogStart at = {};  // It names the entry, or the state that the rows and ranges are of.
@@ -121,6 +113,14 @@ inline Result<void> check_has_state(const Replica& surveyed, const Reply& reply)
   raft::EntryAnswer answer = {};  // Its data travels in `entry`.
   Bytes chunk = {};               // It is an encoded raft::InstallSnapshot or AppendEntries.
 };
+
+// The state of a replica can go after the survey, and then seems to have no rows. `reply` answers a
+// RowsRequest without `has_unapplied`. Errors: unavailable.
+inline Result<void> check_has_state(const Replica& surveyed, const Reply& reply) {
+  if (surveyed.applied == raft::LogIndex() || reply.at.index > raft::LogIndex()) return {};
+  return Error{ErrorCode::unavailable,
+               to_string(surveyed.node) + " has lost its state of " + to_string(surveyed.group)};
+}
 
 Bytes encode(const Request& request);
 // The result is never empty. A node that does not know these calls answers with nothing.

@@ -318,8 +318,7 @@ Result<Survey> Recovery::seal(const Survey& before, const ReportRequest& request
   sealed.add(std::move(own.report));
   for (const auto& [node, report] : before.reports()) {
     if (node == options_.self) continue;
-    TRY(Reply reply, call(replica.node, {request}, deadline));
-    if (!request.has_unapplied) TRY(check_has_state(replica, reply));
+    TRY(Reply reply, call(node, {request}, deadline));
     sealed.add(std::move(reply.report));
   }
   return sealed;
@@ -432,7 +431,8 @@ Result<void> Recovery::visit_pages(const Replica& replica, RowsRequest request,
   request.limit = kRowsAtOnce();
   while (true) {
     if (env_.clock.now() >= deadline.at) return Error{ErrorCode::unavailable, "too many rows"};
-    TRY(const Reply reply, call(node, {request}, deadline));
+    TRY(const Reply reply, call(replica.node, {request}, deadline));
+    if (!request.has_unapplied) TRY(check_has_state(replica, reply));
     for (const kv::Row& row : reply.rows) visit(row);
     if (reply.rows.size() < kRowsAtOnce()) return {};
     request.range.from = reply.rows.back().key + '\0';
