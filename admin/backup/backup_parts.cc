@@ -242,8 +242,8 @@ Result<BackupParts::Reply> BackupParts::open(const Request& request) {
   for (const GroupId group : request.groups) TRY(raft_.linearizable_read(group, deadline));
   if (!request.absent.empty()) TRY(await_transactions(request, deadline));
   TRY(auto moment, open_moment_to_cut(raft_, state_, request.groups, request.at));
-  parts_.emplace(request.backup, std::make_unique<Part>(Part{std::move(moment), request.groups,
-                                                             env_.clock.now()}));
+  parts_.emplace(request.backup,
+                 std::make_unique<Part>(Part{std::move(moment), request.groups, env_.clock.now()}));
   timers_.spawn("backup part", [this, backup = request.backup] { expire(backup); });
   return Reply();
 }

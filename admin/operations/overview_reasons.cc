@@ -493,13 +493,13 @@ void Overview::judge_leaders(const NodeReports& reports, std::vector<Reason>& re
         leader_report(reports, id) != nullptr || (group.leader_id && !group.is_elsewhere);
     if (is_led) seen = clock_.now();
     if (!is_led && group.members.empty()) {
-      reasons.push_back({.code = "no_leader",
-                         .text = fmt::format("Reads and writes fail in {}: no node that answers "
-                                             "has its data. {}",
-                                             to_string(id),
-                                             advice_without_majority({}, reports,
-                                                                     view_.node_status())),
-                         .group = id});
+      reasons.push_back(
+          {.code = "no_leader",
+           .text = fmt::format("Reads and writes fail in {}: no node that answers "
+                               "has its data. {}",
+                               to_string(id),
+                               advice_without_majority({}, reports, view_.node_status())),
+           .group = id});
       continue;
     }
     const bool has_majority = missing_for_majority(group, reports, false).empty();
@@ -682,10 +682,10 @@ std::vector<Reason> Overview::judge(const NodeReports& reports) {
   }
   advise_on_silent_nodes(groups_as_reported(view_.status(), reports), reports, reasons);
   static constexpr std::string_view kWorstFirst[] = {
-      "superseded", "removed",   "address",     "release",    "no_leader",  "no_writes",
-      "damage",     "rollback",  "diverged",    "foreign",    "keys",       "secrets",
-      "disk_full",  "unreachable", "redundancy", "lagging",   "placement",  "job",
-      "date",       "disk_low",  "clock",       "certificate"};
+      "superseded", "removed",     "address",    "release",    "no_leader", "no_writes",
+      "damage",     "rollback",    "diverged",   "foreign",    "keys",      "secrets",
+      "disk_full",  "unreachable", "redundancy", "lagging",    "placement", "job",
+      "date",       "disk_low",    "clock",      "certificate"};
   const auto rank = [](const Reason& reason) {
     return std::find(std::begin(kWorstFirst), std::end(kWorstFirst), reason.code);
   };

@@ -158,8 +158,7 @@ std::vector<Action> list_actions() {
     for (std::string_view rest = row.names; !rest.empty();) {
       const std::string_view name = rest.substr(0, rest.find(' '));
       rest.remove_prefix(std::min(name.size() + 1, rest.size()));
-      actions.push_back(
-          {std::string(row.service) + ":" + to_lower(name), row.resources, groups});
+      actions.push_back({std::string(row.service) + ":" + to_lower(name), row.resources, groups});
     }
   }
   std::ranges::sort(actions, {}, &Action::name);

@@ -31,9 +31,9 @@ class MajorityClock final : public Clock {
   static constexpr std::int64_t kToleranceMs = 1000;
 
   struct Cluster {
-    std::size_t voters = 0;         // Is 0 while the node does not know them.
-    std::int64_t stored_ms = 0;     // The time of the log, for when the first readings disagree.
-    bool is_survivor = false;       // A recovery has left this node as the only voter.
+    std::size_t voters = 0;      // Is 0 while the node does not know them.
+    std::int64_t stored_ms = 0;  // The time of the log, for when the first readings disagree.
+    bool is_survivor = false;    // A recovery has left this node as the only voter.
   };
 
   // `machine` outlives this object. A reading counts for `lifetime`.

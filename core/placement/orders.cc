@@ -43,8 +43,7 @@ Result<void> take(Directory& directory, const Configure& order, const Survey& su
   if (order.is_on == true && !directory.is_on) {
     for (const MachineReport& machine : survey.machines) {
       if (machine.silent_ms == 0) continue;
-      return Error{ErrorCode::conflict,
-                   to_string(machine.id) + " does not answer"};
+      return Error{ErrorCode::conflict, to_string(machine.id) + " does not answer"};
     }
   }
   directory.is_on = order.is_on.value_or(directory.is_on);

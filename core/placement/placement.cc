@@ -212,8 +212,7 @@ Result<Survey> Placement::call(NodeId node, const Request& request, Deadline dea
   if (node == options_.self) return carry_out(request);
   TRY(const Bytes bytes, peers_.call(node, encode(request), deadline));
   if (bytes.empty()) {
-    return Error{ErrorCode::unavailable,
-                 to_string(node) + " is starting"};
+    return Error{ErrorCode::unavailable, to_string(node) + " is starting"};
   }
   TRY(Reply reply, decode_reply(bytes));
   if (!reply.refusal.empty()) return Error{ErrorCode::unavailable, reply.refusal};

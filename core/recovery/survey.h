@@ -41,7 +41,7 @@ struct Replica {
   bool lacks_entries = false;  // Its log has a damaged entry that its state does not include.
   bool is_examined = false;
   raft::LogStart log_start = {};
-  std::vector<Bytes> damaged_keys = {};  // These are some of the rows with lost values.
+  std::vector<Bytes> damaged_keys = {};     // These are some of the rows with lost values.
   std::vector<NodeId> snapshots_owed = {};  // It leads, and its log cannot help these members.
   LastCommand last_command = {};
   std::uint64_t unreadable_entries = 0;  // It counts those that its state does not include.

@@ -92,7 +92,8 @@ Outcome<void> check_is_as_asked(const Context& context, const Queue& queue,
   for (const auto& [name, value] : attributes) {
     if (asked.attribute(name) == queue.attribute(name)) continue;
     // This node reports no encryption, whatever is stored, and has refused any wish for it.
-    if (name == "SqsManagedSseEnabled" && !confirms_encryption(context.options.encryption)) continue;
+    if (name == "SqsManagedSseEnabled" && !confirms_encryption(context.options.encryption))
+      continue;
     return Refusal{
         ErrorType::queue_name_exists,
         "A queue already exists with the same name and a different value for attribute " + name};

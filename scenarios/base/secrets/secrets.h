@@ -52,7 +52,8 @@ class Secrets {
   std::string without_placeholders(std::string text) const;
   // Returns the variables that had a value. A run may depend on each.
   std::vector<std::string> needed() const;
-  // True if the scenario would take the variable, and got no value. CI makes a missing secret empty.
+  // True if the scenario would take the variable, and got no value. CI makes a missing secret
+  // empty.
   bool lacks(const std::string& name) const;
   // Returns three digits that tell most values of a setting apart, and are too few to reveal one.
   // It is empty for a variable that is not masked, or that looks secret.

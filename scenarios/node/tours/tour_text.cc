@@ -150,8 +150,7 @@ constexpr std::string_view kServices[] = {"s3",  "sts",       "dynamodb", "strea
                                           "sqs", "sqs-query", "sns",      "admin"};
 constexpr std::string_view kStyles[] = {"plain", "anonymous", "presigned",
                                         "form",  "chunks",    "unsigned-chunks"};
-constexpr std::string_view kNeeds[] = {"keys",        "no-keys",  "admin",
-                                       "small-parts", "calm"};
+constexpr std::string_view kNeeds[] = {"keys", "no-keys", "admin", "small-parts", "calm"};
 
 constexpr std::string_view kPrefixesOfReads[] = {"GET",      "HEAD",       "OPTIONS", "Get",
                                                  "List",     "Describe",   "Query",   "Scan",

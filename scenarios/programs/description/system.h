@@ -193,8 +193,8 @@ struct StoreRequests {
 
   // Each run sets these in its own copy, since a protocol sees nothing else of the run.
   bool has_former_rules = false;  // See FormerRules::of_0_5.
-  std::size_t value_bytes = 0;   // Some values are padded, up to this size.
-  bool pads_all_values = false;  // All are, to just that size.
+  std::size_t value_bytes = 0;    // Some values are padded, up to this size.
+  bool pads_all_values = false;   // All are, to just that size.
   bool followers_refuse = false;
   bool writes_cold_after_outage = false;
 };

@@ -591,8 +591,8 @@ TEST(HoldsTest, AHoldThatACrashHasKeptEndsIfTheNodeHasEnteredItsEpoch) {
   site.start({3});
   ASSERT_TRUE(site.are_ready({1, 3}));
   const raft::Raft& founder = site.node(1).raft().core(GroupId(0));
-  const Hold waiting{NodeId(1), founder.incarnation(), raft::epoch_of(founder.current_term()),
-                     {GroupId(0)}, /*keeper=*/{}, /*is_first_hand=*/true};
+  const Hold waiting{NodeId(1),    founder.incarnation(), raft::epoch_of(founder.current_term()),
+                     {GroupId(0)}, /*keeper=*/{},         /*is_first_hand=*/true};
   site.stop({3});
   site.machine(3).start([&](Env& env) {
     Timeline timeline(env);

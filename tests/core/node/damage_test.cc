@@ -208,10 +208,9 @@ TEST_P(HeldUpMoveTest, ItsLeaderSaysWhatItWaitsFor) {
            cluster_.nodes().node(2)->coordinator().shard_mover().obstacle(source);
   };
   world_.run_for(2s);
-  EXPECT_EQ(obstacles(),
-            GetParam() ? "a value of the shard is lost, and a member of g0 is down. "
-                         "Start or remove that member"
-                       : "the stored data is damaged, and n3 has not given its copy");
+  EXPECT_EQ(obstacles(), GetParam() ? "a value of the shard is lost, and a member of g0 is down. "
+                                      "Start or remove that member"
+                                    : "the stored data is damaged, and n3 has not given its copy");
   cluster_.nodes().machine(3).restart();
   world_.run_for(5s);
   EXPECT_NE(store.group_of(key), source);

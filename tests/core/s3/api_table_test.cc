@@ -1,7 +1,7 @@
 // Checks the table of operations against the service models that Debian's botocore and AWS CLI
 // ship.
-#include "core/base/text.h"
 #include "core/s3/wire/api_table.h"
+#include "core/base/text.h"
 
 #include <gtest/gtest.h>
 

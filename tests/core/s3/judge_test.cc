@@ -221,10 +221,10 @@ TEST_F(S3JudgeTest, AnETagInDeleteObjectsCountsAsIfMatch) {
 TEST_F(S3JudgeTest, TheAclOfAnObjectLetsABatchCompareItsETag) {
   const auto error_of_batch = [&] {
     const Bytes body = "<Delete><Object><Key>key</Key><ETag>other</ETag></Object></Delete>";
-    const HttpRequest request = make_request(
-        "POST", "/bucket?delete",
-        {{"Content-MD5", base64_encode(md5(body))}, {"Content-Length", std::to_string(body.size())}},
-        body);
+    const HttpRequest request = make_request("POST", "/bucket?delete",
+                                             {{"Content-MD5", base64_encode(md5(body))},
+                                              {"Content-Length", std::to_string(body.size())}},
+                                             body);
     return std::string(xml_of(ask(*closed_, request)).children.at(0).get("Code"));
   };
   EXPECT_EQ(set_policy("'Effect':'Allow','Principal':'*','Action':'s3:DeleteObject',"

@@ -197,9 +197,10 @@ TEST(Models, OptionsMustFitTheModel) {
 TEST(HistoryChecker, ClientsHaveTheirOwnProcessesAndMayRestart) {
   for (const int read : {1, 2, 3}) {
     HistoryChecker checker({.model = "register"});
-    ASSERT_TRUE(checker.add_line("\xEF\xBB\xBF"
-                                 R"({"event":"invoke","op":"write","value":1})",
-                                 "a"));
+    ASSERT_TRUE(
+        checker.add_line("\xEF\xBB\xBF"
+                         R"({"event":"invoke","op":"write","value":1})",
+                         "a"));
     ASSERT_TRUE(checker.add_line(R"({"type":"invoke","f":"write","value":2})", "b"));
     checker.end_client("a");
     ASSERT_TRUE(checker.add_line(" \r", "a"));

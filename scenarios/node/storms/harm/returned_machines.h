@@ -49,7 +49,7 @@ class ReturnedMachines : public PartialObserver {
 
   BuiltInScript& s_;
   std::set<NodeId> lost_;
-  raft::Epoch epoch_;               // The latest that a node has begun.
+  raft::Epoch epoch_;  // The latest that a node has begun.
   std::map<std::pair<NodeId, GroupId>, Write> last_writes_;
   std::map<GroupId, recovery::TermEnd> founders_logs_;
 };

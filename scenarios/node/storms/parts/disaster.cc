@@ -393,9 +393,9 @@ class Disaster : public DrawnEpisode {
     };
     bool does_wait = false;
     const auto read_shard = [&](Node& node, Deadline) {
-      const auto rows = node.state().scan_with_lost(
-          move->source, kv::first_user_key(move->range.from), move->range.to, SIZE_MAX,
-          kv::kMayBeEmpty);
+      const auto rows =
+          node.state().scan_with_lost(move->source, kv::first_user_key(move->range.from),
+                                      move->range.to, SIZE_MAX, kv::kMayBeEmpty);
       if (!rows) {
         does_wait = rows.error().code == ErrorCode::unavailable && has_lost_member(move->source);
         return does_wait;

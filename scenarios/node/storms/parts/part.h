@@ -29,8 +29,8 @@ enum Guarantee : std::uint32_t {
   kOpenServices = 1 << 5,  // A request succeeds without a key of the workload's own.
   kTrueDate = 1 << 6,      // Most wall clocks are wrong by minutes at most.
   kRunningClocks = 1 << 7,
-  kLargeChunks = 1 << 8,     // An object of some kilobytes is one value.
-  kFaultBudget = 1 << 9,     // No part has used up the damage that a group survives.
+  kLargeChunks = 1 << 8,      // An object of some kilobytes is one value.
+  kFaultBudget = 1 << 9,      // No part has used up the damage that a group survives.
   kReadableValues = 1 << 10,  // Every row has a good copy.
   kOneEpoch = 1 << 11,        // No recovery begins a new log while workloads run.
   kKeptWrites = 1 << 12,      // No operator gives up an acknowledged write.

@@ -226,9 +226,8 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
 std::shared_ptr<const MessageAges> follow_message_ages(StormDraft& draft) {
   if (!draft.has("passing_days")) return nullptr;
   auto ages = std::make_shared<MessageAges>();
-  draft.follow_logs([&draft, ages](GroupId, const raft::Entry&) {
-    ages->note_date(draft.context.world);
-  });
+  draft.follow_logs(
+      [&draft, ages](GroupId, const raft::Entry&) { ages->note_date(draft.context.world); });
   return ages;
 }
 

@@ -272,8 +272,7 @@ std::int64_t Keys::number(std::string_view key, std::int64_t otherwise) const {
 }
 
 std::string Keys::one_of(std::string_view key, const std::string& given, const Texts& known) const {
-  const auto found =
-      std::ranges::find(known, to_lower(given), to_lower);
+  const auto found = std::ranges::find(known, to_lower(given), to_lower);
   if (found != known.end()) return *found;
   refuse_word(key, given, known);
   return given;

@@ -161,8 +161,7 @@ std::string cause_suffix(std::string_view last_words) {
   if (!scenarios::stated_reason(last_words).empty()) return suffix;
   for (const std::string& line : last_lines_in(last_words, 4)) {
     const std::string more = scenarios::reason_suffix(line);
-    if (more != suffix && has_any(to_lower(line), kErrorMarks))
-      return suffix + more;
+    if (more != suffix && has_any(to_lower(line), kErrorMarks)) return suffix + more;
   }
   return suffix;
 }
