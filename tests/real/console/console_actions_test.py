@@ -71,12 +71,12 @@ class Actions(ConsoleTest):
         browser.press_on("Delete")
         browser.reads("Delete sea.txt?")
         browser.press_on("Cancel")
-        self.assertEqual(browser.run("return document.activeElement.innerText"), "Delete")
+        browser.wait_for("the button has the focus", "return document.activeElement.innerText === 'Delete'")
         browser.press_on("Delete")
         browser.say_yes()
         browser.reads("Done: Delete sea.txt.")
         browser.reads("There is nothing in it yet.")
-        self.assertEqual(browser.run("return document.activeElement.id"), "view")
+        browser.wait_for("the view has the focus", "return document.activeElement.id === 'view'")
 
     def test_13_long_names_leave_the_buttons_in_reach(self):
         browser = self.browser

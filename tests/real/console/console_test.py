@@ -104,7 +104,7 @@ class Console(ConsoleTest):
         browser.press_on("Delete")
         browser.reads("Delete sea & sand.txt?")
         browser.press_on("Cancel")
-        self.assertEqual(browser.run("return document.activeElement.innerText"), "Delete")
+        browser.wait_for("the button has the focus", "return document.activeElement.innerText === 'Delete'")
         browser.press_on("Delete")
         self.change("Delete sea & sand.txt")
         browser.reads("There is nothing in it yet.")
