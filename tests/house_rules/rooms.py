@@ -31,7 +31,8 @@ PROTOCOLS = [f"{PROGRAMS}protocols/{folder.name}"
              if folder.is_dir() and folder.name != "base"]
 # The engine knows neither the node nor the simulated Linux.
 FRONT = ANY_SYSTEM + ["scenarios/base/verdict", "sim/tripwire", "tools/common", "tools/show"]
-ENGINE = ["tools/engine", *(f"tools/engine/{layer}" for layer in "crashes specs workers reports reruns runs failures".split())]
+ENGINE = ["tools/engine", *(f"tools/engine/{layer}" for layer in (
+    "crashes specs workers reports reruns runs failures".split()))]
 KERNEL = ["sim/kernel", *(f"sim/kernel/{layer}" for layer in (
     "tracing code core descriptors files network processes time calls instruments debugger start".split()))]
 PRODUCT = "the product"  # This stands for all but tests and benchmarks.

@@ -85,7 +85,7 @@ TEST(ResultTest, AValueThatCannotBeCopiedIsMovedOut) {
 
 TEST(ResultTest, TakingWhatIsNotThereIsABug) {
   EXPECT_DEATH((void)*half(3), "CHECK failed: has_value");
-  EXPECT_DEATH((void)half(4).error(), "CHECK failed: !has_value");
+  EXPECT_DEATH((void)half(4).error(), "CHECK failed: !this->has_value");
   EXPECT_DEATH(*must_be_even(1), "CHECK failed: has_value");
 }
 
