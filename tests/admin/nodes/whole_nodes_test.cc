@@ -111,7 +111,7 @@ void greet_as_older_release(Env& env, const raft::Hello& hello) {
     if (!session) continue;
     // The outlook of 0.11.0 has five numbers, which follow the two of the mark.
     Bytes frame;
-    raft::append_frame(frame, raft::FrameKind::recall, {}, Bytes(7 * 8, '\0'));
+    raft::append_frame(frame, raft::FrameKind::recall, {}, Bytes(7 * sizeof(std::uint64_t), '\0'));
     (void)session->connection->write(frame, deadline);
     env.scheduler.sleep_for(50ms);
   }
