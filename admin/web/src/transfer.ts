@@ -40,7 +40,14 @@ export function upload(path: string, file: File, isNew: boolean, onProgress: OnP
 export function download(path: string, onProgress: OnProgress, bytesMax?: number, stop?: AbortSignal): Promise<Blob> {
   return new Promise((resolve, reject: (error: ApiError) => void) => {
     const request = open("GET", path);
-    stop?.addEventListener("abort", () => request.abort());
+    const breakOff = (): void => {
+      reject(errorOf(0, '{"error":"broke_off","message":"The download broke off."}'));
+    };
+    // A request that is aborted in its last report of progress fires no further event.
+    stop?.addEventListener("abort", () => {
+      request.abort();
+      breakOff();
+    });
     if (bytesMax !== undefined) request.setRequestHeader("Range", `bytes=0-${bytesMax - 1}`);
     request.responseType = "blob";
     request.onprogress = tellOf(onProgress);
@@ -49,9 +56,7 @@ export function download(path: string, onProgress: OnProgress, bytesMax?: number
       if (isGood(request)) resolve(content);
       else void content.text().then((text) => reject(errorOf(request.status, text)));
     };
-    request.onerror = request.onabort = () => {
-      reject(errorOf(0, '{"error":"broke_off","message":"The download broke off."}'));
-    };
+    request.onerror = request.onabort = breakOff;
     request.send();
   });
 }
