@@ -315,6 +315,8 @@ class S3Cmd(Client):
     def op_setacl(self):
         self.put("a")
         self.cmd("setacl", "--acl-public", self.url())
+        self.demand(b"<Key>a</Key>" in self.fetch(f"http://{self.address}/{self.bucket}"), "nobody may list it")
+        self.cmd("setacl", "--acl-public", "--recursive", self.url())
         self.demand_equal(self.fetch(f"http://{self.address}/{self.bucket}/a"), self.read("sent"))
         self.cmd("setacl", "--acl-private", self.url())
         self.demand("anon" not in self.cmd("info", self.url()), "the bucket is still public")
