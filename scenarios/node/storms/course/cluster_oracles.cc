@@ -232,7 +232,10 @@ void ClusterOracles::note_members(GroupId group, const raft::Configuration& memb
   const bool is_recovered = epoch_of_index(members.index) != epoch_of_index(before.index);
   if (!is_known || is_recovered) return;
   // A planner adds a voter before it removes one of three.
-  const bool is_planned = options_.places_groups && seats_of(members).size() >= 3;
+  // It also swaps a voter of a group that an operator has made smaller.
+  const std::size_t seats_least =
+      options_.changes_members() ? std::min<std::size_t>(3, seats_of(before).size()) : 3;
+  const bool is_planned = options_.places_groups && seats_of(members).size() >= seats_least;
   const bool knows_orders = options_.knows_all_orders && !follows_members_ && !is_planned;
   std::multiset<NodeId>& orders = seats_ordered_away_[group];
   const std::set<NodeId> ordered =
