@@ -8,6 +8,7 @@
 
 #include "admin/cluster/operator_request.h"
 #include "core/base/number.h"
+#include "scenarios/node/oracles/quorum_checks.h"
 
 namespace keelson::scenarios {
 
@@ -36,12 +37,21 @@ bool may_lead_unrecorded(NodeId node, const ReplicaAccount& said, const RaftChec
              raft.configurations_since(said.group, raft.highest_applied(said.group)), votes_alone);
 }
 
+// A leader may answer a roll call before it has sent its first heartbeat, and never send one.
+bool has_won_election(NodeId node, const ReplicaAccount& said, const RaftChecks& raft) {
+  const std::set<NodeId> voters = raft.voters_for(node, said.group, said.term);
+  return std::ranges::any_of(
+      raft.configurations_since(said.group, raft.highest_applied(said.group)),
+      [&voters](const raft::Configuration& members) { return scenarios::is_quorum(members, voters); });
+}
+
 std::string check_leader(const ReplicaAccount& said, const RaftChecks& raft) {
   if (said.is_leader && said.leader != said.node) return "it leads, but names another leader";
   const std::optional<NodeId> leader = raft.leader_of(said.group, said.term);
   // A leader knows of its election before anybody else can.
   if (!said.leader || said.leader == leader || (!leader && said.is_leader)) return {};
   if (!leader && may_lead_unrecorded(*said.leader, said, raft)) return {};
+  if (!leader && has_won_election(*said.leader, said, raft)) return {};
   return fmt::format("it names {} as the leader of term {}, but {} has led that term",
                      to_string(*said.leader), said.term.value,
                      leader ? to_string(*leader) : "no node");

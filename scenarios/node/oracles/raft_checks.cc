@@ -470,6 +470,16 @@ std::optional<NodeId> RaftChecks::leader_of(GroupId id, raft::Term term) const {
   return group->second.leaders.at(term);
 }
 
+std::set<NodeId> RaftChecks::voters_for(NodeId candidate, GroupId id, raft::Term term) const {
+  std::set<NodeId> voters;
+  for (const auto& [key, member] : members_) {
+    const auto vote = member.votes.find(term);
+    if (key.second == id && vote != member.votes.end() && vote->second == candidate)
+      voters.insert(key.first);
+  }
+  return voters;
+}
+
 std::optional<std::uint64_t> RaftChecks::digest_after(GroupId id, raft::LogIndex index) const {
   const auto group = groups_.find(id);
   const auto* const state = group == groups_.end() ? nullptr : group->second.states.find(index);

@@ -152,6 +152,8 @@ class RaftChecks {
   };
   Replica replica(NodeId node, GroupId group) const;
   std::optional<NodeId> leader_of(GroupId group, raft::Term term) const;
+  // Returns the nodes that are known to have voted for the candidate.
+  std::set<NodeId> voters_for(NodeId candidate, GroupId group, raft::Term term) const;
   std::optional<std::uint64_t> digest_after(GroupId group, raft::LogIndex index) const;
   // False only if no quorum can ever have stored an entry of this index.
   bool may_be_committed(GroupId group, raft::LogIndex index) const;

@@ -46,6 +46,18 @@ class AccountChecksTest : public testing::Test {
         {"id":"n3", "role":"voter", "match_index":0}]})"));
 };
 
+TEST_F(AccountChecksTest, ALeaderThatHasSentNothingMayBeNamedOnceAMajorityHasVotedForIt) {
+  ReplicaAccount said = truth_;
+  said.is_leader = false;
+  said.term = raft::Term(3);
+  said.leader = NodeId(2);
+  for (const std::uint64_t voter : {2, 1}) {
+    EXPECT_TRUE(verdict(said).contains("no node has led")) << voter;
+    raft_.on_durable_state(NodeId(voter), kGroup, {said.term, NodeId(2)}, {});
+  }
+  EXPECT_FALSE(verdict(said).contains("no node has led"));
+}
+
 TEST_F(AccountChecksTest, EachFalseFieldOfAStatusIsFound) {
   ASSERT_FALSE(report_.failed());
   EXPECT_EQ(verdict(truth_), "");
