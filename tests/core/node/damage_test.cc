@@ -12,6 +12,7 @@
 #include "core/state/state_damage.h"
 #include "tests/core/node/damaged_cluster.h"
 #include "tests/core/node/good_copies.h"
+#include "tests/core/node/world_of_nodes.h"
 
 namespace keelson::scenarios {
 namespace {
@@ -19,6 +20,30 @@ namespace {
 using namespace std::chrono_literals;
 using testing::HasSubstr;
 using testing::Not;
+
+// Each finds the other whole in the default group, and must give that group up to be repaired.
+TEST(DamagedLeadersTest, APeerThatHasHandedAGroupBackIsAskedLast) {
+  WorldOfNodes nodes(3, 2);
+  const auto lead = [&](GroupId group, std::size_t number) {
+    nodes.on(nodes.elect(group), [&](Node& node) {
+      return node.raft().transfer_leadership(group, NodeId(number), Deadline::never()).has_value();
+    });
+    ASSERT_EQ(nodes.elect(group), number);
+  };
+  nodes.run_for(1s);
+  lead(GroupId(0), 1);
+  lead(GroupId(1), 3);
+  const raft::Term before = nodes.cluster().node(3)->raft().core(GroupId(0)).current_term();
+  for (const std::size_t number : {1, 2}) {
+    nodes.begin_on(number, [](Node& node) {
+      node.state().damage().note(GroupId(1), Error{ErrorCode::corrupt, "a bad page"});
+    });
+  }
+  for (int step = 0; step < 100 && nodes.leader() != 3; ++step) nodes.run_for(50ms);
+  EXPECT_EQ(nodes.leader(), 3u);
+  EXPECT_LE(nodes.cluster().node(3)->raft().core(GroupId(0)).current_term().value,
+            before.value + 3);
+}
 
 class DamageTest : public testing::Test {
  protected:
