@@ -1,6 +1,7 @@
 // Tested by tests/core/placement/planner_test.cc.
 #include "core/placement/steps.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/placement/cuts.h"
@@ -26,6 +27,18 @@ NodeId successor(const Task& task, const GroupReport& group, std::vector<NodeId>
   return staying[task.number % staying.size()];
 }
 
+// An unfit voter hands the lead back, and each new leader begins its snapshots anew. So a voter
+// that catches up would never get its state, for which a damaged voter may be waiting.
+bool awaits_fit_successor(const GroupReport& group, const std::vector<NodeId>& staying,
+                          const Survey& survey) {
+  const auto is_unfit = [&group](NodeId id) { return contains(group.unfit, id); };
+  const auto catches_up = [&](NodeId id) {
+    const MachineReport* const machine = find_by_id(survey.machines, id);
+    return machine != nullptr && machine->is_up() && !contains(group.caught_up, id);
+  };
+  return std::ranges::all_of(staying, is_unfit) && std::ranges::any_of(group.voters, catches_up);
+}
+
 std::optional<Step> step_that_removes(Step step, const Task& task, const GroupReport& group,
                                       const Directory& directory, const Survey& survey) {
   std::vector<NodeId> staying;
@@ -40,6 +53,7 @@ std::optional<Step> step_that_removes(Step step, const Task& task, const GroupRe
     if (left < directory.replicas) return std::nullopt;
   }
   if (group.leader == task.from && !staying.empty()) {
+    if (awaits_fit_successor(group, staying, survey)) return std::nullopt;
     step.kind = Step::Kind::hand_over;
     step.to = successor(task, group, std::move(staying));
   } else if (is_replaced) {

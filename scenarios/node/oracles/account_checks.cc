@@ -42,7 +42,9 @@ bool has_won_election(NodeId node, const ReplicaAccount& said, const RaftChecks&
   const std::set<NodeId> voters = raft.voters_for(node, said.group, said.term);
   return std::ranges::any_of(
       raft.configurations_since(said.group, raft.highest_applied(said.group)),
-      [&voters](const raft::Configuration& members) { return scenarios::is_quorum(members, voters); });
+      [&voters](const raft::Configuration& members) {
+        return scenarios::is_quorum(members, voters);
+      });
 }
 
 std::string check_leader(const ReplicaAccount& said, const RaftChecks& raft) {

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "core/placement/messages.h"
+#include "core/placement/steps.h"
 #include "core/placement/survey.h"
 #include "tests/core/placement/model_cluster.h"
 
@@ -82,6 +83,28 @@ TEST(PlannerTest, NoLeadGoesToAnUnfitVoter) {
   cluster.settle();
   ASSERT_EQ(cluster.groups_on(NodeId(1)), 0U);
   for (const GroupReport& group : cluster.survey.groups) EXPECT_NE(group.leader, NodeId(3));
+}
+
+TEST(PlannerTest, AnUnfitVoterGetsNoLeadWhileAnotherCatchesUp) {
+  const NodeId leaving(1);
+  const NodeId lagging(3);
+  const NodeId learner(4);
+  Survey survey{.machines = {{.id = leaving}, {.id = kN2}, {.id = lagging}, {.id = learner}},
+                .groups = {{.id = GroupId(1), .leader = leaving}}};
+  GroupReport& group = survey.groups[0];
+  group.voters = {leaving, kN2, lagging};
+  group.learners = {learner};
+  group.caught_up = {leaving, kN2, learner};
+  group.unfit = {kN2};
+  const Task task{.rule = Rule::balance, .group = group.id, .from = leaving, .to = learner};
+  const Directory directory = ModelCluster(4, 2, 3).directory;
+  const auto successor = [&] { return next_step(task, directory, survey).value_or(Step()).to; };
+  EXPECT_EQ(successor(), kNoNode);
+  survey.machines[2].silent_ms = 1;  // It will not catch up, and the lead has to go somewhere.
+  EXPECT_EQ(successor(), kN2);
+  survey.machines[2].silent_ms = 0;
+  group.caught_up = {leaving, kN2, lagging, learner};
+  EXPECT_EQ(successor(), lagging);
 }
 
 TEST(PlannerTest, AHandoverThatFailedIsCancelled) {
