@@ -14,6 +14,8 @@ namespace keelson::date {
 
 // An error of a clock up to this size is ignored. The log's time varies by some seconds anyway.
 inline constexpr std::int64_t kLeapMs = 10'000;
+// A smaller error is worth neither a refusal nor a word to the operator.
+inline constexpr std::int64_t kSmallMs = 60'000;
 
 // Returns the best guess, which may be early or late. It is for what people read, for signatures,
 // and for whatever else costs no acknowledged data if it is wrong.
@@ -68,10 +70,11 @@ inline std::int64_t to_delete_by(const Clock& clock, kv::Timestamp log) {
 inline std::int64_t ahead_of_log(const Clock& clock, kv::Timestamp log) {
   const std::int64_t date_ms = clock.wall_ms();
   if (date_ms <= kv::ms_of(log) + kLeapMs) return 0;
-  // While clocks disagree, the date may be a slow one's. A doubt covers only the log's own stamps,
-  // and this node may not have heard the latest of those.
   const std::int64_t latest_ms = clock.wall_bounds().latest_ms;
-  return latest_ms > date_ms + kLeapMs && latest_ms < WallBounds::kUnbounded ? 0 : date_ms;
+  if (latest_ms <= date_ms + kLeapMs || latest_ms >= WallBounds::kUnbounded) return date_ms;
+  // While clocks disagree, the date may be a slow one's. A doubt covers only the log's own stamps,
+  // and this node may not have heard the latest of those. But a small error may get no doubt.
+  return latest_ms < date_ms + kSmallMs ? latest_ms : 0;
 }
 
 // Returns the date of a record that only recognizes a repeated request. It may be late, so that a

@@ -19,8 +19,6 @@ constexpr std::int64_t kNoTimeMs =
 constexpr std::int64_t kRenewalMs = Doubt::kCoversMs / 3;
 // An object gets its date a moment before it is written.
 constexpr std::int64_t kDatedBeforeMs = 60'000;
-// A smaller error is worth neither a refusal nor a word to the operator.
-constexpr std::int64_t kSmallMs = 60'000;
 
 std::int64_t bounded(std::int64_t ms) {
   return std::min(ms, WallBounds::kUnbounded);

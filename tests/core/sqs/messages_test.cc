@@ -265,6 +265,9 @@ TEST_F(SqsMessagesTest, AClockThatMayBeSlowDatesNoMessage) {
   const Context context{clock,           usual.scheduler, usual.store,  usual.receivers,
                         usual.catalogue, usual.metrics,   usual.options};
   EXPECT_EQ(own_date_ms(context), clock.wall_ms());
+  // A write goes on without a record of so small a doubt, so the log's stamp would not be safe.
+  clock.behind_peers_ms = 40'000;
+  EXPECT_EQ(own_date_ms(context), clock.wall_ms() + 40'000);
   clock.behind_peers_ms = 30 * kDayMs;
   EXPECT_EQ(own_date_ms(context), 0);
 }
