@@ -6,6 +6,7 @@
 
 #include <cstdio>
 
+#include "core/raft/epoch.h"
 #include "core/storage/wal.h"
 #include "core/storage/wal_format.h"
 #include "sim/crashes/crash_points.h"
@@ -226,6 +227,38 @@ TEST(StateBodiesTest, ABodyThatHasRottenIsRefusedWithItsPlace) {
     ASSERT_FALSE(digest);
     EXPECT_EQ(digest.error().code, ErrorCode::corrupt);
     EXPECT_NE(digest.error().message.find("of the log: the body at offset"), std::string::npos);
+  });
+}
+
+// No client can delete the value before a follower has that snapshot.
+TEST(StateBodiesTest, OnlyTheFirstSnapshotOfAnEpochLeavesAnUnreadableValueOut) {
+  OneMachine machine;
+  machine.run([&](Env& env) {
+    LogAndState node(env);
+    node.write(40);
+    node.compact();
+    node.compact();
+  });
+  for (const auto& [path, content] : machine.disk().visible_content().files) {
+    if (!path.starts_with("wal/kept-")) continue;
+    ASSERT_TRUE(machine.disk().harm_at(sim::HarmKind::unreadable_sector, path, 0, content.size()));
+  }
+  machine.run([&](Env& env) {
+    LogAndState node(env);
+    ASSERT_EQ(node.error(), "");
+    const auto is_sent_after = [&](raft::Term term) {
+      const raft::LogIndex index = node.store().applied_index(kGroup).next();
+      const raft::Entry empty{term, index, raft::EntryKind::no_op, {}};
+      CHECK(node.store().apply({{kGroup, empty}}).has_value());
+      const auto snapshot = node.store().open_snapshot(kGroup);
+      for (std::uint64_t number = 0;; ++number) {
+        const auto chunk = (*snapshot)->read(number);
+        if (!chunk || chunk->is_last) return chunk.has_value();
+      }
+    };
+    const raft::Term first = raft::first_term_of(raft::Epoch(1025));
+    EXPECT_TRUE(is_sent_after(first));
+    EXPECT_FALSE(is_sent_after(first.next()));
   });
 }
 
