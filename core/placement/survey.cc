@@ -1,6 +1,7 @@
 // Tested by tests/core/placement/planner_test.cc.
 #include "core/placement/survey.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/placement/directory.h"
@@ -56,7 +57,14 @@ void Surveyor::take(const GroupReport& report) {
 
 std::set<NodeId> Surveyor::nodes_to_call() const {
   std::set<NodeId> ids = unheard_leaders_;
-  for (const MachineReport& machine : survey_.machines) ids.insert(machine.id);
+  // An operator may have left a group to siblings alone that no other group has, and nobody names.
+  const bool lacks_leader = std::ranges::contains(survey_.groups, kNoNode, &GroupReport::leader);
+  for (const MachineReport& machine : survey_.machines) {
+    ids.insert(machine.id);
+    if (!lacks_leader || core_of(machine.id) > 0) continue;
+    for (std::size_t core = 1; core < machine.cores; ++core)
+      ids.insert(node_on_core(machine.id, core));
+  }
   return ids;
 }
 

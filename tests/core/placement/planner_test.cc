@@ -281,5 +281,17 @@ TEST(SurveyorTest, ItCallsALeaderThatOnlyAFollowerKnows) {
   EXPECT_EQ(find_by_id(surveyor.survey().machines, kN2), nullptr) << "it may have left";
 }
 
+TEST(SurveyorTest, ItCallsAllSiblingsWhileAGroupHasNoKnownLeader) {
+  const NodeId first(1);
+  Surveyor surveyor({kDefaultGroup, GroupId(1)});
+  Survey answer{.machines = {{.id = first, .cores = 2}},
+                .groups = {{.id = kDefaultGroup, .leader = first}}};
+  surveyor.take({answer}, Instant());
+  EXPECT_TRUE(surveyor.nodes_to_call().contains(node_on_core(first, 1)));
+  answer.groups.push_back({.id = GroupId(1), .leader = first});
+  surveyor.take({answer}, Instant());
+  EXPECT_EQ(surveyor.nodes_to_call(), std::set{first});
+}
+
 }  // namespace
 }  // namespace keelson::placement
