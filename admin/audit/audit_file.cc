@@ -70,17 +70,8 @@ Result<Bytes> AuditFile::text_of(const char* name) {
 Result<void> AuditFile::append(const AuditRecord& record) {
   const Bytes line = stored_line(record);
   const Deadline deadline = Deadline::in(env_.clock, kPatience);
-  while (is_writing_) {
-    if (!turn_.wait(deadline)) return Error{ErrorCode::timed_out, "the disk is too slow"};
-  }
-  is_writing_ = true;
-  struct Turn {
-    ~Turn() {
-      owner.is_writing_ = false;
-      owner.turn_.notify_all();
-    }
-    AuditFile& owner;
-  } const turn{*this};
+  const TimedLock::Hold turn = writing_.take(deadline);
+  if (!turn) return Error{ErrorCode::timed_out, "the disk is too slow"};
   return write(line, deadline);
 }
 

@@ -10,7 +10,7 @@
 
 #include "admin/audit/audit_trail.h"
 #include "core/runtime/env.h"
-#include "core/runtime/sync.h"
+#include "core/runtime/timed_lock.h"
 
 namespace keelson::admin {
 
@@ -22,7 +22,7 @@ class AuditFile {
 
   // `env` outlives this object. It leaves the last `reserve_bytes` of the disk to the log.
   AuditFile(Env& env, std::uint64_t reserve_bytes)
-      : env_(env), reserve_bytes_(reserve_bytes), turn_(env.scheduler) {}
+      : env_(env), reserve_bytes_(reserve_bytes), writing_(env.scheduler) {}
 
   // Both suspend. The oldest record comes first, and a file that cannot be read has none.
   std::vector<AuditRecord> read();
@@ -36,8 +36,7 @@ class AuditFile {
   Env& env_;
   const std::uint64_t reserve_bytes_;
   bool has_synced_name_ = false;
-  bool is_writing_ = false;
-  WaitQueue turn_;
+  TimedLock writing_;
 };
 
 }  // namespace keelson::admin

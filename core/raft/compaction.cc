@@ -102,16 +102,7 @@ Result<void> RaftNode::leave_old_parts() { return compact(true, /*moves_stuck_lo
 
 // Errors: no_space. Others end the node.
 Result<void> RaftNode::compact(bool everything, bool moves_stuck_logs) {
-  while (is_compacting_) (void)compaction_ended_.wait(Deadline::never());
-  struct Turn {
-    explicit Turn(RaftNode& owner) : node(owner) { node.is_compacting_ = true; }
-    ~Turn() {
-      node.is_compacting_ = false;
-      node.compaction_ended_.notify_all();
-    }
-    RaftNode& node;
-  } turn(*this);
-
+  const TimedLock::Hold turn = compacting_.take(Deadline::never());
   const auto durable = state_machine_.make_durable();
   if (!durable && durable.error().code == ErrorCode::no_space) return durable.error();
   if (!durable) end_with_damaged_state(durable.error());

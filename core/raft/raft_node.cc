@@ -25,12 +25,20 @@ constexpr std::uint64_t kReservedMost = 16 << 20;
 
 RaftNode::RaftNode(Env& env, const RaftNodeOptions& options, Persistence& persistence,
                    StateMachine& state_machine, MessageSender& sender, RaftObserver* observer)
-    : env_(env), options_(options), persistence_(persistence), state_machine_(state_machine),
-      sender_(sender), observer_(observer),
-      work_(env.scheduler), writes_changed_(env.scheduler), to_apply_changed_(env.scheduler),
-      compaction_wanted_(env.scheduler), compaction_ended_(env.scheduler),
+    : env_(env),
+      options_(options),
+      persistence_(persistence),
+      state_machine_(state_machine),
+      sender_(sender),
+      observer_(observer),
+      work_(env.scheduler),
+      writes_changed_(env.scheduler),
+      to_apply_changed_(env.scheduler),
+      compaction_wanted_(env.scheduler),
+      compacting_(env.scheduler),
       reserved_(env.disk, std::min(options.disk_reserve_bytes / 4, kReservedMost)),
-      catching_up_(env.scheduler), fibers_(env.scheduler) {}
+      catching_up_(env.scheduler),
+      fibers_(env.scheduler) {}
 
 RaftNode::~RaftNode() { stop(); }
 

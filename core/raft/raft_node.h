@@ -29,6 +29,7 @@
 #include "core/runtime/env.h"
 #include "core/runtime/histogram.h"
 #include "core/runtime/task_group.h"
+#include "core/runtime/timed_lock.h"
 
 namespace keelson::raft {
 
@@ -426,8 +427,7 @@ class RaftNode {
   bool gives_back_ = false;  // The compaction of now is there for what was removed.
   bool has_given_back_ = false;  // The last one was, and there may be more.
   bool is_setting_aside_ = false;
-  bool is_compacting_ = false;
-  WaitQueue compaction_ended_;
+  TimedLock compacting_;
 
   bool disk_is_full_ = false;
   // The log may grow by this much before free space is checked again. On a full disk this limits
