@@ -114,7 +114,7 @@ std::string describe_hold(const Clock& clock) {
                 : "");
 }
 
-Doubts::Doubts(Env& env, kv::Store& store) : env_(env), store_(store), turn_(env.scheduler) {}
+Doubts::Doubts(Env& env, kv::Store& store) : env_(env), store_(store), recording_(env.scheduler) {}
 
 Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
   if (is_covered(kRenewalMs)) return {};
@@ -144,12 +144,14 @@ Result<void> Doubts::before_write(const kv::Batch& batch, Deadline deadline) {
 void Doubts::tend(const std::function<Result<Row>()>& own_row, Deadline deadline) {
   if (present_doubt(env_.clock, store_.now())) {
     // After an outage, the log follows the date in a moment. Only a write needs a record then.
-    const bool will_last = env_.clock.wall_bounds().latest_ms > env_.clock.wall_ms() + kLeapMs;
+    const bool will_last = env_.clock.wall_bounds().latest_ms > env_.clock.wall_ms() + kLeapMs ||
+                           is_log_held(env_.clock);
     if (!will_last) return;
     if (!recorded_) learn_time(key_, deadline);
     (void)record(2 * kRenewalMs, deadline);
     return;
   }
+  recorded_.reset();  // The record may go now, and then covers no later doubt.
   const Result<Row> row = own_row();
   if (row) {
     const std::vector<Doubt> stored = doubts_in(*row);
@@ -174,10 +176,14 @@ void Doubts::learn_time(const Bytes& key, Deadline deadline) {
                        deadline);
 }
 
-// True if there is no doubt, or its record will cover it for that long.
+// True if there is no doubt, or its record will cover it for that long. The record of a doubt that
+// has ended is forgotten, because the leader drops it from the row.
 bool Doubts::is_covered(std::int64_t for_ms) {
   const auto present = present_doubt(env_.clock, store_.now());
-  if (!present) return true;
+  if (!present) {
+    recorded_.reset();
+    return true;
+  }
   return recorded_ && present->seen_ms + for_ms <= recorded_->seen_ms + Doubt::kCoversMs &&
          present->dates_from_ms >= recorded_->dates_from_ms &&
          present->end_ms - Doubt::kCoversMs <= recorded_->end_ms;
@@ -185,18 +191,9 @@ bool Doubts::is_covered(std::int64_t for_ms) {
 
 Result<void> Doubts::record(std::int64_t for_ms, Deadline deadline,
                             const std::optional<Doubt>& dated) {
-  while (is_recording_) {
-    if (!turn_.wait(deadline)) return Error{ErrorCode::timed_out, "the store did not answer"};
-  }
+  const TimedLock::Hold turn = recording_.take(deadline);
+  if (!turn) return Error{ErrorCode::timed_out, "the store did not answer"};
   if (is_covered(for_ms) && covers_dates(recorded_, dated)) return {};
-  is_recording_ = true;
-  struct Turn {
-    ~Turn() {
-      doubts.is_recording_ = false;
-      doubts.turn_.notify_all();
-    }
-    Doubts& doubts;
-  } const turn{*this};
   std::optional<Doubt> present;
   const auto add = [&](std::vector<Doubt>& doubts) {
     present = present_doubt(env_.clock, store_.now());

@@ -15,7 +15,7 @@
 
 #include "core/date/ages.h"
 #include "core/runtime/env.h"
-#include "core/runtime/sync.h"
+#include "core/runtime/timed_lock.h"
 
 namespace keelson::date {
 
@@ -58,8 +58,7 @@ class Doubts {
   kv::Store& store_;
   const Bytes key_ = doubts_key();
   std::optional<Doubt> recorded_;  // This node has last written it.
-  bool is_recording_ = false;
-  WaitQueue turn_;
+  TimedLock recording_;
   Deadline next_attempt_ = {};  // A write that may go on without a record waits for none before.
   Deadline next_look_ = {};
 };

@@ -14,6 +14,7 @@
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_metrics.h"
 #include "core/sqs/store/queue_policy.h"
+#include "core/sqs/store/visibility.h"
 
 namespace keelson::api::sqs {
 
@@ -107,7 +108,7 @@ Outcome<std::vector<MovedMessage>> next_messages(const Context& context, const Q
       const auto state = MessageState::decode(row.value.value, row.value.version);
       if (!state) return internal_failure(state.error().message);
       const bool is_later = queue.is_fifo() && state->sent_ms > task.started_ms;
-      const bool is_hidden = visible_at_ms(*state, row.value.version) > now_ms;
+      const bool is_hidden = visible_at_ms(context, *state, row.value.version, deadline) > now_ms;
       if (is_later || is_hidden || found.size() == most) continue;
       if (rules.has_expired(*state)) continue;  // No sweep has removed it yet.
       const Bytes place = place_of_state_row(queue, row.key);

@@ -10,6 +10,7 @@
 #include "core/aws/characters.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/visibility.h"
 
 namespace keelson::api::sqs {
 
@@ -76,7 +77,7 @@ Outcome<std::map<Bytes, PeekedRow>> read_peek_window(const Context& context, con
       if (!state) return internal_failure(state.error().message);
       if (rules.has_expired(*state)) continue;
       const Bytes place = place_of_state_row(queue, row.key);
-      const std::int64_t visible_at = visible_at_ms(*state, row.value.version);
+      const std::int64_t visible_at = visible_at_ms(context, *state, row.value.version, deadline);
       found[rank_by_sending(queue, *state, place)] = {place,
                                                       {.message = {},
                                                        .state = *state,

@@ -14,6 +14,7 @@
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_metrics.h"
 #include "core/sqs/store/queue_policy.h"
+#include "core/sqs/store/visibility.h"
 
 namespace keelson::api::sqs {
 
@@ -212,8 +213,9 @@ class Receipting {
     for (std::size_t n = 0; n < numbers.size(); ++n) {
       if (!rows[n]) continue;
       TRY(held[n], held_by(queue, numbers[n], keys[n], *rows[n]));
-      const bool is_over =
-          held[n] && context_.store.now_ms() >= visible_at_ms(held[n]->state, rows[n]->version);
+      const std::int64_t now_ms = context_.store.now_ms();
+      const bool is_over = held[n] && now_ms >= visible_at_ms(context_, held[n]->state,
+                                                              rows[n]->version, call_.deadline);
       if (held[n] && !is_over) continue;
       held[n].reset();
       asked_[numbers[n]] = expired(asked_[numbers[n]]->handle);
@@ -265,9 +267,7 @@ class Receipting {
         note_gone(i);
         continue;
       }
-      const std::int64_t held_until_ms = kv::ms_of(now) + asked_[i]->visibility_ms;
-      const std::int64_t received_ms = kv::ms_of(kv::Timestamp(asked_[i]->receipt.version));
-      if (held_until_ms > received_ms + 1000 * kVisibilitySecondsMax && deed_ == Deed::hide) {
+      if (deed_ == Deed::hide && kv::ms_of(now) > last_time_to_hide(*asked_[i])) {
         asked_[i] = invalid_parameter("Value " + std::to_string(asked_[i]->visibility_ms / 1000) +
                                       " for parameter VisibilityTimeout is invalid. Reason: Total "
                                       "VisibilityTimeout for the message is beyond the limit "
@@ -278,7 +278,8 @@ class Receipting {
       if (deed_ == Deed::remove) {
         add_removal(queue, asked_[i]->receipt, *held[n], batch);
       } else {
-        add_hiding(queue, *asked_[i], *held[n], now, batch);
+        add_hiding(queue, {held[n]->row_key, asked_[i]->receipt.place, held[n]->state}, now,
+                   asked_[i]->visibility_ms, batch);
       }
       carried_out.push_back(i);
     }
@@ -292,6 +293,13 @@ class Receipting {
       context_.metrics.note_deleted(queue.name, carried_out.size());
     }
     return outcome;
+  }
+
+  // A receive hides its message for twelve hours at most, with all changes of its visibility.
+  std::int64_t last_time_to_hide(const Asked& asked) const {
+    return context_.store.end_of_wait(asked.receipt.version,
+                                      1000 * kVisibilitySecondsMax - asked.visibility_ms,
+                                      context_.clock, call_.deadline);
   }
 
   static void add_removal(const Queue& queue, const Receipt& receipt, const Held& held,
@@ -311,22 +319,6 @@ class Receipting {
     const Bytes group = receipt.place.substr(0, kGroupOctets);
     mutations.push_back({due_key(queue, receipt.due, group), std::nullopt});
     mutations.push_back({due_key(queue, kv::Timestamp(), group), Bytes()});
-  }
-
-  static void add_hiding(const Queue& queue, const Asked& asked, const Held& held,
-                         kv::Timestamp now, kv::Batch& batch) {
-    const Bytes& place = asked.receipt.place;
-    const kv::Timestamp due = now + std::chrono::milliseconds(asked.visibility_ms);
-    MessageState state = held.state;
-    state.hidden_ms = asked.visibility_ms;
-    if (queue.is_fifo()) {
-      batch.mutations.push_back({held.row_key, state.encode()});
-      batch.mutations.push_back({due_key(queue, due, place.substr(0, kGroupOctets)), Bytes()});
-      return;
-    }
-    batch.mutations.push_back({held.row_key, std::nullopt});
-    batch.mutations.push_back({due_key(queue, due, place), state.encode()});
-    batch.mutations.push_back({changed_visibility_key(queue, place), encode_due(due)});
   }
 
   std::vector<EntryAnswer> answers() const {

@@ -9,6 +9,7 @@
 #include "core/sqs/store/delivery.h"
 #include "core/sqs/store/message_rows.h"
 #include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/visibility.h"
 
 namespace keelson::api::sqs {
 
@@ -115,7 +116,8 @@ Outcome<void> FifoReceiver::look_at(Group& group) {
   for (const kv::ScannedRow& row : rows) {
     const auto state = MessageState::decode(row.value.value, row.value.version);
     if (!state) return internal_failure(state.error().message);
-    const std::int64_t visible_ms = visible_at_ms(*state, row.value.version);
+    const std::int64_t visible_ms =
+        visible_at_ms(context_, *state, row.value.version, step_deadline());
     if (visible_ms > now_ms) {
       if (group.visible.empty() && group.over.empty()) group.hidden_until_ms = visible_ms;
       return {};
@@ -320,7 +322,7 @@ Outcome<std::vector<ReceivedMessage>> repeat_attempt(const Context& context, con
     auto message = Message::decode(rows[count + i]->value);
     if (!state || !message) return internal_failure("a message that cannot be read");
     const bool is_held = state->receives > 0 && state->receipt == received &&
-                         visible_at_ms(*state, rows[i]->version) > now_ms;
+                         visible_at_ms(context, *state, rows[i]->version, deadline) > now_ms;
     if (!is_held) continue;
     state->hidden_ms = wish.visibility_ms;
     batch.conditions.push_back(version_is(keys[i], rows[i]->version));

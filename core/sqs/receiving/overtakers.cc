@@ -27,7 +27,8 @@ constexpr Duration kLeavesOutFor = std::chrono::milliseconds(250);
 }  // namespace
 
 std::int64_t KnownRow::visible_ms(BytesView key) const {
-  return std::max(visible_at_ms(state, version), kv::ms_of(parse_due_key(key).due));
+  return std::max(kv::ms_of(kv::Timestamp(version)) + state.hidden_ms,
+                  kv::ms_of(parse_due_key(key).due));
 }
 
 void Overtakers::note_received(BytesView place) {

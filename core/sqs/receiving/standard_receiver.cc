@@ -9,6 +9,7 @@
 #include "core/sqs/store/message.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/visibility.h"
 
 namespace keelson::api::sqs {
 
@@ -176,6 +177,33 @@ std::vector<KnownRows::const_iterator> StandardReceiver::in_order_of_choice() {
   return own.empty() ? others : own;
 }
 
+// The leap that ends a doubt about the date makes rows due whose messages are still hidden. They
+// move to their new time, or they would fill every look. Returns true if there was any.
+Outcome<bool> StandardReceiver::refile_what_is_hidden() {
+  const kv::Timestamp now = context_.store.now();
+  KnownRows waited;  // The known rows may change while the doubts are read.
+  for (const KnownRows* const rows : {&std::as_const(visible_), &overtakers_.rows()}) {
+    for (const auto& [key, row] : *rows) {
+      if (row.state.hidden_ms > 0 && row.visible_ms(key) <= kv::ms_of(now))
+        waited.emplace(key, row);
+    }
+  }
+  kv::Batch batch{.conditions = {is_current(queue_)}};
+  for (const auto& [key, row] : waited) {
+    const std::int64_t left_ms =
+        visible_at_ms(context_, row.state, row.version, step_deadline()) - kv::ms_of(now);
+    if (left_ms <= 0) continue;
+    forget(key);
+    batch.conditions.push_back(version_is(key, row.version));
+    add_hiding(queue_, {key, parse_due_key(key).place, row.state}, now, left_ms, batch);
+    if (batch.conditions.size() > kTakenAtMost()) break;
+  }
+  if (batch.mutations.empty()) return false;
+  TRY(const auto outcome, context_.store.execute(std::move(batch), step_deadline()));
+  if (!outcome.applied && outcome.failed_condition == 0) become_outdated();
+  return true;
+}
+
 // What has expired, and what was received too often, is nobody's any more. True if there was any.
 Outcome<bool> StandardReceiver::set_aside_what_is_over() {
   std::vector<MovedMessage> over;
@@ -206,6 +234,8 @@ Outcome<bool> StandardReceiver::take() {
   }
   overtakers_.set_front(has_more_ ? visible_ : KnownRows());
   TRY(search_behind());
+  TRY(const bool was_hidden, refile_what_is_hidden());
+  if (was_hidden) return true;
   TRY(const bool was_over, set_aside_what_is_over());
   if (was_over) return true;
   const auto choice = in_order_of_choice();

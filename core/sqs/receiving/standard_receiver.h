@@ -31,6 +31,7 @@ class StandardReceiver final : public QueueReceiver {
   std::vector<KnownRows::const_iterator> by_age_and_load() const;
   std::vector<KnownRows::const_iterator> in_order_of_choice();
   bool is_own(BytesView place) const;
+  Outcome<bool> refile_what_is_hidden();
   Outcome<bool> set_aside_what_is_over();
   void forget(BytesView key);
 

@@ -58,11 +58,6 @@ struct MessageState {
   MessageState put_back() const;
 };
 
-// From when on a message is visible, as its row says.
-inline std::int64_t visible_at_ms(const MessageState& state, std::uint64_t version) {
-  return kv::ms_of(kv::Timestamp(version)) + state.hidden_ms;
-}
-
 // "8d6a2e2e-5f0c-5d3a-9a3f-0c6b4b1f7e21". REQUIRES: 16 octets.
 std::string to_uuid(BytesView id);
 

@@ -35,7 +35,8 @@
 // its version only afterwards, but knows that it is not before now(). So `due`, by which rows are
 // found, is a little early, and what decides is the row's version and how long it hides the message
 // from then on (MessageState). Who hands a message out has a now() after that end, and his own
-// version is later still: in the order of the log no message is handed out while it is hidden.
+// version is later still: in the order of the log no message is handed out while it is hidden. The
+// leap that ends a doubt about the date does not count towards that time (visibility.h).
 //
 // A standard queue. A receive scans the rows from 'i' to 'i' now, which are the visible messages,
 // oldest first. It removes the rows of those it takes, and puts them back in where they will be due

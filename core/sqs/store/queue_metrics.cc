@@ -7,6 +7,7 @@
 #include "core/sqs/store/message.h"
 #include "core/sqs/store/message_moves.h"
 #include "core/sqs/store/queue_keys.h"
+#include "core/sqs/store/visibility.h"
 
 namespace keelson::api::sqs {
 
@@ -50,7 +51,7 @@ Outcome<CountedPage> count_page(const Context& context, const Queue& queue,
     const auto state = MessageState::decode(row.value.value, row.value.version);
     if (!state) return internal_failure(state.error().message);
     if (rules.has_expired(*state)) continue;
-    const std::int64_t visible_ms = visible_at_ms(*state, row.value.version);
+    const std::int64_t visible_ms = visible_at_ms(context, *state, row.value.version, deadline);
     const bool is_hidden = visible_ms > now_ms;
     QueueCounts one{.oldest_sent_ms = state->sent_ms};
     ++(!is_hidden ? one.visible : state->receives > 0 ? one.in_flight : one.delayed);

@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "core/date/dates.h"
 #include "core/sqs/store/queue_keys.h"
 #include "core/sqs/store/queue_policy.h"
 
@@ -34,6 +35,25 @@ Outcome<date::Ages> QueueStore::ages_of_messages(const Clock& clock, Deadline de
   since = found ? std::nullopt : std::optional(since.value_or(begun));
   if (!is_down()) return found;
   return date::Ages::unknown(now_ms());
+}
+
+std::int64_t QueueStore::end_of_wait(std::uint64_t version, std::int64_t wait_ms,
+                                     const Clock& clock, Deadline deadline) {
+  constexpr Duration kPatience = std::chrono::seconds(1);
+  const std::int64_t stamp_ms = kv::ms_of(kv::Timestamp(version));
+  if (wait_ms == 0 || stamp_ms + wait_ms > now_ms()) return stamp_ms + wait_ms;
+  // Each leap is longer than kLeapMs, so doubts that were read since then cover every leap.
+  while (now_ms() >= memory_.reads_ages_at_ms) {
+    const std::int64_t read_ms = now_ms();
+    const Duration patience = std::min(kPatience, (deadline.at - clock.now()) / 4);
+    // A message may come back early, but a group that is down must not stop other groups' queues.
+    if (auto found = ages(read_ms, Deadline::in(clock, patience)))
+      memory_.ages_of_waits = *std::move(found);
+    memory_.reads_ages_at_ms = read_ms + date::kLeapMs;
+  }
+  // A doubt that still lasts is renewed every few seconds, and that lag is no leap.
+  const std::int64_t since_ms = memory_.ages_of_waits.since_stamp(stamp_ms);
+  return (since_ms > stamp_ms + date::kLeapMs ? since_ms : stamp_ms) + wait_ms;
 }
 
 Outcome<kv::ScanReply> QueueStore::scan_some(kv::ScanRequest request, Deadline deadline) {

@@ -38,6 +38,11 @@ class QueueStore : public RecordStore<Queue, Refusal> {
   // Like ages(). If their row stays unreadable, nothing expires, so that a group which is down does
   // not stop the queues of other groups.
   Outcome<date::Ages> ages_of_messages(const Clock& clock, Deadline deadline);
+  // Returns the log's time at which a wait ends that began with the write of `version`. The leap
+  // that ends a doubt about the date does not shorten a wait that began in that doubt. If the wait
+  // seems over, this may suspend to read the doubts. Otherwise the result may be too early.
+  std::int64_t end_of_wait(std::uint64_t version, std::int64_t wait_ms, const Clock& clock,
+                           Deadline deadline);
 
   // Like scan(), but returns no rows only if the whole range is empty.
   Outcome<kv::ScanReply> scan_some(kv::ScanRequest request, Deadline deadline);
@@ -78,6 +83,8 @@ class QueueStore : public RecordStore<Queue, Refusal> {
     ParsedDocuments<access::Policy> policies;
     kv::Timestamp last_number;
     std::optional<Instant> lacks_ages_since;
+    date::Ages ages_of_waits;
+    std::int64_t reads_ages_at_ms = 0;
   };
 
   const std::unique_ptr<Memory> own_memory_;  // Only the node's store has it.

@@ -48,6 +48,34 @@ TEST(WrongClockTest, OneClockMovesNeitherTheDateNorTheLog) {
   }
 }
 
+// Nothing is written after the first row, so only the leader's own records show how time passes.
+TEST(WrongClockTest, AWaitKeepsItsLengthWhileALoneMachineHoldsTheLogAndAfterwards) {
+  NodeConfig config = scenarios::scenario_config(1, 1);
+  config.clock_step_wait = 60s;
+  WorldOfNodes nodes(config);
+  nodes.elect();
+  nodes.run_for(1s);
+  nodes.cluster().machine(1).clock().step_wall(kWrongByMs);
+  const std::uint64_t version = nodes.on(1, [](Node& node) {
+    return node.coordinator().execute({.mutations = {{"k", "v"}}}, Deadline::never())->version;
+  });
+  const auto left_ms_of = [&](std::int64_t wait_ms) {
+    return nodes.on(1, [&](Node& node) {
+      const api::sqs::Context& queues = node.queues();
+      const Deadline deadline = Deadline::in(queues.clock, 5s);
+      const std::int64_t end_ms =
+          queues.store.end_of_wait(version, wait_ms, queues.clock, deadline);
+      return end_ms - queues.store.now_ms();
+    });
+  };
+  nodes.run_for(30s);
+  EXPECT_NEAR(left_ms_of(20'000), -10'000, 1000);
+  nodes.run_for(40s);
+  ASSERT_GT(log_ms_of(nodes, 1), kv::ms_of(kv::Timestamp(version)) + kWrongByMs);
+  EXPECT_GE(left_ms_of(100'000), 29'000);
+  EXPECT_LE(left_ms_of(100'000), 40'000);
+}
+
 TEST(WrongClockTest, TheOnlySurvivorOfARecoveryKeepsTheDateOfTheMajority) {
   WorldOfNodes nodes;
   scenarios::Cluster& cluster = nodes.cluster();

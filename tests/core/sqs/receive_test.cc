@@ -14,6 +14,17 @@ class SqsReceiveTest : public SqsFixture {
                                        "','WaitTimeSeconds':" + std::to_string(seconds) +
                                        ",'MaxNumberOfMessages':" + std::to_string(most) + "}");
   }
+
+  // The log's time leaps by a day. It was held back from `from_ms` on.
+  void end_hold(std::int64_t from_ms) {
+    const std::int64_t seen_ms = kv::ms_of(store_.now());
+    store_.leap_ms = 86'400'000;
+    const date::Doubt hold{
+        .from_ms = from_ms, .seen_ms = seen_ms, .end_ms = kv::ms_of(store_.now())};
+    const kv::Batch batch{.token = "hold",
+                          .mutations = {{date::doubts_key(), date::encode({hold})}}};
+    ASSERT_TRUE(on_fiber([&] { return store_.execute(batch, Deadline::never()); }));
+  }
 };
 
 TEST_F(SqsReceiveTest, ALongPollIsWokenByArrival) {
@@ -212,6 +223,59 @@ TEST_F(SqsReceiveTest, AReceiveReadsAsMuchWithManyMessagesInFlight) {
   EXPECT_EQ(bodies("jobs"), Bodies{"last"});
   EXPECT_LE(store_.reads, reads + 3);
   EXPECT_LE(store_.rows_scanned_most, 64u);
+}
+
+TEST_F(SqsReceiveTest, TheEndOfAHoldShortensNoWaitThatBeganInIt) {
+  create("jobs", "'VisibilityTimeout':'100'");
+  create("jobs.fifo", "'VisibilityTimeout':'100','ContentBasedDeduplication':'true'");
+  create("later", "'DelaySeconds':'100'");
+  create("later.fifo", "'DelaySeconds':'100','ContentBasedDeduplication':'true'");
+  const auto post_to = [this](const std::string& queue, const std::string& body) {
+    post(queue, body, queue.ends_with(".fifo") ? ",'MessageGroupId':'" + body + "'" : "");
+  };
+  const std::vector<std::string> queues{"jobs", "jobs.fifo", "later", "later.fifo"};
+  std::int64_t held_from_ms = 0;
+  for (const char* const body : {"before", "within"}) {
+    advance(1s);
+    held_from_ms = kv::ms_of(store_.now());
+    for (const std::string& queue : queues) {
+      post_to(queue, body);
+      EXPECT_EQ(bodies(queue).size(), queue.starts_with("jobs") ? 1U : 0U);
+    }
+  }
+  advance(40s);
+  end_hold(held_from_ms);
+  for (const std::string& queue : queues) {
+    const std::string counts =
+        ask("GetQueueAttributes", "{'QueueUrl':'" + queue + "','AttributeNames':['All']}");
+    EXPECT_EQ(value_of(counts, "ApproximateNumberOfMessages"), "1") << queue;
+    EXPECT_EQ(take_all(queue).size(), 1U) << queue;
+  }
+  advance(59s);
+  for (const std::string& queue : queues) EXPECT_EQ(bodies(queue), Bodies{}) << queue;
+  advance(2s);
+  for (const std::string& queue : queues) EXPECT_EQ(bodies(queue), Bodies{"within"}) << queue;
+}
+
+TEST_F(SqsReceiveTest, ReceiptsOutlastAHoldAndItsHiddenMessagesHoldUpNoOthers) {
+  const std::int64_t held_from_ms = kv::ms_of(store_.now());
+  create("jobs");
+  create("jobs.fifo", "'ContentBasedDeduplication':'true'");
+  std::map<std::string, std::string> handles;
+  for (const char* const queue : {"jobs", "jobs.fifo"}) {
+    post(queue, "taken", ",'MessageGroupId':'g'");
+    handles[queue] = value_of(receive(queue), "ReceiptHandle");
+  }
+  for (int i = 0; i < 300; ++i) post("jobs", "delayed", ",'DelaySeconds':900");
+  end_hold(held_from_ms);
+  post("jobs", "new");
+  EXPECT_EQ(bodies("jobs", ",'VisibilityTimeout':600"), Bodies{"new"});
+  for (const auto& [queue, handle] : handles) {
+    EXPECT_EQ(hide(queue, handle, 60), "{}") << queue;
+    EXPECT_EQ(remove(queue, handle), "{}") << queue;
+  }
+  advance(90s);
+  for (const auto& [queue, handle] : handles) EXPECT_EQ(bodies(queue), Bodies{}) << queue;
 }
 
 }  // namespace

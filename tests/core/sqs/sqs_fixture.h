@@ -53,6 +53,7 @@ class TimedStore : public RememberingStore {
 
   // If it is set, this node's time is behind. It only moves on to that of the rows that it reads.
   std::optional<kv::Timestamp> lagging_time;
+  std::int64_t leap_ms = 0;  // The log's time is this far ahead of the clock.
   bool others_delete_what_is_read = false;
   Bytes unreadable_key;
   std::size_t batches = 0;
@@ -60,7 +61,7 @@ class TimedStore : public RememberingStore {
   std::size_t rows_scanned_most = 0;
 
  private:
-  kv::Timestamp wall() const { return kv::timestamp_of(clock_.wall_ms()); }
+  kv::Timestamp wall() const { return kv::timestamp_of(clock_.wall_ms() + leap_ms); }
   void observe(const kv::VersionedValue& row) {
     if (lagging_time) lagging_time = std::max(*lagging_time, kv::Timestamp(row.version));
   }

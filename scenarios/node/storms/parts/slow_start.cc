@@ -293,6 +293,13 @@ class LoneClock : public Caretaker {
  private:
   static constexpr Duration kWrongFor = std::chrono::milliseconds(1500);
   static constexpr const char* kFifo = "reports.fifo";
+  static constexpr const char* kLater = "later";
+
+  // A consumer has received this message, and still works on it.
+  struct Errand {
+    std::string queue;
+    ClusterClient::Message message;
+  };
 
   bool is_alone_by_choice() {
     bool is_alone = false;
@@ -336,13 +343,56 @@ class LoneClock : public Caretaker {
     deliver_report();
     pass_ms(5 * Calendar::kMsPerDay);
     deliver_report();
+    const std::vector<Errand> errands = begin_errands();
     await_expiry(old, "data did not expire after a pause");
     await_agreed_date();
+    check_still_hidden(errands);
     // The last report is only seconds old, although the log has leapt since.
     as_client("a duplicate was not answered", kBound, [&](ClusterClient& client) {
       send_report(client);
       const auto arrived = client.until_done([&] { return client.receive_messages(kFifo); });
       require(arrived.empty(), "true time", "the end of a hold let a duplicate through");
+    });
+  }
+
+  // Delays one message by a quarter of an hour, and receives two for an hour.
+  std::vector<Errand> begin_errands() {
+    std::vector<Errand> errands;
+    as_client("no message was hidden", kBound, [&](ClusterClient& client) {
+      client.until_done([&] { return client.create_queue(kLater, {{"DelaySeconds", "900"}}); });
+      client.until_done([&] { return client.send_message(kLater, "later"); });
+      for (const char* const queue : {"errands", "errands.fifo"}) {
+        client.until_done([&] {
+          return client.create_queue(queue, {{"VisibilityTimeout", "3600"}});
+        });
+        errands.push_back({queue, take_errand(client, queue)});
+      }
+    });
+    return errands;
+  }
+
+  // A receive that fails may hide its message, so each attempt has a new one.
+  static ClusterClient::Message take_errand(ClusterClient& client, const std::string& queue) {
+    for (int attempt = 0;; ++attempt, client.sleep_for(kPause)) {
+      const std::string name = fmt::format("errand-{}", attempt);
+      (void)(queue.ends_with(".fifo") ? client.send_message(queue, name, {name, name})
+                                      : client.send_message(queue, name));
+      const auto taken = client.until_done([&] { return client.receive_messages(queue); });
+      if (!taken.empty()) return taken.front();
+    }
+  }
+
+  void check_still_hidden(const std::vector<Errand>& errands) {
+    as_client("a receive was not answered", kBound, [&](ClusterClient& client) {
+      require(client.until_done([&] { return client.receive_messages(kLater); }).empty(),
+              "true time", "the end of a hold cut a delay short");
+      for (const Errand& errand : errands) {
+        for (const auto& one :
+             client.until_done([&] { return client.receive_messages(errand.queue); })) {
+          require(one.body != errand.message.body, "true time",
+                  "the end of a hold showed a hidden message", errand.queue);
+        }
+      }
     });
   }
 
