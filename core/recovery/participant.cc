@@ -117,7 +117,9 @@ Result<Replica> Recovery::report_on(GroupId group, const ReportRequest& request,
     // The recovery may not need these rows. If it does, their merge fails in the same way.
     const auto saved = salvage_.run(group, deadline);
     if (!saved && saved.error().code != ErrorCode::no_space) return saved.error();
-    missing = saved ? *saved : std::vector<kv::KeyRange>(1);
+    // A merge that has saved only the store's own rows must not outrank a replica with users' rows.
+    const std::vector<kv::KeyRange> all(1);
+    missing = saved && has_rows_beyond(all, *saved) ? *saved : all;
   }
   // A mere survey must also work on a damaged state.
   const auto doubts = stored_doubts(group, raft_.core(group), state_);
