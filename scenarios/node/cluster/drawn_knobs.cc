@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/dynamodb/store/receipts.h"
 #include "core/kv/tokens.h"
 #include "sim/machine.h"
@@ -14,6 +16,12 @@ DrawnKnobs::DrawnKnobs(RunContext& context, bool differ, CostlyKnobs costly)
       costly_(costly),
       per_million_(
           pick<std::uint32_t>(context.choices.stream("storm/knob share"), {300'000, 800'000})) {}
+
+bool DrawnKnobs::was_small(std::string_view knob) const {
+  return std::ranges::any_of(drawn_, [knob](const auto& process) {
+    return process.second.contains(knob) && process.second.at(knob);
+  });
+}
 
 bool DrawnKnobs::is_small(std::string_view knob) {
   const sim::Machine* const machine = context_.world.running();

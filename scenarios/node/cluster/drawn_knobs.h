@@ -23,6 +23,9 @@ class DrawnKnobs : private KnobSource {
   // If they `differ`, each process draws its own.
   DrawnKnobs(RunContext& context, bool differ, CostlyKnobs costly = {});
 
+  // True if any process has got the small value so far.
+  bool was_small(std::string_view knob) const;
+
  private:
   using Start = std::pair<std::uint32_t, std::uint64_t>;
 

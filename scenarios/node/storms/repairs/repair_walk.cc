@@ -39,7 +39,8 @@ NodeConfig draw_small_cluster(sim::ChoiceStream& draws, bool scrubs, bool has_sm
 // Nodes are named by their numbers, from 1.
 class RepairWalk {
  public:
-  explicit RepairWalk(RunContext& context) : context_(context) {
+  RepairWalk(RunContext& context, const std::optional<DrawnKnobs>& knobs)
+      : context_(context), knobs_(knobs) {
     for (std::size_t node = 1; node <= size_; ++node) {
       cluster_.machine(node).set_on_ended([this, node](sim::EndReason, const std::string&) {
         context_.world.at(context_.world.now() + 20ms, [this, node] { start_unless_held(node); });
@@ -526,12 +527,15 @@ class RepairWalk {
       context_.report.reached("repair walk: a loss was accepted");
       if (!checks_.committed().gaps().ranges.empty())
         context_.fail("repair", "a wrong acceptance", "a gap has outlasted its acceptance");
+      rows_.note_acceptance(knobs_ && (knobs_->was_small("recovery.losses.spans_max") ||
+                                       knobs_->was_small("state.state_damage.listed_values_max")));
       rows_.check_acceptance(node, /*was_just_given=*/true, deadline);
       (void)rows_.read(node, deadline);
     });
   }
 
   RunContext& context_;
+  const std::optional<DrawnKnobs>& knobs_;
   sim::ChoiceStream& draws_ = context_.choices.stream("repairs/walk");
   sim::ChoiceStream& extras_ = context_.choices.stream("repairs/extras");
   sim::ChoiceStream& forks_ = context_.choices.stream("repairs/forks");
@@ -560,7 +564,7 @@ void run_repair_walk(RunContext& context) {
   std::optional<DrawnKnobs> knobs;
   if (context.choices.stream("repairs/knobs").chance(250'000))
     knobs.emplace(context, /*differ=*/true);
-  RepairWalk(context).run();
+  RepairWalk(context, knobs).run();
 }
 
 }  // namespace

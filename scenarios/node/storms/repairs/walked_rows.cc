@@ -170,10 +170,19 @@ void WalkedRows::check_answer(const Bytes& key, const kv::VersionedValue* answer
   }
 }
 
+// A gap may have hidden a lost value from the last read.
+void WalkedRows::note_acceptance(bool is_coarse) {
+  for (const auto& [key, version] : failed_) accepted_.insert(version);
+  for (const Bytes& key : keys_) {
+    const kv::VersionedValue* const row = checks_.committed().find(key);
+    if (row != nullptr && (is_coarse || checks_.may_lose_value(key)))
+      accepted_.insert(row->version);
+  }
+}
+
 // Damage may take the row of an earlier acceptance, and readers then stop again.
 void WalkedRows::check_acceptance(Node& node, bool was_just_given, Deadline deadline) {
   for (const auto& [key, version] : failed_) {
-    if (was_just_given) accepted_.insert(version);
     const auto may_pass = node.queues().store.is_loss_accepted(key, version, deadline);
     if (may_pass && *may_pass && !accepted_.contains(version))
       fail("a wrong acceptance", key, "may pass a loss that is not accepted");

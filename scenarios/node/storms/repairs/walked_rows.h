@@ -29,6 +29,9 @@ class WalkedRows {
   void write(Node& leader, Deadline deadline);
   // Checks a read of each key, and a scan. Returns false if the cluster did not answer one.
   bool read(Node& node, Deadline deadline);
+  // An operator has accepted all that is lost now. With `is_coarse`, the nodes had no room for a
+  // list, so the acceptance may cover every write so far.
+  void note_acceptance(bool is_coarse);
   // Checks that readers may pass the lost values exactly if an operator has accepted them.
   void check_acceptance(Node& node, bool was_just_given, Deadline deadline);
   bool has_met_loss() const {
