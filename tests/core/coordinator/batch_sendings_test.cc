@@ -106,5 +106,51 @@ TEST(BatchSendingsTest, AForgottenBatchHasAnUnknownOutcomeAndDoesNotActAgain) {
   }
 }
 
+// The way to the leader takes longer than the ring of tokens lasts, so the batch goes undated.
+TEST(BatchSendingsTest, ANodeOnlyAsksWhatBecameOfAnUndatedBatch) {
+  for (const int later_writes : {0, 20}) {
+    SCOPED_TRACE(later_writes);
+    const TinyRing ring;
+    NodeConfig config = scenarios::scenario_config(3, 1);
+    config.request_timeout = 10s;
+    WorldOfNodes nodes(config);
+    const std::size_t leader = nodes.elect();
+    const std::size_t follower = 1 + leader % 3;
+    sim::Machine& near = nodes.cluster().machine(leader);
+    sim::Machine& far = nodes.cluster().machine(follower);
+    int writes = 0;
+    const auto write_and_read = [&] {
+      return nodes.on(leader, [&](Node& node) {
+        const Deadline soon = Deadline::in(near.clock(), 5s);
+        EXPECT_TRUE(
+            node.coordinator().execute({std::to_string(++writes), {}, {{"other", "v"}}}, soon));
+        return node.coordinator().get({"k"}, soon)->front();
+      });
+    };
+    nodes.run_for(1s);
+    nodes.world().network().clog(far, near, 100ms);
+    nodes.world().network().clog(near, far, 100ms);
+    std::optional<Result<kv::BatchOutcome>> answer;
+    nodes.begin_on(follower, [&](Node& node) {
+      answer =
+          node.coordinator().execute({"mine", {}, {{"k", "v"}}}, Deadline::in(far.clock(), 20s));
+    });
+    std::optional<kv::VersionedValue> written;
+    while (!written && writes < 5000) written = write_and_read();
+    ASSERT_TRUE(written);
+    for (int i = 0; i < later_writes; ++i) write_and_read();
+    ASSERT_FALSE(answer);
+    nodes.world().network().reset_connections(near, far, 1'000'000);
+    nodes.world().network().heal_all();
+    ASSERT_TRUE(
+        nodes.world().run_until([&] { return answer.has_value(); }, nodes.world().now() + 30s));
+    EXPECT_TRUE(far.marks().counts().contains("kv: asked for the outcome of an undated batch"));
+    EXPECT_EQ(answer->has_value(), later_writes == 0);
+    EXPECT_TRUE(*answer ? (*answer)->version == written->version
+                        : answer->error().code == ErrorCode::timed_out);
+    EXPECT_EQ(write_and_read()->version, written->version);
+  }
+}
+
 }  // namespace
 }  // namespace keelson

@@ -347,5 +347,70 @@ TEST_F(ShardTest, AMoveSurvivesTheLossOfTheLeaderThatMakesIt) {
   }
 }
 
+// Moves a shard with many rows from g0 to g1, after an earlier mover has left its traces.
+class TakenOverMoveTest : public ShardTest {
+ protected:
+  static constexpr GroupId kTarget{1};
+  static constexpr std::size_t kRows = 3000;
+
+  TakenOverMoveTest() {
+    kv::Batch batch;
+    for (std::size_t i = 0; i < kRows; ++i)
+      batch.mutations.push_back({key_ + std::to_string(i), "x"});
+    EXPECT_TRUE(write(1, batch));
+  }
+
+  void begin_after(const kv::Command& of_earlier_mover) {
+    ASSERT_TRUE(nodes_.on(1, [&](Node& node) {
+      return node.coordinator().client().command(kTarget, of_earlier_mover, {}, soon(node));
+    }));
+    ASSERT_TRUE(change(kv::MoveShard{range_.from, kTarget}));
+  }
+  void expect_all_rows_to_arrive() {
+    wait_until([&](const kv::ShardMap& known) {
+      return !known.move() && known.group_of(key_) == kTarget;
+    });
+    const auto rows = nodes_.on(nodes_.leader(kTarget), [&](Node& node) {
+      return node.state().scan(kTarget, key_, kv::end_of(key_), SIZE_MAX);
+    });
+    EXPECT_EQ(rows->size(), kRows);
+  }
+
+  const Bytes key_ = key_of(0, "k");
+  const kv::KeyRange range_ = map(1).range_of(key_);
+  const std::uint64_t number_ = map(1).version() + 1;
+};
+
+TEST_F(TakenOverMoveTest, ATargetThatHasFencedRowsGetsTheRestInTheSameWay) {
+  begin_after(kv::ReceiveRows{number_, range_, {}});
+  expect_all_rows_to_arrive();
+}
+
+TEST_F(TakenOverMoveTest, NoOlderCopyReplacesTheOneThatTheTargetHas) {
+  const kv::Timestamp ahead = nodes_.cluster().node(1)->coordinator().now() + 5s;
+  begin_after(kv::CopyRows{number_, range_, ahead});
+  nodes_.run_for(3s);
+  const kv::Coordinator& mover = nodes_.cluster().node(nodes_.leader())->coordinator();
+  EXPECT_EQ(mover.shard_mover().obstacle(GroupId(0)), "the target has a newer copy");
+  nodes_.run_for(3s);
+  ASSERT_TRUE(put(1, key_ + "0", "later"));
+  expect_all_rows_to_arrive();
+}
+
+TEST_F(TakenOverMoveTest, AMoverThatWakesUpAfterItsSuccessorHasFinishedDoesNoHarm) {
+  begin_after(kv::ReceiveRows{number_, range_, {}});
+  const std::size_t first = nodes_.leader();
+  const kv::ShardMover& mover = nodes_.cluster().node(first)->coordinator().shard_mover();
+  ASSERT_TRUE(nodes_.world().run_until([&] { return mover.counts().rows_sent > 0; },
+                                       nodes_.world().now() + 10s));
+  nodes_.cluster().machine(first).pause();
+  ASSERT_TRUE(nodes_.world().run_until([&] { return !map(1 + first % 3).move(); },
+                                       nodes_.world().now() + 10s));
+  nodes_.cluster().machine(first).resume();
+  nodes_.run_for(2s);
+  EXPECT_LT(mover.counts().rows_sent, kRows);
+  expect_all_rows_to_arrive();
+}
+
 }  // namespace
 }  // namespace keelson

@@ -695,6 +695,25 @@ TEST(ImagesTest, ALearnerWithTheNewestImageLosesNothingWheneverItStarts) {
   }
 }
 
+// The recovery has surveyed the others, and waits for the slow disk of n2.
+TEST(ImagesTest, ALearnerWithTheNewestImageThatConnectsDuringTheRecoveryTakesPart) {
+  Site site;
+  site.start({4});
+  site.run_for(2s);
+  site.copy_in_turn({1, 2, 3, 4});
+  site.restore({1, 2, 3, 4});
+  site.start({1, 2, 3});
+  site.run_for(1s);
+  for (int step = 0; step < 10'000 && !site.is_recovered(1); ++step) site.run_for(1ms);
+  site.machine(2).disk().slow_down(50ms);
+  site.start({4});
+  site.run_for(2s);
+  site.machine(2).disk().slow_down(0ms);
+  site.run_for(5s);
+  EXPECT_TRUE(site.are_ready({1, 2, 3, 4}));
+  EXPECT_TRUE(site.has(1, "before m4"));
+}
+
 TEST(ImagesTest, ALateLearnerThatHasNoLaterWriteRejoins) {
   Site site;
   site.start({4});

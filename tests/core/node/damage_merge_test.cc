@@ -5,6 +5,7 @@
 #include "core/recovery/consent.h"
 #include "core/recovery/gap_guard.h"
 #include "core/recovery/recovery.h"
+#include "core/repair/value_repair.h"
 #include "core/s3/store/bucket_keys.h"
 #include "core/state/state_damage.h"
 #include "tests/core/node/damage_fixture.h"
@@ -111,6 +112,49 @@ TEST(DamageMergeTest, AKeyThatCannotBeDecidedFailsAndIsListed) {
   bench.cluster.put("small-40", 400);
   bench.cluster.remove("small-41");
   bench.cluster.read_all({"small-40", "small-42"}, DamageBench::kLost);
+}
+
+TEST(DamageMergeTest, AFounderBeginsNoEpochIfItsMergeEndsBeyondThePlan) {
+  DamageBench bench(3);
+  fill_state(bench);
+  bench.stop();
+  for (const std::size_t node : {1, 2, 3}) {
+    erase_page_with(bench, node, "small-30");
+    bench.erase(node, "state/state.db-wal", 0, 32);
+  }
+  ASSERT_FALSE(bench.heals());
+  bench.cluster.on(1, [](Env&, Node& node) {
+    const auto ask = [&](const recovery::Request& request) {
+      return *recovery::decode_reply(node.recovery().serve(encode(request)));
+    };
+    const raft::Raft& core = node.raft().core(GroupId(0));
+    const raft::Epoch epoch =
+        raft::epoch_after(core.current_term(), core.last_log_index(), NodeId(1));
+    const recovery::NodeReport sealed = ask({recovery::ReportRequest{{GroupId(0)}, epoch}}).report;
+    const recovery::RefoundRequest request{
+        .epoch = epoch, .shards = sealed.shards, .at = sealed.now, .has_limit = true};
+    EXPECT_THAT(ask({request}).refusal, HasSubstr("rows that its plan did not name"));
+    EXPECT_EQ(raft::epoch_of(core.last_log_term()), raft::Epoch());
+  });
+}
+
+// This replica has cut the entry, and has yet to hear of the commit that its peer has applied.
+TEST(DamageMergeTest, APreparedTransactionIsACopyOfItsValues) {
+  DamageBench bench(1);
+  fill_state(bench);
+  const Bytes value(5000, 'p');
+  send_step(bench,
+            kv::Prepare{Bytes(16, 't'), GroupId(0), {GroupId(0)}, {}, 1min, {}, {{"key", value}}});
+  bench.settle();
+  bench.cluster.on(1, [&](Env&, Node& node) {
+    const auto copy_of = [&](BytesView wanted) {
+      const Bytes key = "key";
+      const std::uint64_t version = node.coordinator().now().value;
+      return node.value_repair().serve(packed(GroupId(0), version, hash64(wanted), sized(key)));
+    };
+    EXPECT_TRUE(copy_of(value).ends_with(value));
+    EXPECT_LE(copy_of("another value").size(), 1U);
+  });
 }
 
 TEST(DamageMergeTest, AReplicaThatIsBehindGivesOnlyRowsThatHaveNotChanged) {

@@ -194,6 +194,30 @@ TEST_F(ForcedRecoveryTest, ItWritesNothingToALostGroupThatHasMirrors) {
   EXPECT_EQ(recover({kFirst, kSecond}), "");
 }
 
+// Only the lost group can decide the lock, so the removal must wait for the new epoch.
+TEST_F(ForcedRecoveryTest, AMirrorThatALostTransactionHasLockedGoesAfterTheRecovery) {
+  remove(kFirst, 2);
+  remove(kFirst, 3);
+  std::size_t home = 0;
+  while (first().coordinator().group_of(kv::nth_spread(home) + "row") != kSecond) ++home;
+  const Bytes row = kv::nth_spread(home) + "row";
+  const Bytes key = Bytes(kv::kMirrorRows) + packed(kFirst) + Bytes(17, '\0') + row;
+  ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+    return at.coordinator().client().execute(kFirst, {.mutations = {{key, "x"}}}, soon());
+  }));
+  lose_the_others();
+  const auto locked = nodes_.on(1, [&](Node& at) {
+    const kv::Timestamp now = at.coordinator().now();
+    const kv::Prepare prepare{Bytes(16, 't'), kSecond, {}, now, 1s, {}, {{key, "y"}}};
+    return at.coordinator().client().command(kFirst, prepare, now, soon());
+  });
+  ASSERT_TRUE(locked && locked->status == kv::CommandResult::Status::done);
+  nodes_.run_for(2s);
+  ASSERT_EQ(recover({kSecond}), "");
+  EXPECT_TRUE(
+      nodes_.on(1, [&](Node& at) { return at.state().scan(kFirst, key, key + '\0', 1)->empty(); }));
+}
+
 TEST_F(ForcedRecoveryTest, AGroupThatIsRecoveredAloneTakesPartInTheNextMove) {
   remove(kFirst, 2);
   remove(kFirst, 3);

@@ -189,5 +189,93 @@ TEST_F(SnapshotTest, ANodeThatLostItsDiskIsALearnerAndThenAVoterAgain) {
   expect_agreement();
 }
 
+// A follower that hears nothing from its peers, and gets their snapshot and entries from the test.
+class HandFedTest : public SnapshotTest {
+ protected:
+  HandFedTest() {
+    write(5);
+    nodes_.run_for(100ms);
+    for (const std::size_t other : {leader_, 1 + follower_ % 3})
+      nodes_.world().network().hold(nodes_.cluster().machine(other), machine());
+    write(20);
+    snapshot_ = nodes_.on(leader_, [](Node& node) {
+      const auto snapshot = *node.state().open_snapshot(kFirst);
+      const raft::StateLabel label = snapshot->label();
+      const raft::Raft& core = node.raft().core(kFirst);
+      return raft::InstallSnapshot{core.current_term(),
+                                   {1, label.index, label.term},
+                                   core.configuration(),
+                                   *snapshot->read(0),
+                                   {}};
+    });
+    CHECK(snapshot_.chunk.is_last);
+  }
+
+  sim::Machine& machine() { return nodes_.cluster().machine(follower_); }
+  Node& follower() { return *nodes_.cluster().node(follower_); }
+  const raft::Raft& leader() { return nodes_.cluster().node(leader_)->raft().core(kFirst); }
+  bool has_reached(const char* mark) { return machine().marks().counts().contains(mark); }
+
+  void feed(const raft::Message& message) {
+    nodes_.begin_on(follower_, [this, message](Node& node) {
+      node.raft().receive(NodeId(leader_), leader().incarnation(), kFirst, message);
+    });
+  }
+  void expect_to_catch_up() {
+    nodes_.world().network().heal_all();
+    write(1);
+    nodes_.run_for(2s);
+    EXPECT_EQ(follower().state().digest(kFirst),
+              nodes_.cluster().node(nodes_.leader())->state().digest(kFirst));
+  }
+
+  const std::size_t leader_ = nodes_.elect();
+  const std::size_t follower_ = 1 + leader_ % 3;
+  raft::InstallSnapshot snapshot_;
+};
+
+TEST_F(HandFedTest, ASnapshotThatFailsItsChecksumLeavesTheStateAsItWas) {
+  const raft::LogIndex before = follower().state().applied_index(kFirst);
+  raft::InstallSnapshot altered = snapshot_;
+  altered.chunk.data[altered.chunk.data.find(Bytes(100, 'x'))] = 'y';
+  feed(altered);
+  nodes_.run_for(50ms);
+  EXPECT_TRUE(has_reached("kv: a snapshot that fails its checksum"));
+  EXPECT_EQ(follower().state().applied_index(kFirst), before);
+  feed(snapshot_);
+  nodes_.run_for(50ms);
+  EXPECT_EQ(follower().raft().last_applied(kFirst), snapshot_.id.index);
+  expect_to_catch_up();
+}
+
+TEST_F(HandFedTest, ASnapshotWaitsForEntriesThatArriveDuringItsInstallation) {
+  const raft::Raft& own = follower().raft().core(kFirst);
+  const raft::AppendEntries missed{
+      snapshot_.term,
+      own.last_log_index(),
+      own.last_log_term(),
+      leader().log().slice(own.last_log_index().next(), snapshot_.id.index, SIZE_MAX),
+      {},
+      {}};
+  machine().disk().slow_down(1ms);
+  feed(snapshot_);
+  ASSERT_TRUE(nodes_.world().run_until(
+      [&] { return follower().state().applied_index(kFirst) == snapshot_.id.index; },
+      nodes_.world().now() + 1s));
+  // Only the syncs of the log are slow.
+  machine().disk().watch_accesses([this](sim::DiskOperation, const std::string& path) {
+    if (!path.starts_with("wal/")) return;
+    machine().disk().slow_down(200ms);
+    nodes_.world().at(nodes_.world().now(), [this] { machine().disk().slow_down(1ms); });
+  });
+  feed(missed);
+  nodes_.run_for(500ms);
+  EXPECT_TRUE(has_reached("raft: snapshot waited for the log"));
+  EXPECT_EQ(follower().raft().last_applied(kFirst), snapshot_.id.index);
+  machine().disk().watch_accesses({});
+  machine().disk().heal();
+  expect_to_catch_up();
+}
+
 }  // namespace
 }  // namespace keelson

@@ -6,7 +6,9 @@
 
 #include <cstdio>
 
+#include "core/kv/lost_value.h"
 #include "core/raft/epoch.h"
+#include "core/state/state_damage.h"
 #include "core/storage/wal.h"
 #include "core/storage/wal_format.h"
 #include "sim/crashes/crash_points.h"
@@ -260,6 +262,142 @@ TEST(StateBodiesTest, OnlyTheFirstSnapshotOfAnEpochLeavesAnUnreadableValueOut) {
     EXPECT_TRUE(is_sent_after(first));
     EXPECT_FALSE(is_sent_after(first.next()));
   });
+}
+
+// A state with one large value, whose copy a test can spoil.
+class OneValue : public LogAndState {
+ public:
+  static constexpr BytesView kKey = "large";
+
+  OneValue(Env& env, sim::SimDisk& disk) : LogAndState(env), disk_(disk) {
+    const Batch batch{.mutations = {{Bytes(kKey), value()}}};
+    const raft::Entry entry{
+        .term = raft::Term(1), .index = raft::LogIndex(1), .data = stamped(batch, 1)};
+    wal().append(kGroup, std::nullopt, {entry});
+    CHECK(wal().write_and_sync(Deadline::never()) && store().apply({{kGroup, entry}}));
+    compact();
+  }
+
+  static Bytes value() { return Bytes(2000, 'v'); }
+
+  void spoil(ValueCopy::State state) {
+    using enum ValueCopy::State;
+    for (const auto& [path, content] : disk_.visible_content().files) {
+      const std::size_t at = disk_.read_visible(path)->find(value());
+      if (at == Bytes::npos) continue;
+      if (state == unreadable) disk_.fail_next(sim::DiskOperation::read, 1000, path);
+      if (state == damaged) CHECK(disk_.harm_at(sim::HarmKind::flipped_bits, path, at + 1000, 1));
+    }
+  }
+
+ private:
+  sim::SimDisk& disk_;
+};
+
+class FixedAnswer : public ValueSource {
+ public:
+  explicit FixedAnswer(Result<Bytes> answer) : answer_(std::move(answer)) {}
+  Result<Bytes> fetch(GroupId, const DamagedValue&) override { return answer_; }
+  std::string name_of(BytesView) override { return "the value"; }
+
+ private:
+  Result<Bytes> answer_;
+};
+
+// After a successful check, a receiver that is short of space deletes its own state.
+TEST(StateBodiesTest, ASnapshotFailsItsCheckWhileAPeerMayHaveTheLastGoodCopy) {
+  using enum ValueCopy::State;
+  const Error silence{ErrorCode::unavailable, "a peer is down"};
+  const struct {
+    ValueCopy::State own;
+    Result<Bytes> of_peers;
+    bool passes;
+  } cases[] = {{good, silence, true},
+               {damaged, OneValue::value(), true},
+               {damaged, value_is_lost(), true},
+               {damaged, silence, false},
+               {unreadable, OneValue::value(), false}};
+  for (const auto& one : cases) {
+    for (const bool is_sent_already : {false, true}) {
+      SCOPED_TRACE(testing::Message() << "case " << &one - cases << ", sent " << is_sent_already);
+      OneMachine machine;
+      machine.run([&](Env& env) {
+        FixedAnswer peers(one.of_peers);
+        OneValue node(env, machine.disk());
+        node.store().damage().set_source(&peers);
+        node.spoil(one.own);
+        const auto snapshot = node.store().open_snapshot(kGroup);
+        if (is_sent_already) read_all(**snapshot);
+        EXPECT_EQ((*snapshot)->check_rest(UINT64_MAX).has_value(), one.passes);
+      });
+    }
+  }
+}
+
+// A failed sync may have dropped a batch of the log, which shares the file.
+TEST(StateBodiesTest, AValueIsNotRepairedUntilItsCopyIsDurable) {
+  for (const sim::DiskOperation failing : {sim::DiskOperation::write, sim::DiskOperation::sync}) {
+    bool has_gone_on = false;
+    OneMachine machine;
+    machine.run([&](Env& env) {
+      FixedAnswer peers(OneValue::value());
+      OneValue node(env, machine.disk());
+      node.store().damage().set_source(&peers);
+      node.spoil(ValueCopy::State::damaged);
+      machine.disk().fail_next(failing, 1000, "wal/");
+      const auto found = values_of(node.store(), kGroup, {Bytes(OneValue::kKey)});
+      has_gone_on = true;
+      EXPECT_TRUE(found && found->front()->value == OneValue::value());
+      EXPECT_EQ(node.store().damage().values().size(), 1U);
+    });
+    EXPECT_EQ(has_gone_on, failing == sim::DiskOperation::write);
+  }
+}
+
+TEST(StateBodiesTest, ASnapshotThatLacksAValueCostsItsReceiverNoGoodCopy) {
+  using enum ValueCopy::State;
+  const raft::Term usual(1);
+  const raft::Term first_of_epoch = raft::first_term_of(raft::Epoch(1025));
+  const struct {
+    ValueCopy::State own;
+    raft::Term term;
+    bool is_installed;
+  } cases[] = {{good, usual, true},
+               {damaged, usual, true},
+               {unreadable, usual, false},
+               {unreadable, first_of_epoch, true}};
+  for (const auto& one : cases) {
+    SCOPED_TRACE(&one - cases);
+    raft::StateLabel label;
+    std::vector<raft::SnapshotChunk> chunks;
+    OneMachine sender;
+    sender.run([&](Env& env) {
+      OneValue node(env, sender.disk());
+      ASSERT_TRUE(node.store().apply(
+          {{kGroup, {one.term, raft::LogIndex(2), raft::EntryKind::no_op, {}}}}));
+      node.spoil(damaged);
+      const auto snapshot = node.store().open_snapshot(kGroup);
+      label = (*snapshot)->label();
+      chunks = read_all(**snapshot);
+    });
+    OneMachine receiver;
+    receiver.run([&](Env& env) {
+      OneValue node(env, receiver.disk());
+      node.spoil(one.own);
+      const raft::SnapshotId id{.number = 1, .index = label.index, .term = label.term};
+      Result<void> done;
+      for (const raft::SnapshotChunk& chunk : chunks) {
+        if (done) done = node.store().stage(kGroup, id, chunk);
+      }
+      if (done) done = node.store().install(kGroup, id, label);
+      EXPECT_EQ(done.has_value(), one.is_installed) << (done ? "" : done.error().message);
+      receiver.disk().heal();
+      const auto found = values_of(node.store(), kGroup, {Bytes(OneValue::kKey)});
+      ASSERT_EQ(found.has_value(), one.own != damaged);
+      EXPECT_TRUE(found ? found->front()->value == OneValue::value()
+                        : found.error().code == kValueIsLost);
+    });
+  }
 }
 
 // --- the part by itself ---

@@ -4,6 +4,9 @@
 #include <map>
 #include <string>
 
+#include "core/raft/epoch.h"
+#include "core/runtime/task_group.h"
+#include "core/state/set_aside_state.h"
 #include "tests/core/state/state_fixture.h"
 
 namespace keelson::kv {
@@ -237,6 +240,91 @@ TEST_F(StateSnapshotTest, ChunksThatBelongToNoSuchSnapshotAreRefused) {
     EXPECT_EQ(code(id_of(sent.label), true, data.substr(0, data.size() - 1)), wrong);
     EXPECT_EQ(code(id_of(sent.label), true, ""), wrong);
     EXPECT_EQ(code(id_of(sent.label), true, data), "");
+  });
+}
+
+TEST_F(StateSnapshotTest, ANodeThatRemembersAnotherNumberOfTokensRefusesIt) {
+  const Sent sent = snapshot_after(30, 1'000'000);
+  machine_.run([&](Env& env) {
+    StateStoreOptions options = small_options();
+    ++options.tokens_remembered;
+    const auto staged = opened(env, options)->stage(kGroup, id_of(sent.label), sent.chunks.at(0));
+    ASSERT_FALSE(staged);
+    EXPECT_EQ(staged.error().code, ErrorCode::invalid_argument);
+  });
+}
+
+// Returns an empty store beside one of 60 entries that was set aside.
+std::unique_ptr<StateStore> beside_old_state(Env& env) {
+  {
+    const auto old = opened(env);
+    for (int half = 0; half < 2; ++half)
+      CHECK(old->apply(next_entries(*old, 1, 30)) && old->make_durable());
+    CHECK(old->set_aside());
+  }
+  return opened(env);
+}
+
+TEST(StateSalvageTest, OlderRowsReplaceNoSnapshotWheneverItArrives) {
+  const Sent sent = snapshot_after(200, 1'000'000);
+  int refusals = 0;
+  bool was_in_time = true;
+  for (Duration delay = {}; was_in_time && !HasFailure(); delay += 300us) {
+    OneMachine machine;
+    machine.run([&](Env& env) {
+      const auto store = beside_old_state(env);
+      ASSERT_TRUE(store->stage(kGroup, id_of(sent.label), sent.chunks.at(0)));
+      machine.disk().slow_down(100us);
+      TaskGroup receiver(env.scheduler);
+      receiver.spawn("snapshot", [&] {
+        env.scheduler.sleep_for(delay);
+        EXPECT_TRUE(store->install(kGroup, id_of(sent.label), sent.label));
+      });
+      const auto salvaged = store->set_aside_state().salvage(kGroup);
+      ASSERT_TRUE(receiver.join(Deadline::never()));
+      was_in_time = !salvaged;
+      refusals += !salvaged && salvaged.error().code == ErrorCode::conflict ? 1 : 0;
+      EXPECT_EQ(store->applied_index(kGroup), sent.label.index);
+      expect_model(*store, 1);
+    });
+  }
+  EXPECT_GT(refusals, 1);
+}
+
+TEST(StateSalvageTest, ARecoveryChangesNoStateThatAnotherOneHasBegun) {
+  OneMachine machine;
+  machine.run([](Env& env) {
+    const auto store = beside_old_state(env);
+    const raft::Term later = raft::first_term_of(raft::Epoch(1025));
+    ASSERT_TRUE(store->apply({{kGroup, {later, raft::LogIndex(1), raft::EntryKind::no_op, {}}}}));
+    const std::uint64_t content = *store->content_digest(kGroup);
+    StateStore::SetAside& old = store->set_aside_state();
+    const std::vector<Row> rows{{"key", {"old", 1}}};
+    for (const Result<void>& step :
+         {old.salvage(kGroup),
+          old.replace_rows(kGroup, raft::LogIndex(60), {"key", "kez"}, rows)}) {
+      ASSERT_FALSE(step);
+      EXPECT_EQ(step.error().code, ErrorCode::conflict);
+    }
+    EXPECT_EQ(*store->content_digest(kGroup), content);
+  });
+}
+
+// The caller has chosen the unsure rows by the first reading, which no longer fits the files.
+TEST(StateSalvageTest, NothingIsSavedIfTheDamageHasGrownSinceTheFirstReading) {
+  OneMachine machine;
+  machine.run([&](Env& env) {
+    const auto store = beside_old_state(env);
+    StateStore::SetAside& old = store->set_aside_state();
+    ASSERT_TRUE(old.labels() && old.oldest(kGroup));
+    for (const auto& [path, content] : machine.disk().visible_content().files) {
+      if (path.ends_with(".damaged") && content.size() > 0)
+        machine.disk().harm_at(sim::HarmKind::zeroed_sector, path, 0, content.size());
+    }
+    const auto salvaged = old.salvage(kGroup);
+    ASSERT_FALSE(salvaged);
+    EXPECT_EQ(salvaged.error().message, "the damage has changed while the state was read");
+    EXPECT_EQ(store->applied_index(kGroup), raft::LogIndex());
   });
 }
 
