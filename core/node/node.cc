@@ -54,7 +54,13 @@ Node::Node(Env& env, NodeConfig config, raft::RaftObserver* observer)
   expect_listener("metrics", config_.metrics_listen);
 }
 
-Node::~Node() = default;
+// These parts outlive the transport, so none of their fibers may still be in a call. A node may end
+// without a drain, and the news of an epoch begins a move anew even after one.
+Node::~Node() {
+  if (scrub_ != nullptr) scrub_->stop();
+  if (placement_ != nullptr) placement_->stop();
+  if (coordinator_ != nullptr) coordinator_->stop();
+}
 
 std::vector<Error> Node::reload(const NodeConfig& renewed) {
   return secrets_->reload(renewed);

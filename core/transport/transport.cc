@@ -79,7 +79,10 @@ Transport::Transport(Env& env, TransportOptions options, TransportHandler& handl
   }
 }
 
-Transport::~Transport() { stop(); }
+Transport::~Transport() {
+  stop();
+  CHECK(pending_calls_.empty());  // A caller that ended later would write to freed memory.
+}
 
 Result<void> Transport::start(const Address& listen_address) {
   TRY(listener_, env_.network.listen(listen_address));
