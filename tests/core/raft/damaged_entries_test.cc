@@ -88,6 +88,29 @@ TEST_F(DamagedEntriesTest, ItIsDroppedOnlyOnceAllHaveLeftItsTerm) {
   EXPECT_TRUE(core_->may_stand());
 }
 
+// A later entry demotes n3, whose answer still counts while that change is not committed.
+TEST_F(DamagedEntriesTest, AFormerVoterHearsOfTheTermThatTheRepairWaitsFor) {
+  Recovered recovered = recovered_from(node_->disk, options_);
+  Configuration demoted = recovered.state.configuration;
+  demoted.index = LogIndex(3);
+  demoted.members.at(kN3).is_voter = false;
+  recovered.log[2] = {Term(1), LogIndex(3), EntryKind::configuration, encode(demoted)};
+  recovered.damaged = {LogIndex(2)};
+  core_.emplace(options_, recovered, random_, marks_, now_);
+  pass(options_.election_timeout);
+  core_->end_term(now_);
+  const Ready ready = core_->take_ready();
+  std::set<NodeId> told;
+  for (const auto* const sent : {&ready.messages, &ready.after_sync}) {
+    for (const Outgoing& one : *sent) {
+      const auto* const request = std::get_if<RequestVote>(&one.message);
+      if (request != nullptr && request->term == Term(2)) told.insert(one.to);
+    }
+  }
+  EXPECT_EQ(told, (std::set{kN2, kN3}));
+  EXPECT_TRUE(marked("raft: a former voter was told of a term that a repair has ended"));
+}
+
 TEST_F(DamagedEntriesTest, ItStaysWhileAQuorumMayHaveHadIt) {
   for (int round = 0; round < 2; ++round) {
     EXPECT_FALSE(drops({kN2}, Term(9)));
