@@ -130,12 +130,11 @@ void SimNetwork::machine_gone(Machine& machine, bool silently) {
 }
 
 void SimNetwork::machine_resumed(const Machine& machine) {
-  if (!tells_breaks_at_resume_) return;
   for (const auto& wire : wires_) {
     for (const std::size_t end : {std::size_t{0}, std::size_t{1}}) {
       const Wire::End& own = wire->end(end);
       if (wire->is_in_use() && own.host->machine == &machine && own.is_broken)
-        wire->out_of(end).tell_break_soon();
+        wire->out_of(end).on_writer_resumed();
     }
   }
 }

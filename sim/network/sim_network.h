@@ -81,8 +81,8 @@ class SimNetwork {
   void machine_gone(Machine& machine, bool silently);
   void machine_resumed(const Machine& machine);
 
-  // A paused machine is offered each of its broken connections every millisecond, which stored runs
-  // depend on. After this call it hears of them when it resumes, so a long pause takes no events.
+  // A paused machine hears of a broken connection within a millisecond after it resumes, and after
+  // this call at once. Stored runs depend on both.
   void tell_breaks_at_resume() { tells_breaks_at_resume_ = true; }
   bool tells_breaks_at_resume() const { return tells_breaks_at_resume_; }
 

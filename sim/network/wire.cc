@@ -22,8 +22,8 @@ namespace {
 constexpr Duration kResetLag = std::chrono::microseconds(1);
 // Pieces of one write do not arrive together.
 constexpr Duration kPieceLag = std::chrono::microseconds(1);
-// How often a break is offered to a process that is paused.
-constexpr Duration kPausedRetry = std::chrono::milliseconds(1);
+// A paused process would hear of a break at such intervals.
+constexpr Duration kBreakPeriod = std::chrono::milliseconds(1);
 
 std::uint32_t index_of(const Host& host) {
   return host.machine != nullptr ? host.machine->index() : 0;
@@ -212,6 +212,7 @@ void Pipe::begin(Wire& wire, std::size_t from_end, Link& link, Link& back) {
   writer_waits_ = room_event_pending_ = room_is_stalled_ = false;
   is_stalled_ = is_held_ = false;
   on_arrival_ = nullptr;
+  missed_break_at_.reset();
   end_was_put_ = reset_was_put_ = has_ended_ = false;
   opens_at_ = paced_until_ = {};
 }
@@ -385,6 +386,18 @@ void Pipe::break_soon(std::size_t end) {
 
 void Pipe::tell_break_soon() { schedule(now(), Wake::tell_writer_of_break); }
 
+// The break is told at the first multiple of the period, counted from when it was missed.
+void Pipe::on_writer_resumed() {
+  const std::optional<TrueTime> missed = std::exchange(missed_break_at_, std::nullopt);
+  if (!missed) return;
+  CHECK(*missed <= now());
+  CHECK(!wire_->end(from_end_).host->machine->is_paused());
+  const Duration delay =
+      kBreakPeriod - Duration(1) - (now() - *missed + kBreakPeriod - Duration(1)) % kBreakPeriod;
+  schedule(wire_->network().tells_breaks_at_resume() ? now() : now() + delay,
+           Wake::tell_writer_of_break);
+}
+
 void Pipe::on_event(std::uint64_t argument) {
   if (argument >> 16 != wire_->generation()) return;
   const auto stall = static_cast<std::uint8_t>(argument >> 8);
@@ -418,8 +431,8 @@ void Pipe::on_event(std::uint64_t argument) {
       if (writer == nullptr) return;
       if (!wire_->end(from_end_).host->machine->is_paused()) {
         writer->tell_break();
-      } else if (!wire_->network().tells_breaks_at_resume()) {
-        schedule(now() + kPausedRetry, Wake::tell_writer_of_break);
+      } else if (!missed_break_at_) {
+        missed_break_at_ = now();
       }
       return;
   }

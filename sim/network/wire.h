@@ -64,6 +64,8 @@ class Pipe : public EventTarget {
   // Breaks an end, or tells the writer's node of a break, in an event of its own.
   void break_soon(std::size_t end);
   void tell_break_soon();
+  // The writer's machine has resumed, and may have a break to hear of.
+  void on_writer_resumed();
   Link& link() { return *link_; }
   void hold();
   void release();
@@ -148,6 +150,7 @@ class Pipe : public EventTarget {
   // These two are valid while it is stalled.
   TrueTime stalled_at_;
   TrueTime gives_up_at_;
+  std::optional<TrueTime> missed_break_at_;  // The writer's machine was paused then.
   // These three belong to pace().
   TrueTime opens_at_;
   Duration gap_{};

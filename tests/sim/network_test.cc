@@ -209,6 +209,7 @@ TEST_F(NetworkTest, APausedProcessLearnsOfABreakOnlyWhenItGoesOn) {
   n1_.pause();
   world_.run_for(5s);
   EXPECT_FALSE(was_told);
+  EXPECT_LT(world_.events().taken(), 100U);
   n1_.resume();
   world_.run_for(10ms);
   EXPECT_TRUE(was_told);
