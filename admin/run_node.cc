@@ -66,10 +66,12 @@ class SharedConsole : public api::HttpHandler {
 }  // namespace
 
 Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& hooks) {
+  TRY(check_routes(hooks.routes));
   // Declared before the node, whose connections use them until it is gone.
   admin::AuditFile audit_file(env, config.disk_reserve_bytes);
   std::unique_ptr<admin::NodeControl> control;
   std::unique_ptr<admin::AdminListener> listener;
+  std::unique_ptr<RoutedHandler> routed;
   std::unique_ptr<SharedConsole> shared;
   Node node(env, config, hooks.observer);
   const auto end = [&node]() -> Result<void> {
@@ -105,9 +107,10 @@ Result<void> run_node(Env& env, const NodeConfig& config, const RunNodeHooks& ho
     return listener->serve_peer(from, request);
   });
   TRY(const auto proxies, access::TrustedProxies::parse(config.trusted_proxies));
+  routed = std::make_unique<RoutedHandler>(env.clock, node, hooks.routes, listener->handler());
   const ListenerEntry entry{.name = "admin",
                             .address = config.admin_listen,
-                            .handler = listener->handler(),
+                            .handler = *routed,
                             .probes = api::ProbeStyle::admin,
                             .tls = &node.admin_keys().tls,
                             .proxies = proxies};

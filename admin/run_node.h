@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <vector>
 
+#include "admin/routes.h"
 #include "admin/static_bundle.h"
 #include "core/node/node.h"
 
@@ -29,6 +31,7 @@ struct RunNodeHooks {
   bool has_admin_port = true;
   // Called when a node with a new directory begins to wait for a cluster, which may take for ever.
   std::function<void()> on_waiting = {};
+  std::vector<Route> routes = {};  // The admin listener answers these, too.
 };
 
 // Runs a node until env.stop_requested is set and then drains it within config.drain_timeout; a

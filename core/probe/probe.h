@@ -55,12 +55,14 @@ class Probes : public HttpHandler {
   HttpResponse refusal(const HttpRequest& head, int status,
                        std::string_view message) const override;
 
+  // This is the leader probe's check, with the promise above. REQUIRES: it has a `leadership`.
+  bool is_rightful_leader(Deadline deadline);
+
  private:
   enum class Kind { liveness, leader, ready, unknown };
 
   Kind kind_of(std::string_view raw_path) const;
   HttpResponse evaluate(Kind kind, const HttpRequest& request);
-  bool is_rightful_leader(Deadline deadline);
   HttpResponse red(std::string_view body) const;
   void count(Kind kind, int status, Duration span);
   void count_failure(const std::string& reason);
