@@ -1,4 +1,4 @@
-foreach(folder base clients node programs aws)
+foreach(folder base clients node programs aws applications)
   add_subdirectory(${folder})
 endforeach()
 if(KEELSON_TESTS)

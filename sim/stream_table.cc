@@ -151,6 +151,8 @@ constexpr StreamRow kRows[] = {
     {.kind = place_tactics, .name = "plan/places/"},
     {.kind = places, .name = "places/"},
     {.kind = wakes, .name = "plan/wakes/"},
+    {.kind = waking, .name = "plan/waking/"},
+    {.kind = left_out_kinds, .name = "plan/left out/"},
     {.kind = strike, .name = "storm/strike"},
     {.kind = rot, .name = "nemesis/rot", .traits = 0},
     {.kind = shuffle, .name = "world/shuffle", .traits = 0},
@@ -161,6 +163,7 @@ constexpr StreamRow kRows[] = {
     {.kind = rules_of_0_10, .name = "given/rules of 0.10"},
     {.kind = script_cut, .name = "given/without last line"},
     {.kind = skipped_line, .name = "given/without line/"},
+    {.kind = explored_pause, .name = "given/explored pause"},
     {.kind = own, .name = "", .traits = 0, .need = kOwnChoices},
 };
 static_assert(std::size(kRows) == static_cast<std::size_t>(own) + 1, "each kind has a row");

@@ -68,6 +68,8 @@ enum class StreamKind : std::uint8_t {
   place_tactics,
   places,
   wakes,
+  waking,
+  left_out_kinds,
   strike,
   rot,
   shuffle,
@@ -79,6 +81,7 @@ enum class StreamKind : std::uint8_t {
   rules_of_0_10,
   script_cut,
   skipped_line,
+  explored_pause,
   // Any other name is a scenario's own.
   own,
 };

@@ -27,7 +27,7 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 
 add_executable(keelson-training EXCLUDE_FROM_ALL training/main.cc)
-target_link_libraries(keelson-training PRIVATE keelson_scenarios)
+target_link_libraries(keelson-training PRIVATE keelson_storms)
 target_link_options(keelson-training PRIVATE -fprofile-arcs)
 keelson_program(keelson-training)
 

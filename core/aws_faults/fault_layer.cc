@@ -148,8 +148,8 @@ api::HttpResponse FaultLayer::send_plainly(const api::HttpRequest& request) {
 
 Region& FaultLayer::region_of(const Call& call) {
   const std::string name = options_.node_of_region ? region_map_.place(call) : "";
-  const Address node = name.empty() ? options_.node : options_.node_of_region(name);
-  return regions_.try_emplace(name, env_, node, sites_, delays_).first->second;
+  const auto nodes = name.empty() ? options_.nodes : std::vector{options_.node_of_region(name)};
+  return regions_.try_emplace(name, env_, nodes, sites_, delays_).first->second;
 }
 
 FaultLayer::Reply FaultLayer::handle(const api::HttpRequest& request, const Address& stands_for,

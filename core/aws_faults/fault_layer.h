@@ -49,7 +49,7 @@ class RegionMap {
 };
 
 struct LayerOptions {
-  Address node;  // The node's shared listener, in the network of the Env.
+  std::vector<Address> nodes;  // They are shared listeners of one cluster, in the Env's network.
   Rates rates = {};
   Duration longest_delay = std::chrono::seconds(60);
   std::vector<std::string> s3_domains = {};

@@ -6,11 +6,12 @@
 
 namespace keelson::aws_faults {
 
-Region::Region(Env& env, const Address& node, const Sites& sites, const Delays& delays)
+Region::Region(Env& env, const std::vector<Address>& nodes, const Sites& sites,
+               const Delays& delays)
     : scheduler_(env.scheduler),
       sites_(sites),
       delays_(delays),
-      node_(env.network, node),
+      node_(env.clock, env.network, nodes),
       items_(env.clock, node_),
       queues_(env.clock, env.scheduler, node_, delays.longest),
       counts_(env.clock, node_),

@@ -13,7 +13,7 @@ namespace keelson::aws_faults {
 class Region {
  public:
   // The references outlive this object.
-  Region(Env& env, const Address& node, const Sites& sites, const Delays& delays);
+  Region(Env& env, const std::vector<Address>& nodes, const Sites& sites, const Delays& delays);
   Region(const Region&) = delete;
   Region& operator=(const Region&) = delete;
 

@@ -74,22 +74,41 @@ Result<api::HttpResponse> parse_reply(BytesView bytes, bool is_for_head) {
   return reply;
 }
 
-Result<api::HttpResponse> round_trip(Network& network, const Address& address,
-                                     const api::HttpRequest& request) {
-  TRY(const auto connection, network.connect(address, Deadline::never()));
-  TRY(connection->write(head_of(request), Deadline::never()));
+Result<api::HttpResponse> round_trip(Connection& connection, const api::HttpRequest& request) {
+  TRY(connection.write(head_of(request), Deadline::never()));
   // The node may refuse a request before it has read the body.
-  if (!request.body.empty()) (void)connection->write(request.body, Deadline::never());
-  TRY(const Bytes bytes, read_to_end(*connection));
+  if (!request.body.empty()) (void)connection.write(request.body, Deadline::never());
+  TRY(const Bytes bytes, read_to_end(connection));
   return parse_reply(bytes, request.is("HEAD"));
 }
+
+// The fiber of a try is killed if its client gives up, and that also speaks against the node.
+struct TryOfNode {
+  ~TryOfNode() {
+    if (!has_succeeded && preferred == used) preferred = (used + 1) % nodes;
+  }
+
+  std::size_t& preferred;
+  const std::size_t nodes;
+  const std::size_t used = preferred;
+  bool has_succeeded = false;
+};
 
 }  // namespace
 
 api::HttpResponse Upstream::send(const api::HttpRequest& request) const {
-  auto reply = round_trip(network_, address_, request);
-  if (reply) return *std::move(reply);
-  return api::json_error(503, "ServiceUnavailable", reply.error().message);
+  constexpr auto kTimeToConnect = std::chrono::milliseconds(200);
+  for (std::size_t tries = 1;; ++tries) {
+    TryOfNode one{preferred_, addresses_.size()};
+    const bool is_last = tries == addresses_.size();
+    const auto connection = network_.connect(
+        addresses_[one.used], is_last ? Deadline::never() : Deadline::in(clock_, kTimeToConnect));
+    if (!connection && !is_last) continue;
+    auto reply = connection ? round_trip(**connection, request) : connection.error();
+    one.has_succeeded = reply && reply->status < 500;
+    if (reply) return *std::move(reply);
+    return api::json_error(503, "ServiceUnavailable", reply.error().message);
+  }
 }
 
 api::HttpResponse Upstream::ask(const Call& call, std::string_view operation,

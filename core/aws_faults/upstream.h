@@ -5,6 +5,7 @@
 #include <boost/json/fwd.hpp>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/aws_faults/call.h"
 #include "core/runtime/network.h"
@@ -14,8 +15,10 @@ namespace keelson::aws_faults {
 // Every method suspends until the node has answered. If it cannot be reached, the reply is a 503.
 class Upstream {
  public:
-  // `network` outlives this object. `address` serves all services.
-  Upstream(Network& network, Address address) : network_(network), address_(std::move(address)) {}
+  // The references outlive this object. Each address serves all services of one cluster. Requests
+  // go to one of them until it cannot be reached, or gives no good reply.
+  Upstream(const Clock& clock, Network& network, std::vector<Address> addresses)
+      : clock_(clock), network_(network), addresses_(std::move(addresses)) {}
 
   // The reply has its whole body. For HEAD it has a source instead, which knows the length.
   api::HttpResponse send(const api::HttpRequest& request) const;
@@ -25,8 +28,10 @@ class Upstream {
                         const boost::json::object& document) const;
 
  private:
+  const Clock& clock_;
   Network& network_;
-  const Address address_;
+  const std::vector<Address> addresses_;
+  mutable std::size_t preferred_ = 0;
 };
 
 // Removes the headers whose names begin with one of these texts, which are in lower case.

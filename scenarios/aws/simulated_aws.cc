@@ -267,7 +267,7 @@ NodeConfig lone_node_config(const RegionNodes::Options& options, const std::stri
 }
 
 void wait_until_it_serves(Env& env, const Address& address) {
-  const aws_faults::Upstream node(env.network, address);
+  const aws_faults::Upstream node(env.clock, env.network, {address});
   api::HttpRequest list_buckets;
   list_buckets.method = "GET";
   list_buckets.set_target("/");
@@ -420,8 +420,9 @@ Result<void> SimulatedAws::serve(Env& machine_env) {
   MemoryNetwork inner_network(machine_env.scheduler);
   SilentLog log;
   Marks marks;
+  const bool has_own_nodes = options_.layer.nodes.empty();
   Env env{machine_env.clock,
-          inner_network,
+          has_own_nodes ? inner_network : machine_env.network,
           machine_env.disk,
           machine_env.random,
           machine_env.scheduler,
@@ -432,11 +433,13 @@ Result<void> SimulatedAws::serve(Env& machine_env) {
           marks};
   RegionNodes nodes(env,
                     {options_.layer.s3_domains, options_.s3_part_bytes_min, options_.observer});
-  options_.layer.node = nodes.address_of("");
-  options_.layer.node_of_region = [&](const std::string& region) {
-    log_.on_further_region(region);
-    return nodes.address_of(region);
-  };
+  if (has_own_nodes) {
+    options_.layer.nodes = {nodes.address_of("")};
+    options_.layer.node_of_region = [&](const std::string& region) {
+      log_.on_further_region(region);
+      return nodes.address_of(region);
+    };
+  }
   std::optional<HttpsNetwork> https;
   if (options_.authority != nullptr) {
     https.emplace(machine_env, *options_.authority, options_.ip_address);

@@ -28,7 +28,7 @@ struct SimulatedAwsOptions {
   std::string machine;
   std::vector<std::string> faults;      // Each run draws which of these strike, and how often.
   std::function<bool()> is_calm;        // No fault strikes while it returns true.
-  aws_faults::LayerOptions layer = {};  // Its node and its rates are set here.
+  aws_faults::LayerOptions layer = {};  // It gets rates here, and a node unless it has some.
   std::set<std::uint16_t> ports = {};   // It also listens on these.
   bool spares_resources = false;        // See AwsSettings.
   // If set, all ports also speak HTTPS. It outlives the service.

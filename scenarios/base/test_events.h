@@ -1,6 +1,8 @@
 // What a storm over a cluster tells reports about its parts, and about a test's own clients.
 #pragma once
 
+#include <chrono>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -21,6 +23,33 @@ struct OwnCallEvent {
   std::string_view call;
   std::string_view answer = {};  // It is empty at the beginning.
   bool is_poll = false;          // It has changed nothing, as a read or a refused write.
+  std::uint64_t number = 0;      // Both events of a call have it.
+};
+
+struct FaultsBeginEvent {};
+
+// A client of a workload begins an operation.
+struct OwnOperationEvent {
+  std::string_view client;
+  std::string_view workload;
+  std::size_t number_of_client = 0;  // It counts from 1 within the workload.
+  std::string_view operation;
+};
+
+// The test has written this piece to RC_LOG.
+struct OwnLogEvent {
+  std::string_view machine;  // It is empty for the test's body.
+  std::string_view text;
+};
+
+// The last such fault of the client ends before its time, just after a call of `waker`.
+struct WakingEvent {
+  static constexpr std::chrono::milliseconds kHeadStart{50};  // The waker waits this long.
+
+  std::string_view client;
+  std::string_view fault;
+  std::string_view waker;
+  std::string_view aim;  // It names that call, as FaultEvent::aim does.
 };
 
 // The network has held the request of this call, which now reaches its node.
@@ -38,6 +67,27 @@ inline std::string sentence_of(const OwnCallEvent& event) {
   std::string text = std::string(event.client).append(": ").append(event.call);
   if (!event.answer.empty()) text.append(" -> ").append(event.answer);
   return text;
+}
+
+inline std::string sentence_of(const FaultsBeginEvent& /*event*/) {
+  return "the test's clients begin";
+}
+
+inline std::string sentence_of(const OwnOperationEvent& event) {
+  return std::string(event.client).append(" begins the operation ").append(event.operation);
+}
+
+inline std::string sentence_of(const OwnLogEvent& event) {
+  return std::string("RC_LOG: ")
+      .append(event.text.substr(0, event.text.find_last_not_of('\n') + 1));
+}
+
+inline std::string sentence_of(const WakingEvent& event) {
+  std::string text = std::string("nemesis: the ").append(event.fault).append(" of ");
+  return text.append(event.client)
+      .append(" ends, and ")
+      .append(event.waker)
+      .append(" waits a moment");
 }
 
 inline std::string sentence_of(const LateRequestEvent& event) {

@@ -35,4 +35,16 @@ std::string concat(std::initializer_list<std::string_view> parts) {
   return text;
 }
 
+std::string without_numbers(const std::string& text, std::size_t digits_least) {
+  std::string rest;
+  std::size_t digits = 0;
+  for (const char each : text + " ") {
+    const bool is_digit = each >= '0' && each <= '9';
+    if (!is_digit && digits >= digits_least) rest.resize(rest.size() - digits);
+    digits = is_digit ? digits + 1 : 0;
+    rest += each;
+  }
+  return rest;
+}
+
 }  // namespace keelson::scenarios

@@ -17,4 +17,9 @@ std::string say(sim::Duration span);
 // Joins the parts. Text that every operation needs uses this, for fmt::format costs much more.
 std::string concat(std::initializer_list<std::string_view> parts);
 
+// Removes each number that has at least this many digits. Two calls of a program that differ only
+// in a time or a counter then have the same text.
+std::string without_numbers(const std::string& text, std::size_t digits_least);
+inline constexpr std::size_t kDigitsOfTime = 10;  // A Unix time has at least this many.
+
 }  // namespace keelson::scenarios

@@ -25,9 +25,9 @@ struct HttpField {
 
 struct HttpResponse {
   int status = 0;
-  std::string reason;
-  std::vector<HttpField> headers;
-  Bytes body;
+  std::string reason = {};
+  std::vector<HttpField> headers = {};
+  Bytes body = {};
 
   // The first value of that name, without regard to case, or nullptr.
   const std::string* header(std::string_view name) const;

@@ -5,7 +5,7 @@
 // rand, random, socket, connect, bind, open, openat, fopen, nanosleep, clock_nanosleep, usleep,
 // sleep, poll, epoll_wait, select and pthread_create, and of std::random_device. Calls go through
 // unless the calling thread is armed. What the C library does within itself (memory, stdio) never
-// comes this way. Not for production programs.
+// comes this way. A StandIn (stand_in.h) may answer a call instead. Not for production programs.
 #pragma once
 
 namespace keelson::sim {

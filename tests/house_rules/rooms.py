@@ -124,6 +124,8 @@ MAY_INCLUDE = {
                                         "scenarios/aws/simulated_aws.h"],
     "scenarios/aws/promises": STORMS + ["core/aws_faults", "scenarios/aws", "scenarios/node/oracles",
                                         "scenarios/node/workloads"],
+    "scenarios/applications": STORMS + ["core/aws_faults", "net/tls", "sim/tripwire", "scenarios/aws",
+                                        "scenarios/node/clients", "scenarios/node/storms"],
     # Examples include only their own files and <keelson/...>.
     **dict.fromkeys(["scenarios/examples", "tools/simulate/tutorial", "tools/gtest/tutorial"], ["tools/include"]),
 

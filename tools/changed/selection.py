@@ -9,7 +9,7 @@ from tools.changed.project import Project, Test
 
 # These tests read the whole tree.
 ALWAYS = {"house_rules", "mutants_apply"}
-SCENARIOS_TARGET = "keelson_scenarios"
+SCENARIOS_TARGET = "keelson_storms"
 SCENARIO_NAME = re.compile(r'\.name = "(\w+)",\s*\.promise')
 
 

@@ -21,7 +21,7 @@ keelson_unit(engine verdict crashes show engine)
 
 keelson_unit(deployments system deployment protocols harness)
 keelson_unit(programs run tested_command toml programs)
-keelson_unit(clouds images compose simulated_aws aws_promises aws_referee aws_extension)
+keelson_unit(clouds images compose aws_promises aws_referee aws_extension)
 
 # The quick build optimises these too, because storms spend much of their time in them.
 keelson_archives(KEELSON_ALWAYS_OPTIMIZED keelson_base keelson_runtime keelson_sim keelson_digest keelson_raft keelson_kv

@@ -39,6 +39,11 @@ const char* FixturePlan::find_obstacle(std::uint64_t seed) {
   constexpr const char* kNeedsThread = "it needs a thread that the runs do not have";
   const TrialNotes& notes = notes_->trial;
   const bool has_threads = has_other_threads();
+  // A debugger follows the first fork, so that must be the run. These guesses suit most fixtures.
+  if (is_under_debugger()) {
+    order_.uses_real_world = true;
+    return has_threads ? "its suite has threads, and a debugger allows no trial" : nullptr;
+  }
   if (sees_system_calls()) {
     const ForkEnding ending = make_trial(isolated, seed);
     const bool is_plain = !ending.was_stuck && !notes.has_failed_set_up;

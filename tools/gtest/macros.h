@@ -3,8 +3,8 @@
 
 #include <gtest/gtest-spi.h>
 #include <gtest/gtest.h>
-#include <pthread.h>
 #include <rapidcheck.h>
+#include <unistd.h>
 
 #include <exception>
 #include <memory>
@@ -162,7 +162,7 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
 
   void ReportTestPartResult(const ::testing::TestPartResult& result) override {
     if (result.passed()) return;
-    reporting_thread_ = pthread_self();
+    reporting_thread_ = gettid();
     if (!is_in_dead_process()) show_to_fixture(result);
     if (result.skipped()) skip_run(result.message());
     fail_run(result.file_name(), result.line_number(),
@@ -172,7 +172,7 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
 
   // A run that ends within a report never returns to it, but its fixture may report more.
   void abandon_report() {
-    if (pthread_equal(reporting_thread_, pthread_self()) == 0) return;
+    if (reporting_thread_ != gettid()) return;
     reporting_thread_ = {};
     release_lock_of_results(Private());
   }
@@ -185,7 +185,7 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
 
  private:
   const ::testing::TestInfo* const test_ = ::testing::UnitTest::GetInstance()->current_test_info();
-  pthread_t reporting_thread_ = {};
+  pid_t reporting_thread_ = {};
 };
 
 // The test of GoogleTest that is under way.

@@ -4,6 +4,7 @@
 #include <rapidcheck.h>
 
 #include <algorithm>
+#include <ostream>
 
 #include "scenarios/base/printed_text.h"
 #include "scenarios/base/test_events.h"
@@ -12,15 +13,41 @@
 
 namespace keelson::gtest {
 
+namespace {
+
+// RC_LOG goes into the trace, so only the report of a failure has it.
+class TraceBuffer : public std::streambuf {
+ public:
+  explicit TraceBuffer(sim::World& world) : world_(world) {}
+
+ private:
+  std::streamsize xsputn(const char* text, std::streamsize size) override {
+    const sim::Machine* const machine = world_.running();
+    world_.trace().note(
+        0, scenarios::OwnLogEvent{machine != nullptr ? std::string_view(machine->name()) : "",
+                                  std::string_view(text, size)});
+    return size;
+  }
+  int_type overflow(int_type letter) override {
+    const char text = traits_type::to_char_type(letter);
+    if (letter != traits_type::eof()) xsputn(&text, 1);
+    return traits_type::not_eof(letter);
+  }
+
+  sim::World& world_;
+};
+
+}  // namespace
+
 struct TagCounter::Context : rc::detail::PropertyContext {
   using Current = rc::detail::param::CurrentPropertyContext;
 
-  explicit Context(scenarios::Evidence::Counts& all) : counts(all) {}
+  Context(scenarios::Evidence::Counts& all, sim::World& world) : counts(all), buffer(world) {}
 
   bool reportResult(const rc::detail::CaseResult& result) override {
     return Current::defaultValue()->reportResult(result);
   }
-  std::ostream& logStream() override { return Current::defaultValue()->logStream(); }
+  std::ostream& logStream() override { return log; }
   // rapidcheck puts a string in quotes, which the name of a demanded mark does not have.
   void addTag(std::string tag) override {
     if (tag.size() > 1 && tag.starts_with('"') && tag.ends_with('"'))
@@ -29,11 +56,13 @@ struct TagCounter::Context : rc::detail::PropertyContext {
   }
 
   scenarios::Evidence::Counts& counts;
+  TraceBuffer buffer;
+  std::ostream log{&buffer};
   rc::detail::ImplicitParam<Current> binding{this};
 };
 
-TagCounter::TagCounter(scenarios::Evidence::Counts& counts)
-    : context_(std::make_unique<Context>(counts)) {}
+TagCounter::TagCounter(scenarios::Evidence::Counts& counts, sim::World& world)
+    : context_(std::make_unique<Context>(counts, world)) {}
 TagCounter::~TagCounter() = default;
 
 void add_own_marks(const scenarios::RunContext& of_test, const scenarios::Report* of_storm,

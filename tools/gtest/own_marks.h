@@ -11,10 +11,11 @@
 namespace keelson::gtest {
 
 // While it lives, each RC_TAG and RC_CLASSIFY adds to a count whose name begins with kCountOfMark.
+// RC_LOG writes to the trace of the world.
 class TagCounter {
  public:
-  // `counts` outlives this object.
-  explicit TagCounter(scenarios::Evidence::Counts& counts);
+  // The references outlive this object.
+  TagCounter(scenarios::Evidence::Counts& counts, sim::World& world);
   ~TagCounter();
 
  private:

@@ -61,7 +61,11 @@ Result<void> check_settings_in_code(const TestSettings& in_code) {
       {in_code.time.value_or(sim::Duration(1)) > sim::Duration(), ".time must be more than 0"},
       {in_code.jobs.value_or(1) > 0, ".jobs must be at least 1"},
       {in_code.shrink_time.value_or(sim::Duration()) >= sim::Duration(),
-       ".shrink_time must be 0 or more"}};
+       ".shrink_time must be 0 or more"},
+      {in_code.explore.faults >= 0 && in_code.explore.faults <= 2, ".explore takes 1 or 2 faults"},
+      {in_code.explore.pause_most >= std::chrono::milliseconds(1) &&
+           in_code.explore.pause_most <= std::chrono::minutes(20),
+       ".explore needs a pause_most from 1 ms to 20 minutes"}};
   for (const auto& [holds, rule] : rules) {
     if (!holds) return simulate::bad_input(fmt::format("the test's {}", rule));
   }
@@ -140,6 +144,7 @@ Result<Settings> read_settings(const TestSettings& in_code, const NamedTexts& al
   if (!seed && !seeds) {
     settings.time = in_code.time;
     settings.seeds = in_code.time ? UINT64_MAX : kDefaultSeeds;
+    if (in_code.explore.faults > 0) settings.seeds = 1;
     if (in_code.seeds) settings.seeds = *in_code.seeds;
   }
   if (in_code.jobs) settings.jobs = *in_code.jobs;
@@ -156,6 +161,8 @@ std::vector<std::string> warnings_under_tester(const TestSettings& in_code, cons
   std::vector<std::string> warnings;
   if (in_code.seeds || in_code.time || in_code.first_seed || in_code.shrink_time)
     warnings.emplace_back("the flags replace the seeds and times in the test's code");
+  if (in_code.explore.faults > 0)
+    warnings.emplace_back("the test gets random seeds here; run its program for .explore");
   for (const char* const name :
        {"KEELSON_SEED", "KEELSON_SEEDS", "KEELSON_REPLAY", "KEELSON_SHRINK_SECONDS",
         "KEELSON_SEARCH", "KEELSON_TRACE", "KEELSON_OUT"}) {

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
 #include <string>
 
 #include "core/base/result.h"
@@ -32,6 +33,7 @@
 #include "tools/engine/workers/world_evidence.h"
 #include "tools/gtest/fixture_plan.h"
 #include "tools/gtest/last_failure.h"
+#include "tools/gtest/placement_search.h"
 #include "tools/gtest/seed_search.h"
 #include "tools/gtest/settings.h"
 #include "tools/gtest/test_scenario.h"
@@ -88,8 +90,20 @@ class TestFront {
 
   TestVerdict run_seeds() {
     if (std::optional<TestVerdict> verdict = run_last_failure()) return *verdict;
-    const Searched searched =
-        search({job_of_seed(settings_.first_seed), settings_.seeds, settings_.time});
+    // --gtest_repeat calls a test again in the same process.
+    static std::map<std::string, std::uint64_t> seeds_used;
+    std::uint64_t& used = seeds_used[test_.name];
+    if (used > 0 && !settings_.is_seed_named) {
+      settings_.first_seed += used;
+      fmt::print("this repeat begins with seed {}\n", settings_.first_seed);
+    }
+    const SeedRange range{job_of_seed(settings_.first_seed), settings_.seeds, settings_.time};
+    if (test_.settings.explore.faults > 0) {
+      used += settings_.seeds;
+      return explore(range);
+    }
+    const Searched searched = search(range);
+    used += std::max<std::uint64_t>(searched.summary.seeds, settings_.time ? 0 : settings_.seeds);
     return searched.early ? *searched.early : judge(searched);
   }
 
@@ -126,6 +140,20 @@ class TestFront {
 
  private:
   Searched search(const SeedRange& range) { return search_seeds(range, fixture_, settings_.jobs); }
+
+  TestVerdict explore(const SeedRange& range) {
+    const PlacementsSearched found =
+        search_placements(range, test_.settings.explore, fixture_, settings_.jobs);
+    const simulate::Summary& summary = found.searched.summary;
+    if (found.searched.early) return *found.searched.early;
+    if (found.searched.failed || !summary.divergences.empty()) return judge(found.searched);
+    if (!found.is_exhausted) return {Ending::failed, "vacuous: " + found.account};
+    if (!missing_evidence(summary).empty()) return judge(found.searched);
+    for (const auto& [warning, runs] : summary.evidence.warnings)
+      fmt::print("warning: {}\n", warning);
+    fmt::print("{}{}", found.account, marks_as_text(summary));
+    return {};
+  }
 
   Result<simulate::Regression> run_stored_failure() {
     return simulate::run_regression(settings_.replay, {.budget_ms = settings_.search_ms,

@@ -13,6 +13,12 @@
 
 namespace keelson::gtest {
 
+// The bounds of a search of all placements. docs/testing/placements.md has its rules.
+struct Exploration {
+  int faults = 0;  // A run has up to this many, 1 or 2. With 0, the test runs random seeds.
+  sim::Duration pause_most = std::chrono::seconds(45);
+};
+
 // A test may give these after its name, in this order. The environment overrides them.
 struct TestSettings {
   std::optional<std::int64_t> seeds = {};
@@ -23,6 +29,7 @@ struct TestSettings {
   std::optional<sim::Duration> shrink_time = {};
   // The test is vacuous unless some seed reaches each of these marks.
   std::vector<std::string> must_reach = {};
+  Exploration explore = {};
 };
 
 // A run is discarded if its arguments miss a precondition. A whole test never is.

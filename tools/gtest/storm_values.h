@@ -9,6 +9,7 @@
 
 #include "scenarios/base/faults/plan_bounds.h"
 #include "scenarios/base/own_calls.h"
+#include "scenarios/base/scenario.h"
 
 namespace rc {
 template <typename T>
@@ -19,21 +20,24 @@ namespace keelson::gtest {
 
 // An operation of a workload, whatever its type is.
 struct AnyOperation {
-  using Show = void (*)(const void* value, std::ostream& out);
+  using Show = std::string (*)(const void* value);
 
   AnyOperation() = default;
-  AnyOperation(const void* owned, void (*destroy)(const void* value), Show how_to_show);
+  AnyOperation(const void* owned, void (*destroy)(const void* value), Show how_to_show,
+               Show how_to_sort);
 
   std::shared_ptr<const void> value;
   Show show = nullptr;
+  Show kind = nullptr;  // The first word of its result names the kind of the operation.
 };
 
 // How rapidcheck prints it; it demands the name.
 void showValue(const AnyOperation& operation, std::ostream& out);
 
-// Returns them in the order of their times. A report calls the clients by these names.
+// Some seeds leave out kinds of operations. A report calls the clients by these names.
 // REQUIRES: called from within a test's body.
-std::vector<scenarios::OwnOperation> generate_operations(rc::Gen<AnyOperation> operations,
+std::vector<scenarios::OwnOperation> generate_operations(scenarios::RunContext& context,
+                                                         rc::Gen<AnyOperation> operations,
                                                          const std::vector<std::string>& clients,
                                                          Duration span, std::size_t most);
 

@@ -23,6 +23,7 @@
 #include "scenarios/base/property/fault_plans.h"
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
+#include "sim/tripwire/stand_in.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/engine/runs/run_source.h"
 #include "tools/engine/workers/job.h"
@@ -291,7 +292,7 @@ void run_and_note_variables(Body body) {
     if (forked.fixture) forked.fixture->on_drawn_value();
   });
   forked.counts.clear();
-  forked.tags.emplace(forked.counts);
+  forked.tags.emplace(forked.counts, context.world);
   forked.former_rules = scenarios::given_choice(
       context.choices, stream_name(sim::StreamKind::former_rules), simulate::kTestOf011 + 1);
   forked.storm.reset();
@@ -361,6 +362,7 @@ void complete_outcome(simulate::Outcome& outcome) {
 }  // namespace
 
 simulate::ThisProgram program_of(const SimulatedTest& test, const RunOrder& order) {
+  sim::intercept_waits();
   forked.test = &test;
   forked.order = &order;
   const auto run = [&test](scenarios::RunContext& context) { run_body(test, context); };

@@ -63,6 +63,15 @@ ForkEnding try_in_fork(const std::function<void()>& work, const std::function<bo
   return ending;
 }
 
+bool is_under_debugger() {
+  std::ifstream status("/proc/self/status");
+  pid_t tracer = 0;
+  for (std::string word; status >> word;) {
+    if (word == "TracerPid:") status >> tracer;
+  }
+  return tracer != 0;
+}
+
 bool has_other_threads() {
   return threads_of(getpid()) > 1;
 }

@@ -19,5 +19,6 @@ struct ForkEnding {
 ForkEnding try_in_fork(const std::function<void()>& work, const std::function<bool()>& is_watched);
 
 bool has_other_threads();
+bool is_under_debugger();
 
 }  // namespace keelson::gtest

@@ -65,7 +65,9 @@ aws_faults::Rates rates_of(const std::vector<std::string>& names) {
 
 DevFaults::DevFaults(Env& env, const Address& node, std::uint64_t seed,
                      const std::vector<std::string>& faults)
-    : env_(env), seed_(seed), layer_(env, {.node = node, .rates = rates_of(faults)}, *this, *this) {
+    : env_(env),
+      seed_(seed),
+      layer_(env, {.nodes = {node}, .rates = rates_of(faults)}, *this, *this) {
   env_.log.event("aws", fmt::format("faults are on, with --aws-seed {}", seed_));
 }
 

@@ -141,7 +141,8 @@ json::object to_object(const FailureSteps& steps) {
 // Returns the machines of a test's clients, if the test's own check or code has failed.
 json::array clients_to_blame(const Timeline& timeline) {
   json::array clients;
-  if (!timeline.violation || timeline.violation->blames_keelson) return clients;
+  if (!timeline.violation || timeline.violation->blames_keelson || !has_own_calls(timeline))
+    return clients;
   for (std::size_t index = 1; index < timeline.machines.size(); ++index) {
     if (std::ranges::count(timeline.own_calls, timeline.machines[index].name, &OwnCall::client) > 0)
       clients.emplace_back(index);

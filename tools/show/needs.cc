@@ -10,7 +10,7 @@
 #include "scenarios/base/faults/fault_choices.h"
 #include "scenarios/base/printed_text.h"
 #include "sim/stream_table.h"
-#include "tools/show/timeline.h"
+#include "tools/show/own_calls.h"
 
 namespace keelson::show {
 
@@ -79,7 +79,7 @@ std::vector<Need> needs_of(const Timeline& timeline, const sim::ChoicesByStream&
     const StreamNeed& meaning = sim::stream_table()[row].need;
     if (meaning.words.empty()) continue;
     // These details are the node's own, and tell the author of a test's clients nothing.
-    if (!timeline.own_calls.empty() && meaning.sort != StreamNeed::Sort::condition) continue;
+    if (has_own_calls(timeline) && meaning.sort != StreamNeed::Sort::condition) continue;
     needs.push_back(
         need_of(meaning, meaning.name == "bad_clocks" ? settings_of_clocks(timeline) : streams));
   }

@@ -33,6 +33,7 @@ void change_texts(Timeline& timeline, const ChangeText& changed) {
     change(race.stood.text);
     if (race.ran) change(race.ran->text);
   }
+  for (OwnCall& line : timeline.own_calls) change(line.text);
   for (Need& need : timeline.needs.all) change(need.text);
   if (timeline.comparison) change(timeline.comparison->heading);
 }

@@ -133,6 +133,9 @@ struct OwnCall {
   std::int64_t called = 0;
   std::int64_t returned = kNever;
   bool is_poll = false;  // It has changed nothing.
+  std::uint64_t number = 0;  // It is 0 for a line that is no call, such as that of a fault.
+  bool is_log = false;       // The test has written it to RC_LOG.
+  std::int64_t took = 0;     // This line has the answer, which came so long after the request.
 };
 
 // A direction between two machines that was cut, or slower by some time.
@@ -178,6 +181,7 @@ struct Timeline {
   std::vector<sim::PowerLossEvent> power_losses;
   std::vector<Operation> operations;
   std::vector<OwnCall> own_calls;
+  std::vector<std::string> own_script;  // See own_script.h.
   std::optional<std::string> parts;  // Only a storm over a cluster has these.
   std::vector<LinkTrouble> links;
   std::vector<scenarios::Race> races;

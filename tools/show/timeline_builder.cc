@@ -93,6 +93,7 @@ Timeline TimelineBuilder::take() {
   for (std::size_t index = 1; index < timeline_.machines.size(); ++index) {
     timeline_.machines[index].is_node = !clients_.contains(static_cast<std::uint32_t>(index));
   }
+  timeline_.own_script = script_.lines();
   leave_out_the_end();
   add_lanes_of_threads(timeline_);
   for (const scenarios::ContradictingOperation& each : contradiction_) label(each);
@@ -205,6 +206,15 @@ void TimelineBuilder::on_event(const sim::TraceEvent& event) {
 }
 
 void TimelineBuilder::on_note(const sim::TraceEvent& event) {
+  script_.hear(event);
+  if (event.as<scenarios::FaultsBeginEvent>() != nullptr) return;
+  if (const auto* const piece = event.as<scenarios::OwnLogEvent>())
+    return add_own_log(*piece, event.at.ns, timeline_);
+  if (const auto* const operation = event.as<scenarios::OwnOperationEvent>()) {
+    return timeline_.own_calls.push_back(
+        {std::string(operation->client), std::string(event.detail), event.at.ns, event.at.ns});
+  }
+  if (const auto* const waking = event.as<scenarios::WakingEvent>()) on_waking(*waking);
   if (const auto* const named = event.as<scenarios::ContradictingOperation>()) {
     return contradiction_.push_back(*named);
   }
@@ -216,7 +226,8 @@ void TimelineBuilder::on_note(const sim::TraceEvent& event) {
   if (const auto* const call = event.as<scenarios::OwnCallEvent>()) {
     return add_own_call(*call, event.at.ns, timeline_);
   }
-  if (event.as<scenarios::LateRequestEvent>() != nullptr)
+  if (event.as<scenarios::LateRequestEvent>() != nullptr ||
+      event.as<scenarios::WakingEvent>() != nullptr)
     timeline_.own_calls.push_back({"", std::string(event.detail), event.at.ns, event.at.ns});
   if (const auto* const parts = event.as<scenarios::PartsEvent>()) timeline_.parts = parts->list;
   add_event(event, EventKind::note);
@@ -243,6 +254,18 @@ void TimelineBuilder::on_fault(const scenarios::FaultEvent& fault) {
   timeline_.faults.back().length = last_fault_.length.value_or(Duration()).count();
   timeline_.events[event_of_last_fault_].text =
       timeline_.texts.add(timeline_line_of(last_fault_, round_duration));
+  if (!fault.aim.empty())
+    aimed_[{fault.name, fault.machines.front()}] = {fault, event_of_last_fault_};
+}
+
+// The fault was announced with the length that it would have had.
+void TimelineBuilder::on_waking(const scenarios::WakingEvent& waking) {
+  auto& [fault, position] = aimed_.at({std::string(waking.fault), std::string(waking.client)});
+  fault.length = Duration(timeline_.end - fault.at.ns);
+  Event& event = timeline_.events[position];
+  event.text = timeline_.texts.add(timeline_line_of(fault, round_duration));
+  timeline_.faults[event.fault.value()].title = phrase_of(fault, round_duration);
+  timeline_.faults[event.fault.value()].length = fault.length->count();
 }
 
 void TimelineBuilder::add_event(const sim::TraceEvent& event, EventKind kind) {

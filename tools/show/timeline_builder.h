@@ -21,8 +21,10 @@
 #include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/narrator.h"
 #include "scenarios/base/run.h"
+#include "scenarios/base/test_events.h"
 #include "scenarios/base/watcher.h"
 #include "sim/trace_events.h"
+#include "tools/show/own_script.h"
 #include "tools/show/timeline.h"
 
 namespace keelson::show {
@@ -71,6 +73,7 @@ class TimelineBuilder : public scenarios::Watcher {
   void on_event(const sim::TraceEvent& event);
   void on_note(const sim::TraceEvent& event);
   void on_fault(const scenarios::FaultEvent& fault);
+  void on_waking(const scenarios::WakingEvent& waking);
   void on_machine(const sim::TraceEvent& event);
   void on_invoke(const sim::TraceEvent& event);
   void on_respond(const sim::TraceEvent& event);
@@ -97,6 +100,10 @@ class TimelineBuilder : public scenarios::Watcher {
   Narrator* given_narrator_ = nullptr;
   std::set<std::uint32_t> clients_;  // Machines that a narrator called none of the system's.
   Timeline timeline_;
+  OwnScript script_;
+  // It has the last fault of each name and machine, with the position of its event.
+  std::map<std::pair<std::string, std::string>, std::pair<scenarios::FaultEvent, std::size_t>>
+      aimed_;
   // By connection and the writer's index.
   std::map<std::pair<std::uint64_t, std::uint32_t>, Stream> streams_;
   std::map<NodeInGroup, State> states_;            // The latest.

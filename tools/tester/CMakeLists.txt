@@ -11,7 +11,7 @@ keelson_alone(${marks})
 set_source_files_properties(${marks} PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 
 add_library(keelson_built_in_storms STATIC built_in_storms.cc chosen_storm.cc ${marks})
-target_link_libraries(keelson_built_in_storms PUBLIC keelson_main keelson_scenarios)
+target_link_libraries(keelson_built_in_storms PUBLIC keelson_main keelson_storms)
 keelson_options(keelson_built_in_storms)
 if(KEELSON_LINUX_PROGRAMS)
   target_sources(keelson_built_in_storms PRIVATE cluster_file.cc)

@@ -369,7 +369,7 @@ class AwsRun final : public Extension {
         .machine = kAwsMachine,
         .faults = aws.faults,
         .is_calm = [this] { return !is_in_storm_ || deployment_.are_faults_held(); },
-        .layer = {.node = {},
+        .layer = {.nodes = {},
                   .longest_delay = aws.longest_delay,
                   .s3_domains = {aws_faults::kS3Domain, "localhost", "localhost.localstack.cloud"},
                   .usual_region = aws.region},

@@ -91,7 +91,7 @@ void run_aws_promises(RunContext& context, std::set<std::string>& names) {
       .machine = "n1",
       .faults = aws_faults::all_fault_names(),
       .is_calm = [&is_calm] { return is_calm; },
-      .layer = {.node = {}, .longest_delay = 2s, .keeps_invocation_ids = true},
+      .layer = {.nodes = {}, .longest_delay = 2s, .keeps_invocation_ids = true},
       .ports = {kS3Port, kDynamodbPort, kSqsPort},
       .s3_part_bytes_min = S3FullOptions().part_bytes_min,
       .observer = &observer};

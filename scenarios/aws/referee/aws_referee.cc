@@ -46,7 +46,7 @@ void run_aws_referee(RunContext& context, std::set<std::string>& names) {
                          {.machine = "aws",
                           .faults = aws_faults::all_fault_names(),
                           .is_calm = [] { return false; },
-                          .layer = {.node = {}}},
+                          .layer = {.nodes = {}}},
                          names);
   if (context.report.failed()) return;
   bool has_ended = false;

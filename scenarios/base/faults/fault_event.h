@@ -33,6 +33,7 @@ struct FaultEvent {
   std::uint64_t visit = 0;               // Which visit of that site, from 1. 0: not counted.
   std::string request = {};              // The request to AWS that it struck.
   std::string remark = {};               // Words for people. Nothing depends on them.
+  std::string aim = {};                  // A script would have these words: "after put_item #2".
   sim::TrueTime at = {};                 // record_fault() sets this.
 };
 

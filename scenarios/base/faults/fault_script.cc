@@ -146,9 +146,6 @@ std::string_view misfit_of_machines(const ScriptStep& step) {
   }
   const FaultRow::Machines machines = scenarios::fault_named(step.fault).machines;
   if (machines == FaultRow::Machines::none) return count != 0 ? "takes no machine" : "";
-  // A client of a test may stand alone. check_targets() refuses any other machine of such a name.
-  const bool is_hold = nemesis_kind(step.fault) == scenarios::FaultKind::hold_and_release;
-  if (is_hold && count == 1 && step.machines.front().starts_with("user")) return "";
   if (machines == FaultRow::Machines::two) return count != 2 ? "takes two machines" : "";
   if (count == 0) return "needs a machine";
   // The nemesis strikes each of several machines.
@@ -187,6 +184,12 @@ Result<void> check_role(const std::string& word, std::span<const ScriptStep> ear
 }  // namespace
 
 Result<ScriptStep> parse_step(std::string_view line) {
+  TRY(const ScriptStep step, read_step(line));
+  TRY(check_step(step));
+  return step;
+}
+
+Result<ScriptStep> read_step(std::string_view line) {
   ScriptStep step;
   const std::size_t colon = line.find(':');
   TRY(parse_when(colon == std::string_view::npos ? "" : line.substr(0, colon), step));
@@ -195,7 +198,6 @@ Result<ScriptStep> parse_step(std::string_view line) {
   TRY(check_fault_name(step.fault));
   if (step.fault == kAction) step.action = take_word(words);
   TRY(parse_details(std::move(words), line, step));
-  TRY(check_step(step));
   return step;
 }
 
@@ -268,8 +270,6 @@ Result<void> check_targets(const ScriptStep& step, std::span<const ScriptStep> e
       return bad_step(fmt::format("'{}' is repeated", word));
   }
   const auto kind = nemesis_kind(step.fault);
-  if (kind == scenarios::FaultKind::hold_and_release && step.machines.size() < 2)
-    return bad_step(fmt::format("'{}' takes two machines", step.fault));
   const std::size_t other_side = kind == scenarios::FaultKind::partition ? 1 : 0;
   const std::size_t needed =
       std::max(kind ? nodes_needed(*kind) : 1, step.machines.size() + other_side);

@@ -44,6 +44,8 @@ struct ScriptStep {
 
 // Checks all but the names of machines and actions. Errors: invalid_argument.
 Result<ScriptStep> parse_step(std::string_view line);
+// The same without check_step(), for a caller with rules of its own.
+Result<ScriptStep> read_step(std::string_view line);
 // Checks that the machines and the details suit the fault. Errors: invalid_argument.
 Result<void> check_step(const ScriptStep& step);
 // Leaves out an amount or a length that the fault does not take.

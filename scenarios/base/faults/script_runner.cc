@@ -23,7 +23,7 @@ void ScriptRunner::schedule_next() {
   const sim::TrueTime now = context_.world.now();
   Duration wait = step().is_relative ? step().time : began_ + step().time - now;
   // A short test can pass its place before any time has gone by.
-  if (wait <= Duration::zero() && place_of_step(step())) return play_aimed();
+  if (wait <= Duration::zero() && (place_of_step(step()) || awaits_call())) return play_aimed();
   wait = std::max(wait, Duration(1));  // An aimed fault of this instant comes first.
   const auto shift = static_cast<std::int64_t>(stream().rarely(500'000, 201));
   wait += wait / 1000 * (shift <= 100 ? shift : 100 - shift);
@@ -41,7 +41,7 @@ void ScriptRunner::play() {
 
 void ScriptRunner::play_now() {
   const ScriptStep& line = step();
-  if (is_aimed_fault(line.fault)) return play_aimed();
+  if (is_aimed_fault(line.fault) || awaits_call()) return play_aimed();
   const Nodes nodes = line.fault == kAction ? Nodes() : draw_nodes();
   const std::optional<std::size_t> first = nodes.empty() ? std::nullopt : std::optional(nodes[0]);
   if (is_line_skipped()) return advance(first);

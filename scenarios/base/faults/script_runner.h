@@ -44,6 +44,8 @@ class ScriptRunner {
   virtual std::string name_of_step() const;
   // Only some systems have these two kinds of faults. The first calls advance() when it strikes.
   virtual void play_aimed() {}
+  // True if the present line waits for a call, which may come before any time has gone by.
+  virtual bool awaits_call() const { return false; }
   virtual bool play_by_operator(std::optional<std::size_t> /*node*/) { return false; }
 
   const ScriptStep& step() const { return script_[struck_.size()]; }

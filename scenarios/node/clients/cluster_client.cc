@@ -13,6 +13,7 @@
 #include "core/http/xml.h"
 #include "scenarios/base/words.h"
 #include "scenarios/clients/s3_client.h"
+#include "scenarios/node/clients/client_line.h"
 #include "scenarios/node/clients/exchange.h"
 #include "scenarios/node/clients/json_clients.h"
 
@@ -22,11 +23,15 @@ namespace {
 
 constexpr const char* kItemCondition = "ConditionExpression";
 
+bool is_text(const std::string& type) {
+  return type == "S" || type == "N" || type == "B";
+}
+
 void add_item_values(const ItemValues& values, boost::json::object& json) {
   for (const auto& [name, value] : values) {
     boost::json::object typed;
-    typed[value.type] = value.text;
-    if (value.type == "BOOL") typed[value.type] = value.text == "true";
+    typed[value.type] =
+        is_text(value.type) ? boost::json::value(value.text) : boost::json::parse(value.text);
     if (json.emplace(name, typed).first->value().as_object() != typed)
       misuse(fmt::format("the expressions of one request give '{}' two values", name));
   }
@@ -74,7 +79,7 @@ bool is_probe(const HttpRequest& request) {
 
 template <typename Value, typename Other>
 Reply<Value> with_value(const Reply<Other>& reply, Value value) {
-  return {reply.outcome, reply.error, reply.span, std::move(value), reply.etag};
+  return {reply.outcome, reply.error, reply.span, std::move(value), reply.etag, reply.items};
 }
 
 // `harmless` names a refusal that counts as success.
@@ -98,8 +103,8 @@ std::vector<HttpField> headers_for(const ObjectCondition& condition) {
   return headers;
 }
 
-std::vector<std::string> keys_in_listing(const Bytes& xml) {
-  std::vector<std::string> keys;
+// Returns the token of the next page, if there is one.
+std::string add_keys_of_listing(const Bytes& xml, std::vector<std::string>& keys) {
   const api::XmlElement page = *api::parse_xml(xml);
   for (const api::XmlElement& entry : page.children) {
     if (entry.name != "Contents") continue;
@@ -107,23 +112,47 @@ std::vector<std::string> keys_in_listing(const Bytes& xml) {
     std::ranges::replace(key, '+', ' ');
     keys.push_back(api::percent_decode(key).value_or(key));
   }
-  return keys;
+  return std::string(page.get("NextContinuationToken"));
 }
 
-ClusterClient::Item item_at(const JsonText& json, const std::string& pointer) {
+// An item that exists is also added to `typed_items`.
+ClusterClient::Item item_at(const JsonText& json, const std::string& pointer,
+                            std::vector<ItemValues>& typed_items) {
   ClusterClient::Item item;
+  ItemValues typed;
   for (const auto& [name, attribute] : json.members(pointer)) {
     for (const auto& [type, value] : attribute.members("")) {
-      const bool is_scalar = type == "S" || type == "N" || type == "B" || type == "BOOL";
-      item[name] = is_scalar ? value.text("") : attribute.json();
+      item[name] = is_text(type) || type == "BOOL" ? value.text("") : attribute.json();
+      typed[name].type = type;
+      typed[name].text = is_text(type) ? value.text("") : value.json();
     }
   }
+  if (!typed.empty()) typed_items.push_back(std::move(typed));
   return item;
 }
 
-std::optional<ClusterClient::Item> item_if_any(const JsonText& json, const std::string& pointer) {
-  const ClusterClient::Item item = item_at(json, pointer);
+std::optional<ClusterClient::Item> item_if_any(const JsonText& json, const std::string& pointer,
+                                               std::vector<ItemValues>& typed_items) {
+  const ClusterClient::Item item = item_at(json, pointer, typed_items);
   return item.empty() ? std::nullopt : std::optional(item);
+}
+
+JsonObject json_of_read(const ItemRequest& request, ReadMode mode) {
+  JsonObject json = request.to_json();
+  if (mode == ReadMode::consistent) json["ConsistentRead"] = true;
+  return json;
+}
+
+std::string say_read(const ItemRequest& request, ReadMode mode) {
+  return request.to_text() + (mode == ReadMode::consistent ? ", consistent" : "");
+}
+
+// AWS does not recognize a retry, so behind its faults a write may be repeated only if that is
+// safe.
+bool is_safe_to_repeat(std::string_view operation) {
+  constexpr std::string_view kNames[] = {"BatchGet", "CreateTable", "Describe", "Get",
+                                         "List",     "Query",       "Scan",     "TransactGet"};
+  return std::ranges::any_of(kNames, [&](auto name) { return operation.starts_with(name); });
 }
 
 // --- requests and answers, as reports show them ---
@@ -146,8 +175,7 @@ std::string say_value(const ProbeAnswer& answer) {
   return fmt::format("{} in term {}", answer.status, answer.term);
 }
 std::string say_value(const std::string& text) {
-  constexpr std::size_t kBytesShown = 200;
-  return '"' + text.substr(0, kBytesShown) + (text.size() > kBytesShown ? "...\"" : "\"");
+  return say_bytes(text);
 }
 std::string say_value(const ClusterClient::Message& message) {
   return say_value(message.body);
@@ -180,13 +208,19 @@ std::string say_reply(const S3Reply& reply) {
   return fmt::format("{} {}", reply.status, say_value(reply.response.body));
 }
 
+}  // namespace
+
+std::string say_bytes(const std::string& text) {
+  constexpr std::size_t kBytesShown = 200;
+  return '"' + text.substr(0, kBytesShown) + (text.size() > kBytesShown ? "...\"" : "\"");
+}
+
 std::string say_content(const HttpRequest& request) {
   std::string text = request.body.empty() ? "" : " " + say_value(request.body);
   for (const HttpField& field : request.headers) text += ", " + field.name + ": " + field.value;
   return text;
 }
 
-// Returns the name and the message of a refusal by any listener. Without a name it has the status.
 std::pair<std::string, std::string> refusal_in(const HttpResponse& response) {
   const JsonText json(response.body);
   const std::string type = json.text("/__type");
@@ -195,22 +229,21 @@ std::pair<std::string, std::string> refusal_in(const HttpResponse& response) {
   return {name, message_in_xml(response.body) + json.text("/message") + json.text("/Message")};
 }
 
-}  // namespace
-
 Exchange send_watched(CallWatcher* watcher, Env& env, const Endpoint& to,
                       const HttpRequest& request, Deadline deadline) {
   if (watcher == nullptr) return send_request(env, to, request, deadline);
-  watcher->before_call(request.method,
-                       fmt::format("{} at n{}{}", request.target, to.node, say_content(request)));
+  const std::unique_ptr<WatchedCall> call = watcher->begin_call(
+      request.method, fmt::format("{} at n{}{}", request.target, to.node, say_content(request)),
+      deadline.at - env.clock.now());
   Exchange got = send_request(env, to, request, deadline);
   if ((got.status >= 300 && got.status < 500) || got.status == 501) {
     const auto [name, message] = refusal_in(got.response);
-    watcher->on_answer(message);
-    watcher->after_call(Outcome::fail, name, "");
+    call->on_answer(message);
+    call->end(Outcome::fail, name, "");
   } else {
     const std::string answer = fmt::format("{} {}", got.status, say_value(got.response.body));
     const Outcome outcome = got.status == 503 && is_probe(request) ? Outcome::ok : got.outcome;
-    watcher->after_call(outcome, "", got.status == 0 ? "" : answer);
+    call->end(outcome, "", got.status == 0 ? "" : answer);
   }
   return got;
 }
@@ -268,6 +301,23 @@ std::string ItemRequest::to_text() const {
   return text;
 }
 
+// Takes each connection to the gateway, whichever node it is meant for.
+class ClusterClient::Detour : public Network {
+ public:
+  Detour(Network& network, Address gateway) : network_(network), gateway_(std::move(gateway)) {}
+
+  Result<std::unique_ptr<Listener>> listen(const Address& address) override {
+    return network_.listen(address);
+  }
+  Result<std::unique_ptr<Connection>> connect(const Address& /*node*/, Deadline deadline) override {
+    return network_.connect(gateway_, deadline);
+  }
+
+ private:
+  Network& network_;
+  const Address gateway_;
+};
+
 ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes,
                              CallWatcher* watcher)
     : env_(env),
@@ -276,11 +326,29 @@ ClusterClient::ClusterClient(Env& env, sim::Machine& machine, Report& report, st
       nodes_(nodes),
       watcher_(watcher),
       chance_(machine.world().choices().stream(machine.name() + "/manners")),
-      dynamodb_(DynamoDbClient(env, machine, chance_, nodes)),
-      sqs_(SqsClient(env, machine, chance_, nodes)) {}
+      detour_(watcher == nullptr || watcher->destinations().gateway.empty()
+                  ? nullptr
+                  : std::make_unique<Detour>(env.network, watcher->destinations().gateway)),
+      routed_env_{env.clock,     detour_ ? *detour_ : env.network,
+                  env.disk,      env.random,
+                  env.scheduler, env.workers,
+                  env.process,   env.stop_requested,
+                  env.log,       env.marks} {
+  take_line().is_taken = false;
+  if (watcher_ != nullptr) watcher_->on_client(this);
+}
+
+ClusterClient::~ClusterClient() {
+  fibers_.stop();
+  if (watcher_ != nullptr) watcher_->on_client(nullptr);
+}
+
+void ClusterClient::announce_sleep(Duration span) const {
+  if (watcher_ != nullptr) watcher_->before_sleep(span);
+}
 
 void ClusterClient::sleep_for(Duration span) const {
-  if (watcher_ != nullptr) watcher_->before_sleep(span);
+  announce_sleep(span);
   env_.scheduler.sleep_for(span);
 }
 
@@ -290,44 +358,79 @@ void ClusterClient::wait_to_repeat() const {
 }
 
 void ClusterClient::use_node(std::size_t node) {
-  s3_.node = wrapped(node);
-  dynamodb_.move_to(s3_.node);
-  sqs_.move_to(s3_.node);
+  for (const auto& line : lines_) line->move_to(wrapped(node));
 }
 
-template <typename Call>
-auto ClusterClient::watched(std::string_view operation, const std::string& arguments, Call call) {
-  if (watcher_ == nullptr) return call();
-  watcher_->before_call(operation, arguments);
-  last_refusal_.clear();
-  const sim::TrueTime begun = now();
-  auto reply = call();
-  const bool is_answered = reply.is_done() || !last_refusal_.empty();
-  if (is_answered) watcher_->on_answer(reply.is_done() ? say_reply(reply) : last_message_);
-  if (is_answered && watcher_->loses_answer()) {
-    reply = decltype(reply)();
-    if constexpr (requires { reply.span; }) reply.span = {begun, now()};
-    last_refusal_.clear();
-    last_answer_ = fmt::format("{} {:.100} got no answer", operation, arguments);
+ClusterClient::Line& ClusterClient::take_line() {
+  auto line = std::ranges::find(lines_, false, &Line::is_taken);
+  if (line == lines_.end()) {
+    line = lines_.insert(
+        line, std::make_unique<Line>(S3Session{routed_env_, machine_},
+                                     DynamoDbClient(routed_env_, machine_, chance_, nodes_),
+                                     SqsClient(routed_env_, machine_, chance_, nodes_)));
+    (*line)->move_to(lines_.front()->s3.node);
   }
-  watcher_->after_call(reply.outcome, reply.is_done() ? "" : last_refusal_,
-                       reply.is_done() ? say_reply(reply) : "");
+  (*line)->is_taken = true;
+  return **line;
+}
+
+ClusterClient::OpenCall::OpenCall(ClusterClient& client, std::string_view operation,
+                                  const std::string& arguments, Duration patience)
+    : watched(client.watcher_ == nullptr
+                  ? nullptr
+                  : client.watcher_->begin_call(operation, arguments, patience)),
+      line(client.take_line()),
+      begun(client.now()),
+      client_(client),
+      operation_(operation),
+      arguments_(arguments) {}
+
+// The client's clock may run faster than the node's.
+Duration ClusterClient::OpenCall::wait_of(std::string_view operation, const std::string& json) {
+  const Duration wait =
+      watched ? watched->wait_of(operation, json) : client_.long_polls_.wait_of(operation, json);
+  return wait + wait / 8;
+}
+
+bool ClusterClient::OpenCall::end(Outcome outcome, const std::string& value) {
+  if (!watched) return true;
+  const bool is_done = outcome == Outcome::ok;
+  const bool is_answered = is_done || !refusal.empty();
+  if (is_answered) watched->on_answer(is_done ? value : message);
+  if (is_answered && watched->loses_answer()) {
+    client_.last_answer_ = fmt::format("{} {:.100} got no answer", operation_, arguments_);
+    watched->end(Outcome::unknown, "", "");
+    return false;
+  }
+  watched->end(outcome, is_done ? "" : refusal, is_answered && !is_done ? "" : value);
+  return true;
+}
+
+template <typename Ask>
+auto ClusterClient::watched(std::string_view operation, const std::string& arguments, Ask ask) {
+  OpenCall call(*this, operation, arguments);
+  auto reply = ask(call);
+  if (call.end(reply.outcome, call.watched && reply.is_done() ? say_reply(reply) : ""))
+    return reply;
+  reply = decltype(reply)();
+  if constexpr (requires { reply.span; }) reply.span = {call.begun, now()};
   return reply;
 }
 
 Reply<bool> ClusterClient::probe(std::size_t node) {
-  return watched("probe", fmt::format("n{}", wrapped(node)), [&] {
-    const Reply<ProbeAnswer> reply = ask_probe(wrapped(node), ProbedListener::s3);
+  return watched("probe", fmt::format("n{}", wrapped(node)), [&](OpenCall& call) {
+    const Reply<ProbeAnswer> reply = ask_probe(call, wrapped(node), ProbedListener::s3);
     return with_value(reply, reply.value.status == 200);
   });
 }
 
 Reply<ProbeAnswer> ClusterClient::probe(std::size_t node, ProbedListener listener) {
   return watched("probe", fmt::format("n{} {}", wrapped(node), route_of(listener).listener),
-                 [&] { return ask_probe(wrapped(node), listener); });
+                 [&](OpenCall& call) { return ask_probe(call, wrapped(node), listener); });
 }
 
-Reply<ProbeAnswer> ClusterClient::ask_probe(std::size_t node, ProbedListener listener) {
+Reply<ProbeAnswer> ClusterClient::ask_probe(OpenCall& call, std::size_t node,
+                                            ProbedListener listener) {
   const ProbeRoute& route = route_of(listener);
   const sim::TrueTime begun = now();
   const auto read = [&](Exchange& got) {
@@ -337,11 +440,11 @@ Reply<ProbeAnswer> ClusterClient::ask_probe(std::size_t node, ProbedListener lis
     last_answer_ = fmt::format("the probe of n{} got {}", node, answer);
     return answer;
   };
-  if (watcher_ != nullptr) watcher_->before_probe(node, route.target, route.port);
+  if (call.watched) call.watched->before_probe(node, route.target, route.port);
   const Exchange got = send_request(env_, {machine_.world(), node, route.port, route.access},
                                     {.target = route.target}, Deadline::in(env_.clock, kPatience),
                                     {.words = concat({"GET ", route.target}), .read = read});
-  if (watcher_ != nullptr) watcher_->after_probe(got.response.status);
+  if (call.watched) call.watched->after_probe(got.response.status);
   const std::string* const term = got.response.header("X-Keelson-Term");
   return {got.outcome,
           {},
@@ -352,8 +455,8 @@ Reply<ProbeAnswer> ClusterClient::ask_probe(std::size_t node, ProbedListener lis
 // --- S3 ---
 
 Reply<> ClusterClient::create_bucket(const std::string& bucket) {
-  return watched("create_bucket", bucket, [&] {
-    return without_value(ask_s3_for_body({"PUT", "/" + api::percent_encode(bucket)}),
+  return watched("create_bucket", bucket, [&](OpenCall& call) {
+    return without_value(ask_s3_for_body(call, {"PUT", "/" + api::percent_encode(bucket)}),
                          "BucketAlreadyOwnedByYou");
   });
 }
@@ -362,13 +465,13 @@ Reply<> ClusterClient::put_object(const std::string& bucket, const std::string& 
                                   const Bytes& body, const ObjectCondition& condition) {
   const HttpRequest request{"PUT", path_of_object(bucket, key), headers_for(condition), body};
   return watched("put_object", bucket + "/" + key + say_content(request),
-                 [&] { return without_value(ask_s3_for_body(request)); });
+                 [&](OpenCall& call) { return without_value(ask_s3_for_body(call, request)); });
 }
 
 Reply<std::optional<Bytes>> ClusterClient::get_object(const std::string& bucket,
                                                       const std::string& key) {
-  return watched("get_object", bucket + "/" + key, [&] {
-    const Reply<Bytes> reply = ask_s3_for_body({"GET", path_of_object(bucket, key)});
+  return watched("get_object", bucket + "/" + key, [&](OpenCall& call) {
+    const Reply<Bytes> reply = ask_s3_for_body(call, {"GET", path_of_object(bucket, key)});
     return with_value(without_value(reply, "NoSuchKey"),
                       reply.is_done() ? std::optional(reply.value) : std::nullopt);
   });
@@ -378,40 +481,50 @@ Reply<> ClusterClient::delete_object(const std::string& bucket, const std::strin
                                      const ObjectCondition& condition) {
   const HttpRequest request{"DELETE", path_of_object(bucket, key), headers_for(condition)};
   return watched("delete_object", bucket + "/" + key + say_content(request),
-                 [&] { return without_value(ask_s3_for_body(request)); });
+                 [&](OpenCall& call) { return without_value(ask_s3_for_body(call, request)); });
 }
 
 Reply<std::vector<std::string>> ClusterClient::list_objects(const std::string& bucket,
                                                             const std::string& prefix) {
-  return watched("list_objects", bucket + "/" + prefix, [&] {
-    const Reply<Bytes> reply = ask_s3_for_body(
-        {"GET", fmt::format("/{}?list-type=2&encoding-type=url&prefix={}",
-                            api::percent_encode(bucket), api::percent_encode(prefix))});
-    return with_value(reply,
-                      reply.is_done() ? keys_in_listing(reply.value) : std::vector<std::string>());
+  return watched("list_objects", bucket + "/" + prefix, [&](OpenCall& call) {
+    constexpr std::size_t kKeysMax = 1000;
+    const std::string target =
+        fmt::format("/{}?list-type=2&encoding-type=url&prefix={}", api::percent_encode(bucket),
+                    api::percent_encode(prefix));
+    // Under AWS's faults, a page may have fewer keys than it could.
+    std::vector<std::string> keys;
+    for (std::string more;;) {
+      Reply<Bytes> page = ask_s3_for_body(call, {"GET", target + more});
+      page.span.begin = call.begun;
+      if (!page.is_done()) return with_value(page, std::vector<std::string>());
+      const std::string token = add_keys_of_listing(page.value, keys);
+      keys.resize(std::min(keys.size(), kKeysMax));
+      if (token.empty() || keys.size() == kKeysMax) return with_value(page, std::move(keys));
+      more = "&continuation-token=" + api::percent_encode(token);
+    }
   });
 }
 
 S3Reply ClusterClient::s3(const HttpRequest& request) {
   return watched(request.method, request.target + say_content(request),
-                 [&] { return ask_object_store(request); });
+                 [&](OpenCall& call) { return ask_object_store(call, request); });
 }
 
-Reply<Bytes> ClusterClient::ask_s3_for_body(const HttpRequest& request) {
+Reply<Bytes> ClusterClient::ask_s3_for_body(OpenCall& call, const HttpRequest& request) {
   const sim::TrueTime begun = now();
-  const S3Reply told = ask_object_store(request);
+  const S3Reply told = ask_object_store(call, request);
   return {told.outcome, told.error, {begun, now()}, told.response.body, told.header("ETag")};
 }
 
-S3Reply ClusterClient::ask_object_store(const HttpRequest& request) {
-  S3Reply told{ask_s3({machine_.world(), report_, nodes_, kPatience}, s3_, request)};
+S3Reply ClusterClient::ask_object_store(OpenCall& call, const HttpRequest& request) {
+  S3Reply told{ask_s3({machine_.world(), report_, nodes_, kPatience}, call.line.s3, request)};
   last_answer_ = fmt::format("{} {} got {} {:.400}", request.method, request.target,
                              told.status == 0 ? "no whole answer" : std::to_string(told.status),
                              told.status >= 500 ? told.response.body : told.error);
   if ((told.status >= 300 && told.status < 500) || told.status == 501) {
-    last_refusal_ = told.error.empty() ? std::to_string(told.status) : told.error;
-    last_message_ = message_in_xml(told.response.body);
-    if (told.status < 500 && !last_message_.empty()) last_answer_ += ": " + last_message_;
+    call.refusal = told.error.empty() ? std::to_string(told.status) : told.error;
+    call.message = message_in_xml(told.response.body);
+    if (told.status < 500 && !call.message.empty()) last_answer_ += ": " + call.message;
   }
   return told;
 }
@@ -431,24 +544,27 @@ Reply<> ClusterClient::create_table(const std::string& table, SortKey sort_key) 
                         {"BillingMode", "PAY_PER_REQUEST"},
                         {"KeySchema", schema},
                         {"AttributeDefinitions", definitions}};
-  return watched("create_table", table, [&] {
-    return without_value(ask_dynamodb("CreateTable", json), "ResourceInUseException");
+  return watched("create_table", table, [&](OpenCall& call) {
+    return without_value(ask_dynamodb(call, "CreateTable", serialize(json)),
+                         "ResourceInUseException");
   });
 }
 
 Reply<> ClusterClient::put_item(const std::string& table, const ItemValues& item,
                                 const ItemExpression& condition) {
   const ItemRequest request = ItemRequest::put(table, item, condition);
-  return watched("put_item", request.to_text(),
-                 [&] { return without_value(ask_dynamodb("PutItem", request.to_json())); });
+  return watched("put_item", request.to_text(), [&](OpenCall& call) {
+    return without_value(ask_dynamodb(call, "PutItem", serialize(request.to_json())));
+  });
 }
 
 Reply<std::optional<ClusterClient::Item>> ClusterClient::get_item(const std::string& table,
-                                                                  const ItemKey& key) {
+                                                                  const ItemKey& key,
+                                                                  ReadMode mode) {
   const ItemRequest request{"Get", table, key.values};
-  return watched("get_item", request.to_text(), [&] {
-    const JsonReply reply = ask_dynamodb("GetItem", request.to_json());
-    return with_value(reply, item_if_any(reply, "/Item"));
+  return watched("get_item", say_read(request, mode), [&](OpenCall& call) {
+    JsonReply reply = ask_dynamodb(call, "GetItem", serialize(json_of_read(request, mode)));
+    return with_value(reply, item_if_any(reply, "/Item", reply.items));
   });
 }
 
@@ -458,42 +574,51 @@ Reply<ClusterClient::Item> ClusterClient::update_item(const std::string& table, 
   const ItemRequest request = ItemRequest::update(table, key, change, condition);
   JsonObject json = request.to_json();
   json["ReturnValues"] = "ALL_NEW";
-  return watched("update_item", request.to_text(), [&] {
-    const JsonReply reply = ask_dynamodb("UpdateItem", json);
-    return with_value(reply, item_at(reply, "/Attributes"));
+  return watched("update_item", request.to_text(), [&](OpenCall& call) {
+    JsonReply reply = ask_dynamodb(call, "UpdateItem", serialize(json));
+    return with_value(reply, item_at(reply, "/Attributes", reply.items));
   });
 }
 
 Reply<> ClusterClient::delete_item(const std::string& table, const ItemKey& key,
                                    const ItemExpression& condition) {
   const ItemRequest request = ItemRequest::erase(table, key, condition);
-  return watched("delete_item", request.to_text(),
-                 [&] { return without_value(ask_dynamodb("DeleteItem", request.to_json())); });
+  return watched("delete_item", request.to_text(), [&](OpenCall& call) {
+    return without_value(ask_dynamodb(call, "DeleteItem", serialize(request.to_json())));
+  });
 }
 
 Reply<std::vector<ClusterClient::Item>> ClusterClient::query(const std::string& table,
                                                              const ItemExpression& keys,
-                                                             const ItemExpression& filter) {
+                                                             const ItemExpression& filter,
+                                                             ReadMode mode) {
   const ItemRequest request{
       "Query", table, {}, {{"KeyConditionExpression", keys}, {"FilterExpression", filter}}};
-  return watched("query", request.to_text(), [&] { return ask_for_pages(request); });
+  return watched("query", say_read(request, mode),
+                 [&](OpenCall& call) { return ask_for_pages(call, request, mode); });
 }
 
 Reply<std::vector<ClusterClient::Item>> ClusterClient::scan(const std::string& table,
-                                                            const ItemExpression& filter) {
+                                                            const ItemExpression& filter,
+                                                            ReadMode mode) {
   const ItemRequest request{"Scan", table, {}, {{"FilterExpression", filter}}};
-  return watched("scan", request.to_text(), [&] { return ask_for_pages(request); });
+  return watched("scan", say_read(request, mode),
+                 [&](OpenCall& call) { return ask_for_pages(call, request, mode); });
 }
 
-Reply<std::vector<ClusterClient::Item>> ClusterClient::ask_for_pages(const ItemRequest& request) {
-  const sim::TrueTime begun = now();
+Reply<std::vector<ClusterClient::Item>> ClusterClient::ask_for_pages(OpenCall& call,
+                                                                     const ItemRequest& request,
+                                                                     ReadMode mode) {
   std::vector<Item> items;
-  for (JsonObject json = request.to_json();;) {
-    const JsonReply page = ask_dynamodb(request.action, json);
-    if (!page.is_done()) items.clear();
-    for (const std::string& each : page.elements("/Items")) items.push_back(item_at(page, each));
+  std::vector<ItemValues> typed;
+  for (JsonObject json = json_of_read(request, mode);;) {
+    const JsonReply page = ask_dynamodb(call, request.action, serialize(json));
+    if (!page.is_done()) return {page.outcome, page.error, {call.begun, now()}};
+    for (const std::string& each : page.elements("/Items"))
+      items.push_back(item_at(page, each, typed));
     const std::string last_key = page.json("/LastEvaluatedKey");
-    if (last_key.empty()) return {page.outcome, page.error, {begun, now()}, std::move(items)};
+    if (last_key.empty())
+      return {page.outcome, {}, {call.begun, now()}, std::move(items), {}, std::move(typed)};
     json["ExclusiveStartKey"] = boost::json::parse(last_key);
   }
 }
@@ -508,8 +633,9 @@ Reply<> ClusterClient::transact_write(const std::vector<ItemRequest>& writes) {
   // With the token, a repeated sending takes effect once.
   const JsonObject json{{"TransactItems", parts},
                         {"ClientRequestToken", to_hex(env_.random.identifier())}};
-  return watched("transact_write", text,
-                 [&] { return without_value(ask_dynamodb("TransactWriteItems", json)); });
+  return watched("transact_write", text, [&](OpenCall& call) {
+    return without_value(ask_dynamodb(call, "TransactWriteItems", serialize(json)));
+  });
 }
 
 Reply<std::vector<std::optional<ClusterClient::Item>>> ClusterClient::transact_get(
@@ -522,23 +648,24 @@ Reply<std::vector<std::optional<ClusterClient::Item>>> ClusterClient::transact_g
     parts.emplace_back(JsonObject()).as_object()[read.action] = read.to_json();
     text += (text.empty() ? "" : "; ") + read.to_text();
   }
-  return watched("transact_get", text, [&] {
-    const JsonReply reply = ask_dynamodb("TransactGetItems", json);
+  return watched("transact_get", text, [&](OpenCall& call) {
+    JsonReply reply = ask_dynamodb(call, "TransactGetItems", serialize(json));
     std::vector<std::optional<Item>> items;
     for (const std::string& each : reply.elements("/Responses"))
-      items.push_back(item_if_any(reply, each + "/Item"));
+      items.push_back(item_if_any(reply, each + "/Item", reply.items));
     return with_value(reply, items);
   });
 }
 
 JsonReply ClusterClient::dynamodb(std::string_view operation, const std::string& json) {
-  return watched(operation, json, [&] {
-    return ask_json(dynamodb_, {operation, json, /*may_repeat=*/true});
-  });
+  return watched(operation, json,
+                 [&](OpenCall& call) { return ask_dynamodb(call, operation, json); });
 }
 
-JsonReply ClusterClient::ask_dynamodb(std::string_view operation, const JsonObject& json) {
-  return ask_json(dynamodb_, {operation, serialize(json), /*may_repeat=*/true});
+JsonReply ClusterClient::ask_dynamodb(OpenCall& call, std::string_view operation,
+                                      const std::string& json) {
+  return ask_json(call, call.line.dynamodb,
+                  {operation, json, /*may_repeat=*/!detour_ || is_safe_to_repeat(operation)});
 }
 
 // --- SQS and SNS ---
@@ -547,8 +674,9 @@ Reply<> ClusterClient::create_queue(const std::string& queue, const Item& attrib
   Item all = attributes;
   if (queue.ends_with(".fifo")) all.try_emplace("FifoQueue", "true");
   const JsonObject json{{"QueueName", queue}, {"Attributes", boost::json::value_from(all)}};
-  return watched("create_queue", queue,
-                 [&] { return without_value(ask_sqs("CreateQueue", serialize(json))); });
+  return watched("create_queue", queue, [&](OpenCall& call) {
+    return without_value(ask_sqs(call, "CreateQueue", serialize(json)));
+  });
 }
 
 Reply<> ClusterClient::send_message(const std::string& queue, const std::string& body,
@@ -557,17 +685,18 @@ Reply<> ClusterClient::send_message(const std::string& queue, const std::string&
   if (!order.group.empty()) json["MessageGroupId"] = order.group;
   if (!order.deduplication_id.empty()) json["MessageDeduplicationId"] = order.deduplication_id;
   const std::string group = order.group.empty() ? "" : ", group " + order.group;
-  return watched("send_message", queue + " " + say_value(body) + group,
-                 [&] { return without_value(ask_sqs("SendMessage", serialize(json))); });
+  return watched("send_message", queue + " " + say_value(body) + group, [&](OpenCall& call) {
+    return without_value(ask_sqs(call, "SendMessage", serialize(json)));
+  });
 }
 
-Reply<std::vector<ClusterClient::Message>> ClusterClient::receive_messages(
-    const std::string& queue) {
-  JsonObject json{{"QueueUrl", queue}, {"MaxNumberOfMessages", 10}};
+Reply<std::vector<ClusterClient::Message>> ClusterClient::receive_messages(const std::string& queue,
+                                                                           int most) {
+  JsonObject json{{"QueueUrl", queue}, {"MaxNumberOfMessages", most}};
   if (queue.ends_with(".fifo"))
     json["AttributeNames"].emplace_array().emplace_back("MessageGroupId");
-  return watched("receive_messages", queue, [&] {
-    const JsonReply reply = ask_sqs("ReceiveMessage", serialize(json));
+  return watched("receive_messages", queue, [&](OpenCall& call) {
+    const JsonReply reply = ask_sqs(call, "ReceiveMessage", serialize(json));
     std::vector<Message> messages;
     for (const std::string& each : reply.elements("/Messages")) {
       messages.push_back({reply.text(each + "/MessageId"), reply.text(each + "/Body"),
@@ -578,25 +707,36 @@ Reply<std::vector<ClusterClient::Message>> ClusterClient::receive_messages(
   });
 }
 
+Reply<> ClusterClient::change_visibility(const std::string& queue, const std::string& receipt,
+                                         std::chrono::seconds timeout) {
+  const JsonObject json{
+      {"QueueUrl", queue}, {"ReceiptHandle", receipt}, {"VisibilityTimeout", timeout.count()}};
+  return watched("change_visibility", fmt::format("{} to {} s", queue, timeout.count()),
+                 [&](OpenCall& call) {
+                   return without_value(ask_sqs(call, "ChangeMessageVisibility", serialize(json)));
+                 });
+}
+
 Reply<> ClusterClient::delete_message(const std::string& queue, const std::string& receipt) {
   const JsonObject json{{"QueueUrl", queue}, {"ReceiptHandle", receipt}};
-  return watched("delete_message", queue,
-                 [&] { return without_value(ask_sqs("DeleteMessage", serialize(json))); });
+  return watched("delete_message", queue, [&](OpenCall& call) {
+    return without_value(ask_sqs(call, "DeleteMessage", serialize(json)));
+  });
 }
 
 JsonReply ClusterClient::sqs(std::string_view operation, const std::string& json) {
-  return watched(operation, json, [&] { return ask_sqs(operation, json); });
+  return watched(operation, json, [&](OpenCall& call) { return ask_sqs(call, operation, json); });
 }
 
-JsonReply ClusterClient::ask_sqs(std::string_view operation, const std::string& json) {
-  const Duration wait = watcher_ != nullptr ? watcher_->wait_of(operation, json)
-                                            : long_polls_.wait_of(operation, json);
-  // The client's clock may run faster than the node's.
-  return ask_json(
-      sqs_, {operation, json, /*may_repeat=*/!operation.starts_with("Send"), wait + wait / 8});
+JsonReply ClusterClient::ask_sqs(OpenCall& call, std::string_view operation,
+                                 const std::string& json) {
+  return ask_json(call, call.line.sqs,
+                  {operation, json, /*may_repeat=*/!operation.starts_with("Send"),
+                   call.wait_of(operation, json)});
 }
 
-JsonReply ClusterClient::ask_json(AwsJsonClient& client, const AwsJsonRequest& request) {
+JsonReply ClusterClient::ask_json(OpenCall& call, AwsJsonClient& client,
+                                  const AwsJsonRequest& request) {
   chance_.begin_item();
   const sim::TrueTime begun = now();
   const AwsJsonAnswer answer = client.ask(request, kPatience + request.wait);
@@ -604,32 +744,33 @@ JsonReply ClusterClient::ask_json(AwsJsonClient& client, const AwsJsonRequest& r
   last_answer_ = answer.body.empty() ? client.last_failure()
                                      : fmt::format("{} {:.100} got {:.400}", request.operation,
                                                    request.body, answer.body);
-  last_refusal_ = answer.error;
+  call.refusal = answer.error;
   Outcome outcome = answer.outcome;
   // An earlier attempt may have succeeded before the last one was refused.
   if (!answer.error.empty()) outcome = answer.sendings == 1 ? Outcome::fail : Outcome::unknown;
   const JsonText body(answer.body);
-  last_message_ = body.text("/message");
-  if (last_message_.empty()) last_message_ = body.text("/Message");
+  call.message = body.text("/message");
+  if (call.message.empty()) call.message = body.text("/Message");
   return {body, {outcome, answer.error, {begun, now()}}};
 }
 
 SnsReply ClusterClient::sns(const std::string& form) {
   const std::string action = form.substr(0, form.find('&'));
-  return watched(action, form.substr(action.size()), [&] { return ask_sns(form); });
+  return watched(action, form.substr(action.size()),
+                 [&](OpenCall& call) { return ask_sns(call, form); });
 }
 
-SnsReply ClusterClient::ask_sns(const std::string& form) {
+SnsReply ClusterClient::ask_sns(OpenCall& call, const std::string& form) {
   const sim::TrueTime begun = now();
-  const Exchange got =
-      send_to_sns(env_, machine_.world(), s3_.node, form, Deadline::in(env_.clock, kPatience));
+  const Exchange got = send_to_sns(routed_env_, machine_.world(), call.line.s3.node, form,
+                                   Deadline::in(env_.clock, kPatience));
   last_answer_ = fmt::format("{} got {:.400}{}", form, got.response.body, got.why);
   SnsReply reply{{got.outcome, {}, {begun, now()}, got.response.body}};
   if (reply.is_done()) return reply;
-  use_node(s3_.node + 1);
+  call.line.move_to(wrapped(call.line.s3.node + 1));
   reply.error = s3_error_code(reply.value);
-  if (got.status / 100 == 4) last_refusal_ = reply.error;
-  last_message_ = message_in_xml(reply.value);
+  if (got.status / 100 == 4) call.refusal = reply.error;
+  call.message = message_in_xml(reply.value);
   return reply;
 }
 

@@ -1,16 +1,20 @@
 // ClusterClient: one client of all services of a simulated cluster, for a fiber of a client
 // machine. It stays with a node until that gives a bad answer, signs if the cluster has keys, and
-// shows each call in the run's diagram. Every call suspends.
+// shows each call in the run's diagram. Every call suspends, and several fibers may call at once.
 #pragma once
 
 #include <boost/json/fwd.hpp>
 #include <concepts>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "scenarios/node/clients/aws_json_client.h"
+#include "scenarios/node/clients/call_watcher.h"
+#include "scenarios/node/clients/client_fiber.h"
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/clients/long_polls.h"
 #include "scenarios/node/clients/s3_session.h"
@@ -31,7 +35,7 @@ struct ItemValue {
   static ItemValue of_digits(std::string digits);
 
   std::string type = "S";
-  std::string text;
+  std::string text;  // A list, a map, a set or a null has its JSON.
 };
 
 struct ItemValues : std::map<std::string, ItemValue> {
@@ -88,6 +92,8 @@ struct Reply {
   TimeSpan span = {};
   Value value = {};       // It is valid if is_done().
   std::string etag = {};  // An object that was put or read has one.
+  // The items in `value` are here again with their types, so that they can be written back.
+  std::vector<ItemValues> items = {};
 
   bool is_done() const { return outcome == Outcome::ok; }
 };
@@ -102,6 +108,29 @@ struct S3Reply : S3Told {
 struct SnsReply : Reply<Bytes> {
   operator Outcome() const { return outcome; }  // NOLINT(google-explicit-constructor)
 };
+
+// Its value is the body of the answer, also of a refusal. A status below 400 is done.
+struct HttpReply : Reply<Bytes> {
+  // Returns an empty text if the answer has no such header.
+  std::string header(std::string_view name) const;
+
+  int status = 0;  // It is 0 without a whole answer.
+  std::vector<HttpField> headers = {};
+  std::string why = {};  // It says why there was no answer.
+};
+
+// A request that an SDK has made and signed.
+struct AwsRequest {
+  HttpRequest http;
+  int port = 0;  // The nodes have its service there.
+  bool is_write = false;
+  std::string operation = {};  // A report shows these two.
+  std::string arguments = {};
+  std::string json = {};  // It has the parameters of a request to SQS.
+};
+
+// The two differ only under AWS's faults.
+enum class ReadMode : std::uint8_t { eventual, consistent };
 
 struct ObjectCondition {
   std::optional<std::string> if_match = {};  // An ETag.
@@ -121,29 +150,6 @@ enum class ProbedListener : std::uint8_t { s3, dynamodb, sqs, admin };
 struct ProbeAnswer {
   int status = 0;          // The leader answers 200, and any other node 503.
   std::uint64_t term = 0;  // It is the node's Raft term, from the header X-Keelson-Term.
-};
-
-// It hears each call of a client on that client's fiber, and may suspend or kill it.
-class CallWatcher {
- public:
-  virtual ~CallWatcher() = default;
-  virtual void before_call(std::string_view operation, const std::string& arguments) = 0;
-  // The call is a request to SQS. Returns how long the node may keep it, as LongPolls does.
-  virtual Duration wait_of(std::string_view /*operation*/, const std::string& /*json*/) {
-    return {};
-  }
-  // A node has answered with this value, or has refused with this message.
-  virtual void on_answer(const std::string& /*said*/) {}
-  // If this returns true, the client does not learn of that answer.
-  virtual bool loses_answer() = 0;
-  virtual void after_call(Outcome outcome, const std::string& refusal,
-                          const std::string& value) = 0;
-  virtual void before_sleep(Duration /*span*/) {}
-  // The call is a leader probe, which leaves now. Its status is 0 without an answer.
-  virtual void before_probe(std::size_t /*node*/, const std::string& /*target*/, int /*port*/) {}
-  virtual void after_probe(int /*status*/) {}
-  // until_done() will repeat the last call.
-  virtual void before_repeat(const std::string& /*last_answer*/) {}
 };
 
 // Sends one request, as send_request() does, and tells the watcher of it. `watcher` may be null.
@@ -169,11 +175,33 @@ class ClusterClient {
   // `env` is that of `machine`. The references outlive this object.
   ClusterClient(Env& env, sim::Machine& machine, Report& report, std::size_t nodes,
                 CallWatcher* watcher = nullptr);
+  ~ClusterClient();
+  ClusterClient(const ClusterClient&) = delete;
+  ClusterClient& operator=(const ClusterClient&) = delete;
+
+  // These two belong to the client's machine.
+  const std::string& name() const { return machine_.name(); }
+  Env& env() const { return env_; }
+  // Runs the function beside its caller. It may take a std::stop_token.
+  template <typename Function>
+  ClientFiber spawn(Function function) {
+    return {env_.scheduler, fibers_, [function](const std::stop_token& stop) mutable {
+              if constexpr (std::invocable<Function&, std::stop_token>) {
+                function(stop);
+              } else {
+                function();
+              }
+            }};
+  }
+  // Suspends until all such fibers have ended.
+  void await_fibers() { (void)fibers_.join(Deadline::never()); }
 
   std::size_t nodes() const { return nodes_; }
   // The next calls go to this node. Nodes count from 1, and higher numbers wrap around.
   void use_node(std::size_t node);
   void sleep_for(Duration span) const;
+  // The caller will wait this long by other means.
+  void announce_sleep(Duration span) const;
   // Returns the clock of the client's own machine. It goes on while the client is paused.
   const Clock& clock() const { return env_.clock; }
   // Says what the last call was, and what it got.
@@ -198,7 +226,7 @@ class ClusterClient {
   Reply<std::optional<Bytes>> get_object(const std::string& bucket, const std::string& key);
   Reply<> delete_object(const std::string& bucket, const std::string& key,
                         const ObjectCondition& condition = {});
-  // Returns the first 1,000 keys.
+  // It reads all pages.
   Reply<std::vector<std::string>> list_objects(const std::string& bucket,
                                                const std::string& prefix = {});
 
@@ -206,7 +234,8 @@ class ClusterClient {
   Reply<> create_table(const std::string& table, SortKey sort_key = SortKey::none);
   Reply<> put_item(const std::string& table, const ItemValues& item,
                    const ItemExpression& condition = {});
-  Reply<std::optional<Item>> get_item(const std::string& table, const ItemKey& key);
+  Reply<std::optional<Item>> get_item(const std::string& table, const ItemKey& key,
+                                      ReadMode mode = ReadMode::eventual);
   // Returns the item after the change.
   Reply<Item> update_item(const std::string& table, const ItemKey& key,
                           const ItemExpression& change, const ItemExpression& condition = {});
@@ -214,8 +243,10 @@ class ClusterClient {
                       const ItemExpression& condition = {});
   // These two read all pages.
   Reply<std::vector<Item>> query(const std::string& table, const ItemExpression& keys,
-                                 const ItemExpression& filter = {});
-  Reply<std::vector<Item>> scan(const std::string& table, const ItemExpression& filter = {});
+                                 const ItemExpression& filter = {},
+                                 ReadMode mode = ReadMode::eventual);
+  Reply<std::vector<Item>> scan(const std::string& table, const ItemExpression& filter = {},
+                                ReadMode mode = ReadMode::eventual);
   Reply<> transact_write(const std::vector<ItemRequest>& writes);
   Reply<std::vector<std::optional<Item>>> transact_get(const std::string& table,
                                                        const std::vector<ItemKey>& keys);
@@ -225,9 +256,11 @@ class ClusterClient {
   Reply<> create_queue(const std::string& queue, const Item& attributes = {});
   Reply<> send_message(const std::string& queue, const std::string& body,
                        const MessageOrder& order = {});
-  // Returns at most ten messages. It waits for one only if the queue has the attribute
-  // "ReceiveMessageWaitTimeSeconds".
-  Reply<std::vector<Message>> receive_messages(const std::string& queue);
+  // It waits for a message only if the queue has the attribute "ReceiveMessageWaitTimeSeconds".
+  Reply<std::vector<Message>> receive_messages(const std::string& queue, int most = 10);
+  // The message stays hidden for this long from now.
+  Reply<> change_visibility(const std::string& queue, const std::string& receipt,
+                            std::chrono::seconds timeout);
   Reply<> delete_message(const std::string& queue, const std::string& receipt);
 
   // These send any other request. `form` begins with the action's name.
@@ -236,21 +269,38 @@ class ClusterClient {
   JsonReply sqs(std::string_view operation, const std::string& json);
   SnsReply sns(const std::string& form);
 
+  // Sends a request to a service of the test, or to any machine. `address` is like "api:80".
+  HttpReply http(const std::string& address, const HttpRequest& request,
+                 Duration patience = kPatience);
+  // Returns the machines of the service or the machine that has this name, if any.
+  std::vector<std::string> machines_of(const std::string& host) const;
+  // Sends the request once, and as it is. send_http() prepares it.
+  HttpReply aws(const AwsRequest& request, Duration patience);
+  // Answers HTTP at this port of the client's machine. Each request gets a fiber.
+  using Handler = std::function<HttpResponse(const HttpRequest& request)>;
+  [[noreturn]] void serve(std::uint16_t port, const Handler& handler);
+
  private:
+  struct Line;
+  class OpenCall;
+  class Detour;
+
   sim::TrueTime now() const { return machine_.world().now(); }
   std::size_t wrapped(std::size_t node) const { return 1 + (node + nodes_ - 1) % nodes_; }
   void wait_to_repeat() const;
-  // Each public call goes through this once. The functions below it tell no watcher.
-  template <typename Call>
-  auto watched(std::string_view operation, const std::string& arguments, Call call);
-  Reply<ProbeAnswer> ask_probe(std::size_t node, ProbedListener listener);
-  S3Reply ask_object_store(const HttpRequest& request);
-  Reply<Bytes> ask_s3_for_body(const HttpRequest& request);
-  JsonReply ask_dynamodb(std::string_view operation, const boost::json::object& json);
-  Reply<std::vector<Item>> ask_for_pages(const ItemRequest& request);
-  JsonReply ask_sqs(std::string_view operation, const std::string& json);
-  JsonReply ask_json(AwsJsonClient& client, const AwsJsonRequest& request);
-  SnsReply ask_sns(const std::string& form);
+  Line& take_line();
+  // Each public call goes through this once, or through finished().
+  template <typename Ask>
+  auto watched(std::string_view operation, const std::string& arguments, Ask ask);
+  HttpReply finished(OpenCall& call, HttpReply reply, const std::string& arguments);
+  Reply<ProbeAnswer> ask_probe(OpenCall& call, std::size_t node, ProbedListener listener);
+  S3Reply ask_object_store(OpenCall& call, const HttpRequest& request);
+  Reply<Bytes> ask_s3_for_body(OpenCall& call, const HttpRequest& request);
+  JsonReply ask_dynamodb(OpenCall& call, std::string_view operation, const std::string& json);
+  Reply<std::vector<Item>> ask_for_pages(OpenCall& call, const ItemRequest& request, ReadMode mode);
+  JsonReply ask_sqs(OpenCall& call, std::string_view operation, const std::string& json);
+  JsonReply ask_json(OpenCall& call, AwsJsonClient& client, const AwsJsonRequest& request);
+  SnsReply ask_sns(OpenCall& call, const std::string& form);
 
   Env& env_;
   sim::Machine& machine_;
@@ -258,13 +308,13 @@ class ClusterClient {
   const std::size_t nodes_;
   CallWatcher* const watcher_;
   sim::ChoiceStream& chance_;
-  S3Session s3_{env_, machine_};
-  AwsJsonClient dynamodb_;
-  AwsJsonClient sqs_;
+  const std::unique_ptr<Detour> detour_;  // It is null without a gateway.
+  Env routed_env_;                        // Its network leads to the four services.
+  std::vector<std::unique_ptr<Line>> lines_;
+  std::map<std::string, std::size_t> turns_;  // It picks the machine of each service.
   LongPolls long_polls_;  // A watcher takes its place, and knows the queues of other clients, too.
   std::string last_answer_;
-  std::string last_refusal_;  // It is empty unless the last request itself was at fault.
-  std::string last_message_;  // The node has explained that refusal with it.
+  TaskGroup fibers_{env_.scheduler};
 };
 
 }  // namespace keelson::scenarios

@@ -242,7 +242,8 @@ void Cluster::start() {
                                    .on_stopping = on_stopping,
                                    .on_drained = [&] { drained_[number] = world_.now(); },
                                    .observer = observers_[number - 1].get(),
-                                   .console = &console_});
+                                   .console = &console_,
+                                   .routes = routes_});
       if (ended) return;
       start_failures_[number - 1] = ended.error().message;
       env.log.event("node", "did not start: " + ended.error().message);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/routes.h"
 #include "admin/static_bundle.h"
 #include "core/node/node.h"
 #include "core/raft/replica_observer.h"
@@ -143,6 +144,9 @@ class Cluster {
   // Changes the flags of each machine from its next start on. Siblings get those of their machine.
   void set_flags(std::function<void(NodeConfig&)> change) { change_flags_ = std::move(change); }
 
+  // Each node answers these from its next start on.
+  void set_routes(std::vector<Route> routes) { routes_ = std::move(routes); }
+
   // Makes an observer for each replica that starts from now on.
   using ObserveReplica = std::function<std::unique_ptr<raft::ReplicaObserver>(
       sim::Machine& machine, const raft::StartedReplica& replica)>;
@@ -206,6 +210,7 @@ class Cluster {
   std::vector<AdminKeys> admin_keys_;
   std::set<Bytes> peer_secrets_;
   std::function<void(NodeConfig&)> change_flags_;
+  std::vector<Route> routes_;
   ObserveReplica observe_replica_;
   LogWatcher log_watcher_;
   mutable SigningKeys signing_keys_;

@@ -259,6 +259,7 @@ void ClusterScript::as_client(std::string_view what, Duration bound,
     ClusterClient client(env, client_machine(), context().report, size(), call_watcher_);
     client.use_node(1 + storm().core().front());
     work(client);
+    client.await_fibers();
   });
 }
 

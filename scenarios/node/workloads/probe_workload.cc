@@ -55,6 +55,8 @@ const std::vector<Listener>& http_listeners() {
 struct ProbeCaller {
   // Mostly the leader probe, which is what the claim is about.
   ProbeTarget draw_target(std::uint32_t odd_per_thousand) {
+    if (!listener.own_probe.empty())
+      return {.target = listener.own_probe, .expectation = ProbeExpectation::leader};
     if (chance.chance(odd_per_thousand * 1000)) {
       return odd_targets[chance.choose(odd_targets.size())];
     }
@@ -90,6 +92,10 @@ ProbeWorkload::ProbeWorkload(sim::World& world, const ProbeWorkloadOptions& opti
 
 std::string ProbeWorkload::client_of(std::size_t node) {
   return fmt::format("p{}", node);
+}
+
+void ProbeWorkload::add_leader_probe(const std::string& path) {
+  listeners_.push_back({"route " + path, kAdminPort, "admin", path});
 }
 
 void ProbeWorkload::start() {
@@ -146,7 +152,7 @@ void ProbeWorkload::probe_listener(Env& env, std::size_t node, const Listener& l
 
 void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   ProbeCall call{.node = caller.node_name,
-                 .listener = caller.listener.name,
+                 .listener = caller.listener.own_probe.empty() ? caller.listener.name : "own",
                  .method = caller.chance.chance(300'000) ? "HEAD" : "GET",
                  .target = caller.draw_target(options_.odd_path_per_thousand)};
   if (caller.chance.chance(20'000)) call.method = "POST";
@@ -177,10 +183,18 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   trace_return(machine, traced, fate_of_probe(seen, result),
                seen.status != 0 ? std::to_string(seen.status) : result.why,
                is_refused_as_stale ? "a stale leader refuses the probe with 503" : "");
+  if (const std::string& path = caller.listener.own_probe; !path.empty()) {
+    if (is_leader_probe(call)) own_answers_[path].passed += seen.status == 200;
+    own_answers_[path].stale += is_refused_as_stale;
+    return judge(call, seen);
+  }
   if (number != 0 && seen.status == 200 && is_leader_probe(call)) {
     options_.model->on_probe_passed(seen.node, number);
   }
-  judge(call, seen, result);
+  judge(call, seen);
+  if (const auto violation = judge_probe_answer(call, result)) {
+    report_.fail("probe protocol", violation->kind, violation->message, world_.now());
+  }
 
   const bool was_polite = manners.kind == Manners::Kind::polite;
   if (!was_polite || result.end == CallResult::End::never_sent) return;
@@ -191,8 +205,7 @@ void ProbeWorkload::probe_once(Env& env, ProbeCaller& caller) {
   if (late) report_.fail("probe bound", late->kind, late->message, world_.now());
 }
 
-void ProbeWorkload::judge(const ProbeCall& call, const ProbeObservation& seen,
-                          const CallResult& result) {
+void ProbeWorkload::judge(const ProbeCall& call, const ProbeObservation& seen) {
   report_.count(seen.status == 200   ? "probes answered 200"
                 : seen.status == 503 ? "probes answered 503"
                 : seen.status == 0   ? "probes not answered"
@@ -210,9 +223,6 @@ void ProbeWorkload::judge(const ProbeCall& call, const ProbeObservation& seen,
     if (claim_.contested_200() > contested_before) {
       report_.reached("probe: a 200 while a newer leader appeared");
     }
-  }
-  if (const auto violation = judge_probe_answer(call, result)) {
-    report_.fail("probe protocol", violation->kind, violation->message, world_.now());
   }
 }
 

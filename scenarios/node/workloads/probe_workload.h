@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct Listener {
   std::string name;  // "s3"
   int port;
   std::string paths = name;  // It has the probe paths of this listener.
+  // If this is set, it is the only path. A test has added it, so only the claim is checked.
+  std::string own_probe = {};
 };
 // The four HTTP listeners of every node.
 const std::vector<Listener>& http_listeners();
@@ -53,6 +56,13 @@ class ProbeWorkload {
   // Returns the name of the machine that probes the node of this number.
   static std::string client_of(std::size_t node);
   const std::vector<sim::Machine*>& machines() const { return machines_; }
+  // Each admin listener has a further leader probe at this path. REQUIRES: start() was not called.
+  void add_leader_probe(const std::string& path);
+  struct OwnAnswers {
+    std::uint64_t passed = 0;
+    std::uint64_t stale = 0;  // A stale leader has refused so many.
+  };
+  OwnAnswers answers_of(const std::string& path) { return own_answers_[path]; }
   // Begins to probe; ends when the machines do.
   void start();
   void stop();
@@ -63,7 +73,7 @@ class ProbeWorkload {
   void probe_listener(Env& env, std::size_t node, const Listener& listener);
   void probe_in_burst(Env& env, std::size_t node, const Listener& listener);
   void probe_once(Env& env, ProbeCaller& caller);
-  void judge(const ProbeCall& call, const ProbeObservation& seen, const CallResult& result);
+  void judge(const ProbeCall& call, const ProbeObservation& seen);
 
   sim::World& world_;
   const ProbeWorkloadOptions options_;
@@ -72,6 +82,7 @@ class ProbeWorkload {
   Report& report_;
   std::vector<Listener> listeners_ = http_listeners();
   std::vector<sim::Machine*> machines_;
+  std::map<std::string, OwnAnswers> own_answers_;  // By path.
 };
 
 }  // namespace keelson::scenarios

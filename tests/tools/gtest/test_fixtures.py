@@ -1,6 +1,7 @@
 """A fixture may have the habits that it has with plain GoogleTest, and still checks each run."""
 
 import re
+import shutil
 
 import pytest
 
@@ -89,3 +90,16 @@ def test_a_gate_runs_such_fixtures_too(programs, tmp_path, monkeypatch, listed, 
     monkeypatch.setenv("HABITS", listed)
     run(programs / "keelson-gate", "gate", f"{programs}/../test-bin/gtest-specimens:Habits.Work", "--jobs", jobs,
         *limit.split(), cwd=tmp_path)
+
+
+def test_the_manuals_way_into_gdb_stops_in_the_body(habits, programs, tmp_path, monkeypatch):
+    if not shutil.which("gdb"):
+        pytest.skip("gdb is not installed")
+    habits("folder, assertion", expect=1)
+    monkeypatch.setenv("HABITS", "folder, assertion")
+    monkeypatch.setenv("KEELSON_REPLAY", str(next(tmp_path.rglob("*.repro"))))
+    commands = ["set debuginfod enabled off", "set follow-fork-mode child", "handle SIGSYS nostop noprint",
+                "break keelson::sim::World::add_machine", "run", "kill"]
+    output = run("gdb", "-q", "-batch", "-nx", *(f"-ex={each}" for each in commands), "--args",
+                 programs / "../test-bin/gtest-specimens", "--gtest_filter=Habits.Work", cwd=tmp_path).output
+    assert re.search(r"Breakpoint 1[.\d]*, .*add_machine", output), output

@@ -22,6 +22,13 @@ def test_the_first_seed_and_one_in_ten_run_twice(runs_of):
     assert list(runs_of("Default", KEELSON_SEED="47").values()) == [2]
 
 
+def test_each_repeat_has_new_seeds_unless_a_variable_names_them(specimen, tmp_path):
+    for variables, seeds in ({}, 21), ({"KEELSON_SEED": "5"}, 1):
+        (tmp_path / "runs").unlink(missing_ok=True)
+        specimen("Settings.Seeds", "--gtest_repeat=3", expect=0, **variables)
+        assert len(set((tmp_path / "runs").read_text().split())) == seeds
+
+
 def test_a_discarded_first_seed_hands_its_repeat_on(specimen):
     assert "not deterministic" in specimen("Settings.DiffersAfterDiscards")
 

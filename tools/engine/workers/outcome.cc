@@ -8,7 +8,7 @@
 namespace keelson::scenarios {
 BOOST_DESCRIBE_STRUCT(SuitePart, (),
                       (first_seed, is_whole, weight, cost, tests, changed_tests, has_rivals, foci))
-BOOST_DESCRIBE_STRUCT(OwnCallSite, (), (stream, item, at_ns, operation, details))
+BOOST_DESCRIBE_STRUCT(OwnCallSite, (), (stream, item, at_ns, operation, details, placements))
 }  // namespace keelson::scenarios
 
 namespace keelson::simulate {

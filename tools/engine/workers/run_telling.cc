@@ -76,10 +76,10 @@ std::string RunTelling::text_of(show::Timeline timeline, const std::string& valu
   if (order_.is_summary) return values + show::summary_of(timeline, faults);
   std::string text = own_calls_as_text(timeline) + values + to_text(faults);
   for (const std::string& line : lines_beside_faults(timeline.needs)) text += "  " + line + "\n";
-  text += to_text(show::steps_to_failure(timeline, faults));
+  text += to_text(show::steps_to_failure(timeline, faults)) + own_script_as_text(timeline);
   // The test's calls have told its story, and the last messages of the nodes would add nothing.
   const bool is_of_test = timeline.violation && timeline.violation->oracle == "assertion";
-  if (order_.is_brief && is_of_test && !timeline.own_calls.empty()) return text;
+  if (order_.is_brief && is_of_test && has_own_calls(timeline)) return text;
   if (order_.is_brief) timeline.violation.reset();
   const std::string story = to_story(timeline, order_.is_brief ? kLastLines : kLinesOfScreen);
   if (!story.empty() && (!text.empty() || order_.is_brief)) text += "  the run:\n";

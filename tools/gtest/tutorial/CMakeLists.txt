@@ -28,8 +28,8 @@ target_link_libraries(election PRIVATE keelson::net)
 
 option(CLUSTER "Test a cluster of Keelson's own nodes too, which needs all of their libraries")
 if(CLUSTER)
-  add_executable(cluster_test calls_test.cc claim_test.cc cluster_test.cc fixed_counter_test.cc lock_test.cc
-                 outbox_test.cc replacement_test.cc)
+  add_executable(cluster_test calls_test.cc claim_test.cc cluster_test.cc fixed_counter_test.cc lease_test.cc
+                 lock_test.cc model_test.cc outbox_test.cc replacement_test.cc route_test.cc service_test.cc)
   target_link_libraries(cluster_test PRIVATE keelson::gtest keelson::cluster GTest::gtest_main)
   gtest_discover_tests(cluster_test)
 

@@ -474,7 +474,8 @@ class Diagram {
         // "200, ETag ...": the rest is in the list.
         const answer = operation.outcome === "ok" ? operation.answer.split(", ETag")[0] : operation.outcome;
         const start = Math.max(left, MARGIN_LEFT) + 4;
-        const words = `${answer}: ${operation.what}`;
+        // A test's author knows a call by its name, and the list has its answer.
+        const words = this.model.ownClients.has(operation.client) ? operation.what : `${answer}: ${operation.what}`;
         if (isOpen) {
           const ink = c.fillStyle;
           c.fillStyle = this.colour.paper;

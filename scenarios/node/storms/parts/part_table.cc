@@ -279,7 +279,7 @@ void add_routine(std::unique_ptr<Routine> (*make)(const RoutineGround&), const c
 }
 
 void add_keys(StormDraft& draft) {
-  const S3Keys root{kRootKey, "the secret of root"};
+  const S3Keys root{kRootKey, kRootSecret};
   draft.access.keys = root;
   draft.configure(
       [root](NodeConfig& config) { config.credentials.add(root.access_key, root.secret_key); });

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/text.h"
 #include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/faults/fault_table.h"
 #include "scenarios/base/faults/script_runner.h"
@@ -81,6 +82,7 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
         owner_(owner) {}
 
   bool has_skipped() const { return has_skipped_; }
+  bool has_aimed() const { return has_aimed_; }
 
  protected:
   // The storm lasts until the fault has had its whole length.
@@ -91,15 +93,33 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
       owner_.thaws_at_ = std::max(owner_.thaws_at_, owner_.world_.now() + action.duration);
     nemesis().strike(action);
   }
-  virtual void begin_at(UserClient& client, const FaultAction& action) { client.strike(action); }
+  virtual void begin_at(UserMachine& client, const FaultAction& action) { client.strike(action); }
   Nemesis& nemesis() const { return owner_.storm_.nemesis(); }
 
  private:
   Nodes nodes_named(const std::string& word) const override { return owner_.nodes_named(word); }
 
+  bool awaits_call() const override { return aim_of(step())->has_value(); }
+
+  // The line counts as struck only when its call comes.
+  void play_aimed() override {
+    const Nodes named = nodes_meant_by(step().machines.front());
+    const UserMachine* const target = owner_.client_among(named);
+    const auto client = std::ranges::find(owner_.clients_.under_faults, target,
+                                          [](UserClient* each) { return &each->target(); });
+    if (client == owner_.clients_.under_faults.end())
+      misuse(fmt::format("'{}' waits for a call, which only a client or a service makes",
+                         step().fault));
+    CallAim aim = aim_of(step())->value();
+    aim.fault.on_strike = [&count = owner_.struck_[step().fault]] { ++count; };
+    (*client)->add_aim(std::move(aim));
+    has_aimed_ = true;
+    advance(named.front());
+  }
+
   void strike(const FaultAction& action) override {
     std::uint64_t& count = owner_.struck_[step().fault];
-    UserClient* const client = owner_.client_among(action.targets);
+    UserMachine* const client = owner_.client_among(action.targets);
     if (client != nullptr && !client->is_busy()) return skip(client->name() + " had finished");
     if (client == nullptr && !is_survivable(action))
       return skip("the cluster of that run need not survive it");
@@ -127,6 +147,7 @@ class ChosenFaults::Runner : public programs::ScriptRunner {
   ChosenFaults& owner_;
   const programs::ScriptStep* counted_ = nullptr;
   bool has_skipped_ = false;
+  bool has_aimed_ = false;
 };
 
 class ChosenFaults::VerbRunner : public Runner {
@@ -152,7 +173,7 @@ class ChosenFaults::VerbRunner : public Runner {
       return nemesis().strike(action);
     Runner::begin(action);
   }
-  void begin_at(UserClient& client, const FaultAction& action) override {
+  void begin_at(UserMachine& client, const FaultAction& action) override {
     until_ ? ends_.push_back(client.strike_until(action, *until_)) : client.strike(action);
   }
 
@@ -196,8 +217,11 @@ bool ChosenFaults::strike(const std::string& fault) {
   const std::uint64_t before = struck_[step->fault];
   // A client that strikes in a loop must not prolong the storm for ever.
   const bool is_in_time = is_script_running_ || world_.now() <= last_strike_ + clients_.put_off_by;
-  if (storm_.is_raging() && is_in_time) Runner(*this, storm_.context(), {*step}).play();
-  return struck_[step->fault] > before;
+  if (!storm_.is_raging() || !is_in_time) return false;
+  const std::vector steps{*step};
+  Runner runner(*this, storm_.context(), steps);
+  runner.play();
+  return runner.has_aimed() || struck_[step->fault] > before;
 }
 
 std::function<void()> ChosenFaults::strike_verb(const programs::ScriptStep& step,
@@ -229,7 +253,7 @@ std::function<void()> ChosenFaults::strike_verb(const programs::ScriptStep& step
 void ChosenFaults::calm_down() {
   if (may_drop_verbs_) return (void)storm_.calm_down();
   end_ = world_.now();
-  for (UserClient* const client : clients_.under_faults) client->end_all_faults();
+  for (UserMachine* const target : clients_.targets) target->end_all_faults();
   if (storm_.calm_down()) storm_.nemesis().resume({});
 }
 
@@ -245,7 +269,7 @@ Result<void> ChosenFaults::check_verb(programs::ScriptStep step, bool has_no_len
     return bad_options("its duration must not be negative");
   if (has_no_length && (kind == swizzle || kind == crash_loop || kind == freeze_clock))
     return bad_options("it needs a duration, so use strike() and not strike_until()");
-  TRY(programs::check_step(step));
+  TRY(check_form(step, {}));
   const std::optional<programs::ScriptStep> for_nodes = without_clients(step, {});
   if (for_nodes != step && !script_)
     return bad_options("the clients begin with the faults, so use add_script_under_load()");
@@ -321,22 +345,22 @@ std::vector<std::size_t> ChosenFaults::nodes_named(const std::string& word) cons
         (word == programs::kLastStarted && node == last_started_))
       nodes.push_back(node);
   }
-  for (std::size_t client = 0; client < clients_.under_faults.size(); ++client) {
-    if (word == clients_.under_faults[client]->name())
+  for (std::size_t client = 0; client < clients_.targets.size(); ++client) {
+    if (word == to_lower(clients_.targets[client]->name()))
       nodes.push_back(storm_.cluster().size() + client);
   }
   return nodes;
 }
 
-UserClient* ChosenFaults::client_among(const std::vector<std::size_t>& targets) const {
+UserMachine* ChosenFaults::client_among(const std::vector<std::size_t>& targets) const {
   const std::size_t nodes = storm_.cluster().size();
-  return targets.empty() || targets[0] < nodes ? nullptr
-                                               : clients_.under_faults[targets[0] - nodes];
+  return targets.empty() || targets[0] < nodes ? nullptr : clients_.targets[targets[0] - nodes];
 }
 
 std::vector<std::string> ChosenFaults::names_of_clients() const {
-  std::vector<std::string> names(clients_.under_faults.size());
-  std::ranges::transform(clients_.under_faults, names.begin(), &UserClient::name);
+  std::vector<std::string> names(clients_.targets.size());
+  std::ranges::transform(clients_.targets, names.begin(),
+                         [](const auto* each) { return to_lower(each->name()); });
   return names;
 }
 

@@ -15,7 +15,7 @@
 
 namespace keelson::scenarios {
 
-class UserClient;
+class UserMachine;
 struct ClientGround;
 
 class ChosenFaults {
@@ -50,10 +50,10 @@ class ChosenFaults {
   bool is_fair(FaultKind kind) const;
   Result<void> check_verb(programs::ScriptStep step, bool has_no_length) const;
   void watch_roles();
-  // The test's clients have the positions after those of the nodes.
+  // The test's machines have the positions after those of the nodes.
   std::vector<std::size_t> nodes_named(const std::string& word) const;
   // Returns null if the fault strikes nodes.
-  UserClient* client_among(const std::vector<std::size_t>& targets) const;
+  UserMachine* client_among(const std::vector<std::size_t>& targets) const;
   std::vector<std::string> names_of_clients() const;
 
   Storm& storm_;

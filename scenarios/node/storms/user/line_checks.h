@@ -15,6 +15,7 @@
 #include "core/base/result.h"
 #include "scenarios/base/faults/fault_script.h"
 #include "scenarios/base/faults/fault_table.h"
+#include "scenarios/node/storms/user/fault_draws.h"
 
 namespace keelson::scenarios {
 
@@ -33,6 +34,13 @@ Result<programs::ScriptStep> step_for_cluster(const std::string& line,
                                               const std::vector<programs::ScriptStep>& earlier,
                                               const Cluster& cluster,
                                               const std::vector<std::string>& clients = {});
+
+// False for the name of a node, and for the words by which a script means one.
+bool may_name_client(const std::string& word);
+// Returns nothing unless the line waits for a call of its client.
+Result<std::optional<CallAim>> aim_of(const programs::ScriptStep& step);
+// The machines and the details must suit the fault.
+Result<void> check_form(programs::ScriptStep step, Steps earlier);
 
 // Returns the line without its clients, or nothing if it strikes only clients.
 std::optional<programs::ScriptStep> without_clients(programs::ScriptStep step, Steps earlier);

@@ -130,7 +130,7 @@ Result<void> add_script(StormRecipe& recipe, bool may_get_clients) {
   Storm storm(context, draft.options);
   for (const std::string& line : recipe.options.script) {
     std::vector<std::string> clients;
-    if (const auto parsed = programs::parse_step(to_lower(line)); parsed && may_get_clients)
+    if (const auto parsed = programs::read_step(to_lower(line)); parsed && may_get_clients)
       clients = parsed->machines;
     const auto step = step_for_cluster(line, recipe.script, storm.cluster(), clients);
     if (!step) return bad_options("the script has '{}': {}", line, step.error().message);

@@ -1,42 +1,94 @@
-// Tested by tests/tools/gtest/test_clients.py.
+// Tested by tests/tools/gtest/test_clients.py, test_applications.py and test_placements.py.
 #include "scenarios/node/storms/user/user_client.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "core/base/check.h"
 #include "scenarios/base/faults/fault_event.h"
 #include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/test_events.h"
+#include "scenarios/node/oracles/probe_claim.h"
 #include "scenarios/node/storms/storm.h"
 #include "sim/network/sim_network.h"
 #include "sim/stream_table.h"
 
 namespace keelson::scenarios {
 
-namespace {
+class UserClient::StruckCall : public Call {
+ public:
+  StruckCall(UserClient& client, std::string_view its_operation, const std::string& arguments,
+             Duration patience)
+      : Call(client, its_operation, arguments),
+        facts{operation, text, looks_like_read(), patience},
+        client_(client) {}
 
-// The healing may kill a minority of the nodes, so it leaves them this time for a late request.
-constexpr Duration kTimeToLand = std::chrono::milliseconds(100);
+  Moment moment(const std::string& side) const {
+    return {side + " " + operation, side + " " + drawn.name};
+  }
+  // A line of a script strikes even after the healing, as a placed fault does.
+  bool is_due(CallFault kind) const {
+    return drawn.fault && drawn.fault->kind == kind &&
+           (drawn.fault->on_strike || client_.draws_.may_strike());
+  }
 
-// Each range just outlasts a timeout that applications commonly have. Long ones make a run dear.
-Duration draw_long_time(sim::ChoiceStream& stream) {
-  constexpr int kSeconds[] = {11, 31, 61, 121, 301};
-  const Duration least = std::chrono::seconds(kSeconds[stream.choose_weighted({2, 24, 6, 2, 1})]);
-  return least + least / 500 * static_cast<std::int64_t>(stream.choose(100));
-}
+  void on_answer(const std::string& said) override {
+    Call::on_answer(said);
+    if (!drawn.sites.empty()) (*client_.ground_.sites)[drawn.sites[0]].details += " -> " + said_;
+  }
 
-// Returns a value from -most to most. The two ends find the most bugs, so they are more likely.
-std::int64_t draw_deviation(sim::ChoiceStream& stream, std::int64_t most) {
-  return most * pick<std::int64_t>(stream, {0, 4, -4, 4, -4, 3, -3, 2, -2, 1, -1}) / 4;
-}
+  bool loses_answer() override {
+    if (!is_due(CallFault::lost_answer)) return false;
+    const PlacedFault& fault = drawn.fault.value();
+    client_.record(programs::kAimedReset, fault,
+                   {"it gets no answer to " + operation, moment("after").aim});
+    client_.world_.ledger().injected("client.lost_answer");
+    client_.world_.ledger().effective("client.lost_answer");
+    client_.machine_.scheduler().sleep_for(fault.length);
+    return true;
+  }
 
-}  // namespace
+  void end(Outcome outcome, const std::string& refusal, const std::string& value) override {
+    const std::string earlier = client_.last_exchange();
+    Call::end(outcome, refusal, value);
+    client_.has_news_ = outcome == Outcome::ok && client_.last_exchange() != earlier;
+    client_.after_call(*this, outcome);
+  }
+
+  // The client's probes count among those that meet a stale leader.
+  void before_probe(std::size_t node, const std::string& target, int port) override {
+    Storm& storm = *client_.ground_.storm;
+    probe_.node = storm.cluster().id_of(1 + (node - 1) % storm.cluster().first_nodes());
+    probe_.target = target;
+    probe_.start = client_.world_.now();
+    probe_number_ = ++client_.probe_number_;
+    storm.oracles().stale_probes().on_start(probe_number_, client_.machine_, "GET", probe_, port);
+  }
+
+  void after_probe(int status) override {
+    probe_.status = status;
+    (void)client_.ground_.storm->oracles().stale_probes().on_end(probe_number_, probe_);
+  }
+
+  const FaultDraws::Call facts;
+  FaultDraws::Drawn drawn;
+
+ private:
+  UserClient& client_;
+  ProbeObservation probe_;
+  std::uint64_t probe_number_ = 0;
+};
 
 void UserClient::start(std::size_t node) {
-  if (is_raging()) maybe_set_clock_wrong();
+  constexpr Duration kSupervisorDelay = std::chrono::milliseconds(100);
   world_.network().host(name()).before_write = std::bind_front(&UserClient::before_write, this);
+  if (role_ == Role::service) {
+    machine_.set_on_ended(
+        [this, kSupervisorDelay](sim::EndReason reason, const std::string& /*why*/) {
+          if (reason == sim::EndReason::returned || reason == sim::EndReason::fail_stopped)
+            (void)target_.end_after(kSupervisorDelay, target_.keep_down());
+        });
+  }
   machine_.start([this, node](Env& env) {
     Storm& storm = *ground_.storm;
     ClusterClient client(env, machine_, storm.context().report, storm.cluster().size(), this);
@@ -46,7 +98,14 @@ void UserClient::start(std::size_t node) {
     // A killed client forgets what the script has captured by value.
     const Script fresh = script_;  // NOLINT(performance-unnecessary-copy-initialization)
     fresh(client);
+    client.await_fibers();
   });
+}
+
+void UserClient::meet_faults() {
+  if (ground_.explored_pause || !draws_.may_strike()) return;
+  maybe_set_clock_wrong();
+  if (role_ == Role::service && !ground_.timed_faults.empty()) on_timer();
 }
 
 void UserClient::await_operation(sim::TrueTime faults_began, Duration at) {
@@ -60,7 +119,7 @@ void UserClient::await_operation(sim::TrueTime faults_began, Duration at) {
     CallRecorder::before_sleep(left);
     machine_.scheduler().sleep_for(left);
   }
-  operation_at_ = at;
+  draws_.begin_operation(at);
 }
 
 void UserClient::renew_time_limit() {
@@ -68,135 +127,32 @@ void UserClient::renew_time_limit() {
   forget_waits();
 }
 
-// --- the faults that a script names ---
+// --- the moments at which faults strike ---
 
-bool UserClient::can_suffer(FaultKind kind) {
-  using enum FaultKind;
-  constexpr FaultKind kKinds[] = {
-      pause,        kill,        crash,           isolate,      cut_sends,
-      cut_receives, cut_clients, step_wall_clock, freeze_clock, hold_and_release};
-  return std::ranges::count(kKinds, kind) > 0;
-}
-
-void UserClient::strike(const FaultAction& action) {
-  announce(action, "");
-  if (action.kind != FaultKind::step_wall_clock) put_off_healing(action.duration);
-  if (action.kind == FaultKind::hold_and_release) put_off_healing(action.duration + kTimeToLand);
-  if (End end = begin_fault(action)) end_after(action.duration, std::move(end));
-}
-
-UserClient::End UserClient::strike_until(const FaultAction& action, const std::string& until) {
-  announce(action, until);
-  open_faults_.push_back(begin_fault(action));
-  return [this, position = open_faults_.size() - 1] {
-    if (const End end = std::exchange(open_faults_[position], nullptr)) end();
-  };
-}
-
-void UserClient::end_open_faults() {
-  for (End& open : open_faults_) {
-    if (const End end = std::exchange(open, nullptr)) end();
-  }
-}
-
-void UserClient::end_all_faults() {
-  end_open_faults();
-  for (End& timed : timed_faults_) {
-    if (const End end = std::exchange(timed, nullptr)) end();
-  }
-}
-
-void UserClient::announce(const FaultAction& action, const std::string& until) {
-  CHECK(is_busy() && can_suffer(action.kind));
-  FaultEvent event = event_of(action, {});
-  event.machines.front() = name();
-  if (!until.empty() || action.kind == FaultKind::step_wall_clock) event.length.reset();
-  event.remark = until;
-  ++world_.ledger().plans().begun[name_of(action.kind)];
-  record_fault(world_, std::move(event));
-}
-
-// Returns null for a fault that ends by itself.
-UserClient::End UserClient::begin_fault(const FaultAction& action) {
-  using enum FaultKind;
-  if (action.kind == pause) return begin_pause();
-  if (action.kind == hold_and_release) return begin_hold(action);
-  if (action.kind == kill || action.kind == crash) {
-    action.kind == kill ? machine_.kill() : machine_.crash();
-    return keep_down();
-  }
-  if (action.kind == step_wall_clock) {
-    machine_.clock().step_wall(action.amount / std::chrono::milliseconds(1));
-  } else if (action.kind == freeze_clock) {
-    machine_.clock().freeze(action.duration);
-  } else {
-    return begin_cut(action.kind);
-  }
-  return nullptr;
-}
-
-UserClient::End UserClient::begin_cut(FaultKind kind) {
-  Nemesis& nemesis = ground_.storm->nemesis();
-  std::vector<End> ends;
-  for (const sim::Machine* const node : ground_.storm->cluster().machines()) {
-    if (kind != FaultKind::cut_receives) ends.push_back(nemesis.cut_link(machine_, *node));
-    if (kind != FaultKind::cut_sends) ends.push_back(nemesis.cut_link(*node, machine_));
-  }
-  return [ends] {
-    for (const End& end : ends) end();
-  };
-}
-
-UserClient::End UserClient::begin_hold(const FaultAction& action) {
-  const auto hold = holds_.emplace(holds_.end());
-  if (action.targets.size() > 1)
-    hold->node = ground_.storm->cluster().machines()[action.targets[1]];
-  return [this, hold] {
-    if (hold->release) hold->release();
-    holds_.erase(hold);
-  };
-}
-
-// --- the moments at which random faults strike ---
-
-void UserClient::before_call(std::string_view operation, const std::string& arguments) {
-  prepare_call(operation, arguments);
-  const std::string when = "before " + this->operation();
+std::unique_ptr<WatchedCall> UserClient::begin_call(std::string_view operation,
+                                                    const std::string& arguments,
+                                                    Duration patience) {
+  auto call = std::make_unique<StruckCall>(*this, operation, arguments, patience);
   // A pause just before a write finds the most, because the client has checked its lease by then.
   std::optional<LongPause> pause = std::exchange(pause_of_next_call_, std::nullopt);
-  if (!pause) pause = draw_long_pause(when, looks_like_read() ? 8 : 1);
-  if (pause && is_raging()) pause_long(*pause, when);
-  draw_fault();
-  if (is_due(CallFault::pause_before)) pause_here(fault_length_, when);
-  if (is_due(CallFault::kill_before)) kill_here(fault_length_, when);
-  show_call();
+  if (!pause) pause = draw_long_pause("before " + call->operation, call->facts.is_read ? 8 : 1);
+  if (pause && draws_.may_strike())
+    pause_long(*pause,
+               {"before " + call->operation, "before " + draws_.name_of_next(call->operation)});
+  call->drawn = draws_.for_call(call->facts);
+  strike_if_due(call->drawn.fault, /*is_after=*/false, call->moment("before"));
+  call->show();
+  return call;
 }
 
-void UserClient::on_answer(const std::string& said) {
-  CallRecorder::on_answer(said);
-  if (site_) (*ground_.sites)[*site_].details += " -> " + this->said();
-}
-
-bool UserClient::loses_answer() {
-  if (!is_due(CallFault::lost_answer)) return false;
-  const Duration length = fault_length_ / 2;  // The client would not wait longer.
-  record(programs::kAimedReset, length, "it gets no answer to " + operation());
-  world_.ledger().injected("client.lost_answer");
-  world_.ledger().effective("client.lost_answer");
-  machine_.scheduler().sleep_for(length);
-  return true;
-}
-
-void UserClient::after_call(Outcome outcome, const std::string& refusal, const std::string& value) {
-  const std::string earlier = last_exchange();
-  CallRecorder::after_call(outcome, refusal, value);
-  has_news_ = outcome == Outcome::ok && last_exchange() != earlier;
+void UserClient::after_call(StruckCall& call, Outcome outcome) {
   has_slept_since_call_ = false;
-  const std::string when = "after " + operation();
-  if (is_due(CallFault::pause_after)) pause_here(fault_length_, when);
-  if (is_due(CallFault::kill_after)) kill_here(fault_length_, when);
-  if (is_due(CallFault::clock_step)) step_clock(next_clock_offset_);
-  if (const auto pause = draw_long_pause(when, 16)) pause_long(*pause, when);
+  const Moment moment = after_last_call_ = call.moment("after");
+  if (const auto woken = draws_.after_call(call.facts, call.drawn, outcome, last_exchange()))
+    wake(*woken, moment);
+  strike_if_due(call.drawn.fault, /*is_after=*/true, moment);
+  if (call.is_due(CallFault::clock_step)) step_clock(call.drawn.fault.value().clock_offset);
+  if (const auto pause = draw_long_pause(moment.when, 16)) pause_long(*pause, moment);
 }
 
 void UserClient::before_sleep(Duration span) {
@@ -205,97 +161,60 @@ void UserClient::before_sleep(Duration span) {
   // Long work may outlast the faults, so the healing waits for the call that follows it.
   if (span >= ground_.storm->options().safety_span / 2 && span <= std::chrono::minutes(1)) {
     pause_of_next_call_ = draw_long_pause("after its sleep", 1);
-    if (pause_of_next_call_) put_off_healing(span + span / 8);
+    if (pause_of_next_call_) ground_.put_off_healing(world_.now() + span + span / 8);
   }
-  const std::string when = "in its sleep after " + operation();
-  if (const auto pause = draw_long_pause(when, 2)) pause_long(*pause, when);
+  const Moment moment{"in its sleep " + after_last_call_.when, after_last_call_.aim};
+  if (const auto pause = draw_long_pause(moment.when, 2)) pause_long(*pause, moment);
+}
+
+void UserClient::after_serving(const std::string& request) {
+  const FaultDraws::Drawn drawn = draws_.for_answer(request);
+  strike_if_due(drawn.fault, /*is_after=*/true,
+                {"after its answer to " + request, "after " + drawn.name});
 }
 
 // A late read could change nothing. The client gives up on a late write before it is released.
-void UserClient::before_write(sim::Pipe& out, const sim::Machine& node) {
-  if (out.is_held()) return;
-  const auto named = std::ranges::find_if(holds_, [&](const Hold& hold) {
-    return !hold.release && (hold.node == nullptr || hold.node == &node);
+void UserClient::before_write(sim::Pipe& out, const sim::Machine& to) {
+  auto* const call = static_cast<StruckCall*>(present_call());
+  if (out.is_held() || target_.takes_request(out, to, call != nullptr ? call->text : "its bytes"))
+    return;
+  if (call == nullptr || !call->is_due(CallFault::late_request)) return;
+  if (call->facts.is_read && !call->drawn.fault.value().on_strike) return;
+  const PlacedFault fault = std::exchange(call->drawn.fault, std::nullopt).value();
+  const std::string_view name = name_of(FaultKind::hold_and_release);
+  record(name, fault, {"the network holds its " + call->operation, call->moment("before").aim});
+  // A client that calls until the healing must not put that off for ever.
+  if (world_.now() < ground_.faults_end + ground_.put_off_by)
+    ground_.put_off_healing(world_.now() + fault.length + kTimeToLand);
+  suspend(name, fault, target_.hold_request(out, to, call->text));
+}
+
+// A service that answers by itself, or writes to its disk, does much between its calls.
+void UserClient::on_timer() {
+  constexpr Duration kPeriod =
+      std::chrono::milliseconds(293);  // It is in step with no timer of a test.
+  world_.at(world_.now() + kPeriod, [this] {
+    if (world_.now() >= ground_.faults_end) return;
+    const std::optional<FaultAction> fault =
+        draws_.may_strike() ? draws_.for_timer() : std::nullopt;
+    if (fault && machine_.is_running()) target_.strike(*fault);
+    on_timer();
   });
-  if (named != holds_.end()) {
-    named->release = hold_request(out, node);
-  } else if (is_due(CallFault::late_request) && !looks_like_read()) {
-    fault_.reset();
-    const Duration length = ClusterClient::kPatience + fault_length_;
-    record(name_of(FaultKind::hold_and_release), length, "the network holds its " + operation());
-    // A client that calls until the healing must not put that off for ever.
-    if (world_.now() < ground_.faults_end + ground_.put_off_by)
-      put_off_healing(length + kTimeToLand);
-    end_after(length, hold_request(out, node));
-  }
-}
-
-// --- the client's probes count among those that meet a stale leader ---
-
-void UserClient::before_probe(std::size_t node, const std::string& target, int port) {
-  Cluster& cluster = ground_.storm->cluster();
-  probe_.node = cluster.id_of(1 + (node - 1) % cluster.first_nodes());
-  probe_.target = target;
-  probe_.start = world_.now();
-  ground_.storm->oracles().stale_probes().on_start(++probe_number_, machine_, "GET", probe_, port);
-}
-
-void UserClient::after_probe(int status) {
-  probe_.status = status;
-  (void)ground_.storm->oracles().stale_probes().on_end(probe_number_, probe_);
-}
-
-// --- the draws. They are in the order that the table of streams expects of an aimed fault ---
-
-bool UserClient::is_raging() const {
-  return ground_.storm->is_raging();
-}
-
-std::string UserClient::stream_of_operation() const {
-  return fmt::format("{}/{}", name(), operation_at_ / std::chrono::milliseconds(1));
-}
-
-sim::ChoiceStream& UserClient::add_site(const std::string& stream, const std::string& operation,
-                                        const std::string& details) {
-  const std::string full_name = stream_name(sim::StreamKind::aimed_fault, stream);
-  ground_.sites->push_back(
-      {full_name, ++items_[full_name], world_.now().ns, operation, name() + ": " + details});
-  sim::ChoiceStream& draws = world_.choices().stream(full_name);
-  draws.begin_item();
-  return draws;
-}
-
-void UserClient::draw_fault() {
-  fault_.reset();
-  site_.reset();
-  if (ground_.faults.empty() || !is_raging()) return;
-  site_ = ground_.sites->size();
-  sim::ChoiceStream& stream = add_site(stream_of_operation(), operation(), call());
-  if (!stream.chance(ground_.faults_per_million)) return;
-  fault_ = ground_.faults[stream.choose(ground_.faults.size())];
-  const auto step_ms = pick<std::uint64_t>(stream, {1, 3, 10, 30});
-  fault_length_ = std::chrono::milliseconds(step_ms * (1 + stream.choose(100)));
-  if (fault_ == CallFault::clock_step)
-    next_clock_offset_ = Duration(draw_deviation(stream, ground_.clocks.skew_most.count()));
 }
 
 // Only stored runs up to 0.11.0 have this, where it lets stop_all_clients() catch a short client.
 void UserClient::maybe_begin_late() {
-  if (!ground_.awaits_long_pause || !is_raging()) return;
+  if (!ground_.awaits_long_pause || !draws_.may_strike()) return;
   sim::ChoiceStream& stream =
       world_.choices().stream(stream_name(sim::StreamKind::aimed_fault, name() + "/start"));
   if (stream.chance(ground_.long_pauses_per_million))
-    pause_here(ground_.storm->options().safety_span / 30, "before it begins");
+    pause_here({CallFault::pause_before, ground_.storm->options().safety_span / 30},
+               {"before it begins", ""});
 }
 
 std::optional<UserClient::LongPause> UserClient::draw_long_pause(const std::string& when,
                                                                  std::uint32_t rarity) {
-  if (!ground_.awaits_long_pause || !has_news_ || !is_raging()) return std::nullopt;
-  sim::ChoiceStream& stream = add_site(stream_of_operation() + "/long", when, last_exchange());
-  if (!stream.chance(ground_.long_pauses_per_million / rarity)) return std::nullopt;
-  ground_.awaits_long_pause = false;
-  const auto tenths = static_cast<std::int64_t>(10 - stream.choose(10));
-  return LongPause{ground_.storm->options().safety_span / 10 * tenths, draw_long_time(stream)};
+  return has_news_ ? draws_.long_pause(when, last_exchange(), rarity) : std::nullopt;
 }
 
 void UserClient::maybe_set_clock_wrong() {
@@ -303,7 +222,7 @@ void UserClient::maybe_set_clock_wrong() {
   if (most.drift_ppm_most == 0 && most.skew_most == Duration::zero()) return;
   sim::ChoiceStream& stream =
       world_.choices().stream(stream_name(sim::StreamKind::aimed_fault, name() + "/clock"));
-  if (const std::int64_t drift_ppm = draw_deviation(stream, most.drift_ppm_most)) {
+  if (const std::int64_t drift_ppm = FaultDraws::deviation(stream, most.drift_ppm_most)) {
     ++world_.ledger().plans().begun["bad_clocks"];
     record_fault(world_, {.name = "bad_clocks",
                           .machines = {name()},
@@ -311,7 +230,7 @@ void UserClient::maybe_set_clock_wrong() {
     machine_.clock().set_drift_ppm(static_cast<std::int32_t>(drift_ppm));
   }
   stream.begin_item();
-  step_clock(Duration(draw_deviation(stream, most.skew_most.count())));
+  step_clock(Duration(FaultDraws::deviation(stream, most.skew_most.count())));
 }
 
 // --- the effects ---
@@ -327,88 +246,104 @@ void UserClient::step_clock(Duration offset) {
   machine_.clock().step_wall(step.count());
 }
 
+void UserClient::strike_if_due(const std::optional<PlacedFault>& fault, bool is_after,
+                               const Moment& moment) {
+  using enum CallFault;
+  if (!fault || (!fault->on_strike && !draws_.may_strike())) return;
+  if (fault->kind == (is_after ? kill_after : kill_before) ||
+      fault->kind == (is_after ? crash_after : crash_before))
+    end_here(*fault, moment);
+  if (fault->kind != (is_after ? pause_after : pause_before)) return;
+  if (!fault->puts_off_operations) return pause_here(*fault, moment);
+  PlacedFault longer = *fault;
+  ground_.put_off_by = fault->length;
+  ground_.put_off_from = world_.now();
+  longer.length += ground_.storm->options().safety_span;
+  pause_here(longer, moment);
+}
+
 // The call is only a remark, so a stored failure still has its fault when a fix reorders the calls.
-void UserClient::record(std::string_view fault, Duration length, const std::string& remark) {
-  ++world_.ledger().plans().begun[fault];
-  record_fault(
-      world_,
-      {.name = std::string(fault), .machines = {name()}, .length = length, .remark = remark});
+void UserClient::record(std::string_view name, const PlacedFault& fault, const Moment& moment) {
+  ++world_.ledger().plans().begun[name];
+  record_fault(world_, {.name = std::string(name),
+                        .machines = {machine_.name()},
+                        .length = fault.length,
+                        .remark = moment.when,
+                        .aim = moment.aim});
+  if (!fault.on_strike) return;
+  fault.on_strike();
+  ground_.put_off_healing(world_.now() + fault.length + kTimeToLand);
+}
+
+void UserClient::suspend(std::string_view name, const PlacedFault& fault, UserMachine::End end,
+                         Duration ripe_in) {
+  UserMachine::End end_now = target_.end_after(fault.length, std::move(end));
+  if (fault.waking == Waking::never && ripe_in == Duration::zero()) return;
+  const sim::TrueTime until = world_.now() + fault.length;
+  ground_.suspensions.push_back(
+      {machine_.name(), name, fault.waking, until, std::move(end_now), world_.now() + ripe_in});
+  ground_.last_change = world_.now();
+  if (ground_.explored_pause) ground_.put_off_healing(until + kTimeToLand);
+}
+
+// The woken one goes first, or the order of the next two calls would be left to the network.
+void UserClient::wake(std::size_t position, const Moment& moment) {
+  const Suspension woken = std::move(ground_.suspensions[position]);
+  ground_.suspensions.erase(ground_.suspensions.begin() + static_cast<std::ptrdiff_t>(position));
+  world_.trace().note(0, WakingEvent{woken.client, woken.fault, name(), moment.aim});
+  if (ground_.explored_pause) {
+    // The rest of the pause would only make each of many runs slower.
+    ground_.healing_not_before = world_.now() + kTimeToLand;
+    for (const Suspension& other : ground_.suspensions)
+      ground_.put_off_healing(other.until + kTimeToLand);
+  }
+  // A fiber may not start a machine, so the world ends the fault.
+  world_.at(world_.now(), woken.end);
+  machine_.scheduler().sleep_for(WakingEvent::kHeadStart);
 }
 
 // A machine pauses or ends as soon as its fiber suspends.
-void UserClient::pause_here(Duration length, const std::string& remark) {
-  record(programs::kAimedPause, length, remark);
-  end_after(length, begin_pause());
+void UserClient::pause_here(const PlacedFault& fault, const Moment& moment, Duration ripe_in) {
+  record(programs::kAimedPause, fault, moment);
+  suspend(programs::kAimedPause, fault, target_.begin_pause(), ripe_in);
   machine_.scheduler().sleep_for(std::chrono::microseconds(1));
 }
 
-void UserClient::pause_long(const LongPause& pause, const std::string& when) {
+void UserClient::pause_long(const LongPause& pause, const Moment& moment) {
+  constexpr Duration kAgeOfLease = std::chrono::seconds(2);  // It was taken before the pause.
   ground_.put_off_by = pause.still;
-  put_off_healing(pause.still + ground_.storm->options().safety_span);
-  if (ground_.has_rules_of_0_11) return stop_all_clients(pause, when);
+  ground_.put_off_healing(world_.now() + pause.still + ground_.storm->options().safety_span);
+  if (ground_.has_rules_of_0_11) return stop_all_clients(pause, moment);
   // A client that must see the lease both before and after its end needs an early operation, too.
   ground_.put_off_from = world_.now() + pause.head_start / 10;
-  pause_here(pause.still + pause.head_start, when);
+  pause_here({CallFault::pause_before, pause.still + pause.head_start, pause.waking}, moment,
+             pause.timeout - kAgeOfLease);
 }
 
-void UserClient::stop_all_clients(const LongPause& pause, const std::string& when) {
+void UserClient::stop_all_clients(const LongPause& pause, const Moment& moment) {
   ground_.still_until = world_.now() + pause.still;
   for (UserClient* const other : ground_.under_faults) {
-    if (other != this && other->is_busy()) world_.at(ground_.still_until, other->begin_pause());
+    if (other != this && other->is_busy())
+      world_.at(ground_.still_until, other->target_.begin_pause());
   }
-  pause_here(pause.still + pause.head_start,
-             fmt::format("{}; the other clients stand still until {} before its end", when,
-                         say(pause.head_start)));
+  pause_here({CallFault::pause_before, pause.still + pause.head_start},
+             {fmt::format("{}; the other clients stand still until {} before its end", moment.when,
+                          say(pause.head_start)),
+              moment.aim});
 }
 
-void UserClient::put_off_healing(Duration span) {
-  ground_.healing_not_before = std::max(ground_.healing_not_before, world_.now() + span);
-}
-
-UserClient::End UserClient::hold_request(sim::Pipe& out, const sim::Machine& node) {
-  return out.hold_alone([&world = world_, client = name(), call = call(), node = node.name()] {
-    world.trace().note(0, LateRequestEvent{client, call, node});
-  });
-}
-
-void UserClient::end_after(Duration length, End end) {
-  timed_faults_.push_back(std::move(end));
-  world_.at(world_.now() + length, [this, position = timed_faults_.size() - 1] {
-    if (const End due = std::exchange(timed_faults_[position], nullptr)) due();
-  });
-}
-
-void UserClient::kill_here(Duration length, const std::string& remark) {
-  record(programs::kAimedKill, length, remark);
-  ++ground_.totals.counts[concat({kCountOfWantedFault, programs::kAimedKill})];
-  end_after(length, keep_down());
-  machine_.kill();
-  machine_.scheduler().sleep_for(length);
-}
-
-// Pauses and kills may overlap. The client goes on when the last of them has ended.
-UserClient::End UserClient::begin_pause() {
-  ++pauses_;
-  machine_.pause();
-  return [this] {
-    if (--pauses_ == 0) machine_.resume();
-    restart_if_free();
-  };
-}
-
-UserClient::End UserClient::keep_down() {
-  is_killed_ = true;
-  ++kills_;
-  return [this] {
-    --kills_;
-    restart_if_free();
-  };
-}
-
-void UserClient::restart_if_free() {
-  if (!is_killed_ || kills_ > 0 || pauses_ > 0) return;
-  is_killed_ = false;
-  if (!machine_.is_running()) machine_.restart();
+void UserClient::end_here(const PlacedFault& fault, const Moment& moment) {
+  const bool loses_power =
+      fault.kind == CallFault::crash_before || fault.kind == CallFault::crash_after;
+  const std::string_view name = loses_power ? programs::kAimedCrash : programs::kAimedKill;
+  // The service's other fibers first send the answers that they have made.
+  if (role_ == Role::service) machine_.scheduler().sleep_for(std::chrono::microseconds(1));
+  record(name, fault, moment);
+  const auto wanted = ground_.totals.counts.find(concat({kCountOfWantedFault, name}));
+  if (wanted != ground_.totals.counts.end()) ++wanted->second;
+  suspend(name, fault, target_.keep_down());
+  loses_power ? machine_.crash() : machine_.kill();
+  machine_.scheduler().sleep_for(fault.length);
 }
 
 }  // namespace keelson::scenarios

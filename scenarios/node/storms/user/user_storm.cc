@@ -7,12 +7,15 @@
 #include <algorithm>
 #include <deque>
 
+#include "admin/routes.h"
+#include "scenarios/base/controls.h"
 #include "scenarios/base/faults/fault_names.h"
 #include "scenarios/base/test_events.h"
 #include "scenarios/node/cluster/cluster.h"
 #include "scenarios/node/storms/built_in_script.h"
 #include "scenarios/node/storms/storm.h"
 #include "scenarios/node/storms/user/chosen_faults.h"
+#include "scenarios/node/storms/user/line_checks.h"
 #include "scenarios/node/storms/user/storm_recipe.h"
 #include "scenarios/node/storms/user/user_client.h"
 #include "sim/network/sim_network.h"
@@ -87,24 +90,47 @@ PlanBounds bounds_within(PlanBounds bounds, std::size_t nodes, const FaultProfil
   return bounds;
 }
 
-// A client is paused, loses an answer or has a late request only if the plan may do the like to a
-// node.
-std::vector<CallFault> call_faults_of(const StormRecipe& recipe, bool has_late_requests) {
-  const ClusterOptions& options = recipe.options;
-  const auto has = [&](FaultKind kind) {
-    return options.client_faults != ClientFaults::none && !options.faults.one_victim &&
-           recipe.draws(kind, SIZE_MAX);
-  };
+// A test's machine meets a fault only if the plan may do the like to a node.
+bool may_meet(const StormRecipe& recipe, FaultKind kind) {
+  return recipe.options.client_faults != ClientFaults::none && !recipe.options.faults.one_victim &&
+         recipe.draws(kind, SIZE_MAX);
+}
+
+std::vector<CallFault> call_faults_of(const StormRecipe& recipe, bool has_kills,
+                                      bool has_late_requests) {
   std::vector<CallFault> faults;
-  if (has(FaultKind::reset_connections)) faults.assign(2, CallFault::lost_answer);
-  if (has(FaultKind::pause))
+  if (may_meet(recipe, FaultKind::reset_connections)) faults.assign(2, CallFault::lost_answer);
+  if (may_meet(recipe, FaultKind::pause))
     faults.insert(faults.end(), {CallFault::pause_after, CallFault::pause_before});
-  if (options.client_faults == ClientFaults::kills)
-    faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
-  if (options.client_clocks.skew_most > Duration::zero()) faults.push_back(CallFault::clock_step);
-  if (has_late_requests && has(FaultKind::hold_and_release))
+  if (has_kills) faults.insert(faults.end(), {CallFault::kill_after, CallFault::kill_before});
+  if (recipe.options.client_clocks.skew_most > Duration::zero())
+    faults.push_back(CallFault::clock_step);
+  if (has_late_requests && may_meet(recipe, FaultKind::hold_and_release))
     faults.push_back(CallFault::late_request);
   return faults;
+}
+
+// A service must survive the end of its process, so it meets kills unasked.
+void choose_faults_of_services(const StormRecipe& recipe, ClientGround& ground) {
+  using enum FaultKind;
+  ground.faults_of_services = call_faults_of(recipe, may_meet(recipe, kill), true);
+  if (may_meet(recipe, crash))
+    ground.faults_of_services.append_range(
+        std::array{CallFault::crash_after, CallFault::crash_before});
+  for (const FaultKind kind : {pause, kill, isolate, crash}) {
+    if (may_meet(recipe, kind)) ground.timed_faults.push_back(kind);
+  }
+}
+
+// A script has its lines in lower case, and parts their words by blanks.
+void check_name_of_client(const std::string& name) {
+  constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyz0123456789_-";
+  if (name.find_first_not_of(kLetters) == std::string::npos && may_name_client(name) && name != "n")
+    return;
+  misuse(
+      fmt::format("'{}' cannot name a client or a service; use small letters, digits, '_' and '-', "
+                  "and no name of a node or a role",
+                  name));
 }
 
 // A run has at most one long pause. The high rate finds a test with few calls, and the low one
@@ -123,18 +149,23 @@ struct UserStorm::State {
     return *ground.storm;
   }
 
-  std::vector<std::string> next_names(std::size_t count) const {
+  // A lone machine has the name itself, and a later one with that name counts from 2.
+  std::vector<std::string> next_names(const std::string& stem, std::size_t count) const {
+    check_name_of_client(stem);
+    const bool is_free = stem.empty() || context.world.find_machine(stem) == nullptr;
+    if (!stem.empty() && count == 1 && is_free) return {stem};
     std::vector<std::string> names;
-    for (std::size_t number = 1; names.size() < count; ++number) {
-      const std::string name = fmt::format("user{}", number);
+    for (std::size_t number = is_free ? 1 : 2; names.size() < count; ++number) {
+      const std::string name = fmt::format("{}{}", stem.empty() ? "user" : stem, number);
       if (context.world.find_machine(name) == nullptr) names.push_back(name);
     }
     return names;
   }
 
-  void add(std::deque<UserClient>& phase, const std::string& workload, Script script) {
-    sim::Machine& machine = context.world.add_machine(next_names(1).front());
-    phase.emplace_back(ground, machine, workload, std::move(script));
+  void add(std::deque<UserClient>& phase, const std::string& name, const std::string& workload,
+           Script script) {
+    phase.emplace_back(ground, context.world.add_machine(name), workload, std::move(script),
+                       &phase == &services ? UserClient::Role::service : UserClient::Role::client);
   }
 
   void note_activity() {
@@ -142,29 +173,75 @@ struct UserStorm::State {
     if (caller != during.end()) caller->note_activity();
   }
 
+  const CallRecorder* running_recorder() const {
+    const sim::Machine* const machine = context.world.running();
+    const auto& recorders = ground.totals.by_machine;
+    if (machine == nullptr || machine->index() >= recorders.size()) return nullptr;
+    return Fiber::current() == nullptr ? nullptr : recorders[machine->index()];
+  }
+
+  void list_targets() {
+    for (std::deque<UserClient>* const phase : {&during, &services}) {
+      for (UserClient& client : *phase) {
+        ground.under_faults.push_back(&client);
+        ground.targets.push_back(&client.target());
+      }
+    }
+    for (const auto& machine : context.world.machines()) {
+      const auto has_it = [&](const auto* phase) {
+        return std::ranges::contains(*phase, machine->name(), &UserClient::name);
+      };
+      if (std::ranges::any_of(std::array{&before, &during, &after, &services}, has_it)) continue;
+      UserMachine& target = others.emplace_back(ground, *machine);
+      ground.targets.push_back(&target);
+      context.world.network().host(machine->name()).before_write =
+          [&target](sim::Pipe& out, const sim::Machine& to) {
+            (void)target.takes_request(out, to, "its bytes");
+          };
+    }
+  }
+
   void prepare_clients() {
-    for (UserClient& client : during) ground.under_faults.push_back(&client);
+    list_targets();
     ground.totals.awaits_long_polls = !has_rules_of_0_10;
     ground.clocks = recipe.options.client_clocks;
-    ground.faults = call_faults_of(recipe, !ground.has_rules_of_0_11);
+    const bool has_kills = recipe.options.client_faults == ClientFaults::kills;
+    ground.faults = call_faults_of(recipe, has_kills, !ground.has_rules_of_0_11);
+    choose_faults_of_services(recipe, ground);
     sim::ChoiceStream& rates = context.choices.stream(stream_name(sim::StreamKind::aimed_rate));
     ground.faults_per_million = pick<std::uint32_t>(rates, {10'000, 50'000, 100'000, 200'000});
-    const bool has_pauses = std::ranges::count(ground.faults, CallFault::pause_before) > 0;
-    if (has_pauses && recipe.options.long_pauses && !during.empty() && !has_rules_of_0_10)
+    const std::string explored = stream_name(sim::StreamKind::explored_pause);
+    if (const std::uint64_t ms = given_choice(context.choices, explored, UINT32_MAX)) {
+      ground.explored_pause = std::chrono::milliseconds(ms);
+      if (!recipe.options.long_pauses)
+        ground.explored_pause = std::min<Duration>(*ground.explored_pause, std::chrono::seconds(3));
+      return;
+    }
+    const bool has_pauses = std::ranges::contains(ground.faults, CallFault::pause_before) &&
+                            !ground.under_faults.empty();
+    if (has_pauses && recipe.options.long_pauses && !has_rules_of_0_10)
       ground.long_pauses_per_million = draw_rate_of_long_pauses(rates);
-    if (recipe.options.client_faults == ClientFaults::kills)
-      counts()[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
+    if (has_pauses) ground.windows_per_million = pick<std::uint32_t>(rates, {16, 200'000, 600'000});
+    if (has_kills) counts()[concat({kCountOfWantedFault, programs::kAimedKill})] = 0;
+  }
+
+  // A route that never passes, or never meets a stale leader, has not been tested.
+  void count_own_probes() {
+    for (const std::string& path : own_probes) {
+      const ProbeWorkload::OwnAnswers answers = running().probes().answers_of(path);
+      counts()[concat({kCountOfMark, path, " answered 200"})] += answers.passed;
+      counts()[concat({kCountOfMark, path, " answered 503 at a stale leader"})] += answers.stale;
+    }
   }
 
   Evidence::Counts& counts() { return ground.totals.counts; }
   bool has_verbs() const { return !with_verbs.empty() || !under_load.empty(); }
 
-  void make_draft() {
+  void make_draft(UserStorm& owner) {
     // Such a script chooses the members, and spends the fault budget.
     if (has_verbs()) recipe.parts.needs |= kNeedsOfTest | kNeedsOfVerbs;
     StormOptions base = small_storm();
     for (const auto& machine : context.world.machines()) base.clients.push_back(machine.get());
-    has_other_machines = base.clients.size() > before.size() + during.size() + after.size();
     base.draws_refusals = base.clients.empty() && !has_verbs();
     const bool has_own_code = !base.draws_refusals || !invariants.empty();
     base.knows_all_orders = !has_own_code;
@@ -183,6 +260,7 @@ struct UserStorm::State {
     if (recipe.options.client_faults == ClientFaults::none) base.clients.clear();
     draft = std::make_unique<StormDraft>(context, std::move(base), recipe.parts);
     if (has_own_data && !draft->has("small_chunks")) draft->configure(allow_ordinary_data);
+    owner.prepare(*draft);
     recipe.apply_to(*draft);
     // A lease rests on running clocks, and a test's own code may stop one at any time.
     if (has_own_code && !draft->has_rules_of_0_10) draft->options.leases = false;
@@ -219,6 +297,10 @@ struct UserStorm::State {
   std::deque<UserClient> before = {};
   std::deque<UserClient> during = {};
   std::deque<UserClient> after = {};
+  std::deque<UserClient> services = {};
+  std::deque<UserMachine> others = {};  // The test has added these by hand.
+  std::vector<Route> routes = {};
+  std::vector<std::string> own_probes = {};
   std::vector<std::pair<std::string, std::function<bool()>>> invariants = {};
   std::vector<std::function<void(ClusterScript&)>> with_verbs = {};
   std::vector<std::function<void(ClusterScript&)>> under_load = {};
@@ -230,7 +312,6 @@ struct UserStorm::State {
   // run() sets these.
   bool may_go_quiet = false;
   bool is_quiet = false;
-  bool has_other_machines = false;  // The test has added some by hand.
   Duration election_timeout = {};
   FaultProfile fair = {};
   std::unique_ptr<StormDraft> draft = {};
@@ -241,22 +322,35 @@ struct UserStorm::State {
 // It is the first episode, so that the test's clients and the script meet all others.
 class UserStorm::Scripts : public Episode {
  public:
-  explicit Scripts(State& state) : state_(state), context_(state.context) {
+  Scripts(UserStorm& owner, State& state) : owner_(owner), state_(state), context_(state.context) {
     if (!state.draft->has_rules_of_0_10) verbs_.strike_through(*state.faults);
     verbs_.tell_calls_to(calls_of_verbs_);
     verbs_.count_marks_in(state.counts());
   }
 
   void before_faults() override {
+    const Address gateway = owner_.open_gateway(state_.running());
+    state_.ground.totals.destinations.gateway = gateway;
+    if (!gateway.empty())
+      state_.ground.servers.push_back(
+          &context_.world.machine(gateway.substr(0, gateway.find(':'))));
+    std::size_t node = 0;
+    for (UserClient& service : state_.services) service.start(++node);
     run_in_turn(state_.before);
     run_with_verbs(state_.with_verbs);
   }
   void play() override {
     state_.faults_began = context_.world.now();
     state_.ground.faults_end = context_.world.now() + state_.recipe.options.faults.span;
+    state_.ground.are_clients_running = true;
+    if (!state_.ground.under_faults.empty()) context_.world.trace().note(0, FaultsBeginEvent{});
     state_.faults->start();
     std::size_t node = state_.before.size();
-    for (UserClient& client : state_.during) client.start(++node);
+    for (UserClient& client : state_.during) {
+      client.meet_faults();
+      client.start(++node);
+    }
+    for (UserClient& service : state_.services) service.meet_faults();
     if (!state_.invariants.empty()) check_invariants();
     state_.faults->set_script_running(true);
     run_with_verbs(state_.under_load);
@@ -267,15 +361,29 @@ class UserStorm::Scripts : public Episode {
     state_.ground.awaits_long_pause = state_.ground.long_pauses_per_million > 0;
   }
   void after_healing() override {
-    for (UserClient& client : state_.during) client.end_open_faults();
+    for (UserMachine* const target : state_.ground.targets) target->end_open_faults();
   }
   void at_rest() override {
     state_.set_quiet(true);
-    if (await(state_.during)) run_in_turn(state_.after);
+    const bool have_finished = await(state_.during);
+    state_.ground.are_clients_running = false;
+    if (have_finished) run_final_scripts();
+    for (UserClient& service : state_.services) service.target().stop();
     state_.set_quiet(false);
   }
 
  private:
+  // A final check must not pass only because a service is down, or a request is still held.
+  void run_final_scripts() {
+    sim::TrueTime last_end = context_.world.now();
+    for (const Suspension& each : state_.ground.suspensions)
+      last_end = std::max(last_end, each.until + kTimeToLand);
+    if (last_end > context_.world.now() && !context_.run_until(last_end)) return;
+    for (UserClient& service : state_.services) service.target().end_all_faults();
+    owner_.before_final_scripts();
+    run_in_turn(state_.after);
+  }
+
   void run_with_verbs(const std::vector<std::function<void(ClusterScript&)>>& scripts) {
     for (const auto& script : scripts) {
       verbs_.unwind_if_failed();
@@ -299,7 +407,7 @@ class UserStorm::Scripts : public Episode {
     const auto have_ended = [&] { return std::ranges::none_of(clients, &UserClient::is_busy); };
     // One client may wait for another, so all get the time of the slowest.
     const auto limit = [&, begun = context_.world.now()] {
-      sim::TrueTime latest = begun;
+      sim::TrueTime latest = std::max(begun, state_.ground.healing_not_before);
       for (const UserClient& client : clients)
         latest = std::max(latest, std::max(begun, client.time_limit_begins()) + client.waited());
       return latest + state_.script_bound();
@@ -333,6 +441,7 @@ class UserStorm::Scripts : public Episode {
                       [this] { check_invariants(); });
   }
 
+  UserStorm& owner_;
   State& state_;
   RunContext& context_;
   CallRecorder calls_of_verbs_{context_.world, state_.ground.totals, "script", kScriptsWithVerbs};
@@ -348,8 +457,8 @@ class UserStorm::Ending : public Episode {
   void play() override {
     const sim::World& world = state_.context.world;
     while (!state_.faults->are_over() || world.now() < state_.ground.healing_not_before) {
-      state_.set_quiet(state_.faults->are_over());
-      if (state_.is_quiet && !state_.has_other_machines) skip_idle_time();
+      state_.set_quiet(state_.ground.explored_pause || state_.faults->are_over());
+      if (state_.is_quiet && state_.others.empty()) skip_idle_time();
       if (!state_.context.run_for(std::chrono::milliseconds(10))) return;
     }
     state_.ground.awaits_long_pause = false;
@@ -390,43 +499,85 @@ UserStorm::State& UserStorm::state_before_run() {
 }
 
 void UserStorm::before_faults(Script script) {
-  state_before_run().add(state_->before, kFirstScripts, std::move(script));
+  State& state = state_before_run();
+  state.add(state.before, state.next_names("", 1).front(), kFirstScripts, std::move(script));
 }
 
 void UserStorm::add_client(Script script) {
+  add_client("", std::move(script));
+}
+
+void UserStorm::add_client(const std::string& name, Script script) {
   State& state = state_before_run();
-  state.add(state.during, state.next_names(1).front(), std::move(script));
+  const std::string own = state.next_names(name, 1).front();
+  state.add(state.during, own, own, std::move(script));
 }
 
-std::vector<std::string> UserStorm::names_of_next_clients(std::size_t count) const {
-  return state_->next_names(count);
+std::vector<std::string> UserStorm::names_of_next_clients(const std::string& name,
+                                                          std::size_t count) const {
+  if (count == 0) misuse("a workload needs at least one client");
+  return state_->next_names(name, count);
 }
 
-void UserStorm::add_clients_of_workload(std::vector<Script> scripts) {
-  const std::string name = fmt::format("workload {}", ++state_before_run().workloads);
-  state_->counts()[concat({kCountOfActiveRuns, name})] = 0;
-  for (Script& script : scripts) state_->add(state_->during, name, std::move(script));
-}
-
-void UserStorm::add_operations(const std::vector<OwnOperation>& operations,
-                               const PerformOperation& perform, std::size_t clients) {
-  std::vector<Script> scripts(clients);
-  for (std::size_t number = 0; number < clients; ++number) {
+void UserStorm::add_clients_of_workload(const std::string& name,
+                                        std::vector<OwnOperation> operations,
+                                        const PerformOperation& perform, std::size_t clients) {
+  State& state = state_before_run();
+  std::ranges::stable_sort(operations, {}, &OwnOperation::at);
+  const auto is_wrong = [&](const OwnOperation& each) {
+    return each.client >= clients || each.at < Duration::zero();
+  };
+  if (std::ranges::any_of(operations, is_wrong))
+    misuse(fmt::format("an operation needs a time from 0 on, and a client from 1 to {}", clients));
+  ++state.workloads;
+  const std::string workload = name.empty() ? fmt::format("workload {}", state.workloads) : name;
+  state.counts()[concat({kCountOfActiveRuns, workload})] = 0;
+  state.ground.has_workloads = true;
+  std::size_t number = 0;
+  for (const std::string& own : names_of_next_clients(name, clients)) {
     const auto next = std::make_shared<std::size_t>();  // It outlasts a kill of the client.
-    scripts[number] = [this, operations, perform, number, next](ClusterClient& client) {
+    state.add(state.during, own, workload, [=, this](ClusterClient& client) {
       while (*next < operations.size()) {
         const OwnOperation& operation = operations[(*next)++];
         if (operation.client != number) continue;
-        await_operation(client, operation.at);
+        begin_operation(workload, operation);
         perform(client, operation.value.get());
       }
-    };
+    });
+    ++number;
   }
-  add_clients_of_workload(std::move(scripts));
 }
 
 void UserStorm::after_faults(Script script) {
-  state_before_run().add(state_->after, kFinalScripts, std::move(script));
+  State& state = state_before_run();
+  state.add(state.after, state.next_names("", 1).front(), kFinalScripts, std::move(script));
+}
+
+void UserStorm::add_service(const std::string& name, std::size_t machines, const Service& service) {
+  State& state = state_before_run();
+  auto& services = state.ground.totals.destinations.services;
+  if (name.empty() || machines == 0 || services.contains(name) ||
+      state.context.world.find_machine(name) != nullptr)
+    misuse(fmt::format("the service '{}' needs a name of its own, and at least one machine", name));
+  services[name] = state.next_names(name, machines);
+  for (const std::string& own : services[name]) {
+    state.add(state.services, own, name,
+              [service](ClusterClient& client) { service(client.env(), client); });
+    state.ground.servers.push_back(&state.context.world.machine(own));
+  }
+}
+
+void UserStorm::add_route(const std::string& path, RouteFunction answer) {
+  std::vector<Route>& routes = state_before_run().routes;
+  routes.push_back({path, std::move(answer)});
+  if (const Result<void> checked = check_routes(routes); !checked) misuse(checked.error().message);
+}
+
+void UserStorm::add_leader_probe(const std::string& path, RouteFunction answer) {
+  add_route(path, std::move(answer));
+  if (!state_->recipe.options.sends_probes)
+    misuse("add_leader_probe() needs Keelson's probes, so leave sends_probes on");
+  state_->own_probes.push_back(path);
 }
 
 void UserStorm::add_script(std::function<void(ClusterScript&)> script, std::size_t spare_nodes) {
@@ -455,7 +606,7 @@ bool UserStorm::run() {
   RunContext& context = state.context;
   state.counts()[kStaleProbes] = 0;  // A pass also says that there were none.
   state.prepare_clients();
-  state.make_draft();
+  state.make_draft(*this);
   StormDraft& draft = *state.draft;
   draft.options.make_plan = [&state](std::size_t nodes, FaultProfile fair) {
     state.fair = fair;
@@ -463,17 +614,23 @@ bool UserStorm::run() {
     if (!state.make_plan) return state.recipe.draw_plan(state.context.choices, nodes, fair);
     return state.make_plan(nodes, bounds_within(state.recipe.options.faults, nodes, fair));
   };
-  draft.additions.emplace(draft.additions.begin(), [&state](Storm& storm) {
+  draft.additions.emplace(draft.additions.begin(), [this, &state](Storm& storm) {
     state.ground.storm = &storm;
+    storm.cluster().set_routes(state.routes);
+    for (const std::string& path : state.own_probes) storm.probes().add_leader_probe(path);
     state.faults = std::make_unique<ChosenFaults>(storm, state.recipe, state.fair, state.ground);
-    storm.add(std::make_unique<Scripts>(state));
+    storm.add(std::make_unique<Scripts>(*this, state));
   });
   draft.additions.emplace_back(
       [&state](Storm& storm) { storm.add(std::make_unique<Ending>(state)); });
   draft.run();
-  if (context.report.failed()) return false;
-  state.faults->count_evidence();
-  return true;
+  if (!context.report.failed()) {
+    // No fault of the nodes strikes in a search of all placements, whatever the options name.
+    if (!is_explored()) state.faults->count_evidence();
+    state.count_own_probes();
+  }
+  after_run();
+  return !context.report.failed();
 }
 
 Duration UserStorm::elapsed() const {
@@ -546,14 +703,36 @@ Duration UserStorm::length() const {
   return state_->recipe.options.faults.span;
 }
 
-void UserStorm::await_operation(ClusterClient& /*client*/, Duration at) {
+void UserStorm::begin_operation(const std::string& workload, const OwnOperation& operation) {
   UserClient& caller = *std::ranges::find_if(state_->during, &UserClient::is_calling);
-  caller.await_operation(state_->faults_began.value_or(sim::TrueTime()), at);
+  caller.await_operation(state_->faults_began.value_or(sim::TrueTime()), operation.at);
   if (!state_->has_rules_of_0_10) caller.renew_time_limit();
+  sim::Trace& trace = state_->context.world.trace();
+  const std::string text =
+      trace.is_told(sim::Kind::note) ? operation.show(operation.value.get()) : "";
+  trace.note(0, OwnOperationEvent{caller.name(), workload, operation.client + 1, text});
 }
 
-const Evidence::Counts& UserStorm::counts() const {
+Evidence::Counts& UserStorm::counts() {
   return state_->counts();
+}
+
+void UserStorm::draw_only_if_named(std::string_view part) {
+  std::vector<Odds>& odds = state_before_run().recipe.parts.odds;
+  if (!std::ranges::contains(odds, part, &Odds::part)) odds.push_back({part, 0});
+}
+
+ClusterClient* UserStorm::calling_client() const {
+  const CallRecorder* const recorder = state_->running_recorder();
+  return recorder == nullptr ? nullptr : recorder->client_outside_call();
+}
+
+bool UserStorm::is_client_running() const {
+  return state_->running_recorder() != nullptr;
+}
+
+bool UserStorm::is_explored() const {
+  return state_->ground.explored_pause.has_value();
 }
 
 std::shared_ptr<const std::vector<OwnCallSite>> UserStorm::call_sites() const {

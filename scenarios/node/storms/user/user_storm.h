@@ -15,26 +15,46 @@
 #include "scenarios/node/storms/script.h"
 #include "scenarios/node/storms/user/cluster_options.h"
 
+namespace keelson {
+class RouteCall;
+namespace api {
+struct HttpResponse;
+}
+}  // namespace keelson
+
 namespace keelson::scenarios {
 
 class Cluster;
+class Storm;
+struct StormDraft;
 
 class UserStorm {
  public:
   using Script = std::function<void(ClusterClient& client)>;
+  using Service = std::function<void(Env& env, ClusterClient& client)>;
+  using RouteFunction = std::function<api::HttpResponse(const RouteCall& call)>;
   using MakePlan = std::function<FaultPlan(std::size_t nodes, const PlanBounds& bounds)>;
 
   // `make_plan` takes the place of drawing a plan. Wrong options end the run as a misuse.
   UserStorm(RunContext& context, const ClusterOptions& options, MakePlan make_plan = {});
   // The run fails if run() was never called.
-  ~UserStorm();
+  virtual ~UserStorm();
   UserStorm(const UserStorm&) = delete;
   UserStorm& operator=(const UserStorm&) = delete;
 
   // Each script gets a client machine. All must end within ClusterOptions::script_bound.
   void before_faults(Script script);
   void add_client(Script script);  // It begins with the faults, and again if it is killed.
+  void add_client(const std::string& name, Script script);
   void after_faults(Script script);
+  // Runs the function on each of `machines` machines, from before the first script until after the
+  // last. It begins again whenever its process ends. Several machines have numbers after the name.
+  void add_service(const std::string& name, std::size_t machines, const Service& service);
+  // Each node's admin listener answers this path, too. <keelson/cluster.h> has the function's
+  // types.
+  void add_route(const std::string& path, RouteFunction answer);
+  // The same, and Keelson's clients probe it. The claim's oracle checks each 200.
+  void add_leader_probe(const std::string& path, RouteFunction answer);
   // This script has the verbs of a ClusterScript. It follows those of before_faults(), and the
   // random faults wait for its end. `spare_nodes` more machines run, and wait to be added.
   void add_script(std::function<void(ClusterScript&)> script, std::size_t spare_nodes = 0);
@@ -80,16 +100,29 @@ class UserStorm {
   void keep_rules_of_0_11();
   Duration length() const;
   std::size_t operations_most() const;
-  std::vector<std::string> names_of_next_clients(std::size_t count) const;
-  // REQUIRES: the operations are in the order of their times.
-  void add_operations(const std::vector<OwnOperation>& operations, const PerformOperation& perform,
-                      std::size_t clients);
-  // The calls of these clients are counted together.
-  void add_clients_of_workload(std::vector<Script> scripts);
-  // Suspends a client of a workload until its next operation is due.
-  void await_operation(ClusterClient& client, Duration at);
+  // An empty name gives user1, user2 and so on.
+  std::vector<std::string> names_of_next_clients(const std::string& name, std::size_t count) const;
+  // Each client performs its operations in the order of their times.
+  void add_clients_of_workload(const std::string& name, std::vector<OwnOperation> operations,
+                               const PerformOperation& perform, std::size_t clients);
   // Returns the counts of the clients' calls.
-  const Evidence::Counts& counts() const;
+  Evidence::Counts& counts();
+  // A seed draws this part only if the options name it.
+  void draw_only_if_named(std::string_view part);
+  // Returns null unless a fiber of a client or a service runs, outside of any call.
+  ClusterClient* calling_client() const;
+  // True if such a machine runs. The handler of a signal may ask.
+  bool is_client_running() const;
+  // True if the run belongs to a search of all placements.
+  bool is_explored() const;
+
+  // A subclass may add to a run at these steps. The second may return an address at which the
+  // clients reach the four services.
+  virtual void prepare(StormDraft& /*draft*/) {}
+  virtual Address open_gateway(Storm& /*storm*/) { return {}; }
+  virtual void before_final_scripts() {}
+  virtual void after_run() {}
+
   // The list grows while the storm runs, and outlives it.
   std::shared_ptr<const std::vector<OwnCallSite>> call_sites() const;
 
@@ -98,6 +131,8 @@ class UserStorm {
   class Ending;
   struct State;
   State& state_before_run();
+  // Suspends a client of a workload until the operation is due.
+  void begin_operation(const std::string& workload, const OwnOperation& operation);
 
   const std::unique_ptr<State> state_;
 };

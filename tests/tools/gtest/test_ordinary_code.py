@@ -1,0 +1,41 @@
+"""The standard library in a test's clients, by what ordinary_specimens.cc prints."""
+
+import re
+
+import pytest
+
+
+@pytest.mark.parametrize("name", [
+    "Ordinary.WaitsTakeSimulatedTime", "Locks.Mutex", "Locks.Recursive", "Locks.Timed", "Locks.Shared",
+    "Locks.FibersSignalEachOther", "Locks.EndWithTheirProcess", "Fibers.ShareOneClient", "Tripwire.IsLiftedForOneFiber",
+])
+def test_ordinary_code_holds(storm, name):
+    assert "held in 2 seeds" in storm(name, 0, seeds=2)
+
+
+def test_random_values_follow_from_the_seed_and_the_machine(storm):
+    def values_of(seed):
+        output = storm("Ordinary.PrintsRandomValues", 0, KEELSON_SEED=str(seed), KEELSON_JOBS="1")
+        return {name: values.split() for name, values in re.findall(r"^drew (\w+) (.*)", output, re.M)}
+
+    first, other = values_of(1), values_of(2)
+    assert first == values_of(1)
+    assert len(set(first["user1"] + first["user2"])) == 12
+    # The last value is the id of the thread.
+    assert set(first["user1"][:-1]).isdisjoint(other["user1"])
+
+
+@pytest.mark.parametrize("row, words", [
+    ("thread", "pthread_create"),
+    ("socket", "socket"),
+    ("file", "fopen"),
+    ("processor time", "clock"),
+    ("own mutex", "a mutex that the caller holds"),
+    ("invariant", "pthread_mutex_lock"),
+])
+def test_what_cannot_be_simulated_is_stopped_and_named(storm, row, words):
+    assert words in re.search("seed 1 failed.*", storm("Tripwire.StopsTheRest", 1, row))[0]
+
+
+def test_the_node_stays_under_the_tripwire(storm):
+    assert re.search("seed 1 failed.*time", storm("Tripwire.IsLiftedForOneFiber", 1, "node"))
