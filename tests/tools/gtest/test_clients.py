@@ -128,11 +128,12 @@ def test_their_careful_twins_hold(specimen):
     assert specimen("Careful.*", 0, seeds=sized(5, 300)).count("held in") == len(TWINS)
 
 
-@pytest.mark.parametrize("page", ["README.md", "docs/testing/cluster.md"])
+@pytest.mark.parametrize("page", [
+    "README.md", *(f"docs/testing/{name}.md" for name in ("cluster", "applications", "placements", "routes"))])
 def test_each_example_of_the_manual_is_a_whole_file_that_holds(specimen, page):
-    """tests/package/tutorial_test.py builds and runs the one that has a bug on purpose."""
-    files = {path.read_text(): path.name for path in TUTORIAL.glob("*.cc")}
+    """Three are left to tests/package/tutorial_test.py, test_sdk.py and test_placements.py."""
+    files = {path.read_text(): path.name for path in TUTORIAL.rglob("*.cc")}
     for block in re.findall(r"^```cpp\n(.*?)^```", pathlib.Path(ROOT, page).read_text(), re.M | re.S):
-        if files[block] != "counter_test.cc":
+        if files[block] not in ("counter_test.cc", "jobs_test.cc", "lease_test.cc"):
             name = ".".join(re.search(r"KEELSON_\w+\((\w+), (\w+)", block).groups())
             assert "held in" in specimen(name, 0, seeds=sized(10, 1000))
