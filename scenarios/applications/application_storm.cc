@@ -150,8 +150,8 @@ void ApplicationStorm::prepare(StormDraft& draft) {
   });
   const sim::TripwireLifted lifted;  // OpenSSL may load its configuration.
   parts_->ordinary_code = std::make_unique<OrdinaryCode>(
-      context_.world, OrdinaryCode::Clients{[this] { return calling_client(); },
-                                            [this] { return is_client_running(); }});
+      context_, OrdinaryCode::Clients{[this] { return calling_client(); },
+                                      [this] { return is_client_running(); }});
 }
 
 Address ApplicationStorm::open_gateway(Storm& storm) {
@@ -171,6 +171,8 @@ void ApplicationStorm::after_run() {
   }
   if (context_.report.failed()) return;
   if (parts_->gateway && !is_explored()) parts_->gateway->count_faults(counts());
+  if (parts_->gateway && is_explored())
+    context_.report.warn("the search of all placements has none of the faults of AWS");
   for (const auto& history : parts_->histories) {
     const bool fits = history->check(context_);
     counts()[concat({kCountOfMark, "a history fits the model"})] += fits ? 1 : 0;

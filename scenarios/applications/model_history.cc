@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "scenarios/base/printed_text.h"
+#include "scenarios/base/words.h"
 
 namespace keelson::scenarios {
 
@@ -17,25 +18,21 @@ std::size_t AnyModelHistory::begin_operation() {
   return entries_.size() - 1;
 }
 
-void AnyModelHistory::end_operation(std::size_t position, Outcome outcome) {
-  entries_[position].outcome = outcome;
-  if (outcome != Outcome::unknown) events_.push_back({position, true});
+void AnyModelHistory::end_operation(std::size_t position) {
+  entries_[position].has_answer = true;
+  events_.push_back({position, true});
 }
 
+// An operation without an answer need not be placed where it would change nothing.
 std::optional<AnyModelHistory::State> AnyModelHistory::step(State state, std::size_t op) {
-  if (entries_[op].outcome == Outcome::fail) return state;
   const std::optional<State> next = apply(state, op);
-  return entries_[op].outcome == Outcome::unknown && next == state ? std::nullopt : next;
-}
-
-checker::Model::Traits AnyModelHistory::traits(std::size_t op) const {
-  return {.is_eager = entries_[op].outcome == Outcome::fail, .twins = op};
+  return !entries_[op].has_answer && next == state ? std::nullopt : next;
 }
 
 std::string AnyModelHistory::describe_operation(std::size_t op) const {
   const Entry& entry = entries_[op];
   return fmt::format("{}: {} (begun at {}{})", entry.client, say_operation(op), say(entry.begun),
-                     entry.outcome == Outcome::unknown ? ", of unknown outcome" : "");
+                     entry.has_answer ? "" : ", of unknown outcome");
 }
 
 bool AnyModelHistory::check(RunContext& context) {
@@ -49,7 +46,7 @@ bool AnyModelHistory::check(RunContext& context) {
         "states");
   }
   return result.verdict == checker::Verdict::linearizable &&
-         std::ranges::contains(entries_, Outcome::ok, &Entry::outcome);
+         std::ranges::any_of(entries_, &Entry::has_answer);
 }
 
 }  // namespace keelson::scenarios

@@ -10,7 +10,6 @@
 
 #include "scenarios/base/checker/linearizability/linearizability.h"
 #include "scenarios/base/scenario.h"
-#include "scenarios/node/clients/cluster_client.h"
 
 namespace keelson::scenarios {
 
@@ -25,9 +24,9 @@ class AnyModelHistory : private checker::Model {
  protected:
   using State = checker::Model::State;
 
-  // Returns the operation's position. Its outcome is unknown until end_operation() says another.
+  // Returns the operation's position. Its outcome is unknown until end_operation().
   std::size_t begin_operation();
-  void end_operation(std::size_t position, Outcome outcome);
+  void end_operation(std::size_t position);
 
   // Returns the next state, or nothing if the model gives another answer than the operation got.
   virtual std::optional<State> apply(State state, std::size_t position) = 0;
@@ -37,12 +36,12 @@ class AnyModelHistory : private checker::Model {
   struct Entry {
     std::string client;
     sim::TrueTime begun;
-    Outcome outcome = Outcome::unknown;
+    bool has_answer = false;
   };
 
   State initial() const override { return 0; }
   std::optional<State> step(State state, std::size_t op) override;
-  Traits traits(std::size_t op) const override;
+  Traits traits(std::size_t op) const override { return {.twins = op}; }
   bool may_leave(State /*state*/, std::size_t /*events*/) const override { return true; }
   std::string describe_operation(std::size_t op) const override;
 
@@ -67,21 +66,16 @@ class ModelHistory : public AnyModelHistory {
     number_of(std::move(initial));
   }
 
-  // Calls `perform`, and returns its result. That is a std::optional of the answer, which is empty
-  // if the outcome is unknown, or a Reply of it.
+  // Calls `perform`, and returns its result. That is the answer, or nothing if the operation may or
+  // may not have taken effect. A refusal is an answer too, or the model could not check it.
   template <typename Perform>
-  auto record(const Operation& operation, Perform perform) {
+  std::optional<Answer> record(const Operation& operation, Perform perform) {
     const std::size_t position = begin_operation();
     operations_.push_back({operation});
-    auto result = perform();
-    if constexpr (requires { result.outcome; }) {
-      if (result.is_done()) operations_[position].answer = result.value;
-      end_operation(position, result.outcome);
-    } else if (result.has_value()) {
-      operations_[position].answer = *result;
-      end_operation(position, Outcome::ok);
-    }
-    return result;
+    std::optional<Answer> answer = perform();
+    operations_[position].answer = answer;
+    if (answer) end_operation(position);
+    return answer;
   }
 
  private:

@@ -39,8 +39,8 @@ struct OrdinaryCode::Waiter {
   const std::list<Waiter*>::iterator position;
 };
 
-OrdinaryCode::OrdinaryCode(sim::World& world, Clients clients)
-    : world_(world), clients_(std::move(clients)) {
+OrdinaryCode::OrdinaryCode(RunContext& context, Clients clients)
+    : world_(context.world), report_(context.report), clients_(std::move(clients)) {
   sim::intercept_waits();
 }
 
@@ -56,6 +56,11 @@ OrdinaryCode::Process& OrdinaryCode::process() {
   Process& found = processes_[machine.index()];
   if (found.incarnation != machine.incarnation()) found = {machine.incarnation()};
   return found;
+}
+
+int OrdinaryCode::process_id() const {
+  const sim::Machine& machine = *world_.running();
+  return static_cast<int>(machine.incarnation() * 1000 + machine.index());
 }
 
 // --- time ---
@@ -142,13 +147,29 @@ bool OrdinaryCode::wait(const void* address, const Limit& limit) {
   return suspend(waiter, limit);
 }
 
+const sim::Machine* OrdinaryCode::other_holder(const void* address) const {
+  const auto is_other = [&](const Lock& lock) {
+    return lock.machine != world_.running() && !lock.is_dead();
+  };
+  if (const auto lock = locks_.find(number_of(address));
+      lock != locks_.end() && is_other(lock->second))
+    return lock->second.machine;
+  for (auto [share, end] = shares_.equal_range(number_of(address)); share != end; ++share) {
+    if (is_other(share->second)) return share->second.machine;
+  }
+  return nullptr;
+}
+
 // A process that dies may not get to unlock, so a fiber of another one looks again now and then.
 bool OrdinaryCode::wait_for_lock(const void* address, const Limit& limit) {
   constexpr Duration kBetweenLooks = std::chrono::milliseconds(10);
   Waiter waiter(*this, address);
-  const auto lock = locks_.find(number_of(address));
   const std::optional<Duration> left = time_until(limit);
-  const bool is_held_elsewhere = lock != locks_.end() && lock->second.machine != &waiter.machine;
+  const bool is_held_elsewhere = other_holder(address) != nullptr;
+  if (is_held_elsewhere)
+    report_.warn(
+        "one machine has waited for a mutex that another held; real machines share none, so this "
+        "may hide a race");
   if (!is_held_elsewhere || (left && *left <= kBetweenLooks)) return suspend(waiter, limit);
   (void)suspend(waiter,
                 Time{ClockKind::monotonic, (waiter.machine.clock().now() + kBetweenLooks).ns});
@@ -171,8 +192,7 @@ OrdinaryCode::Holder OrdinaryCode::holder_of(const void* address) const {
   const auto found = locks_.find(number_of(address));
   if (found == locks_.end()) return Holder::none;
   const Lock& lock = found->second;
-  if (!lock.machine->is_running() || lock.machine->incarnation() != lock.incarnation)
-    return Holder::dead_process;
+  if (lock.is_dead()) return Holder::dead_process;
   return lock.fiber == Fiber::current() ? Holder::this_fiber : Holder::other_fiber;
 }
 
@@ -181,6 +201,28 @@ void OrdinaryCode::take_lock(const void* address) {
   Lock& lock = locks_[number_of(address)];
   const sim::Machine& machine = *world_.running();
   lock = {Fiber::current(), &machine, machine.incarnation(), is_again ? lock.depth + 1 : 1};
+}
+
+void OrdinaryCode::take_share(const void* address) {
+  const sim::Machine& machine = *world_.running();
+  shares_.emplace(number_of(address), Lock{Fiber::current(), &machine, machine.incarnation()});
+}
+
+void OrdinaryCode::give_up_share(const void* address) {
+  const auto [first, end] = shares_.equal_range(number_of(address));
+  const auto own = std::find_if(
+      first, end, [](const auto& each) { return each.second.fiber == Fiber::current(); });
+  if (own != end) shares_.erase(own);
+  wake(address, INT32_MAX);
+}
+
+bool OrdinaryCode::drop_dead_share(const void* address) {
+  const auto [first, end] = shares_.equal_range(number_of(address));
+  const auto dead =
+      std::find_if(first, end, [](const auto& each) { return each.second.is_dead(); });
+  if (dead == end) return false;
+  shares_.erase(dead);
+  return true;
 }
 
 bool OrdinaryCode::give_up_lock(const void* address) {

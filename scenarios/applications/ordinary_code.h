@@ -7,6 +7,7 @@
 #include <map>
 
 #include "net/tls/tls_chance.h"
+#include "scenarios/base/scenario.h"
 #include "scenarios/node/clients/cluster_client.h"
 #include "sim/tripwire/stand_in.h"
 
@@ -21,11 +22,13 @@ class OrdinaryCode : public sim::StandIn {
     std::function<bool()> is_running;
   };
 
-  OrdinaryCode(sim::World& world, Clients clients);
+  OrdinaryCode(RunContext& context, Clients clients);
 
  private:
   struct Waiter;
   struct Lock {
+    bool is_dead() const { return !machine->is_running() || machine->incarnation() != incarnation; }
+
     const Fiber* fiber = nullptr;
     const sim::Machine* machine = nullptr;
     std::uint64_t incarnation = 0;
@@ -49,26 +52,35 @@ class OrdinaryCode : public sim::StandIn {
   bool is_in_ordinary_code() const override { return clients_.calling() != nullptr; }
   int wake(const void* address, int most) override;
   bool give_up_lock(const void* address) override;
+  void give_up_share(const void* address) override;
   std::int64_t now_ns(ClockKind clock) override;
   void fill_randomly(std::span<char> bytes) override;
   int next_number() override;
   void seed_numbers(unsigned seed) override;
   std::uint32_t thread_id() const override { return world_.running()->index(); }
+  int process_id() const override;
+  std::string_view host_name() const override { return world_.running()->name(); }
   bool wait(const void* address, const Limit& limit) override;
   bool wait_for_lock(const void* address, const Limit& limit) override;
   Holder holder_of(const void* address) const override;
   void take_lock(const void* address) override;
+  void take_share(const void* address) override;
+  bool drop_dead_share(const void* address) override;
 
   Process& process();
+  // Returns null unless a living process on another machine holds the lock.
+  const sim::Machine* other_holder(const void* address) const;
   // Returns the time that is left until the limit, or nothing without one.
   std::optional<Duration> time_until(const Limit& limit) const;
   bool suspend(Waiter& waiter, const Limit& limit);
 
   sim::World& world_;
+  Report& report_;
   const Clients clients_;
   std::map<std::uint32_t, Process> processes_;  // By the index of their machine.
   std::map<std::uintptr_t, Lock> locks_;        // It is only searched, and never walked.
-  std::list<Waiter*> waiters_;                  // The oldest comes first.
+  std::multimap<std::uintptr_t, Lock> shares_;
+  std::list<Waiter*> waiters_;  // The oldest comes first.
   KernelRandom kernel_random_;
   const TlsChance random_of_openssl_{kernel_random_};
 };

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 
 namespace keelson::sim {
 
@@ -33,10 +34,11 @@ class StandIn {
   // True if the running fiber is in ordinary code now.
   virtual bool is_in_ordinary_code() const = 0;
 
-  // Any code may call these two. The first returns how many fibers it has woken.
+  // Any code may call these three. The first returns how many fibers it has woken.
   virtual int wake(const void* address, int most) = 0;
   // Returns false if the lock must stay as it is, because a killed fiber has lost it in a wait.
   virtual bool give_up_lock(const void* address) = 0;
+  virtual void give_up_share(const void* address) = 0;
 
   // --- REQUIRES: is_in_ordinary_code() ---
 
@@ -47,6 +49,9 @@ class StandIn {
   virtual void seed_numbers(unsigned seed) = 0;
   // Returns a small number that is the same in every run. A real id is an address.
   virtual std::uint32_t thread_id() const = 0;
+  // Each process of a run has another id.
+  virtual int process_id() const = 0;
+  virtual std::string_view host_name() const = 0;
 
   // Suspends until wake() names the address, and returns false if the limit came first. A sleep has
   // the address null.
@@ -57,6 +62,10 @@ class StandIn {
   // All fibers are one thread to the C library, so it cannot tell who holds a lock.
   virtual Holder holder_of(const void* address) const = 0;
   virtual void take_lock(const void* address) = 0;
+  // A read-write lock may have several holders, so each has a share.
+  virtual void take_share(const void* address) = 0;
+  // Forgets one share of a process that has ended. Returns false if there is none.
+  virtual bool drop_dead_share(const void* address) = 0;
 };
 
 // Returns the calling thread's stand-in, or null.

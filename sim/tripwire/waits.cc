@@ -1,4 +1,4 @@
-// Stands in front of the C library's locks and waits. A fiber of ordinary code then waits in
+// Stands in front of the C library's locks, waits and ids. A fiber of ordinary code then waits in
 // simulated time, and the other fibers go on. Tested by tests/tools/gtest/test_ordinary_code.py.
 #include <linux/futex.h>
 #include <pthread.h>
@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -16,6 +17,7 @@
 
 #include "core/base/check.h"
 #include "sim/tripwire/interposing.h"
+#include "sim/tripwire/real_ids.h"
 #include "sim/tripwire/system_calls.h"
 
 namespace keelson::sim {
@@ -51,7 +53,8 @@ bool is_locked(const pthread_mutex_t* mutex) {
 }
 
 bool is_held_by_this_thread(const pthread_mutex_t* mutex) {
-  return is_locked(mutex) && __atomic_load_n(&mutex->__data.__owner, __ATOMIC_RELAXED) == gettid();
+  return is_locked(mutex) &&
+         __atomic_load_n(&mutex->__data.__owner, __ATOMIC_RELAXED) == real_thread_id();
 }
 
 int kind_of(const pthread_mutex_t* mutex) {
@@ -91,21 +94,29 @@ int wait_for_signal(StandIn& stand_in, pthread_cond_t* condition, pthread_mutex_
 
 // --- other locks ---
 
-// `attempt` returns EBUSY while another fiber has the lock.
-template <typename Attempt>
-int repeat_until_free(StandIn& stand_in, const void* lock, const Limit& limit, Attempt attempt) {
+using TryToShare = int (*)(pthread_rwlock_t*);
+
+int try_share(StandIn& stand_in, pthread_rwlock_t* lock, TryToShare attempt) {
+  int error = attempt(lock);
+  for (; error == EBUSY && stand_in.drop_dead_share(lock); error = attempt(lock))
+    CHECK(KEELSON_REAL(pthread_rwlock_unlock)(lock) == 0);
+  if (error == 0) stand_in.take_share(lock);
+  return error;
+}
+
+int lock_share(StandIn& stand_in, pthread_rwlock_t* lock, const Limit& limit, TryToShare attempt) {
   while (true) {
-    if (const int error = attempt(); error != EBUSY) return error;
-    if (!stand_in.wait(lock, limit)) return ETIMEDOUT;
+    if (const int error = try_share(stand_in, lock, attempt); error != EBUSY) return error;
+    if (!stand_in.wait_for_lock(lock, limit)) return ETIMEDOUT;
   }
 }
 
 int lock_to_read(StandIn& stand_in, pthread_rwlock_t* lock, const Limit& limit) {
-  return repeat_until_free(stand_in, lock, limit, [&] { return pthread_rwlock_tryrdlock(lock); });
+  return lock_share(stand_in, lock, limit, KEELSON_REAL(pthread_rwlock_tryrdlock));
 }
 
 int lock_to_write(StandIn& stand_in, pthread_rwlock_t* lock, const Limit& limit) {
-  return repeat_until_free(stand_in, lock, limit, [&] { return pthread_rwlock_trywrlock(lock); });
+  return lock_share(stand_in, lock, limit, KEELSON_REAL(pthread_rwlock_trywrlock));
 }
 
 int as_errno(int error) {
@@ -115,9 +126,11 @@ int as_errno(int error) {
 }
 
 int take_from(StandIn& stand_in, sem_t* semaphore, const Limit& limit) {
-  return as_errno(repeat_until_free(stand_in, semaphore, limit, [&] {
-    return sem_trywait(semaphore) == 0 ? 0 : errno == EAGAIN ? EBUSY : errno;
-  }));
+  while (sem_trywait(semaphore) != 0) {
+    if (errno != EAGAIN) return -1;
+    if (!stand_in.wait(semaphore, limit)) return as_errno(ETIMEDOUT);
+  }
+  return 0;
 }
 
 class HeldLock {
@@ -272,8 +285,20 @@ int pthread_rwlock_timedwrlock(pthread_rwlock_t* lock, const timespec* until) no
   return pthread_rwlock_clockwrlock(lock, CLOCK_REALTIME, until);
 }
 
+int pthread_rwlock_tryrdlock(pthread_rwlock_t* lock) noexcept {
+  const TryToShare attempt = KEELSON_REAL(pthread_rwlock_tryrdlock);
+  StandIn* const stand_in = acting_stand_in();
+  return stand_in != nullptr ? try_share(*stand_in, lock, attempt) : attempt(lock);
+}
+
+int pthread_rwlock_trywrlock(pthread_rwlock_t* lock) noexcept {
+  const TryToShare attempt = KEELSON_REAL(pthread_rwlock_trywrlock);
+  StandIn* const stand_in = acting_stand_in();
+  return stand_in != nullptr ? try_share(*stand_in, lock, attempt) : attempt(lock);
+}
+
 int pthread_rwlock_unlock(pthread_rwlock_t* lock) noexcept {
-  wake(lock);
+  if (StandIn* const stand_in = any_stand_in()) stand_in->give_up_share(lock);
   return KEELSON_REAL(pthread_rwlock_unlock)(lock);
 }
 
@@ -327,6 +352,31 @@ int sched_yield() noexcept {
   if (const auto result = number == SYS_futex ? use_futex(arguments) : std::nullopt) return *result;
   return KEELSON_REAL(syscall)(number, arguments[0], arguments[1], arguments[2], arguments[3],
                                arguments[4], arguments[5]);
+}
+
+// The name of a lease's owner often consists of these.
+pid_t getpid() noexcept {
+  const StandIn* const stand_in = acting_stand_in();
+  return stand_in != nullptr ? stand_in->process_id() : KEELSON_REAL(getpid)();
+}
+
+pid_t gettid() noexcept {
+  const StandIn* const stand_in = acting_stand_in();
+  return stand_in != nullptr ? stand_in->process_id() : KEELSON_REAL(gettid)();
+}
+
+int gethostname(char* name, size_t size) noexcept {
+  const StandIn* const stand_in = acting_stand_in();
+  if (stand_in == nullptr) return KEELSON_REAL(gethostname)(name, size);
+  if (stand_in->host_name().size() >= size) return as_errno(ENAMETOOLONG);
+  name[stand_in->host_name().copy(name, size)] = '\0';
+  return 0;
+}
+
+int uname(utsname* names) noexcept {
+  if (acting_stand_in() == nullptr) return KEELSON_REAL(uname)(names);
+  *names = {"Linux", "", "6.1.0", "simulated", "unknown", ""};
+  return gethostname(names->nodename, sizeof(names->nodename));
 }
 
 // Libraries seed their generators with this id. The functions below it take the id back.

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "scenarios/base/promise_table.h"
+#include "sim/tripwire/real_ids.h"
 #include "sim/tripwire/system_calls.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/engine/workers/worker.h"
@@ -84,7 +85,7 @@ void FixtureOfRun::tear_down(bool has_failed) {
   enter(TrialNotes::Step::tear_down);
   test_.framework->prepare_tear_down(has_failed);
   // `keelson-sim replay` makes its one run in the process that owns the fixture.
-  if (own_ || getpid() == order_.owner_of_shared) {
+  if (own_ || sim::real_process_id() == order_.owner_of_shared) {
     fixture_->tear_down();
   } else {
     tear_down_copy();

@@ -14,6 +14,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "sim/tripwire/real_ids.h"
 #include "tools/gtest/fiber_trace.h"
 #include "tools/gtest/simulation.h"
 
@@ -162,7 +163,7 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
 
   void ReportTestPartResult(const ::testing::TestPartResult& result) override {
     if (result.passed()) return;
-    reporting_thread_ = gettid();
+    reporting_thread_ = sim::real_thread_id();
     if (!is_in_dead_process()) show_to_fixture(result);
     if (result.skipped()) skip_run(result.message());
     fail_run(result.file_name(), result.line_number(),
@@ -172,7 +173,7 @@ class AssertionRelay : public ::testing::ScopedFakeTestPartResultReporter {
 
   // A run that ends within a report never returns to it, but its fixture may report more.
   void abandon_report() {
-    if (reporting_thread_ != gettid()) return;
+    if (reporting_thread_ != sim::real_thread_id()) return;
     reporting_thread_ = {};
     release_lock_of_results(Private());
   }

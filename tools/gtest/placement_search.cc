@@ -40,6 +40,8 @@ class PlacementSearch {
 
   // It goes level by level, so the first failure has as few faults as any.
   void search(const simulate::Job& job, const simulate::Outcome& first) {
+    searched.summary.add(first);
+    if (first.failure) return fail(job, first);
     std::vector<Placed> next;
     add_successors({job.fixed.value()}, first, next);
     calls_ += std::ranges::count_if(first.call_sites,
@@ -74,24 +76,30 @@ class PlacementSearch {
   std::string account() const {
     std::vector<std::string> kinds;
     for (const auto& [kind, count] : kinds_) kinds.push_back(fmt::format("{} ({})", kind, count));
+    const std::string most = scenarios::say(bounds_.pause_most);
     return fmt::format(
         "  placed at {}: {}\n"
-        "  bounds: the nodes and the network have no fault; a pause lasts up to {}; equal polls "
-        "count once; a woken client goes first\n",
+        "  bounds: the nodes and the network have no fault; {}\n"
+        "    equal polls count once; a woken client goes first; a service goes on for {} after the "
+        "clients\n",
         simulate::counted(calls_, "call"), fmt::join(kinds, ", "),
-        scenarios::say(bounds_.pause_most));
+        kinds_.contains("pause") ? "a pause lasts up to " + most : "no client pauses", most);
   }
 
   Searched searched;
 
  private:
+  void fail(const simulate::Job& job, const simulate::Outcome& outcome) {
+    searched.failed = outcome;
+    searched.job_of_failed = job;
+  }
+
   void take(const simulate::Job& job, const Placed& placed, const simulate::Outcome& outcome) {
     searched.summary.add(outcome);
     ++runs_taken_;
     ++kinds_[placed.kind];
     if (outcome.failure) {
-      searched.failed = outcome;
-      searched.job_of_failed = job;
+      fail(job, outcome);
     } else if (!outcome.skipped.empty()) {
       searched.early = {Ending::skipped, outcome.skipped};
     } else if (outcome.matched < count_of(placed.choices)) {
@@ -140,11 +148,17 @@ PlacementsSearched search_placements(const SeedRange& range, const Exploration& 
 
   PlacementSearch search(range, bounds, fixture.jobs(wanted_jobs));
   search.searched = plain;
+  constexpr int kEmptySeedsMost = 20;
+  int empty_seeds = 0;
   std::uint64_t seeds = 0;
   for (; seeds < range.count.value_or(1) && !search.is_over(); ++job.seed) {
     simulate::WorkerPool pool(1);
     const simulate::Outcome first = run_one(pool, job);
-    if (!first.discarded.empty()) continue;
+    // The first seeds generate few operations, or none.
+    const bool is_empty =
+        std::ranges::all_of(first.call_sites, [](auto& site) { return site.placements.empty(); });
+    if (!first.discarded.empty() || (is_empty && !first.failure && ++empty_seeds < kEmptySeedsMost))
+      continue;
     ++seeds;
     search.search(job, first);
   }

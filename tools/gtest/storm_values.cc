@@ -55,7 +55,7 @@ std::vector<std::string> kinds_of(const rc::Gen<AnyOperation>& operations) {
 std::set<std::string> draw_left_out_kinds(sim::ChoiceStream& stream,
                                           const rc::Gen<AnyOperation>& operations) {
   std::set<std::string> left_out;
-  if (!stream.chance(400'000)) return left_out;
+  if (!stream.chance(250'000)) return left_out;
   const std::vector<std::string> kinds = kinds_of(operations);
   if (kinds.size() < 2) return left_out;
   const std::uint64_t mask = 1 + stream.choose((1U << kinds.size()) - 2);

@@ -23,6 +23,7 @@
 #include "scenarios/base/property/fault_plans.h"
 #include "sim/hindsight.h"
 #include "sim/stream_table.h"
+#include "sim/tripwire/real_ids.h"
 #include "sim/tripwire/stand_in.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/engine/runs/run_source.h"
@@ -219,7 +220,8 @@ void tear_down_fixture() {
 void clean_up_after_run() {
   constexpr unsigned kSecondsToCleanUp = 10;
   // The tripwire is lifted by now, and that trial must not reach the real world.
-  if (forked.order->trial == RunOrder::Trial::isolated || getpid() != forked.process) return;
+  if (forked.order->trial == RunOrder::Trial::isolated || sim::real_process_id() != forked.process)
+    return;
   const sim::TripwireLifted lifted;
   sigset_t endings;
   sigemptyset(&endings);
@@ -385,7 +387,7 @@ void fail_run(const char* file, int line, const char* message) {
   const std::string place = file == nullptr ? "unknown file" : fmt::format("{}:{}", file, line);
   const std::string text = fmt::format("{}:\n{}", place, message);
   // A thread of the fixture must not touch the world, so its failure counts at the end.
-  if (gettid() != getpid()) {
+  if (sim::real_thread_id() != sim::real_process_id()) {
     if (!forked.failure_of_thread) forked.failure_of_thread = {"assertion", place, text};
     return;
   }

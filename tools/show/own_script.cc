@@ -80,6 +80,8 @@ void OwnScript::hear(const sim::TraceEvent& event) {
       timed_.push_back(timed_step(*fault, *row, time));
     } else if (!fault->request.empty()) {
       with_.insert(fault->name);
+    } else {
+      unwritten_.insert(fault->name);
     }
   }
   const auto* const waking = event.as<scenarios::WakingEvent>();
@@ -111,6 +113,11 @@ std::vector<std::string> OwnScript::lines() const {
   for (const auto& [workload, operations] : operations_)
     lines.push_back(
         fmt::format("add_operations() for {}: {{{}}}", workload, fmt::join(operations, ", ")));
+  if (std::ranges::any_of(lines, [](const std::string& line) { return line.contains("<???>"); }))
+    lines.emplace_back("give the operations an operator<< to see them");
+  if (!unwritten_.empty())
+    lines.push_back(fmt::format("no line repeats {}, so keep the options that bring it",
+                                fmt::join(unwritten_, ", ")));
   return lines;
 }
 

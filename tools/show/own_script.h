@@ -24,7 +24,8 @@ class OwnScript {
   std::vector<programs::ScriptStep> aimed_;  // These wait for calls, so all are given at time 0.
   std::vector<sim::TrueTime> struck_at_;     // It has a time for each of those.
   std::vector<programs::ScriptStep> timed_;
-  std::set<std::string> with_;  // No line can name these parts and faults.
+  std::set<std::string> with_;       // No line can name these parts and faults.
+  std::set<std::string> unwritten_;  // Neither a line nor an option repeats these faults.
   std::map<std::string, std::vector<std::string>> operations_;  // By workload.
 };
 

@@ -214,11 +214,14 @@ KEELSON_TEST(Model, IsARegister) {
   create_all(storm);
   const auto perform = [&](ClusterClient& db, int operation) {
     if (has_bug("unrecorded")) return (void)db.get_item("mine", "x");
-    history.record(operation, [&]() -> Reply<int> {
-      if (operation != 0)
-        return {db.put_item("mine", {{"id", "x"}, {"v", operation}}).outcome, {}, {}, operation};
+    history.record(operation, [&]() -> std::optional<int> {
+      if (operation != 0) {
+        const bool is_done = db.put_item("mine", {{"id", "x"}, {"v", operation}}).is_done();
+        return is_done ? std::optional(operation) : std::nullopt;
+      }
       const auto read = db.get_item("mine", "x");
-      return {read.outcome, {}, {}, read.value ? std::stoi(read.value->at("v")) : 0};
+      if (!read.is_done()) return std::nullopt;
+      return read.value ? std::stoi(read.value->at("v")) : 0;
     });
   };
   storm.add_workload(rc::gen::oneOf(rc::gen::just(0), rc::gen::inRange(1, 1000)), perform, 3);
@@ -302,6 +305,24 @@ KEELSON_TEST(Job, WithOneFault, .explore = {.faults = 1}) {
 }
 KEELSON_TEST(Job, WithLittleTime, .time = 1ms, .explore = {.faults = 1}) {
   share_job(context, 30s);
+}
+
+// The service adds once too often, but only long after its client has finished.
+KEELSON_TEST(Service, WorksLate, .explore = {.faults = 1, .pause_most = 8s}) {
+  ClusterStorm storm(context, chosen_options());
+  create_all(storm);
+  storm.add_service("cron", 1, [](Env&, ClusterClient& db) {
+    db.sleep_for(6s);
+    const ItemExpression once{has_bug("blind") ? "" : "attribute_not_exists(n)"};
+    const auto add = [&] { return db.update_item("mine", "a", {"ADD n :1", {{":1", 1}}}, once); };
+    for (auto reply = add(); !reply.is_done() && reply.error.empty();) reply = add();
+    for (;; db.sleep_for(1s)) db.put_item("mine", {{"id", "heartbeat"}});
+  });
+  storm.after_faults([](ClusterClient& db) {
+    db.sleep_for(10s);
+    EXPECT_EQ(db.until_done([&] { return db.get_item("mine", "a"); })->at("n"), "1");
+  });
+  storm.run();
 }
 
 // The client gives up after two tries, so only two faults together lose its write.

@@ -192,9 +192,10 @@ KEELSON_TEST(Locks, FibersSignalEachOther) {
 }
 
 // The stack of a function that is noexcept is abandoned, so nothing unlocks the mutex.
-KEELSON_TEST(Locks, EndWithTheirProcess) {
+template <typename Mutex>
+void kill_holder_of_lock(RunContext& context) {
   ClusterStorm storm(context, quiet_node());
-  std::mutex mutex;
+  Mutex mutex;
   int starts = 0;
   bool has_locked = false;
   storm.add_client("holder", [&](ClusterClient& client) noexcept {
@@ -211,6 +212,31 @@ KEELSON_TEST(Locks, EndWithTheirProcess) {
   });
   storm.run();
   EXPECT_TRUE(has_locked);
+}
+
+KEELSON_TEST(Locks, EndWithTheirProcess) {
+  kill_holder_of_lock<std::mutex>(context);
+}
+KEELSON_TEST(Locks, SharedOnesEndWithTheirProcess) {
+  kill_holder_of_lock<std::shared_mutex>(context);
+}
+
+KEELSON_TEST(Ordinary, EachProcessHasItsOwnName) {
+  ClusterStorm storm(context, quiet_node());
+  std::vector<std::string> names;
+  const auto introduce = [&](ClusterClient& client) {
+    char host[64];
+    ASSERT_EQ(gethostname(host, sizeof(host)), 0);
+    names.push_back(host + std::string(":") + std::to_string(getpid()));
+    EXPECT_NE(chosen_row(), "failure");
+    if (names.size() == 1) storm.strike("kill " + client.name() + " for 1ms");
+    client.sleep_for(10ms);
+  };
+  storm.add_client("ada", introduce);
+  storm.add_client("bob", introduce);
+  storm.run();
+  EXPECT_EQ(std::set(names.begin(), names.end()).size(), 3U);
+  std::cout << "names " << testing::PrintToString(names) << std::endl;
 }
 
 KEELSON_TEST(Fibers, ShareOneClient) {

@@ -7,10 +7,22 @@ import pytest
 
 @pytest.mark.parametrize("name", [
     "Ordinary.WaitsTakeSimulatedTime", "Locks.Mutex", "Locks.Recursive", "Locks.Timed", "Locks.Shared",
-    "Locks.FibersSignalEachOther", "Locks.EndWithTheirProcess", "Fibers.ShareOneClient", "Tripwire.IsLiftedForOneFiber",
+    "Locks.FibersSignalEachOther", "Locks.EndWithTheirProcess", "Locks.SharedOnesEndWithTheirProcess",
+    "Fibers.ShareOneClient", "Tripwire.IsLiftedForOneFiber",
 ])
 def test_ordinary_code_holds(storm, name):
     assert "held in 2 seeds" in storm(name, 0, seeds=2)
+
+
+def test_a_lock_between_machines_gets_a_warning(storm):
+    assert "real machines share none" in storm("Locks.Mutex", 0)
+    assert "real machines share none" not in storm("Locks.FibersSignalEachOther", 0)
+
+
+def test_names_of_processes_are_simulated(storm):
+    first, second = (re.findall("^names .*", storm("Ordinary.EachProcessHasItsOwnName", 0), re.M) for _ in range(2))
+    assert first == second and '"ada:' in first[0] and '"bob:' in first[0]
+    assert "seed 1 failed" in storm("Ordinary.EachProcessHasItsOwnName", 1, "failure")
 
 
 def test_random_values_follow_from_the_seed_and_the_machine(storm):

@@ -16,6 +16,7 @@
 
 #include "core/base/check.h"
 #include "core/runtime/fiber.h"
+#include "sim/tripwire/real_ids.h"
 #include "sim/tripwire/tripwire.h"
 #include "tools/engine/crashes/places.h"
 
@@ -46,7 +47,7 @@ pid_t& reporting_process() {
 }
 
 bool is_child_of_run() {
-  return reporter() != nullptr && getpid() != reporting_process();
+  return reporter() != nullptr && sim::real_process_id() != reporting_process();
 }
 
 std::string_view name_of_signal(int number) {

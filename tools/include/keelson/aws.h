@@ -37,7 +37,13 @@ namespace sdk {
 
 class Transport : public Aws::Http::HttpClient {
  public:
-  Transport(ApplicationStorm& storm, Duration patience) : storm_(storm), patience_(patience) {}
+  Transport(ApplicationStorm& storm, const Aws::Client::ClientConfiguration& config)
+      : storm_(storm),
+        own_domain_("." + std::string(Aws::Http::URI(config.endpointOverride).GetAuthority())) {
+    const long ms =
+        config.httpRequestTimeoutMs > 0 ? config.httpRequestTimeoutMs : config.requestTimeoutMs;
+    if (ms > 0) patience_ = std::chrono::milliseconds(ms);
+  }
 
   // The SDK then frames an upload and its checksum, as it does for curl.
   bool IsDefaultAwsHttpClient() const override { return true; }
@@ -58,7 +64,14 @@ class Transport : public Aws::Http::HttpClient {
   }
 
  private:
-  static HttpRequest own_form_of(Aws::Http::HttpRequest& request) {
+  // The nodes find a bucket in the name of a host only below AWS's domain.
+  std::string host_at_aws(const std::string& address) const {
+    const std::string host = address.substr(0, address.find(':'));
+    if (!host.ends_with(own_domain_) || host.ends_with(".amazonaws.com")) return address;
+    return host.substr(0, host.size() - own_domain_.size()) + ".s3.amazonaws.com";
+  }
+
+  HttpRequest own_form_of(Aws::Http::HttpRequest& request) const {
     const Aws::String uri = request.GetURIString();
     const std::size_t path = std::min(uri.find_first_of("/?", uri.find("://") + 3), uri.size());
     HttpRequest own{Aws::Http::HttpMethodMapper::GetNameForHttpMethod(request.GetMethod()),
@@ -66,7 +79,9 @@ class Transport : public Aws::Http::HttpClient {
     if (!own.target.starts_with('/')) own.target.insert(0, "/");
     for (const auto& [name, value] : request.GetHeaders()) {
       // That header describes the real computer, and no signature covers it.
-      if (name != "user-agent") own.headers.push_back({name.c_str(), value.c_str()});
+      if (name == "user-agent") continue;
+      own.headers.push_back(
+          {name.c_str(), name == "host" ? host_at_aws(value.c_str()) : value.c_str()});
     }
     if (const auto& stream = request.GetContentBody()) {
       std::ostringstream bytes;
@@ -94,7 +109,8 @@ class Transport : public Aws::Http::HttpClient {
   }
 
   ApplicationStorm& storm_;
-  const Duration patience_;
+  const std::string own_domain_;
+  Duration patience_ = ClusterClient::kPatience;
 };
 
 class TransportFactory : public Aws::Http::HttpClientFactory {
@@ -103,10 +119,7 @@ class TransportFactory : public Aws::Http::HttpClientFactory {
 
   std::shared_ptr<Aws::Http::HttpClient> CreateHttpClient(
       const Aws::Client::ClientConfiguration& config) const override {
-    const long ms =
-        config.httpRequestTimeoutMs > 0 ? config.httpRequestTimeoutMs : config.requestTimeoutMs;
-    return std::make_shared<Transport>(
-        storm_, ms > 0 ? std::chrono::milliseconds(ms) : ClusterClient::kPatience);
+    return std::make_shared<Transport>(storm_, config);
   }
   std::shared_ptr<Aws::Http::HttpRequest> CreateHttpRequest(
       const Aws::String& uri, Aws::Http::HttpMethod method,

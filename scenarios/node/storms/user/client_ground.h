@@ -67,7 +67,7 @@ struct ClientGround {
   std::vector<FaultKind> timed_faults = {};  // These strike services between their calls.
   std::uint32_t faults_per_million = 0;      // This share of the calls gets one.
   std::uint32_t windows_per_million = 0;     // This share of the writes after a read has a pause.
-  std::map<std::string, std::uint32_t> windows = {};  // It counts those writes by their kind.
+  std::map<std::string, std::uint32_t> visits = {};  // It counts calls by their kind.
   ClientClocks clocks = {};
 
   std::vector<Suspension> suspensions = {};
@@ -76,12 +76,16 @@ struct ClientGround {
 
   // In a search of all placements, only placed faults strike, and a pause lasts at most this long.
   std::optional<Duration> explored_pause = {};
-  bool are_clients_running = false;
+  // The services may have work left when the clients have finished.
+  enum class Phase : std::uint8_t { set_up, clients, services_alone, final_scripts };
+  Phase phase = Phase::set_up;
   bool has_workloads = false;
 
   std::uint32_t long_pauses_per_million = 0;  // It is a share of the moments that may get one.
-  bool awaits_long_pause = false;             // A run has at most one.
-  // The long pause has put off by this long all operations that were due from that time on.
+  // A run has at most one long pause anywhere, and one of a client that holds a lease.
+  bool awaits_long_pause = false;
+  bool awaits_pause_in_lease = false;
+  // The long pauses have put off by this long all operations that were due from that time on.
   Duration put_off_by = {};
   sim::TrueTime put_off_from = {};
   sim::TrueTime faults_end = {};          // The random faults of the nodes are planned until then.

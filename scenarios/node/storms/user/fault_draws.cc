@@ -19,6 +19,7 @@ using namespace std::chrono_literals;
 // A replay can strike only where the rate is not 0.
 constexpr std::uint32_t kLeastRate = 1;
 constexpr Duration kLongestShortFault = 3s;
+constexpr Duration kUsualLease = 30s;  // SQS hides a message this long.
 
 struct Placement {
   const char* kind;  // The verdict counts it under this name.
@@ -55,6 +56,20 @@ Duration draw_short_time(sim::ChoiceStream& stream) {
   return std::chrono::milliseconds(step_ms * (1 + stream.choose(100)));
 }
 
+// Returns how often a call of this kind has come for this purpose before.
+std::uint32_t visit(std::map<std::string, std::uint32_t>& visits, const std::string& purpose,
+                    const std::string& call) {
+  constexpr std::size_t kLettersOfKind = 120;
+  return visits[purpose + " " + without_numbers(call.substr(0, kLettersOfKind), 1)]++;
+}
+
+// Returns `first` for a new kind of call, and less as that kind recurs. So a rare kind gets about
+// as many faults as a common one.
+std::uint32_t fading_rate(std::uint32_t first, std::uint32_t visits) {
+  constexpr std::uint32_t kVisitsToHalve = 4;
+  return std::max(first / (1 + visits / kVisitsToHalve), kLeastRate);
+}
+
 }  // namespace
 
 // The two ends find the most bugs, so they are more likely.
@@ -64,7 +79,9 @@ std::int64_t FaultDraws::deviation(sim::ChoiceStream& stream, std::int64_t most)
 
 // The search of all placements also covers the calls that come after the healing.
 bool FaultDraws::may_strike() const {
-  return ground_.explored_pause ? ground_.are_clients_running : ground_.storm->is_raging();
+  using enum ClientGround::Phase;
+  if (!ground_.explored_pause) return ground_.storm->is_raging();
+  return ground_.phase == clients || ground_.phase == services_alone;
 }
 
 void FaultDraws::begin_operation(Duration at) {
@@ -92,7 +109,7 @@ std::string FaultDraws::name_of_next(const std::string& operation) {
 }
 
 FaultDraws::Drawn FaultDraws::count_and_aim(const std::string& operation) {
-  if (!ground_.are_clients_running) return {};
+  if (ground_.phase == ClientGround::Phase::set_up) return {};
   Drawn drawn{.name = name_of_next(operation)};
   ++calls_[operation];
   for (CallAim& aim : aims_) {
@@ -142,7 +159,12 @@ std::optional<PlacedFault> FaultDraws::draw_at_random(const Call& call,
                                                       const std::vector<CallFault>& faults,
                                                       const char* suffix) {
   sim::ChoiceStream& stream = add_site(stream_of_operation(suffix), call.operation, call.text);
-  if (!stream.chance(ground_.faults_per_million)) return std::nullopt;
+  // Most calls are polls, and a few writes decide the outcome.
+  const std::uint32_t usual = ground_.faults_per_million;
+  const std::uint32_t first = std::min(5 * usual, 400'000U);
+  const std::uint32_t rate =
+      call.is_read ? 0 : fading_rate(first, visit(ground_.visits, "write", call.text));
+  if (!stream.chance(std::max(usual, rate))) return std::nullopt;
   PlacedFault fault{faults[stream.choose(faults.size())]};
   fault.length = draw_short_time(stream);
   if (fault.kind == CallFault::lost_answer) fault.length /= 2;  // The client would not wait longer.
@@ -152,16 +174,13 @@ std::optional<PlacedFault> FaultDraws::draw_at_random(const Call& call,
   return fault;
 }
 
-// A write that follows a read may rest on what that read has shown. A rare kind of such writes gets
-// as many pauses as a common one.
+// A write that follows a read may rest on what that read has shown.
 std::optional<PlacedFault> FaultDraws::draw_window(const Call& call) {
-  constexpr std::uint32_t kVisitsToHalve = 4;
   if (!has_just_read_ || call.is_read || ground_.windows_per_million == 0) return std::nullopt;
-  const std::uint32_t visits = ground_.windows[without_numbers(call.text, 1).substr(0, 120)]++;
   sim::ChoiceStream& stream =
       add_site(stream_of_operation("/window"), "a read and " + call.operation, call.text);
-  const std::uint32_t rate = ground_.windows_per_million / (1 + visits / kVisitsToHalve);
-  if (!stream.chance(std::max(rate, kLeastRate))) return std::nullopt;
+  const std::uint32_t visits = visit(ground_.visits, "window", call.text);
+  if (!stream.chance(fading_rate(ground_.windows_per_million, visits))) return std::nullopt;
   const Waking waking = pick(stream, {Waking::never, Waking::at_any_write});
   const auto tenth = pick<Duration>(stream, {10ms, 50ms, 100ms, kLongestShortFault / 10});
   const auto share = static_cast<std::int64_t>(1 + stream.choose(100));
@@ -201,22 +220,59 @@ std::optional<FaultAction> FaultDraws::for_timer() {
   return action;
 }
 
-// Each range just outlasts a timeout that applications commonly have. Long ones make a run dear.
 std::optional<FaultDraws::LongPause> FaultDraws::long_pause(const std::string& when,
                                                             const std::string& details,
                                                             std::uint32_t rarity) {
-  constexpr Duration kTimeouts[] = {10s, 30s, 60s, 120s, 300s};
-  constexpr Waking kWakings[] = {Waking::never, Waking::near_its_end, Waking::after_silence};
   if (!ground_.awaits_long_pause || !may_strike()) return std::nullopt;
   sim::ChoiceStream& stream = add_site(stream_of_operation("/long"), when, details);
   if (!stream.chance(ground_.long_pauses_per_million / rarity)) return std::nullopt;
   ground_.awaits_long_pause = false;
+  return draw_length(stream, {10s, kUsualLease, 60s, 120s, 300s});
+}
+
+// A run's other long pause mostly goes to a client that holds nothing.
+std::optional<FaultDraws::LongPause> FaultDraws::pause_in_lease(const Call& call) {
+  constexpr int kWritesOfHolder = 4;
+  if (!ground_.awaits_pause_in_lease || call.is_read || world_.now() >= lease_.until ||
+      ++lease_.writes > kWritesOfHolder || !may_strike())
+    return std::nullopt;
+  sim::ChoiceStream& stream =
+      add_site(stream_of_operation("/lease"), "a lease and " + call.operation, call.text);
+  if (!stream.chance(std::min(3 * ground_.long_pauses_per_million, 400'000U))) return std::nullopt;
+  ground_.awaits_pause_in_lease = false;
+  // The successor may first have to wait for a message that is hidden.
+  const Duration length = lease_.length;
+  return draw_length(stream, {length, length, 2 * length, length + kUsualLease, length + 60s});
+}
+
+// Each range just outlasts a timeout. Long ones make a run dear.
+FaultDraws::LongPause FaultDraws::draw_length(sim::ChoiceStream& stream,
+                                              const std::array<Duration, 5>& timeouts) const {
+  constexpr Waking kWakings[] = {Waking::never, Waking::near_its_end, Waking::after_silence};
   const auto tenths = static_cast<std::int64_t>(10 - stream.choose(10));
-  const Duration timeout = kTimeouts[stream.choose_weighted({2, 24, 6, 2, 1})];
+  const Duration timeout = timeouts[stream.choose_weighted({2, 24, 6, 2, 1})];
   const Duration least = timeout + 1s;
   const Duration still = least + least / 500 * static_cast<std::int64_t>(stream.choose(100));
-  return LongPause{ground_.storm->options().safety_span / 10 * tenths, still, timeout,
-                   kWakings[stream.choose_weighted({3, 3, 4})]};
+  return {ground_.storm->options().safety_span / 10 * tenths, still, timeout,
+          kWakings[stream.choose_weighted({3, 3, 4})]};
+}
+
+// A lease is stored as the Unix time of its end, or of its beginning.
+std::optional<Duration> FaultDraws::lease_in(std::string_view arguments, std::int64_t wall_ms) {
+  constexpr std::size_t kDigitsOfMilliseconds = 13;
+  constexpr std::string_view kDigits = "0123456789";
+  std::optional<Duration> lease;
+  for (std::size_t end = 0; end < arguments.size();) {
+    const std::size_t first = std::min(arguments.find_first_of(kDigits, end), arguments.size());
+    end = std::min(arguments.find_first_not_of(kDigits, first), arguments.size());
+    if (end - first < kDigitsOfTime) continue;
+    std::string ms(arguments.substr(first, end - first));
+    ms.resize(kDigitsOfMilliseconds, '0');
+    const std::int64_t ahead_ms = std::stoll(ms) - wall_ms;
+    if (ahead_ms >= 2000 && ahead_ms <= 300'000) return std::chrono::milliseconds(ahead_ms);
+    if (std::abs(ahead_ms) < 2000) lease = kUsualLease;
+  }
+  return lease;
 }
 
 // --- the moments of waking ---
@@ -228,7 +284,12 @@ std::optional<std::size_t> FaultDraws::after_call(const Call& call, Drawn& drawn
   has_just_read_ = call.is_read && outcome == Outcome::ok;
   ground_.changes += is_change ? 1 : 0;
   const bool matters = ground_.explored_pause || !ground_.suspensions.empty();
-  const bool repeats = matters && !is_change && is_repeat(exchange);
+  // A heartbeat would have placements for as long as the search lets the services go on.
+  const bool is_routine = ground_.explored_pause &&
+                          ground_.phase == ClientGround::Phase::services_alone &&
+                          visit(ground_.visits, machine_.name(), exchange) >= 2;
+  const bool repeats = (matters && !is_change && is_repeat(exchange)) || is_routine;
+  if (has_written && call.lease) lease_ = {*call.lease, world_.now() + *call.lease};
   std::optional<std::size_t> woken;
   for (std::size_t i = 0; i < ground_.suspensions.size() && !woken; ++i) {
     Suspension& suspension = ground_.suspensions[i];

@@ -5,6 +5,7 @@
 // fault back to its call, and that search can list all sites of a run.
 #pragma once
 
+#include <array>
 #include <functional>
 #include <list>
 #include <map>
@@ -43,6 +44,7 @@ class FaultDraws {
     const std::string& text;
     bool is_read = false;
     Duration patience = {};
+    std::optional<Duration> lease = {};  // It seems to take a lease of this length.
   };
   struct Drawn {
     std::optional<PlacedFault> fault = {};
@@ -75,6 +77,10 @@ class FaultDraws {
   // The moment is `rarity` times less likely to get it than one before a write.
   std::optional<LongPause> long_pause(const std::string& when, const std::string& details,
                                       std::uint32_t rarity);
+  // Returns a pause before this call, if the client seems to hold a lease.
+  std::optional<LongPause> pause_in_lease(const Call& call);
+  // Returns the length of the lease that a write with these arguments seems to take.
+  static std::optional<Duration> lease_in(std::string_view arguments, std::int64_t wall_ms);
   // Returns a deviation of the clock, from -most to most.
   static std::int64_t deviation(sim::ChoiceStream& stream, std::int64_t most);
 
@@ -83,6 +89,13 @@ class FaultDraws {
                                         const std::string& exchange);
 
  private:
+  struct Lease {
+    Duration length = {};
+    sim::TrueTime until = {};
+    int writes = 0;  // The client has begun so many since.
+  };
+
+  LongPause draw_length(sim::ChoiceStream& stream, const std::array<Duration, 5>& timeouts) const;
   sim::ChoiceStream& add_site(const std::string& stream, const std::string& operation,
                               const std::string& details, std::vector<std::string> placements = {});
   std::string stream_of_operation(const char* suffix) const;
@@ -103,6 +116,7 @@ class FaultDraws {
   std::list<CallAim> aims_;
   std::map<std::string, std::uint64_t> calls_;  // It counts them by operation.
   bool has_just_read_ = false;
+  Lease lease_;
 
   // These exchanges have come since the change with this number.
   std::set<std::uint64_t> exchanges_;

@@ -20,7 +20,8 @@ class UserClient::StruckCall : public Call {
   StruckCall(UserClient& client, std::string_view its_operation, const std::string& arguments,
              Duration patience)
       : Call(client, its_operation, arguments),
-        facts{operation, text, looks_like_read(), patience},
+        facts{operation, text, looks_like_read(), patience,
+              FaultDraws::lease_in(arguments, client.machine_.clock().wall_ms())},
         client_(client) {}
 
   Moment moment(const std::string& side) const {
@@ -135,6 +136,7 @@ std::unique_ptr<WatchedCall> UserClient::begin_call(std::string_view operation,
   auto call = std::make_unique<StruckCall>(*this, operation, arguments, patience);
   // A pause just before a write finds the most, because the client has checked its lease by then.
   std::optional<LongPause> pause = std::exchange(pause_of_next_call_, std::nullopt);
+  if (!pause) pause = draws_.pause_in_lease(call->facts);
   if (!pause) pause = draw_long_pause("before " + call->operation, call->facts.is_read ? 8 : 1);
   if (pause && draws_.may_strike())
     pause_long(*pause,
@@ -311,11 +313,15 @@ void UserClient::pause_here(const PlacedFault& fault, const Moment& moment, Dura
 
 void UserClient::pause_long(const LongPause& pause, const Moment& moment) {
   constexpr Duration kAgeOfLease = std::chrono::seconds(2);  // It was taken before the pause.
-  ground_.put_off_by = pause.still;
+  // A second pause begins during the first, or after it.
+  const bool is_first = ground_.put_off_by == Duration::zero();
+  const Duration earlier =
+      std::clamp(world_.now() - ground_.put_off_from, Duration::zero(), ground_.put_off_by);
+  ground_.put_off_by = std::max(ground_.put_off_by, earlier + pause.still);
   ground_.put_off_healing(world_.now() + pause.still + ground_.storm->options().safety_span);
   if (ground_.has_rules_of_0_11) return stop_all_clients(pause, moment);
   // A client that must see the lease both before and after its end needs an early operation, too.
-  ground_.put_off_from = world_.now() + pause.head_start / 10;
+  if (is_first) ground_.put_off_from = world_.now() + pause.head_start / 10;
   pause_here({CallFault::pause_before, pause.still + pause.head_start, pause.waking}, moment,
              pause.timeout - kAgeOfLease);
 }

@@ -133,9 +133,19 @@ void check_name_of_client(const std::string& name) {
                   name));
 }
 
-// A run has at most one long pause. The high rate finds a test with few calls, and the low one
-// reaches its later calls. A third of the runs have next to none. Their rate is not 0, so that a
-// stored pause strikes whatever rate its run has.
+// The verdict of a search must not seem to cover what the search leaves out.
+void check_options_of_search(const ClusterOptions& options, Duration pause_most, Report& report) {
+  if (!options.script.empty()) misuse(".explore places the faults itself, so it fits no script");
+  if (!options.long_pauses && pause_most > std::chrono::seconds(3))
+    misuse("without long pauses, .explore needs a pause_most of at most 3 s");
+  if (options.client_clocks.drift_ppm_most > 0 ||
+      options.client_clocks.skew_most > Duration::zero())
+    report.warn("the search of all placements has no wrong clocks");
+}
+
+// The high rate finds a test with few calls, and the low one reaches its later calls. A third of
+// the runs have next to no long pause. Their rate is not 0, so that a stored pause strikes whatever
+// rate its run has.
 std::uint32_t draw_rate_of_long_pauses(sim::ChoiceStream& stream) {
   constexpr std::uint32_t kPerMillion[] = {16, 80'000, 500'000};
   return kPerMillion[stream.choose_weighted({7, 5, 8})];
@@ -213,9 +223,7 @@ struct UserStorm::State {
     const std::string explored = stream_name(sim::StreamKind::explored_pause);
     if (const std::uint64_t ms = given_choice(context.choices, explored, UINT32_MAX)) {
       ground.explored_pause = std::chrono::milliseconds(ms);
-      if (!recipe.options.long_pauses)
-        ground.explored_pause = std::min<Duration>(*ground.explored_pause, std::chrono::seconds(3));
-      return;
+      return check_options_of_search(recipe.options, *ground.explored_pause, context.report);
     }
     const bool has_pauses = std::ranges::contains(ground.faults, CallFault::pause_before) &&
                             !ground.under_faults.empty();
@@ -342,7 +350,7 @@ class UserStorm::Scripts : public Episode {
   void play() override {
     state_.faults_began = context_.world.now();
     state_.ground.faults_end = context_.world.now() + state_.recipe.options.faults.span;
-    state_.ground.are_clients_running = true;
+    state_.ground.phase = ClientGround::Phase::clients;
     if (!state_.ground.under_faults.empty()) context_.world.trace().note(0, FaultsBeginEvent{});
     state_.faults->start();
     std::size_t node = state_.before.size();
@@ -359,6 +367,8 @@ class UserStorm::Scripts : public Episode {
       check_voters_of_parts(verbs_, state_.draft->parts);
     // A script may wait for the clients, so none of them pauses for long while it runs.
     state_.ground.awaits_long_pause = state_.ground.long_pauses_per_million > 0;
+    state_.ground.awaits_pause_in_lease =
+        state_.ground.awaits_long_pause && !state_.ground.has_rules_of_0_11;
   }
   void after_healing() override {
     for (UserMachine* const target : state_.ground.targets) target->end_open_faults();
@@ -366,13 +376,22 @@ class UserStorm::Scripts : public Episode {
   void at_rest() override {
     state_.set_quiet(true);
     const bool have_finished = await(state_.during);
-    state_.ground.are_clients_running = false;
-    if (have_finished) run_final_scripts();
+    if (have_finished && let_services_go_on()) run_final_scripts();
     for (UserClient& service : state_.services) service.target().stop();
     state_.set_quiet(false);
   }
 
  private:
+  // The search must reach the calls that a service makes long after a client's request.
+  bool let_services_go_on() {
+    ClientGround& ground = state_.ground;
+    ground.phase = ClientGround::Phase::services_alone;
+    const bool is_needed = ground.explored_pause && !state_.services.empty();
+    const bool holds = !is_needed || context_.run_for(*ground.explored_pause);
+    ground.phase = ClientGround::Phase::final_scripts;
+    return holds;
+  }
+
   // A final check must not pass only because a service is down, or a request is still held.
   void run_final_scripts() {
     sim::TrueTime last_end = context_.world.now();
@@ -461,7 +480,7 @@ class UserStorm::Ending : public Episode {
       if (state_.is_quiet && state_.others.empty()) skip_idle_time();
       if (!state_.context.run_for(std::chrono::milliseconds(10))) return;
     }
-    state_.ground.awaits_long_pause = false;
+    state_.ground.awaits_long_pause = state_.ground.awaits_pause_in_lease = false;
     state_.set_quiet(false);
   }
 

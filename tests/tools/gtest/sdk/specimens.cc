@@ -89,7 +89,7 @@ KEELSON_TEST(Sdk, StoresObjects) {
     Aws::S3::S3ClientConfiguration config;
     if (client.name() == "user3") {
       config.endpointOverride = "http://localhost:9000";
-      config.useVirtualAddressing = false;
+      config.useVirtualAddressing = !has_bug("keys");
     }
     const Aws::S3::S3Client s3(config);
     for (const std::size_t size : {0, 3, 200'000}) {
