@@ -156,7 +156,7 @@ void ApplicationStorm::prepare(StormDraft& draft) {
 
 Address ApplicationStorm::open_gateway(Storm& storm) {
   if (parts_->wishes.faults.empty()) return {};
-  parts_->gateway = std::make_unique<AwsGateway>(storm, parts_->wishes);
+  parts_->gateway = std::make_unique<AwsGateway>(storm, parts_->wishes, *call_sites());
   return AwsGateway::address();
 }
 

@@ -47,11 +47,13 @@ std::set<std::string>& names_for_reports() {
   return names;
 }
 
-SimulatedAwsOptions options_of_gateway(Storm& storm, const AwsWishes& wishes) {
+SimulatedAwsOptions options_of_gateway(Storm& storm, const AwsWishes& wishes,
+                                       std::vector<OwnCallSite>& sites) {
   SimulatedAwsOptions options{.machine = kGatewayMachine,
                               .faults = wishes.faults,
                               .is_calm = [&storm] { return !storm.is_raging(); },
-                              .spares_resources = !wishes.strikes_resources};
+                              .spares_resources = !wishes.strikes_resources,
+                              .sites = &sites};
   options.layer.s3_domains = {aws_faults::kS3Domain};
   for (std::size_t node = 1; node <= storm.cluster().size(); ++node)
     options.layer.nodes.push_back(Cluster::address(node, kSharedPort));
@@ -91,10 +93,10 @@ ClusterOptions AwsWishes::rest_of(ClusterOptions options) const {
   return options;
 }
 
-AwsGateway::AwsGateway(Storm& storm, const AwsWishes& wishes)
+AwsGateway::AwsGateway(Storm& storm, const AwsWishes& wishes, std::vector<OwnCallSite>& sites)
     : report_(storm.context().report),
       wishes_(wishes),
-      aws_(storm.context(), options_of_gateway(storm, wishes), names_for_reports()) {}
+      aws_(storm.context(), options_of_gateway(storm, wishes, sites), names_for_reports()) {}
 
 Address AwsGateway::address() {
   return fmt::format("{}:{}", kGatewayMachine, kAwsPort);

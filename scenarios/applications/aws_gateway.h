@@ -32,7 +32,7 @@ struct AwsWishes {
 class AwsGateway {
  public:
   // Lets the world run until the machine serves.
-  AwsGateway(Storm& storm, const AwsWishes& wishes);
+  AwsGateway(Storm& storm, const AwsWishes& wishes, std::vector<OwnCallSite>& sites);
 
   static Address address();
   // Lets the world run until late writes have landed. REQUIRES: the storm is healed.

@@ -370,6 +370,11 @@ std::uint64_t SimulatedAws::rarely(const aws_faults::Opportunity& opportunity,
       context_.choices.stream(draw.stream)
           .rarely(rate, is_hurried ? bound_without_delay(opportunity.fault, bound) : bound);
   log_.on_draw(opportunity, draw);
+  if (options_.sites != nullptr) {
+    const aws_faults::Call& call = opportunity.call;
+    options_.sites->push_back({draw.stream, draw.nth, context_.world.now().ns, opportunity.site,
+                               call.label() + call.http.body.substr(0, 300)});
+  }
   return draw.value;
 }
 

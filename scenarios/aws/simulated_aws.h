@@ -12,6 +12,7 @@
 #include "core/aws_faults/fault_layer.h"
 #include "scenarios/aws/https.h"
 #include "scenarios/aws/request_log.h"
+#include "scenarios/base/own_calls.h"
 
 namespace keelson::raft {
 class RaftObserver;
@@ -40,6 +41,9 @@ struct SimulatedAwsOptions {
   raft::RaftObserver* observer = nullptr;  // It outlives the service.
   Search* search = nullptr;  // If set, it shares out the faults. It outlives the service.
   std::function<void()> on_fault = {};
+  // If set, it gets each opportunity, so that a fault stays with its call when shrinking removes
+  // others.
+  std::vector<OwnCallSite>* sites = nullptr;
 };
 
 class SimulatedAws : private aws_faults::Draws {

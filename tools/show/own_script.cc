@@ -113,7 +113,7 @@ std::vector<std::string> OwnScript::lines() const {
   for (const auto& [workload, operations] : operations_)
     lines.push_back(
         fmt::format("add_operations() for {}: {{{}}}", workload, fmt::join(operations, ", ")));
-  if (std::ranges::any_of(lines, [](const std::string& line) { return line.contains("<???>"); }))
+  if (std::ranges::any_of(lines, [](const std::string& line) { return line.contains("<???"); }))
     lines.emplace_back("give the operations an operator<< to see them");
   if (!unwritten_.empty())
     lines.push_back(fmt::format("no line repeats {}, so keep the options that bring it",

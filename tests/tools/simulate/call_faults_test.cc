@@ -20,6 +20,13 @@ TEST(CallFaults, AFaultFollowsThePollThatGotAMessage) {
   EXPECT_EQ(moved.count, 1U);
 }
 
+TEST(CallFaults, AFaultOfAwsFollowsItsRequest) {
+  const Sites before = {{"aws/late", 0, 10, "late", "cat"}, {"aws/late", 1, 20, "late", "dog"}};
+  const Sites now = {{"aws/late", 0, 10, "late", "dog"}};
+  EXPECT_EQ(with_faults_at_their_calls({{"aws/late", {{1, 5}}}}, before, now).choices,
+            (sim::ChoicesByStream{{"aws/late", {{0, 5}}}}));
+}
+
 TEST(CallFaults, TwoFaultsNeverShareACall) {
   const Sites before = {{"a", 1, 10, "put", "x"}, {"a", 2, 20, "put", "x"}};
   const Sites now = {{"b", 1, 0, "put", "x"}, {"b", 2, 10, "get", "x"}};

@@ -12,6 +12,7 @@
 #include "core/base/bytes.h"
 #include "scenarios/base/faults/fault_choices.h"
 #include "scenarios/base/promise_table.h"
+#include "sim/stream_table.h"
 
 namespace keelson::simulate {
 
@@ -48,14 +49,21 @@ const OwnCallSite* take_most_similar(const OwnCallSite& wanted,
   return best;
 }
 
+// A fault of AWS has one draw, and so no item of its own.
+std::uint64_t draws_per_item(const OwnCallSite& call) {
+  const bool has_one = sim::row_of_stream(call.stream).has(sim::StreamRow::fault_per_visit);
+  return has_one ? 1 : sim::ChoiceStream::kItem;
+}
+
 // Returns the draws of the call's fault, counted from the beginning of its item.
 std::vector<sim::Choice> take_fault_of(const OwnCallSite& call, sim::ChoicesByStream& choices) {
   std::vector<sim::Choice> draws;
   const auto stream = choices.find(call.stream);
   if (stream == choices.end()) return draws;
+  const std::uint64_t size = draws_per_item(call);
   std::erase_if(stream->second, [&](const sim::Choice& each) {
-    if (each.nth / sim::ChoiceStream::kItem != call.item) return false;
-    draws.push_back({each.nth % sim::ChoiceStream::kItem, each.value});
+    if (each.nth / size != call.item) return false;
+    draws.push_back({each.nth % size, each.value});
     return true;
   });
   if (stream->second.empty()) choices.erase(stream);
@@ -307,7 +315,7 @@ MovedFaults with_faults_at_their_calls(sim::ChoicesByStream choices,
     (void)take_fault_of(*call, choices);  // A place can hold only one.
     std::vector<sim::Choice>& stream = choices[call->stream];
     for (const sim::Choice& draw : draws)
-      stream.push_back({call->item * sim::ChoiceStream::kItem + draw.nth, draw.value});
+      stream.push_back({call->item * draws_per_item(*call) + draw.nth, draw.value});
     std::ranges::sort(stream, {}, &sim::Choice::nth);
   }
   return {std::move(choices), faults.size()};

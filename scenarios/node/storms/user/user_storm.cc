@@ -754,7 +754,7 @@ bool UserStorm::is_explored() const {
   return state_->ground.explored_pause.has_value();
 }
 
-std::shared_ptr<const std::vector<OwnCallSite>> UserStorm::call_sites() const {
+std::shared_ptr<std::vector<OwnCallSite>> UserStorm::call_sites() const {
   return state_->ground.sites;
 }
 

@@ -124,7 +124,7 @@ class UserStorm {
   virtual void after_run() {}
 
   // The list grows while the storm runs, and outlives it.
-  std::shared_ptr<const std::vector<OwnCallSite>> call_sites() const;
+  std::shared_ptr<std::vector<OwnCallSite>> call_sites() const;
 
  private:
   class Scripts;
