@@ -234,10 +234,7 @@ class RegressionRuns {
 
   Result<void> search(const sim::Repro& repro, const Outcome& replayed, Regression& regression) {
     if (search_budget_of(repro, settings_) == 0) return {};
-    // Most changes of the node's timing take one of its many stored runs off its path. Such a file
-    // still guards its situation while a run like it gets there, so each gate looks for one.
-    const bool seeks_marks = regression.missed_marks.is_required && is_of_node(replayed.scenario);
-    if (!seeks_marks && regression.was_replayed() && is_only_replayed(repro, replayed)) {
+    if (regression.was_replayed() && is_only_replayed(repro, replayed)) {
       regression.is_undecided = true;
       regression.answer = "only replayed; give --search to try runs like it";
       return {};
@@ -253,7 +250,6 @@ class RegressionRuns {
     if (result.failing) {
       return store_anew(runs, result, repro, settings_.out_directory, regression);
     }
-    if (seeks_marks && result.runs_at_marks > 0) regression.missed_marks.is_required = false;
     regression.has_struck_in_search =
         result.has_struck || (result.is_conclusive && !repro.faults.empty());
     if (result.has_struck) regression.missed_faults.clear();
@@ -283,7 +279,7 @@ void Regression::review(const Policy& policy) {
 std::string Regression::staleness() const {
   if (failure) return "";
   if (has_run_no_test) return "its command runs no test";
-  // No search makes up for this in a user's file, because the next gate may only replay it.
+  // No search makes up for this: the next gate may only replay the file.
   if (missed_marks.is_required) return say_missed(missed_marks);
   if (has_struck_in_search || is_out_of_time) return "";
   if (!missed_faults.empty()) {
