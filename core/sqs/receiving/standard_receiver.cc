@@ -180,18 +180,18 @@ std::vector<KnownRows::const_iterator> StandardReceiver::in_order_of_choice() {
 // The leap that ends a doubt about the date makes rows due whose messages are still hidden. They
 // move to their new time, or they would fill every look. Returns true if there was any.
 Outcome<bool> StandardReceiver::refile_what_is_hidden() {
-  const kv::Timestamp now = context_.store.now();
   KnownRows waited;  // The known rows may change while the doubts are read.
   for (const KnownRows* const rows : {&std::as_const(visible_), &overtakers_.rows()}) {
     for (const auto& [key, row] : *rows) {
-      if (row.state.hidden_ms > 0 && row.visible_ms(key) <= kv::ms_of(now))
+      if (row.state.hidden_ms > 0 && row.visible_ms(key) <= context_.store.now_ms())
         waited.emplace(key, row);
     }
   }
   kv::Batch batch{.conditions = {is_current(queue_)}};
   for (const auto& [key, row] : waited) {
-    const std::int64_t left_ms =
-        visible_at_ms(context_, row.state, row.version, step_deadline()) - kv::ms_of(now);
+    const std::int64_t end_ms = visible_at_ms(context_, row.state, row.version, step_deadline());
+    const kv::Timestamp now = context_.store.now();  // It may have leapt during that call.
+    const std::int64_t left_ms = std::min(end_ms - kv::ms_of(now), row.state.hidden_ms);
     if (left_ms <= 0) continue;
     forget(key);
     batch.conditions.push_back(version_is(key, row.version));

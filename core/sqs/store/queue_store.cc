@@ -39,7 +39,9 @@ Outcome<date::Ages> QueueStore::ages_of_messages(const Clock& clock, Deadline de
 
 std::int64_t QueueStore::end_of_wait(std::uint64_t version, std::int64_t wait_ms,
                                      const Clock& clock, Deadline deadline) {
-  constexpr Duration kPatience = std::chrono::seconds(1);
+  // A receive without a long poll has less than a second for all its steps.
+  constexpr Duration kPatience = std::chrono::milliseconds(250);
+  constexpr std::int64_t kRetryMs = 1000;
   const std::int64_t stamp_ms = kv::ms_of(kv::Timestamp(version));
   if (wait_ms == 0 || stamp_ms + wait_ms > now_ms()) return stamp_ms + wait_ms;
   // Each leap is longer than kLeapMs, so doubts that were read since then cover every leap.
@@ -47,9 +49,9 @@ std::int64_t QueueStore::end_of_wait(std::uint64_t version, std::int64_t wait_ms
     const std::int64_t read_ms = now_ms();
     const Duration patience = std::min(kPatience, (deadline.at - clock.now()) / 4);
     // A message may come back early, but a group that is down must not stop other groups' queues.
-    if (auto found = ages(read_ms, Deadline::in(clock, patience)))
-      memory_.ages_of_waits = *std::move(found);
-    memory_.reads_ages_at_ms = read_ms + date::kLeapMs;
+    auto found = ages(read_ms, Deadline::in(clock, patience));
+    memory_.reads_ages_at_ms = found ? read_ms + date::kLeapMs : now_ms() + kRetryMs;
+    if (found) memory_.ages_of_waits = *std::move(found);
   }
   // A doubt that still lasts is renewed every few seconds, and that lag is no leap.
   const std::int64_t since_ms = memory_.ages_of_waits.since_stamp(stamp_ms);

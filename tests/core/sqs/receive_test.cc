@@ -257,6 +257,27 @@ TEST_F(SqsReceiveTest, TheEndOfAHoldShortensNoWaitThatBeganInIt) {
   for (const std::string& queue : queues) EXPECT_EQ(bodies(queue), Bodies{"within"}) << queue;
 }
 
+class SqsLeapTest : public SqsReceiveTest, public testing::WithParamInterface<std::size_t> {};
+
+TEST_P(SqsLeapTest, ALeapDuringAReceiveHidesNoMessageThatIsDue) {
+  const std::int64_t held_from_ms = kv::ms_of(store_.now());
+  create("jobs");
+  post("jobs", "due", ",'DelaySeconds':1");
+  advance(12s);
+  const std::int64_t seen_ms = kv::ms_of(store_.now());
+  const date::Doubt hold{
+      .from_ms = held_from_ms, .seen_ms = seen_ms, .end_ms = seen_ms + 86'400'000};
+  const kv::Batch batch{.token = "hold", .mutations = {{date::doubts_key(), date::encode({hold})}}};
+  ASSERT_TRUE(on_fiber([&] { return store_.execute(batch, Deadline::never()); }));
+  store_.leaps_at_read = store_.reads + GetParam();
+  (void)receive("jobs");
+  store_.leap_ms = 86'400'000;
+  advance(45s);
+  EXPECT_EQ(bodies("jobs"), Bodies{"due"});
+}
+
+INSTANTIATE_TEST_SUITE_P(AtEachRead, SqsLeapTest, testing::Range<std::size_t>(1, 8));
+
 TEST_F(SqsReceiveTest, ReceiptsOutlastAHoldAndItsHiddenMessagesHoldUpNoOthers) {
   const std::int64_t held_from_ms = kv::ms_of(store_.now());
   create("jobs");

@@ -33,7 +33,7 @@ class TimedStore : public RememberingStore {
   }
   Result<std::vector<std::optional<kv::VersionedValue>>> get(std::vector<Bytes> keys,
                                                              Deadline deadline) override {
-    ++reads;
+    if (++reads == leaps_at_read) leap_ms = 86'400'000;
     if (keys.at(0) == unreadable_key) return Error{ErrorCode::unavailable, "no leader"};
     const bool are_messages = keys.at(0).size() > kKindAt && keys[0][kKindAt] == 'b';
     if (are_messages && others_delete_what_is_read) return {{std::nullopt}};
@@ -44,7 +44,7 @@ class TimedStore : public RememberingStore {
     return rows;
   }
   Result<kv::ScanReply> scan(kv::ScanRequest request, Deadline deadline) override {
-    ++reads;
+    if (++reads == leaps_at_read) leap_ms = 86'400'000;
     rows_scanned_most = std::max(rows_scanned_most, request.rows_limit);
     TRY(kv::ScanReply reply, FakeStore::scan(std::move(request), deadline));
     for (const kv::ScannedRow& row : reply.rows) observe(row.value);
@@ -53,7 +53,8 @@ class TimedStore : public RememberingStore {
 
   // If it is set, this node's time is behind. It only moves on to that of the rows that it reads.
   std::optional<kv::Timestamp> lagging_time;
-  std::int64_t leap_ms = 0;  // The log's time is this far ahead of the clock.
+  std::int64_t leap_ms = 0;       // The log's time is this far ahead of the clock.
+  std::size_t leaps_at_read = 0;  // The log's time leaps by a day during the read of this number.
   bool others_delete_what_is_read = false;
   Bytes unreadable_key;
   std::size_t batches = 0;
