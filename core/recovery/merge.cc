@@ -1,4 +1,4 @@
-// Tested by tests/core/node/damage_merge_test.cc and the scenario damaged_pages.
+// Tested by tests/core/recovery/merge_test.cc and tests/core/node/damage_merge_test.cc.
 #include "core/recovery/merge.h"
 
 #include <fmt/format.h>
