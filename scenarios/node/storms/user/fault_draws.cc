@@ -159,12 +159,12 @@ std::optional<PlacedFault> FaultDraws::draw_at_random(const Call& call,
                                                       const std::vector<CallFault>& faults,
                                                       const char* suffix) {
   sim::ChoiceStream& stream = add_site(stream_of_operation(suffix), call.operation, call.text);
-  // Most calls are polls, and a few writes decide the outcome.
-  const std::uint32_t usual = ground_.faults_per_million;
-  const std::uint32_t first = std::min(5 * usual, 400'000U);
-  const std::uint32_t rate =
-      call.is_read ? 0 : fading_rate(first, visit(ground_.visits, "write", call.text));
-  if (!stream.chance(std::max(usual, rate))) return std::nullopt;
+  // Among many polls, a few writes decide the outcome.
+  std::uint32_t rate = ground_.faults_per_million;
+  const std::uint32_t visits = call.is_read ? 0 : visit(ground_.visits, "write", call.text);
+  if (!call.is_read && 4 * (visits + 1) <= ground_.totals.calls)
+    rate = std::max(rate, fading_rate(std::min(5 * rate, 400'000U), visits));
+  if (!stream.chance(rate)) return std::nullopt;
   PlacedFault fault{faults[stream.choose(faults.size())]};
   fault.length = draw_short_time(stream);
   if (fault.kind == CallFault::lost_answer) fault.length /= 2;  // The client would not wait longer.
