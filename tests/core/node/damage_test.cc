@@ -21,18 +21,19 @@ using namespace std::chrono_literals;
 using testing::HasSubstr;
 using testing::Not;
 
+void give_lead(WorldOfNodes& nodes, GroupId group, std::size_t number) {
+  nodes.on(nodes.elect(group), [&](Node& node) {
+    return node.raft().transfer_leadership(group, NodeId(number), Deadline::never()).has_value();
+  });
+  ASSERT_EQ(nodes.elect(group), number);
+}
+
 // Each finds the other whole in the default group, and must give that group up to be repaired.
 TEST(DamagedLeadersTest, APeerThatHasHandedAGroupBackIsAskedLast) {
   WorldOfNodes nodes(3, 2);
-  const auto lead = [&](GroupId group, std::size_t number) {
-    nodes.on(nodes.elect(group), [&](Node& node) {
-      return node.raft().transfer_leadership(group, NodeId(number), Deadline::never()).has_value();
-    });
-    ASSERT_EQ(nodes.elect(group), number);
-  };
   nodes.run_for(1s);
-  lead(GroupId(0), 1);
-  lead(GroupId(1), 3);
+  give_lead(nodes, GroupId(0), 1);
+  give_lead(nodes, GroupId(1), 3);
   const raft::Term before = nodes.cluster().node(3)->raft().core(GroupId(0)).current_term();
   for (const std::size_t number : {1, 2}) {
     nodes.begin_on(number, [](Node& node) {
@@ -43,6 +44,49 @@ TEST(DamagedLeadersTest, APeerThatHasHandedAGroupBackIsAskedLast) {
   EXPECT_EQ(nodes.leader(), 3u);
   EXPECT_LE(nodes.cluster().node(3)->raft().core(GroupId(0)).current_term().value,
             before.value + 3);
+}
+
+// n1 and n2 can only hand group 1 to each other. Its new leader refuses a check while it has heard
+// from the caller but not from n3. The delays put a request that comes at once into that span: it
+// follows a round trip for group 0, and n3 syncs slowly.
+//
+// The offset lies between the two nodes' looks at their damage. Without the wait, none leads to a
+// replacement. With it, a few still do not, because these steady delays keep the nodes in step.
+TEST(DamagedLeadersTest, ACheckWaitsUntilTheNewLeaderHasHeardAllVoters) {
+  const NodeConfig config = scenario_config(3, 2);
+  const Duration beat = config.heartbeat_interval;
+  constexpr int kOffsets = 10;
+  int replaced = 0;
+  for (int step = 0; step < kOffsets; ++step) {
+    WorldOfNodes nodes(config);
+    const auto machine = [&](std::size_t number) -> sim::Machine& {
+      return nodes.cluster().machine(number);
+    };
+    const auto damage = [&](std::size_t number, GroupId group) {
+      nodes.begin_on(number, [group](Node& node) {
+        node.state().damage().note(group, Error{ErrorCode::corrupt, "a bad page"});
+      });
+    };
+    const auto has_reached = [&](const char* mark) {
+      return machine(1).marks().counts().contains(mark) ||
+             machine(2).marks().counts().contains(mark);
+    };
+    nodes.world().network().set_conditions(
+        {.base_delay_least = beat / 25, .base_delay_most = beat / 25});
+    nodes.run_for(1s);
+    give_lead(nodes, GroupId(0), 3);
+    give_lead(nodes, GroupId(1), 1);
+    machine(3).disk().set_conditions({.sync_latency = beat / 6});
+    damage(3, GroupId(1));
+    damage(1, GroupId(0));
+    nodes.run_for(2 * beat * step / kOffsets);
+    damage(2, GroupId(0));
+    replaced += nodes.world().run_until(
+        [&] { return has_reached("node: a damaged state was given up for a checked one"); },
+        nodes.world().now() + 40 * beat);
+    EXPECT_TRUE(has_reached("node: waited for a leader that hands its group back")) << step;
+  }
+  EXPECT_GT(replaced, kOffsets / 2);
 }
 
 class DamageTest : public testing::Test {
