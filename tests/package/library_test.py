@@ -45,6 +45,7 @@ LIBRARIES = {
     "keelson::cluster": ("boost/",),
 }
 C_LIBRARY = ("sys/", "unistd.h", "pthread.h")
+HEADER_OF_SDK = "keelson/aws.h"  # tests/tools/gtest/test_sdk.py installs that SDK, and compiles the header.
 INSTALLED_HEADERS_MAX = 240
 RELEASE_0_12_0 = "4ce3b3ae"
 INCLUDE = re.compile(r'(?m)^#include [<"](.*?)[>"].*\n')
@@ -152,7 +153,7 @@ class Library(unittest.TestCase):
     def test_few_headers_are_installed(self):
         installed = self.installed_headers()
         self.assertLessEqual(len(installed), INSTALLED_HEADERS_MAX)
-        self.assertEqual(len(HEADERS), 7)
+        self.assertEqual(len(HEADERS), 8)
         self.assertEqual({path for path in installed if path.startswith("keelson/")}, set(HEADERS))
 
     def test_no_header_only_forwards(self):
@@ -171,12 +172,13 @@ class Library(unittest.TestCase):
 
     def test_each_header_compiles_alone_with_its_targets(self):
         output_of("cmake", "--build", self.installed, "--parallel", "2", "--target",
-                  *(f"alone_{name_of(header)}" for header in HEADERS))
+                  *(f"alone_{name_of(header)}" for header in HEADERS if header != HEADER_OF_SDK))
 
     def test_no_header_needs_more_libraries_than_its_targets(self):
         installed = self.installed_headers()
         for header, targets in HEADERS.items():
             allowed = C_LIBRARY + tuple(prefix for target in targets for prefix in LIBRARIES[target])
+            allowed += ("aws/",) if header == HEADER_OF_SDK else ()
             others = {path for path in self.included_by(installed[header]) - set(installed) if "." in path}
             self.assertEqual({path for path in others if not path.startswith(allowed)}, set(), header)
 

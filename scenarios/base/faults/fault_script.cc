@@ -184,7 +184,7 @@ Result<void> check_role(const std::string& word, std::span<const ScriptStep> ear
 }  // namespace
 
 Result<ScriptStep> parse_step(std::string_view line) {
-  TRY(const ScriptStep step, read_step(line));
+  TRY(ScriptStep step, read_step(line));
   TRY(check_step(step));
   return step;
 }

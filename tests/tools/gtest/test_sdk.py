@@ -77,6 +77,11 @@ def runner_of_program(program, tmp_path):
     return output_of
 
 
+def test_the_users_of_the_sdk_pass_the_lint(sdk):
+    run(pathlib.Path(ROOT, "tools/lint"), TUTORIAL / "jobs_test.cc", HERE / "sdk/specimens.cc",
+        env={**os.environ, "KEELSON_AWS_SDK": str(sdk)})
+
+
 def test_the_correct_queue_holds_and_sends_the_same_bytes_again(output_of):
     first, second = (output_of("Jobs.AreBilledOnce", 0, "digest", KEELSON_JOBS=jobs) for jobs in "12")
     sent = set(re.findall(r"^sent [1-9].*", first, re.M))

@@ -162,7 +162,7 @@ std::optional<PlacedFault> FaultDraws::draw_at_random(const Call& call,
   // Among many polls, a few writes decide the outcome.
   std::uint32_t rate = ground_.faults_per_million;
   const std::uint32_t visits = call.is_read ? 0 : visit(ground_.visits, "write", call.text);
-  if (!call.is_read && 4 * (visits + 1) <= ground_.totals.calls)
+  if (!call.is_read && std::uint64_t{4} * (visits + 1) <= ground_.totals.calls)
     rate = std::max(rate, fading_rate(std::min(5 * rate, 400'000U), visits));
   if (!stream.chance(rate)) return std::nullopt;
   PlacedFault fault{faults[stream.choose(faults.size())]};
