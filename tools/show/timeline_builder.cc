@@ -334,7 +334,8 @@ void TimelineBuilder::on_respond(const sim::TraceEvent& event) {
   const auto* const returned = event.as<scenarios::ReturnEvent>();
   if (returned == nullptr) return add_event(event, EventKind::log);
   const auto pending = pending_.find(returned->call);
-  CHECK(pending != pending_.end());
+  // The simulated AWS reports the calls of other machines, and may answer one that has died.
+  if (pending == pending_.end()) return;
   Operation& operation = timeline_.operations[pending->second];
   pending_.erase(pending);
   operation.returned = event.at.ns;

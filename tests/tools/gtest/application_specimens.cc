@@ -348,6 +348,16 @@ KEELSON_TEST(Retry, WithoutAnyCall, .explore = {.faults = 1}) {
 
 // --- the report ---
 
+KEELSON_TEST(Report, HasAPollOfADeadService) {
+  ClusterStorm storm(context, {.with = {"aws_old_read"}, .script = {"at 1s: kill reader for 1s"}});
+  create_all(storm);
+  storm.add_service("reader", 1, [](Env&, ClusterClient& sqs) {
+    sqs.sqs("ReceiveMessage", R"({"QueueUrl":"mine","WaitTimeSeconds":5})");
+  });
+  storm.after_faults([](ClusterClient&) { FAIL() << "the end"; });
+  storm.run();
+}
+
 KEELSON_TEST(Report, HasALongPoll) {
   ClusterStorm storm(context, {.faults = {.actions_most = 0, .bad_conditions = false}});
   create_all(storm);

@@ -122,3 +122,7 @@ def test_the_script_of_a_report_repeats_its_failure(storm):
 def test_an_answer_stands_after_its_cause(storm):
     lines = re.findall(r"^  \[.*", storm("Report.HasALongPoll", 1), re.M)
     assert [line.split()[2] for line in lines if "parcel" in line] == ["writer:", "reader:"], lines
+
+
+def test_a_report_survives_an_answer_of_aws_to_a_dead_service(storm):
+    assert "has failed: 'assertion'" in storm("Report.HasAPollOfADeadService", 1)

@@ -271,9 +271,9 @@ Result<void> ChosenFaults::check_verb(programs::ScriptStep step, bool has_no_len
     return bad_options("it needs a duration, so use strike() and not strike_until()");
   TRY(check_form(step, {}));
   const std::optional<programs::ScriptStep> for_nodes = without_clients(step, {});
+  TRY(check_clients(step, {}, names_of_clients()));
   if (for_nodes != step && !script_)
     return bad_options("the clients begin with the faults, so use add_script_under_load()");
-  TRY(check_clients(step, {}, names_of_clients()));
   if (!for_nodes) return {};
   if (kind == freeze_clock && !is_fair(kind) && storm_.config().lease > Duration::zero())
     return bad_options("the test has asked for read leases, which need not survive that");
