@@ -86,7 +86,17 @@ KEELSON_TEST(OwnSqlite, OpensAFile) {
 
 KEELSON_TEST(OwnSqlite, ReadsTheClock) {
   ClusterStorm storm(context, short_storm());
-  storm.add_client([](ClusterClient&) { OwnDatabase(":memory:").ask("SELECT CURRENT_TIME"); });
+  storm.add_invariant("time",
+                      [] { return !OwnDatabase(":memory:").ask("SELECT CURRENT_TIME").empty(); });
+  storm.run();
+}
+
+KEELSON_TEST(OwnSqlite, GetsTheClockOfItsClient) {
+  ClusterStorm storm(context, short_storm());
+  storm.add_client([](ClusterClient& client) {
+    EXPECT_EQ(OwnDatabase(":memory:").ask("SELECT unixepoch()"),
+              std::to_string(client.clock().wall_ms() / 1000));
+  });
   storm.run();
 }
 

@@ -22,6 +22,10 @@ def test_a_database_in_memory_works_and_its_randomness_follows_from_the_seed(sto
     assert len(first) == 2 and draws() == first
 
 
+def test_sqlite_in_a_client_gets_the_simulated_time(storm):
+    assert "held in 1 seed" in storm("OwnSqlite.GetsTheClockOfItsClient", 0)
+
+
 @pytest.mark.parametrize("name", ["OpensAFile", "ReadsTheClock"])
 def test_the_tripwire_sees_sqlite_reach_the_real_world(storm, tmp_path, name):
     assert "was called while a simulated world" in storm(f"OwnSqlite.{name}", 1)
