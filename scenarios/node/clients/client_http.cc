@@ -15,7 +15,7 @@ namespace keelson::scenarios {
 
 namespace {
 
-// Nothing is known of what another server does before it answers 5xx.
+// A server that answers 5xx may have carried out the write.
 HttpReply reply_of_call(CallResult result, bool is_write) {
   HttpReply reply;
   const bool may_have_acted = is_write && result.end != CallResult::End::never_sent;

@@ -48,7 +48,7 @@ TEST(WrongClockTest, OneClockMovesNeitherTheDateNorTheLog) {
   }
 }
 
-// Nothing is written after the first row, so only the leader's own records show how time passes.
+// The test writes only one row, so only the leader's own records show how time passes.
 TEST(WrongClockTest, AWaitKeepsItsLengthWhileALoneMachineHoldsTheLogAndAfterwards) {
   NodeConfig config = scenarios::scenario_config(1, 1);
   config.clock_step_wait = 60s;

@@ -324,7 +324,7 @@ bool FaultDraws::is_repeat(const std::string& exchange) {
   return !exchanges_.insert(hash64(without_numbers(exchange, kDigitsOfTime))).second;
 }
 
-// Of a row of equal polls, the search takes the first, and the last because the client acts on it.
+// The search takes only the first and the last of equal polls. The client acts on the last one.
 void FaultDraws::hide_if_repeat(bool is_repeat, const std::vector<std::size_t>& sites) {
   std::vector<OwnCallSite>& all = *ground_.sites;
   for (auto& [site, placements] : std::exchange(hidden_, {})) {

@@ -1,5 +1,4 @@
-// What test_sdk.py adds to the tutorial's job queue: a switch for its bugs, and a digest of its
-// bytes.
+// test_sdk.py adds this to the tutorial's job queue, to switch its bugs and to digest its bytes.
 #pragma once
 
 #include <cstdlib>
