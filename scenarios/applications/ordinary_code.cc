@@ -1,6 +1,8 @@
 // Tested by tests/tools/gtest/test_ordinary_code.py.
 #include "scenarios/applications/ordinary_code.h"
 
+#include <dlfcn.h>
+#include <fmt/format.h>
 #include <sys/random.h>
 
 #include <algorithm>
@@ -160,16 +162,28 @@ const sim::Machine* OrdinaryCode::other_holder(const void* address) const {
   return nullptr;
 }
 
+// A test may hand one mutex to several machines. A global one is shared only because they live in
+// one process, and would exclude what real machines do at once.
+void OrdinaryCode::check_sharing(const void* mutex) const {
+  const sim::Machine* const holder = other_holder(mutex);
+  if (holder == nullptr) return;
+  if (Dl_info object; dladdr(mutex, &object) != 0) {
+    misuse(
+        fmt::format("{} needs a global mutex that {} holds, but real machines share no globals; "
+                    "give each machine an object of its own",
+                    host_name(), holder->name()));
+  }
+  report_.warn(
+      "two machines have contended for one mutex; real machines share none, so this may hide a "
+      "race");
+}
+
 // A process that dies may not get to unlock, so a fiber of another one looks again now and then.
 bool OrdinaryCode::wait_for_lock(const void* address, const Limit& limit) {
   constexpr Duration kBetweenLooks = std::chrono::milliseconds(10);
   Waiter waiter(*this, address);
   const std::optional<Duration> left = time_until(limit);
   const bool is_held_elsewhere = other_holder(address) != nullptr;
-  if (is_held_elsewhere)
-    report_.warn(
-        "one machine has waited for a mutex that another held; real machines share none, so this "
-        "may hide a race");
   if (!is_held_elsewhere || (left && *left <= kBetweenLooks)) return suspend(waiter, limit);
   (void)suspend(waiter,
                 Time{ClockKind::monotonic, (waiter.machine.clock().now() + kBetweenLooks).ns});
@@ -226,6 +240,7 @@ bool OrdinaryCode::drop_dead_share(const void* address) {
 }
 
 bool OrdinaryCode::give_up_lock(const void* address) {
+  if (locks_.empty() && waiters_.empty()) return true;  // The nodes' SQLite comes here very often.
   if (const auto lock = locks_.find(number_of(address)); lock != locks_.end()) {
     const Fiber* const fiber = Fiber::current();
     if (holder_of(address) == Holder::other_fiber && fiber != nullptr && fiber->is_being_killed())

@@ -64,6 +64,7 @@ class OrdinaryCode : public sim::StandIn {
   bool wait_for_lock(const void* address, const Limit& limit) override;
   Holder holder_of(const void* address) const override;
   void take_lock(const void* address) override;
+  void check_sharing(const void* mutex) const override;
   void take_share(const void* address) override;
   bool drop_dead_share(const void* address) override;
 

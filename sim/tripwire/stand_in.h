@@ -62,6 +62,8 @@ class StandIn {
   // All fibers are one thread to the C library, so it cannot tell who holds a lock.
   virtual Holder holder_of(const void* address) const = 0;
   virtual void take_lock(const void* address) = 0;
+  // The caller has found this mutex busy. That ends the run if real machines would not share it.
+  virtual void check_sharing(const void* mutex) const = 0;
   // A read-write lock may have several holders, so each has a share.
   virtual void take_share(const void* address) = 0;
   // Forgets one share of a process that has ended. Returns false if there is none.

@@ -64,7 +64,10 @@ int kind_of(const pthread_mutex_t* mutex) {
 // A real process takes its locks with it, but all simulated ones share the program's globals.
 int try_mutex(StandIn& stand_in, pthread_mutex_t* mutex) {
   const Holder holder = stand_in.holder_of(mutex);
-  if (holder == Holder::other_fiber) return EBUSY;
+  if (holder == Holder::other_fiber) {
+    stand_in.check_sharing(mutex);
+    return EBUSY;
+  }
   while (holder == Holder::dead_process && is_held_by_this_thread(mutex))
     CHECK(KEELSON_REAL(pthread_mutex_unlock)(mutex) == 0);
   const int error = KEELSON_REAL(pthread_mutex_trylock)(mutex);
@@ -101,6 +104,7 @@ int try_share(StandIn& stand_in, pthread_rwlock_t* lock, TryToShare attempt) {
   for (; error == EBUSY && stand_in.drop_dead_share(lock); error = attempt(lock))
     CHECK(KEELSON_REAL(pthread_rwlock_unlock)(lock) == 0);
   if (error == 0) stand_in.take_share(lock);
+  if (error == EBUSY) stand_in.check_sharing(lock);
   return error;
 }
 

@@ -156,6 +156,26 @@ KEELSON_TEST(Locks, Shared) {
   contend_for_lock<std::shared_mutex>(context);
 }
 
+// The lock would hide that two real machines are inside at once.
+template <typename Mutex>
+void hold_global_lock(ClusterClient& client) {
+  static Mutex mutex;
+  const std::lock_guard lock(mutex);
+  client.sleep_for(10ms);
+}
+
+KEELSON_TEST(Locks, Global) {
+  ClusterStorm storm(context, quiet_node());
+  const auto hold =
+      chosen_row() == "shared" ? hold_global_lock<std::shared_mutex> : hold_global_lock<std::mutex>;
+  storm.add_client([&](ClusterClient& client) {
+    const ClientFiber other = client.spawn([&] { hold(client); });
+    hold(client);
+  });
+  if (chosen_row() != "one machine") storm.add_client(hold);
+  storm.run();
+}
+
 KEELSON_TEST(Locks, FibersSignalEachOther) {
   ClusterStorm storm(context, quiet_node());
   storm.add_client([&](ClusterClient& client) {

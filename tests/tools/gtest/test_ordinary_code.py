@@ -19,6 +19,13 @@ def test_a_lock_between_machines_gets_a_warning(storm):
     assert "real machines share none" not in storm("Locks.FibersSignalEachOther", 0)
 
 
+@pytest.mark.parametrize("row, code, words", [
+    ("plain", 1, "real machines share no globals"), ("shared", 1, "real machines share no globals"),
+    ("one machine", 0, "held in 1 seed")])
+def test_a_global_mutex_excludes_no_other_machine_in_a_pass(storm, row, code, words):
+    assert words in storm("Locks.Global", code, row)
+
+
 def test_names_of_processes_are_simulated(storm):
     first, second = (re.findall("^names .*", storm("Ordinary.EachProcessHasItsOwnName", 0), re.M) for _ in range(2))
     assert first == second and '"ada:' in first[0] and '"bob:' in first[0]
