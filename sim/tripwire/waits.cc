@@ -82,7 +82,9 @@ int lock_mutex(StandIn& stand_in, pthread_mutex_t* mutex, const Limit& limit) {
       if (kind_of(mutex) == PTHREAD_MUTEX_ERRORCHECK) return EDEADLK;
       if (!limit) trip_if_armed("pthread_mutex_lock of a mutex that the caller holds");
     }
-    if (!stand_in.wait_for_lock(mutex, limit)) return ETIMEDOUT;
+    if (stand_in.wait_for_lock(mutex, limit)) continue;
+    CHECK(limit.has_value());  // A caller without a limit would go on as if it had the mutex.
+    return ETIMEDOUT;
   }
 }
 
