@@ -185,13 +185,14 @@ class ClusterClient {
   // Runs the function beside its caller. It may take a std::stop_token.
   template <typename Function>
   ClientFiber spawn(Function function) {
-    return {env_.scheduler, fibers_, [function](const std::stop_token& stop) mutable {
-              if constexpr (std::invocable<Function&, std::stop_token>) {
-                function(stop);
-              } else {
-                function();
-              }
-            }};
+    std::function<void(std::stop_token)> body = [function](const std::stop_token& stop) mutable {
+      if constexpr (std::invocable<Function&, std::stop_token>) {
+        function(stop);
+      } else {
+        function();
+      }
+    };
+    return {env_.scheduler, fibers_, std::move(body)};
   }
   // Suspends until all such fibers have ended.
   void await_fibers() { (void)fibers_.join(Deadline::never()); }
