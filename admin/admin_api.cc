@@ -100,7 +100,7 @@ api::HttpResponse AdminApi::handle(const api::HttpRequest& request, std::string_
     if (!id.empty()) response.headers.add("X-Request-Id", id);
     return response;
   };
-  if (endpoint == kLogin) return with_id(log_in(request, id));
+  if (endpoint == kLogin) return with_id(log_in(request, id, deadline));
   auto caller = authenticator_.admit(request, deadline);
   if (!caller) return std::move(caller).error();
   if (caller->may_have_logged_out && !is_about_state(endpoint)) {
@@ -124,11 +124,12 @@ api::HttpResponse AdminApi::handle(const api::HttpRequest& request, std::string_
   return with_id(std::move(response));
 }
 
-api::HttpResponse AdminApi::log_in(const api::HttpRequest& request, const std::string& request_id) {
+api::HttpResponse AdminApi::log_in(const api::HttpRequest& request, const std::string& request_id,
+                                   Deadline deadline) {
   TRY(expect_method(request, {"POST"}));
   const Instant begun = ground_.clock.now();
   std::string who;
-  api::HttpResponse response = sessions_.log_in(request, who);
+  api::HttpResponse response = sessions_.log_in(request, who, deadline);
   const bool is_in = response.status == 200;
   const std::string role =
       is_in ? std::string(name_of(sessions_.role_of(who))) : std::string("none");

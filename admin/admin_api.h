@@ -89,7 +89,8 @@ class AdminApi {
   std::size_t body_limit(const api::HttpRequest& head, std::string_view endpoint) const;
 
  private:
-  api::HttpResponse log_in(const api::HttpRequest& request, const std::string& request_id);
+  api::HttpResponse log_in(const api::HttpRequest& request, const std::string& request_id,
+                           Deadline deadline);
   api::HttpResponse log_out(const api::HttpRequest& request, Deadline deadline);
   api::HttpResponse answer(const api::HttpRequest& request, const Caller& caller,
                            std::string_view endpoint, Deadline deadline);

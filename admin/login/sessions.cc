@@ -36,12 +36,12 @@ namespace {
 constexpr std::string_view kSessionCookie = "admin_session";
 constexpr std::string_view kCsrfCookie = "admin_csrf";
 constexpr std::string_view kCsrfHeader = "X-Admin-CSRF";
+constexpr std::string_view kWrongCredentials = "no such access key, or another secret";
 // Without a majority a page should still be told soon what this node knows by itself. A change
 // waits until there is a leader again, as it would have to anyway.
 constexpr Duration kPatienceOfReads = std::chrono::seconds(1);
 constexpr Duration kPatienceOfWrites = std::chrono::seconds(10);
-// A login has just proved the secret, so a partial backup can be taken without a majority.
-constexpr std::int64_t kNewSeconds = 60;
+constexpr std::chrono::seconds kProvisionalSpan(60);
 
 std::string_view cookie_of(const api::HttpRequest& request, std::string_view name) {
   for (const api::HttpHeaders::Field& field : request.headers) {
@@ -75,7 +75,8 @@ api::HttpResponse Sessions::refuse_login(std::string_view message) const {
   return api::json_error(401, "invalid_credentials", message);
 }
 
-api::HttpResponse Sessions::log_in(const api::HttpRequest& request, std::string& who) {
+api::HttpResponse Sessions::log_in(const api::HttpRequest& request, std::string& who,
+                                   Deadline deadline) {
   TRY(const JsonBody body, JsonBody::of(request, {"access_key", "secret_key"}));
   TRY(const std::string access_key, body.text("access_key"));
   TRY(const std::string secret_key, body.text("secret_key"));
@@ -95,17 +96,25 @@ api::HttpResponse Sessions::log_in(const api::HttpRequest& request, std::string&
   const bool is_right = equal_in_constant_time(sha256(secret_key), sha256(expected));
   if (!is_known || !is_right) {
     limits_.count_failure(request.peer, access_key);
-    return refuse_login("no such access key, or another secret");
+    return refuse_login(kWrongCredentials);
   }
 
-  const std::int64_t now = date::to_show(clock_) / 1000;
   const std::string id = to_hex(random_.identifier());
+  const SessionState state = revoked_.look_up(id, deadline_of_read(deadline));
+  // The operators may have been reloaded during that wait.
+  if (!keys_.operators.contains(access_key)) return refuse_login(kWrongCredentials);
+  const std::int64_t now = date::to_show(clock_) / 1000;
   const SessionClaims claims{.access_key = access_key,
-                             .role = found->second.role,
+                             .role = role_of(access_key),
                              .issued_at = now,
                              .expires_at = now + kSeconds,
                              .id = id,
-                             .secret_mark = mark_of_secret(id, secret_key, keys_.session_key)};
+                             .secret_mark = mark_of_secret(id, secret_key, keys_.session_key),
+                             .is_provisional = state == SessionState::unknown};
+  std::erase_if(provisional_, [this](const auto& each) {
+    return clock_.now() - each.second > std::chrono::seconds(kSeconds);
+  });
+  if (claims.is_provisional) provisional_.emplace(id, clock_.now());
   api::HttpResponse response =
       json_answer(200, json::object{{"role", name_of(claims.role)},
                                     {"expires_at", api::iso_date(claims.expires_at * 1000)}});
@@ -121,6 +130,13 @@ api::HttpResponse Sessions::log_out(const api::HttpRequest& request, Deadline de
     if (!revoked_.revoke(claims->id, claims->expires_at, deadline)) {
       return leader_unavailable("the session could not be ended everywhere: try again", false);
     }
+    if (may_be_trusted_elsewhere(*claims)) {
+      return leader_unavailable(
+          "the session is ended, but the node that began it without a majority may let it read "
+          "for up to a minute",
+          true);
+    }
+    provisional_.erase(claims->id);
   }
   api::HttpResponse response = no_content();
   response.headers.add("Set-Cookie", cookie(kSessionCookie, "", 0));
@@ -136,6 +152,23 @@ std::optional<SessionClaims> Sessions::claims_of(std::string_view token) const {
   return verify_session(token, keys_, date::to_show(clock_) / 1000);
 }
 
+// A read goes on without the store's answer, and needs most of its time for itself.
+Deadline Sessions::deadline_of_read(Deadline of_request) const {
+  return Deadline::in(clock_, std::min(kPatienceOfReads, (of_request.at - clock_.now()) / 4));
+}
+
+bool Sessions::is_trusted_here(const std::string& id) const {
+  const auto begun = provisional_.find(id);
+  return begun != provisional_.end() && clock_.now() - begun->second < kProvisionalSpan;
+}
+
+// The dates of two nodes may differ a little.
+bool Sessions::may_be_trusted_elsewhere(const SessionClaims& claims) const {
+  const std::chrono::milliseconds age(date::to_show(clock_) - claims.issued_at * 1000);
+  return claims.is_provisional && !provisional_.contains(claims.id) &&
+         age < kProvisionalSpan + std::chrono::milliseconds(date::kSmallMs);
+}
+
 Result<Caller, api::HttpResponse> Sessions::admit(const api::HttpRequest& request,
                                                   Deadline deadline) {
   const std::string_view token = cookie_of(request, kSessionCookie);
@@ -145,9 +178,7 @@ Result<Caller, api::HttpResponse> Sessions::admit(const api::HttpRequest& reques
   if (is_write) {
     if (auto refused = refuse_forgery(request, claims->id)) return *std::move(refused);
   }
-  // A read goes on without the store's answer, and needs most of its time for itself.
-  const Deadline soon = Deadline::in(clock_, (deadline.at - clock_.now()) / 4);
-  return recognise(token, is_write, is_write ? deadline : soon);
+  return recognise(token, is_write, is_write ? deadline : deadline_of_read(deadline));
 }
 
 std::optional<api::HttpResponse> Sessions::refuse_forgery(const api::HttpRequest& request,
@@ -181,11 +212,11 @@ Result<Caller, api::HttpResponse> Sessions::recognise(std::string_view token, bo
   const auto found = keys_.operators.find(claims->access_key);
   if (found == keys_.operators.end()) return over();
   if (!was_begun_with(*claims, found->second.secret_key, keys_)) return over();
-  const bool is_new = std::abs(date::to_show(clock_) / 1000 - claims->issued_at) < kNewSeconds;
+  const bool is_trusted = state == SessionState::valid || is_trusted_here(claims->id);
   return Caller{.name = claims->access_key,
                 .role = found->second.role,
                 .authorization = "Session " + std::string(token),
-                .may_have_logged_out = state == SessionState::unknown && !is_new};
+                .may_have_logged_out = !is_trusted};
 }
 
 SessionState RevokedSessions::look_up(const std::string& id, Deadline deadline) {
@@ -241,7 +272,8 @@ std::optional<SessionClaims> parse_claims(BytesView text) {
                        .issued_at = static_cast<std::int64_t>(number_in(*object, "iat")),
                        .expires_at = static_cast<std::int64_t>(number_in(*object, "exp")),
                        .id = text_in(*object, "jti"),
-                       .secret_mark = text_in(*object, "sec")};
+                       .secret_mark = text_in(*object, "sec"),
+                       .is_provisional = flag_in(*object, "provisional")};
   if (claims.access_key.empty() || claims.id.empty()) return std::nullopt;
   return claims;
 }
@@ -264,6 +296,7 @@ std::string sign_session(const SessionClaims& claims, BytesView key) {
                        {"exp", claims.expires_at},
                        {"jti", claims.id}};
   if (!claims.secret_mark.empty()) members["sec"] = claims.secret_mark;
+  if (claims.is_provisional) members["provisional"] = true;
   const std::string text = json::serialize(members);
   const std::string token = base64url_encode(kJwtHeader) + '.' + base64url_encode(text);
   return token + '.' + base64url_encode(hmac_sha256(key, token));

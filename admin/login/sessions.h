@@ -5,9 +5,14 @@
 //
 // No node keeps a session: each checks the signature, looks up the role in its configuration, and
 // asks the store whether somebody has logged out.
+//
+// A node that cannot read the store cannot know of a logout. But an operator must be able to take a
+// partial backup there. So a session that begins at such a node is provisional: for one minute,
+// that node alone trusts it without the store. Other nodes confirm no logout of it meanwhile.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -28,7 +33,7 @@ namespace keelson::admin {
 //   token   = base64url(header) "." base64url(claims) "." base64url(signature)
 //   header  = {"alg":"HS256","typ":"JWT"}, and no other: a token cannot choose how it is checked
 //   claims  = {"sub":ACCESS_KEY,"role":"full"|"read_only","iat":SECONDS,"exp":SECONDS,"jti":ID,
-//              "sec":MARK}
+//              "sec":MARK,"provisional":true}
 //
 // The role is for clients to read. What a session may do is looked up anew with every request.
 
@@ -39,6 +44,7 @@ struct SessionClaims {
   std::int64_t expires_at = 0;   // Not valid from then on.
   std::string id;                // Letters and digits; no other session has it.
   std::string secret_mark = {};  // Empty in a token that an earlier release has issued.
+  bool is_provisional = false;   // The token has this claim only if it is true.
 };
 
 std::string sign_session(const SessionClaims& claims, BytesView key);
@@ -117,9 +123,10 @@ class Sessions {
 
   // POST auth/login: 200 {role, expires_at} with the cookies, or 400, 401 invalid_credentials, 415,
   // 429 rate_limited. `who` is the access key that was given, for the audit.
-  api::HttpResponse log_in(const api::HttpRequest& request, std::string& who);
+  api::HttpResponse log_in(const api::HttpRequest& request, std::string& who, Deadline deadline);
 
-  // POST auth/logout: 204, and the session is over on every node; 503 if that cannot be written.
+  // POST auth/logout: 204, and the session is over on every node; 503 if that cannot be written,
+  // or if another node may still trust the session as provisional.
   api::HttpResponse log_out(const api::HttpRequest& request, Deadline deadline);
 
   // Whether the request comes with a session's cookie, good or bad.
@@ -137,6 +144,9 @@ class Sessions {
   api::HttpResponse refuse_login(std::string_view message) const;
   std::string cookie(std::string_view name, std::string_view value, std::int64_t seconds) const;
   std::optional<SessionClaims> claims_of(std::string_view token) const;
+  Deadline deadline_of_read(Deadline of_request) const;
+  bool is_trusted_here(const std::string& id) const;
+  bool may_be_trusted_elsewhere(const SessionClaims& claims) const;
   // The refusal, unless the page has proved that it belongs to the session.
   std::optional<api::HttpResponse> refuse_forgery(const api::HttpRequest& request,
                                                   const std::string& session_id) const;
@@ -147,6 +157,7 @@ class Sessions {
   const AdminKeys& keys_;
   const bool is_insecure_;
   LoginLimits limits_;
+  std::map<std::string, Instant> provisional_;  // It has the beginnings of those that began here.
 };
 
 }  // namespace keelson::admin

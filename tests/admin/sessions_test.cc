@@ -159,14 +159,55 @@ TEST_F(SessionsTest, WithoutAMajorityASessionReadsAndDoesNotWrite) {
   EXPECT_EQ(outcome(ask("POST", "auth/logout", "{}")), "503 leader_unavailable");
 }
 
-TEST_F(SessionsTest, AnOlderSessionThatMayHaveEndedReadsOnlyTheStateOfTheCluster) {
+TEST_F(SessionsTest, ASessionThatMayHaveEndedReadsOnlyTheStateOfTheCluster) {
   log_in("alice", "alice's secret");
   store.failure = Error{ErrorCode::unavailable, "no leader"};
-  EXPECT_EQ(ask("GET", "audit").status, 200);
-  clock.advance_to(clock.now() + 61s);
   EXPECT_EQ(ask("GET", "cluster").status, 200);
   for (const char* const endpoint : {"audit", "cluster/backup", "users", "s3/buckets"})
     EXPECT_TRUE(ask("GET", endpoint).body.contains("log in again")) << endpoint;
+}
+
+class ProvisionalSessionTest : public SessionsTest {
+ protected:
+  void SetUp() override {
+    store.failure = Error{ErrorCode::unavailable, "no leader"};
+    ASSERT_EQ(log_in("alice", "alice's secret").status, 200);
+  }
+
+  api::HttpResponse ask_other_node(const std::string& method, const std::string& endpoint) {
+    api::HttpRequest request = api::make_request(method, "/admin/api/v1/" + endpoint);
+    request.headers.add("Cookie",
+                        "admin_session=" + cookies.at("admin_session") + "; admin_csrf=" + csrf);
+    request.headers.add("X-Admin-CSRF", csrf);
+    AdminListener other(ground(cluster, control, log, keys), {});
+    return on_fiber([&] { return other.handler().handle(request, Deadline::in(clock, 5s)); });
+  }
+};
+
+TEST_F(ProvisionalSessionTest, ReadsDataOnlyAtItsOwnNodeAndForAMinute) {
+  EXPECT_EQ(ask("GET", "audit").status, 200);
+  EXPECT_TRUE(ask_other_node("GET", "audit").body.contains("log in again"));
+  clock.advance_to(clock.now() + 61s);
+  EXPECT_TRUE(ask("GET", "audit").body.contains("log in again"));
+}
+
+TEST_F(ProvisionalSessionTest, AnotherNodeEndsItButDoesNotConfirmThat) {
+  store.failure.reset();
+  const api::HttpResponse out = ask_other_node("POST", "auth/logout");
+  EXPECT_EQ(out.status, 503);
+  EXPECT_TRUE(out.body.contains("for up to a minute")) << out.body;
+  EXPECT_EQ(outcome(ask("GET", "audit")), "401 unauthenticated");
+}
+
+TEST_F(ProvisionalSessionTest, AnotherNodeConfirmsALaterLogout) {
+  store.failure.reset();
+  clock.advance_to(clock.now() + 121s);
+  EXPECT_EQ(ask_other_node("POST", "auth/logout").status, 204);
+}
+
+TEST_F(ProvisionalSessionTest, ItsOwnNodeConfirmsALogoutAtOnce) {
+  store.failure.reset();
+  EXPECT_EQ(ask("POST", "auth/logout", "{}").status, 204);
 }
 
 class ElectionTest : public SessionsTest {

@@ -188,8 +188,12 @@ void AdminWorkload::log_out(Client& client, AdminSession& session) {
 void AdminWorkload::use_ended(Client& client) {
   if (ended_.empty()) return;
   const Ended ended = ended_[client.chance.choose(ended_.size())];
-  const AdminSending sending = client.protocol.send(client.protocol.any_node(),
-                                                    bucket_creation(new_bucket()), ended.session);
+  const std::size_t node = client.protocol.any_node();
+  // A node without a majority still has its audit, so this read shows whom it admits.
+  checks_.judge_ended(client.protocol.send(node, {.endpoint = "audit?limit=1"}, ended.session),
+                      ended.at);
+  const AdminSending sending =
+      client.protocol.send(node, bucket_creation(new_bucket()), ended.session);
   checks_.on_sending(sending);
   checks_.judge_ended(sending, ended.at);
 }
