@@ -66,6 +66,9 @@ class Storm : public ApplyBroadcast {
   bool is_raging() const {
     return rage_ends_ != sim::TrueTime() && !nemesis_->is_over() && !nemesis_->is_held();
   }
+  // The part `stalls` goes on for this span, although the storm is calm. Zero ends that.
+  void let_fibers_stall(Duration span) { stalls_end_ = context_.world.now() + span; }
+  bool may_fibers_stall() const { return is_raging() || context_.world.now() < stalls_end_; }
   // Checks all that clients were told so far, and ends the workloads that need every write to stay.
   // Returns false if the run has failed. REQUIRES: the storm is calm.
   bool prepare_for_loss();
@@ -164,6 +167,7 @@ class Storm : public ApplyBroadcast {
   std::vector<std::unique_ptr<Episode>> episodes_;
   sim::TrueTime rage_began_;
   sim::TrueTime rage_ends_;  // It is 0 until the faults begin.
+  sim::TrueTime stalls_end_;
   bool is_healed_ = false;
   bool limits_work_ = false;
   bool do_clients_rest_ = false;   // An episode has asked for it.

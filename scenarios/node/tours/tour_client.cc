@@ -370,10 +370,10 @@ bool TourClient::have_clocks_strayed(const Request& request) const {
          shortest_span_of(request) - std::chrono::minutes(1);
 }
 
-// A node's time may also lag behind since a step of a clock, or by as long as it was cut off.
+// A node's time may also lag behind since a step of a clock, or by as long as it was behind.
 bool TourClient::may_times_differ_by(Duration span) const {
-  return milliseconds(latest_wall_ms_ - earliest_wall_ms_) > span ||
-         world_.now() - sim::TrueTime() > span || world_.ledger().counts().contains("clock.step");
+  return milliseconds(latest_wall_ms_ - earliest_wall_ms_) + options_.longest_lag() > span ||
+         world_.ledger().counts().contains("clock.step");
 }
 
 // Such a clock may date the objects that its own node writes. It must change no other answer.

@@ -1,7 +1,9 @@
 // These options describe a cluster to the clients of tours.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -20,6 +22,8 @@ struct TourOptions {
   bool has_outvoted_clocks = false;  // The clocks of a minority may be wrong by hours or years.
   bool do_days_pass = false;         // All clocks may leap.
   bool has_old_nodes = false;        // Some may speak the protocol of the previous release.
+  // Returns the longest time for which any node has been behind a log.
+  std::function<std::chrono::nanoseconds()> longest_lag = [] { return std::chrono::seconds(0); };
 };
 
 }  // namespace keelson::scenarios

@@ -260,17 +260,18 @@ void Operator::carry_out(Node& leader, GroupId group, const Change& change) {
   const raft::Term term = leader.raft().core(group).current_term();
   const std::uint64_t alone_at = orders_.use_count() == 1 ? changes_ordered_ + 1 : 0;
   ++changes_ordered_;
-  if (on_order_) on_order_(group, seen, change);
+  const std::function<void()> withdraw = on_order_ ? on_order_(group, seen, change) : [] {};
   const std::size_t number = cluster_.number_of(leader.config().node_id);
   sim::Machine& machine = cluster_.machine(number);
   const std::string what = fmt::format("{} of {}", mark_of(change), to_string(group));
   world_.trace().remark(fmt::format("{} is asked for, at {}", what, machine.name()));
   const std::uint64_t traced = trace_call(machine, what, machine.name());
   cluster_.spawn_client(number, [this, &leader, &machine, group, change, seen, what, traced, term,
-                                 alone_at, order = orders_](Env& env, Node&) {
+                                 alone_at, withdraw, order = orders_](Env& env, Node&) {
     const auto done = leader.raft().change_configuration(group, change, seen.index,
                                                          Deadline::in(env.clock, kGrantWait));
     trace_return(machine, traced, done ? nullptr : &done.error());
+    if (!done && done.error().code != ErrorCode::timed_out) withdraw();
     const raft::Configuration wanted = members_after(seen, change);
     const raft::Raft& core = leader.raft().core(group);
     const bool is_only_removal = alone_at == changes_ordered_ && core.current_term() == term &&

@@ -62,9 +62,10 @@ class Operator {
   void aim_at(Victims& victims) { victims_ = &victims; }
   // Each answer is compared with the logs that `logs` returns, unless that is null.
   void check_answers_by(std::function<const RaftChecks*()> logs) { logs_ = std::move(logs); }
-  // The listener hears of each change of members before a leader does.
-  using OrderListener =
-      std::function<void(GroupId, const raft::Configuration&, const raft::ConfigurationChange&)>;
+  // The listener hears of each change of members before a leader does. The function that it returns
+  // is called if the leader refuses the order for certain.
+  using OrderListener = std::function<std::function<void()>(GroupId, const raft::Configuration&,
+                                                            const raft::ConfigurationChange&)>;
   void tell_orders_to(OrderListener listener) { on_order_ = std::move(listener); }
   // It gives no orders of its own while it rests.
   void set_resting(bool is_resting) { is_resting_ = is_resting; }

@@ -10,6 +10,7 @@
 #include "scenarios/base/words.h"
 #include "scenarios/node/clients/json_text.h"
 #include "scenarios/node/oracles/message_ages.h"
+#include "scenarios/node/oracles/missed_messages.h"
 
 namespace keelson::scenarios {
 
@@ -380,6 +381,7 @@ void SqsWorkload::check() {
     }
     return fail("message queue", std::string(verdict.broken->rule), why);
   }
+  if (longest_lag_ && (is_fifo_ || !may_times_differ())) check_misses();
   const checker::MessageFigures& seen = verdict.figures;
   report_.count("sqs messages sent", seen.messages);
   report_.count("sqs messages received", seen.deliveries);
@@ -390,6 +392,21 @@ void SqsWorkload::check() {
   report_.reached("sqs: an older receipt deleted nothing", seen.late_deletions);
   report_.reached("sqs: a message went to the dead letters", seen.dead);
   report_.reached("sqs: a message followed another of its group", seen.followed_in_group);
+}
+
+// A standard queue is searched only ten seconds back, by the time of the receiver's node.
+bool SqsWorkload::may_times_differ() const {
+  const auto has_had = [this](const char* fault) {
+    return world_.ledger().counts().contains(fault);
+  };
+  return longest_lag_() > seconds(8) || has_had("clock.step") || has_had("clock.offset") ||
+         has_had("clock.freeze");
+}
+
+void SqsWorkload::check_misses() {
+  const Misses misses = find_misses(history_, queue_);
+  report_.count("sqs empty receives checked", misses.checked);
+  if (!misses.first.empty()) fail("message queue", "missed", misses.first);
 }
 
 AwsJsonAnswer SqsWorkload::ask(Client& client, const AwsJsonRequest& request) {

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -30,6 +31,11 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
 
   // Messages may then expire. None is sent twice, because a leap would end its deduplication.
   void expect_passing_days();
+  // No empty receive may then have missed a message, which AWS does not promise. The function
+  // returns the longest time for which any node has been behind a log.
+  void demand_no_misses(std::function<Duration()> longest_lag) {
+    longest_lag_ = std::move(longest_lag);
+  }
 
   void check() override;
 
@@ -70,6 +76,9 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   bool drain(Client& client, const std::string& queue);
   bool is_empty(Client& client, const std::string& queue);
 
+  bool may_times_differ() const;
+  void check_misses();
+
   AwsJsonAnswer ask(Client& client, const AwsJsonRequest& request);
   // The history: an operation is called, and has ended.
   std::size_t call(const Client& client, const std::string& queue, checker::MessageOperation what);
@@ -80,6 +89,7 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   const std::string queue_;
   const std::string dead_letters_;
   LogClock& clock_;
+  std::function<Duration()> longest_lag_;  // It is empty if receives may miss messages.
   bool repeats_messages_ = is_fifo_;
   std::map<std::uint32_t, std::vector<Held>> held_;  // By client.
   std::size_t drained_ = 0;                          // Queues, in the order in which messages move.

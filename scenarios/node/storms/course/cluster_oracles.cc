@@ -216,12 +216,15 @@ void ClusterOracles::on_result(GroupId group, const raft::Entry& entry, BytesVie
     entries_.reset();
 }
 
-void ClusterOracles::note_order(GroupId group, const raft::Configuration& seen,
-                                const raft::ConfigurationChange& order) {
-  const std::set<NodeId> kept = seats_of(members_after(seen, order));
-  for (const NodeId id : seats_of(seen)) {
-    if (!kept.contains(id)) seats_ordered_away_[group].insert(id);
-  }
+std::function<void()> ClusterOracles::note_order(GroupId group, const raft::Configuration& seen,
+                                                 const raft::ConfigurationChange& order) {
+  std::set<NodeId> taken = seats_of(seen);
+  for (const NodeId id : seats_of(members_after(seen, order))) taken.erase(id);
+  std::multiset<NodeId>& orders = seats_ordered_away_[group];
+  orders.insert(taken.begin(), taken.end());
+  return [&orders, taken] {
+    for (const NodeId id : taken) orders.extract(id);
+  };
 }
 
 void ClusterOracles::note_members(GroupId group, const raft::Configuration& members) {
@@ -244,7 +247,7 @@ void ClusterOracles::note_members(GroupId group, const raft::Configuration& memb
   const std::string wrong = find_lost_seat(before, members, ordered);
   // An order excuses one loss.
   for (const NodeId id : seats_of(before)) {
-    if (!seats_of(members).contains(id) && orders.contains(id)) orders.erase(orders.find(id));
+    if (!seats_of(members).contains(id)) orders.extract(id);
   }
   if (!wrong.empty())
     context_.fail("members", "a vote was lost", "in " + to_string(group) + ", " + wrong);

@@ -46,9 +46,10 @@ class ClusterOracles : public ApplyObserver {
   void end_logs();
   // A script changes members, so the logs say from now on who belongs to a group.
   void follow_members() { follows_members_ = true; }
-  // The storm's operator gives this order to a leader whose members are `seen`.
-  void note_order(GroupId group, const raft::Configuration& seen,
-                  const raft::ConfigurationChange& order);
+  // The storm's operator gives this order to a leader whose members are `seen`. Returns a function
+  // that withdraws the order.
+  std::function<void()> note_order(GroupId group, const raft::Configuration& seen,
+                                   const raft::ConfigurationChange& order);
   // False if nothing but a planner changes members.
   bool may_have_orders() const {
     return !options_.knows_all_orders || options_.changes_members() || follows_members_;

@@ -50,6 +50,9 @@ void NodeWatch::on_starting(std::size_t number, const NodeConfig& config) {
 }
 
 void NodeWatch::look() {
+  for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+    if (Node* const node = cluster_.node(number)) follow_lag(number, *node);
+  }
   follow_reigns();
   for (std::size_t number = 1; number <= cluster_.size(); ++number) {
     follow_machine(number);
@@ -59,6 +62,8 @@ void NodeWatch::look() {
     check_readiness(number, *node);
     check_disk(number, *node);
     check_peers(number, *node);
+    check_leaders(number, *node);
+    check_shard_map(number, *node);
     check_proposals(number, *node);
   }
   looked_ = context_.world.now();
@@ -105,6 +110,19 @@ void NodeWatch::follow_machine(std::size_t number) {
   // A start that is held up for that long has waited for the leaders in vain.
   if (node == nullptr && now >= watched.young_until) watched.owed.clear();
   if (machine.disk().free_bytes() <= 10 * watched.reserve_bytes) watched.short_of_room = now;
+}
+
+// The reigns are those of the last look, because a follower always applies a little later.
+void NodeWatch::follow_lag(std::size_t number, Node& node) {
+  const sim::TrueTime now = context_.world.now();
+  const auto is_current = [&](GroupId group) {
+    const auto reign = reigns_.find(group);
+    if (node.coordinator().client().is_outside(group)) return group != GroupId(0);
+    return reign != reigns_.end() && node.raft().last_applied(group) >= reign->second.committed;
+  };
+  std::optional<sim::TrueTime>& current = nodes_[number - 1].current;
+  longest_lag_ = std::max(longest_lag_, now - current.value_or(now));
+  if (!current || std::ranges::all_of(node.raft().groups(), is_current)) current = now;
 }
 
 bool NodeWatch::has_lacked_room(std::size_t number, sim::TrueTime since) const {
@@ -228,6 +246,43 @@ void NodeWatch::check_peers(std::size_t number, Node& node) {
                        to_string(group)));
     }
   }
+}
+
+// Jobs run at a group's leader. A queue's receivers wait for writes while the node has a leader.
+void NodeWatch::check_leaders(std::size_t number, Node& node) {
+  const NodeId id = cluster_.id_of(number);
+  const std::set<NodeId> unheard = unheard_at(number, nodes_[number - 1].until_disconnected);
+  if (unheard.empty()) return;
+  const auto is_heard = [&](NodeId other) { return !unheard.contains(other); };
+  kv::Coordinator& coordinator = node.coordinator();
+  for (const kv::Shard& shard : coordinator.shards().shards()) {
+    if (!node.raft().has_group(shard.group)) continue;
+    const raft::Raft& core = node.raft().core(shard.group);
+    if (coordinator.client().leads(shard.group) &&
+        !has_quorum_among(core.configuration(), is_heard)) {
+      fail(number, "leads",
+           fmt::format("runs the jobs of {}, although it has long heard no majority",
+                       to_string(shard.group)));
+    }
+    if (core.leader() && (*core.leader() == id || is_heard(*core.leader()))) continue;
+    context_.report.reached("self report: a node had long heard no leader");
+    if (!coordinator.hears_of(shard.from)) continue;
+    fail(number, "hears",
+         fmt::format("believes that it hears of the writes of {}, but it has long heard no leader",
+                     to_string(shard.group)));
+  }
+}
+
+// Jobs find their keys, and the moves that they must go on with, by this map.
+void NodeWatch::check_shard_map(std::size_t number, Node& node) {
+  const std::vector<kv::ShardMap>& maps = oracles_.shard_maps();
+  const kv::ShardMap& own = node.coordinator().shards();
+  if (maps.empty() || own.version() == 0) return;
+  if (own.version() < maps.size() && own.shards() == maps[own.version()].shards() &&
+      own.move() == maps[own.version()].move())
+    return;
+  fail(number, "shard map",
+       fmt::format("goes by a version {} of the shard map that the log never had", own.version()));
 }
 
 // A configuration that is new in the same term was proposed since the last look.

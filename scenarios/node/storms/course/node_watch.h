@@ -1,8 +1,8 @@
 // NodeWatch: compares what each node believes, and acts on, with what the simulator knows.
 //
 // A node's jobs, its probes and its answers to orders rest on these beliefs: whether it is ready,
-// whether its disk is full, which peers it has, and which versions they speak. A node learns of a
-// change only after some time, so each rule waits until the truth has lasted longer than that.
+// whether its disk is full, which peers it has, who leads, and which group has a key. A node learns
+// of a change only after some time, so each rule waits until the truth has lasted longer than that.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +28,8 @@ class NodeWatch {
 
   // A node is held to no bound while these touch it. They outlive the last look.
   void allow_for(const Disturbances& disturbances) { disturbances_ = &disturbances; }
+  // One of the node's fibers stalls now. It may hold a lock that the others need.
+  void note_stall(std::size_t number) { nodes_[number - 1].stalled = context_.world.now(); }
   void on_starting(std::size_t number, const NodeConfig& config);
   // It draws nothing, and changes no node. Call it every 50 ms.
   void look();
@@ -36,6 +38,8 @@ class NodeWatch {
   std::set<NodeId> silent_at(std::size_t number) const;
   // True if the node's disk has had little room at some time since then.
   bool has_lacked_room(std::size_t number, sim::TrueTime since) const;
+  // Returns the longest time for which any node has been behind the log of one of its groups.
+  Duration longest_lag() const { return longest_lag_; }
 
  private:
   // One node has led the group in one term since then, and no other has believed that it leads.
@@ -58,6 +62,7 @@ class NodeWatch {
     Duration until_disconnected{};
     // These are the last times at which the simulator saw each of these.
     sim::TrueTime stalled;
+    std::optional<sim::TrueTime> current;
     std::optional<sim::TrueTime> short_of_room;
     sim::TrueTime may_be_right_about_room;
     // The process must have caught up with these reigns before it is ready.
@@ -67,12 +72,15 @@ class NodeWatch {
 
   void follow_reigns();
   void follow_machine(std::size_t number);
+  void follow_lag(std::size_t number, Node& node);
   std::set<NodeId> unheard_at(std::size_t number, Duration span) const;
   void check_readiness(std::size_t number, Node& node);
   bool is_cut_off(std::size_t number, Node& node) const;
   std::string find_lack(std::size_t number, Node& node);
   void check_disk(std::size_t number, Node& node);
   void check_peers(std::size_t number, Node& node);
+  void check_leaders(std::size_t number, Node& node);
+  void check_shard_map(std::size_t number, Node& node);
   void check_proposals(std::size_t number, Node& node);
   void fail(std::size_t number, std::string_view kind, const std::string& what);
 
@@ -81,6 +89,7 @@ class NodeWatch {
   const ClusterOracles& oracles_;
   const Disturbances* disturbances_ = nullptr;
   sim::TrueTime looked_;
+  Duration longest_lag_{};
   std::vector<Watched> nodes_;
   std::map<GroupId, Reign> reigns_;
 };

@@ -111,6 +111,13 @@ class Disaster : public DrawnEpisode {
     if (ShardOperator* const mover = storm_.shard_operator()) mover->set_paused(is_paused);
   }
 
+  // No other fault strikes while the operator works. Returns the time that the work may take.
+  Duration begin_stalls() {
+    const Duration span = has("stalls") ? seconds(5) : seconds(0);
+    storm_.let_fibers_stall(span);
+    return span + kOperatorBound;
+  }
+
   // It would remove survivors, and so cost further groups their majorities.
   void rest_operator(bool rests) {
     // A shrunk run may have the part without its operator.
@@ -295,6 +302,7 @@ class Disaster : public DrawnEpisode {
     for (const std::size_t machine : lost_) machines.emplace(machine);
     returned_.give_up(std::move(machines));
     recover_lost_groups();
+    storm_.let_fibers_stall({});
     loss_.note_recovery(now());
     sleep(has_rules_of_0_10() ? milliseconds(chance_.choose(400)) : draw_span());
     const bool are_wiped = chance_.choose(3) == 2;
@@ -324,7 +332,7 @@ class Disaster : public DrawnEpisode {
 
   void recover_lost_groups() {
     HttpResponse answer;
-    for (CatchUpWait wait(context_, kOperatorBound); !wait.is_over(); sleep(milliseconds(100))) {
+    for (CatchUpWait wait(context_, begin_stalls()); !wait.is_over(); sleep(milliseconds(100))) {
       answer = ask_admin(any_survivor(), {.target = kRecoveryRoute});
       const JsonText survey(answer.body);
       const auto is_lost = [&](const std::string& node) {
@@ -430,7 +438,8 @@ class Disaster : public DrawnEpisode {
     }
     const HttpRequest request{
         .target = fmt::format("/admin/api/v1/cluster/backup{}", is_partial ? "?partial=true" : "")};
-    CatchUpWait wait(context_, kOperatorBound);
+    CatchUpWait wait(context_, begin_stalls());
+    bool may_have_stalled = false;
     auto applied_before = applied_;
     const auto lives_before = lives();
     HttpResponse answer;
@@ -448,13 +457,17 @@ class Disaster : public DrawnEpisode {
       require(!is_late, "liveness", "backup", "no backup was taken: " + answer.body);
       sleep(milliseconds(100));
       if (!is_partial) copied_until_ = now();
+      may_have_stalled = storm_.may_fibers_stall();
       answer = ask_admin(any_survivor(), request);
       ++(answer.status == 0 ? broken_off : refused);
     }
+    storm_.let_fibers_stall({});
     sleep(milliseconds(chance_.choose(300)));
     for (const auto& [group, members] : groups_) {
-      // A change of members that is not applied yet can have cost a group its majority.
-      const bool is_at_work = applied_[group] > applied_before[group] && lives() == lives_before;
+      // A change of members that is not applied yet can have cost a group its majority. A stalled
+      // leader may answer too late.
+      const bool is_at_work =
+          applied_[group] > applied_before[group] && lives() == lives_before && !may_have_stalled;
       if (!is_partial || (is_at_work && survives(members, laggard_)))
         needed_in_backup_.insert(group);
     }

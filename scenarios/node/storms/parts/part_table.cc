@@ -2,6 +2,7 @@
 #include "core/kv/spread.h"
 #include "core/s3/store/outbox.h"
 #include "core/s3/store/records.h"
+#include "scenarios/base/faults/fault_table.h"
 #include "scenarios/node/clients/s3_signing.h"
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/oracles/log_clock.h"
@@ -218,6 +219,7 @@ void add_clients_of_all_services(StormDraft& draft, WorkloadDemands demands) {
                         .has_outvoted_clocks = draft.has("wrong_clocks"),
                         .do_days_pass = draft.has("passing_days"),
                         .has_old_nodes = storm.options().has_old_nodes};
+    options.longest_lag = [&storm] { return storm.oracles().watch().longest_lag(); };
     if (draft.access.uses_shared_port) options.shared_port = kSharedPort;
     return std::make_unique<Clients>(draft.context.world, draft.context.report, options);
   });
@@ -247,10 +249,12 @@ void add_queue_clients(StormDraft& draft) {
   const auto clock = std::make_shared<LogClock>();
   draft.follow_logs(std::bind_front(&LogClock::on_applied, clock));
   draft.add_workload({"sqs", "a healthy cluster made no queue", "the queues were not emptied"},
-                     [&draft, clock](Storm&) {
+                     [&draft, clock](Storm& storm) {
                        auto clients = std::make_unique<SqsWorkload>(draft.context.world, kind,
                                                                     *clock, draft.context.report);
                        if (draft.has("passing_days")) clients->expect_passing_days();
+                       clients->demand_no_misses(
+                           [&storm] { return storm.oracles().watch().longest_lag(); });
                        return clients;
                      });
 }

@@ -51,6 +51,13 @@ class Stalls : public DrawnEpisode {
     return std::ranges::contains(kShared, fiber);
   }
 
+  // A probe must wait for no other fiber, not even for a job that holds a lock.
+  static bool may_delay_probes(std::string_view fiber) {
+    constexpr auto kOnItsWay =
+        std::to_array<std::string_view>({"main", "http connection", "drain listener"});
+    return serves_all(fiber) || std::ranges::contains(kOnItsWay, fiber);
+  }
+
   // The name of a stream has no line, so that most edits of a file leave a stored run as it is.
   Wait& find_wait(const std::string& fiber, std::string_view file, int line) {
     const auto known = waits_.find(std::tie(line, file, fiber));
@@ -63,7 +70,7 @@ class Stalls : public DrawnEpisode {
   }
 
   void at_wait(std::size_t node, SourceLine site) {
-    if (!storm_.is_raging()) return;
+    if (!storm_.may_fibers_stall()) return;
     // Builds differ in the folders of their paths.
     const std::string_view path = site.file;
     const std::string_view file = path.substr(path.rfind('/') + 1);
@@ -81,8 +88,10 @@ class Stalls : public DrawnEpisode {
                                        fiber, file, site.line, say(span)));
     // An operator that stalls cannot say when its handover has ended.
     if (fiber == kFiberOfHandover) storm_.claim().handed_over(cluster_.id_of(node + 1));
-    for (const sim::TrueTime end = now() + span; now() < end && storm_.is_raging();) {
-      storm_.nemesis().note_disturbance(node);
+    if (!storm_.is_raging()) reached("stalls: a fiber stalled in a recovery or a backup");
+    for (const sim::TrueTime end = now() + span; now() < end && storm_.may_fibers_stall();) {
+      if (may_delay_probes(fiber)) storm_.nemesis().note_disturbance(node);
+      storm_.oracles().watch().note_stall(node + 1);
       machine.scheduler().sleep_for(Milliseconds(30));
     }
   }
