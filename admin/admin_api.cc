@@ -35,8 +35,8 @@ std::optional<std::string_view> behind_endpoint(std::string_view path, std::stri
 
 // An operator needs these during an outage, and they show neither data nor secrets.
 bool is_about_state(std::string_view endpoint) {
-  constexpr std::string_view kStates[] = {"cluster", "overview", "events",
-                                          "growth",  "recovery", "keyviz/matrix"};
+  constexpr std::string_view kStates[] = {"cluster", "overview", "events", "growth",
+                                          "keyviz/matrix"};
   const auto has_it = [&](std::string_view each) { return !!behind_endpoint(endpoint, each); };
   return endpoint != kBackup && std::ranges::any_of(kStates, has_it);
 }
@@ -201,6 +201,7 @@ api::HttpResponse AdminApi::read(const Caller& caller, const api::HttpRequest& r
   if (endpoint == "keyviz/matrix") return heat_.matrix(caller, deadline);
   TRY(expect_full(caller));
   if (endpoint == "keyviz/hotkeys") return heat_.hot_keys(caller, deadline);
+  CHECK(endpoint == "audit");
   return audit_api_.handle(request, caller, deadline);
 }
 

@@ -214,9 +214,10 @@ Timestamp Coordinator::now() {
   return timestamps_.now();
 }
 
+// A learner never stands for election, so it remembers a leader however long that is silent.
 bool Coordinator::hears_of(BytesView key) const {
   const GroupId group = group_of(key);
-  return !client_.is_outside(group) && raft_.core(group).leader();
+  return !client_.is_outside(group) && client_.reachable_leader(group);
 }
 
 // --- Leadership ---

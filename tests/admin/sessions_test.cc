@@ -163,7 +163,7 @@ TEST_F(SessionsTest, ASessionThatMayHaveEndedReadsOnlyTheStateOfTheCluster) {
   log_in("alice", "alice's secret");
   store.failure = Error{ErrorCode::unavailable, "no leader"};
   EXPECT_EQ(ask("GET", "cluster").status, 200);
-  for (const char* const endpoint : {"audit", "cluster/backup", "users", "s3/buckets"})
+  for (const char* const endpoint : {"audit", "cluster/backup", "recovery", "users", "s3/buckets"})
     EXPECT_TRUE(ask("GET", endpoint).body.contains("log in again")) << endpoint;
 }
 

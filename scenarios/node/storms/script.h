@@ -1,5 +1,5 @@
 // ClusterScript: the verbs of a test's script about a cluster. It has the faults, a client and the
-// operator. docs/testing/cluster.md has a table of them.
+// operator. docs/testing/cluster-reference.md has a table of them.
 //
 // A script is a plain function with one of these. Verbs that wait run the world. If the run fails
 // meanwhile, all machines are stopped and the script's stack unwinds, so no step reports a failure.
