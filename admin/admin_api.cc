@@ -6,6 +6,7 @@
 
 #include "admin/cluster/cluster_json.h"
 #include "admin/operations/event_stream.h"
+#include "core/base/check.h"
 #include "core/date/dates.h"
 #include "core/http/date.h"
 
