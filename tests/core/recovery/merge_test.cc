@@ -6,6 +6,7 @@
 
 #include "core/kv/command_summary.h"
 #include "core/raft/epoch.h"
+#include "core/runtime/task_group.h"
 #include "core/state/set_aside_state.h"
 #include "tests/core/raft/test_node.h"
 #include "tests/core/storage/one_machine.h"
@@ -66,6 +67,11 @@ class Sealed {
   }
   void set_state_aside() {
     CHECK(state->make_durable() && state->set_aside());
+    state.reset();
+    state = open_state();
+  }
+  void empty_cache() {
+    CHECK(state->make_durable());
     state.reset();
     state = open_state();
   }
@@ -148,6 +154,26 @@ TEST(MergeTest, ItTakesNoRowsFromADonorWhoseStateChangesMeanwhile) {
   });
 }
 
+// A state with such a row could not be opened again.
+TEST(MergeTest, ItTakesNoRowOfATransactionThatHoldsAnotherCommand) {
+  OneMachine machine;
+  machine.run([](Env& env) {
+    const Bytes key = Bytes(kv::kPreparedRows) + Bytes(16, 't');
+    Sealed replica(env, three_writes(), 1);
+    const auto donor = [&](NodeId, const Request& request) -> Result<Reply> {
+      Reply reply = answer_of_donor(request);
+      reply.rows = {{key, {replica.log.front().data, time_of(1).value}}};
+      return reply;
+    };
+    Merge merge(kGroup, *replica.core, *replica.state, {range_of_key(key)}, donor, env.log);
+    const Result<void> merged = merge.advance(LogIndex(1), {kDonor});
+    ASSERT_FALSE(merged);
+    EXPECT_EQ(merged.error().code, ErrorCode::corrupt);
+    EXPECT_EQ(replica.value_of(key), "absent");
+    EXPECT_EQ(merge.doubted(), std::vector{range_of_key(key)});
+  });
+}
+
 // The donor's state ends beyond this log, so only the start of its log can show a common history.
 TEST(MergeTest, ItPassesADamagedEntryOnlyIfADonorsStateIncludesIt) {
   const struct {
@@ -199,6 +225,44 @@ TEST(MergeTest, ABatchWhoseTokenIsLostCountsOnlyIfItsConditionsHeld) {
       EXPECT_EQ(merge.doubted().empty() ? replica.value_of("y") : "in doubt", one.found);
     });
   }
+}
+
+TEST(MergeTest, ItTakesNoRowsFromALogThatIsCutMeanwhile) {
+  OneMachine machine;
+  machine.run([&](Env& env) {
+    Sealed replica(env, {put("a", "y", "old"), put("b", "y", "new"), put("c", "z", "last")}, 3);
+    Merge merge = replica.merge();
+    // The digest holds the state's lock on a slow disk, so the merge waits at its first entry.
+    machine.disk().slow_down(std::chrono::milliseconds(1));
+    TaskGroup others(env.scheduler);
+    others.spawn("cut", [&] {
+      CHECK(replica.state->content_digest(kGroup));
+      replica.core->compact(LogIndex(2));
+    });
+    env.scheduler.sleep_for(Duration(1));
+    const Result<void> taken = merge.take_logged_rows();
+    ASSERT_FALSE(taken);
+    EXPECT_EQ(taken.error().message, "the log of g0 has changed");
+    EXPECT_EQ(replica.value_of("y"), "absent");
+    EXPECT_EQ(merge.doubted(), std::vector{range_of_key("y")});
+  });
+}
+
+TEST(MergeTest, AReadThatFailsOnceDoesNotCostTheRemainsOfARow) {
+  OneMachine machine;
+  machine.run([&](Env& env) {
+    // The value has pages of its own, and only the search for its remains reads those.
+    Sealed replica(env, {put("a", "x", Bytes(20'000, 'v'))}, 1);
+    replica.empty_cache();
+    Merge merge(kGroup, *replica.core, *replica.state, {range_of_key("x")}, {}, env.log);
+    ASSERT_TRUE(merge.apply_whole_log({}));
+    const auto head_of = [](BytesView, BytesView value) { return Bytes(value.substr(0, 3)); };
+    // The read fails, and so do the three that would tell a bad sector from a passing error.
+    machine.disk().fail_next(sim::DiskOperation::read, 4, "state/");
+    EXPECT_FALSE(merge.finish({}, head_of));
+    EXPECT_TRUE(merge.finish({}, head_of));
+    EXPECT_EQ(replica.value_of("x"), "vvv");
+  });
 }
 
 // A replica that may not know its ranges may have taken rows that the healthy ones have refused.
