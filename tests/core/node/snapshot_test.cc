@@ -248,6 +248,35 @@ TEST_F(HandFedTest, ASnapshotThatFailsItsChecksumLeavesTheStateAsItWas) {
   expect_to_catch_up();
 }
 
+// The state is the snapshot's already, so the node cannot go on from its old log.
+TEST_F(HandFedTest, AnInstalledSnapshotWaitsForTheSpaceToBecomeDurable) {
+  // A reader keeps the -wal file from beginning anew, so each transaction needs more space.
+  nodes_.begin_on(follower_, [this](Node& node) {
+    const auto reader = node.state().open_snapshot(kFirst);
+    machine().scheduler().sleep_for(400ms);
+  });
+  nodes_.run_for(10ms);
+  const raft::LogIndex before = follower().raft().last_applied(kFirst);
+  sim::SimDisk& disk = machine().disk();
+  disk.watch_accesses([&](sim::DiskOperation, const std::string&) {
+    if (follower().state().applied_index(kFirst) == snapshot_.id.index) disk.leave_free(0);
+  });
+  feed(snapshot_);
+  nodes_.run_for(300ms);
+  EXPECT_EQ(follower().state().applied_index(kFirst), snapshot_.id.index);
+  EXPECT_EQ(follower().raft().last_applied(kFirst), before);
+  disk.watch_accesses({});
+  disk.heal();
+  nodes_.run_for(200ms);
+  ASSERT_EQ(follower().raft().last_applied(kFirst), snapshot_.id.index);
+  machine().crash();
+  machine().restart();
+  ASSERT_TRUE(nodes_.world().run_until([&] { return nodes_.cluster().node(follower_) != nullptr; },
+                                       nodes_.world().now() + 5s));
+  EXPECT_EQ(follower().state().applied_index(kFirst), snapshot_.id.index);
+  expect_to_catch_up();
+}
+
 TEST_F(HandFedTest, ASnapshotWaitsForEntriesThatArriveDuringItsInstallation) {
   const raft::Raft& own = follower().raft().core(kFirst);
   const raft::AppendEntries missed{
