@@ -95,6 +95,31 @@ TEST(RollbackTest, TheSameImageIsNoticedEachTime) {
   }
 }
 
+TEST(RollbackTest, ALogThatHasLostItsLastTermTakesItFromTheState) {
+  ImagedCluster nodes;
+  const sim::DiskContent earlier = nodes.image_of(3);
+  nodes.start_from(1, nodes.image_of(1));
+  nodes.run_for(1s);
+  ASSERT_TRUE(nodes.write(nodes.elect()));
+  nodes.run_for(200ms);
+  ASSERT_TRUE(nodes.on(3, [](Node& at) { return at.state().make_durable(); }));
+  const raft::Term term = nodes.node(3).state().label(GroupId(0)).term;
+  ASSERT_GT(term, raft::Term(1));
+  sim::DiskContent mixed = nodes.image_of(3);
+  for (const auto& [path, bytes] : earlier.files) {
+    if (path.starts_with("wal/") || path.ends_with(".outline")) mixed.files[path] = bytes;
+  }
+  // The peers are down, so that only the state can tell the term.
+  for (const std::size_t peer : {1, 2}) nodes.machine(peer).kill();
+  nodes.start_from(3, mixed);
+  nodes.run_for(1s);
+  ASSERT_NE(nodes.cluster().node(3), nullptr) << nodes.cluster().start_failure(3);
+  EXPECT_TRUE(nodes.node(3).rollback().noticed_ms());
+  EXPECT_EQ(nodes.node(3).raft().core(GroupId(0)).current_term(), term);
+  nodes.cluster().start();
+  nodes.expect_three_voters();
+}
+
 TEST(RollbackTest, ImagesOfThreeAgesServeByThemselves) {
   ImagedCluster nodes;
   std::vector<sim::DiskContent> images;
