@@ -397,6 +397,23 @@ TEST(DamageMergeTest, ACheckOfPagesGoesOnOverSeveralAttempts) {
   EXPECT_THAT(check_slowly(), HasSubstr("found damage"));
 }
 
+// A passing read error proves no damage, but it may hide some.
+TEST(DamageMergeTest, ACheckOfPagesFailsIfItCannotReadThem) {
+  DamageBench bench(1);
+  fill_state(bench);
+  bench.cluster.on(1, [&](Env&, Node& node) {
+    const Bytes check = encode(recovery::Request{recovery::ReportRequest{.check = {GroupId(0)}}});
+    const auto refusal = [&] {
+      return recovery::decode_reply(node.recovery().serve(check))->refusal;
+    };
+    EXPECT_EQ(refusal(), "");
+    // The read fails, and so do the three that would tell a bad sector from a passing error.
+    bench.cluster.disk(1).fail_next(sim::DiskOperation::read, 4, "state/");
+    EXPECT_THAT(refusal(), HasSubstr("it cannot check g0"));
+    EXPECT_EQ(refusal(), "");
+  });
+}
+
 // n1 seems whole, so the recovery chooses it. Only n2 has a good copy of one of its pages, and a
 // new epoch would make that copy void.
 TEST(DamageMergeTest, ARecoveryFindsUnnoticedDamageBeforeItBeginsAnEpoch) {
@@ -692,15 +709,20 @@ void expect_backward_scan_to_stop(Env& env, Node& node) {
   EXPECT_EQ(second.error().code, kv::kValueIsLost);
 }
 
-TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
-  DamageBench bench(1);
-  bench.put_many("small", 200, 400);
+// The only node loses the rows around "small-150", and their keys too.
+void recover_with_gap(DamageBench& bench) {
   bench.settle();
   bench.stop();
   erase_page_with(bench, 1, "small-150");
   bench.erase(1, kStateFile, bench.page_with(1, "small-150", 10), DamageBench::kPage);
   bench.erase(1, "state/state.db-wal", 0, 32);
   ASSERT_TRUE(bench.heals_by_recovery());
+}
+
+TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
+  DamageBench bench(1);
+  bench.put_many("small", 200, 400);
+  ASSERT_NO_FATAL_FAILURE(recover_with_gap(bench));
   bench.stop();
   ASSERT_TRUE(bench.heals());
   EXPECT_THAT(bench.overview(), HasSubstr("gaps in g0"));
@@ -718,6 +740,20 @@ TEST(DamageMergeTest, AGapFailsReadsUntilItIsAccepted) {
   EXPECT_EQ(bench.status_of(""), 200);
   bench.world.run_for(1s);
   EXPECT_THAT(bench.overview(), testing::Not(HasSubstr("gaps")));
+}
+
+// With versioning, a write depends on the version that it has read. A row in a gap only seems to
+// have one.
+TEST(DamageMergeTest, AnObjectInAGapCanBeOverwrittenInABucketWithVersions) {
+  DamageBench bench(1);
+  bench.put_many("small", 200, 400);
+  const Bytes enable =
+      "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
+  ASSERT_EQ(bench.cluster.ask({"PUT", "/data?versioning", {}, enable}).status, 200);
+  ASSERT_NO_FATAL_FAILURE(recover_with_gap(bench));
+  ASSERT_EQ(bench.status_of("small-150"), 500);
+  EXPECT_EQ(bench.cluster.ask({"PUT", "/data/small-150", {}, "new"}).status, 200);
+  EXPECT_EQ(bench.cluster.ask({.target = "/data/small-150"}).body, "new");
 }
 
 TEST(DamageMergeTest, AReplicaReportsTheGapsThatASnapshotHasBrought) {
@@ -826,6 +862,30 @@ TEST(DamageMergeTest, TheScrubRepairsTheLogFromMemory) {
   bench.stop();
   ASSERT_TRUE(bench.heals());
   bench.cluster.read_all({"small", "large"}, "");
+}
+
+// The failed sync may have dropped other writes to the segment, and no later sync would say so.
+TEST(DamageMergeTest, ANodeEndsIfItCannotSyncARepairedEntry) {
+  DamageBench bench(3);
+  bench.cluster.put("large", 1504);
+  bench.world.run_for(100ms);
+  const GoodCopies::Place place = bench.place_of(1, "large", "wal/0");
+  erase_in_log(bench, 1, "large");
+  sim::SimDisk& disk = bench.cluster.disk(1);
+  disk.watch_accesses([&](sim::DiskOperation operation, const std::string& path) {
+    if (operation != sim::DiskOperation::sync || path != place.path) return;
+    if (bench.content(1, path).contains(bench.cluster.objects().at("large")))
+      disk.fail_next(operation, 1, path);
+  });
+  sim::Machine& machine = bench.cluster.nodes().machine(1);
+  std::string reason;
+  machine.set_on_ended([&](sim::EndReason, const std::string& why) { reason = why; });
+  bench.world.run_until([&] { return !machine.is_running(); }, bench.world.now() + 3s);
+  machine.set_on_ended({});
+  disk.watch_accesses({});
+  EXPECT_THAT(reason, HasSubstr("a repaired entry cannot be synced"));
+  ASSERT_TRUE(bench.heals());
+  bench.cluster.read_all({"large"}, "");
 }
 
 TEST(DamageMergeTest, AStateThatWasSetAsideIsACopy) {
