@@ -70,6 +70,44 @@ class ForcedRecoveryTest : public testing::Test {
     for (const auto& [id, report] : altered) survey.add(report);
     return *nodes_.on(1, [&](Node& at) { return at.recovery().shard_map(survey, soon()); });
   }
+  // Returns a key in the group's shard.
+  Bytes key_in(GroupId group, const Bytes& name) {
+    return first().coordinator().shards().shards().at(group.value).from + "\1" + name;
+  }
+  void put(const Bytes& key) {
+    ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+      return at.coordinator().execute({.mutations = {{key, "x"}}}, soon());
+    }));
+  }
+  void command(GroupId group, const kv::Command& step) {
+    const auto result = nodes_.on(1, [&](Node& at) {
+      return at.coordinator().client().command(group, step, at.coordinator().now(), soon());
+    });
+    ASSERT_TRUE(result && result->status == kv::CommandResult::Status::done);
+  }
+  void begin_to_move_first_shard() {
+    ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+      kv::ShardDirectory& shards = at.coordinator().shard_directory();
+      return shards.change(kv::MoveShard{"", kSecond}, shards.map().version(), soon());
+    }));
+  }
+  bool eventually(const std::function<bool()>& is_so) {
+    return nodes_.world().run_until(is_so, nodes_.world().now() + 10s);
+  }
+  bool move_ends() {
+    return eventually([&] { return !first().coordinator().shards().move(); });
+  }
+  // Makes the group look as if it had missed the end of the move that brought its shard.
+  void tear_shard_of(GroupId group) {
+    const kv::ShardMap& map = first().coordinator().shards();
+    command(group, kv::ReceiveRows{map.version(), map.range_of(key_in(group, "")), {}});
+  }
+  // Only a pass that was asked for expects a torn shard. REQUIRES: it runs on n1.
+  bool is_repair_asked_for() {
+    const auto order = first().recovery().repairs().read_order(soon());
+    EXPECT_TRUE(order);
+    return order && order->request;
+  }
   // Gives n1 a second Recovery for 30 ms, whose peers are played.
   void with_played_peers(const std::function<void(recovery::Recovery&)>& body) {
     machine(1).spawn("test", [&](Env& env) {
@@ -271,6 +309,108 @@ TEST_F(ForcedRecoveryTest, AHealthyGroupsLeaderTellsWhichRangesItHas) {
   kv::Ownership& ownership = altered.at(NodeId(3)).replicas[1].ownership;
   ASSERT_TRUE(ownership.fence(map.version() + 1, map.range_of(map.shards().back().from)));
   EXPECT_TRUE(map_by(altered).move().has_value());
+}
+
+// The survivors' map is older than the move, and only one of its two groups has a record of it.
+TEST_F(ForcedRecoveryTest, ARepairedMapFollowsAMoveThatOnlyOneGroupRemembers) {
+  const Bytes key = key_in(kFirst, "row");
+  put(key);
+  const auto before = reports();
+  begin_to_move_first_shard();
+  ASSERT_TRUE(move_ends());
+  nodes_.run_for(200ms);
+  for (const GroupId forgetful : {kFirst, kSecond}) {
+    SCOPED_TRACE(to_string(forgetful));
+    auto altered = reports();
+    for (auto& [id, report] : altered) {
+      report.shards = before.at(id).shards;
+      report.replicas[0].may_stand = report.replicas[0].is_leader = false;
+      report.replicas[forgetful.value] = {.group = forgetful};
+    }
+    EXPECT_EQ(map_by(altered).group_of(key), kSecond);
+  }
+}
+
+// A lock holds the mover up between its copy and the handover. The news of an epoch would restart
+// the mover, so the test begins the target's epoch itself.
+TEST_F(ForcedRecoveryTest, AShardIsCopiedAgainIfItsTargetHasLostAllItsRows) {
+  remove(kFirst, 2);
+  remove(kFirst, 3);
+  remove(kSecond, 1);
+  nodes_.run_for(2s);
+  const Bytes key = key_in(kFirst, "row");
+  put(key);
+  const Bytes id(16, 't');
+  const kv::Timestamp now = first().coordinator().now();
+  command(kFirst, kv::Prepare{id, kFirst, {kFirst}, now, 1min, {}, {{key + "locked", "y"}}});
+  begin_to_move_first_shard();
+  const kv::ShardMover& mover = first().coordinator().shard_mover();
+  ASSERT_TRUE(eventually([&] { return mover.obstacle(kFirst).contains("lock"); }));
+  lose_the_others();
+  ASSERT_TRUE(nodes_.on(1, [&](Node& at) {
+    const kv::Command reset =
+        kv::ResetGroup{kSecond, encode(at.coordinator().shards()), at.coordinator().now()};
+    const raft::Member self{.incarnation = at.raft().core(kSecond).incarnation(), .is_voter = true};
+    at.raft().enter_epoch(kSecond, kEpoch);
+    return at.raft().seal(kSecond, soon()) &&
+           at.raft().refound(kSecond, kEpoch, {{NodeId(1), self}}, {kv::encode_command(reset)},
+                             soon());
+  }));
+  command(kFirst, kv::Finish{id, {}});
+  EXPECT_TRUE(eventually([&] { return mover.obstacle(kFirst).contains("has lost the shard"); }));
+  ASSERT_TRUE(move_ends());
+  EXPECT_EQ(first().coordinator().group_of(key), kSecond);
+  const auto values = nodes_.on(1, [&](Node& at) { return at.coordinator().get({key}, soon()); });
+  EXPECT_TRUE(values && values->front());
+}
+
+class TornShardTest : public ForcedRecoveryTest,
+                      public testing::WithParamInterface<std::optional<std::uint64_t>> {};
+
+TEST_P(TornShardTest, ARecoveryAsksForItsRepair) {
+  if (const auto torn = GetParam()) tear_shard_of(GroupId(*torn));
+  lose_the_others();
+  const bool is_asked_for = nodes_.on(1, [&](Node& at) {
+    EXPECT_TRUE(at.recovery().recover({kFirst, kSecond}, {NodeId(2), NodeId(3)}, soon()));
+    return is_repair_asked_for();
+  });
+  EXPECT_EQ(is_asked_for, GetParam().has_value());
+}
+
+INSTANTIATE_TEST_SUITE_P(InEachGroupAndNone, TornShardTest, testing::Values(0U, 1U, std::nullopt));
+
+// The disk of n1 hangs while g0 begins its epoch with a torn shard. The order fails, but the epoch
+// begins later, so a second order would leave g0 out.
+class LateEpochTest : public ForcedRecoveryTest {
+ protected:
+  LateEpochTest() {
+    tear_shard_of(kFirst);
+    lose_the_others();
+    const sim::TrueTime end_of_order = nodes_.world().now() + 2s;
+    nodes_.begin_on(1, [this](Node& at) {
+      has_failed_ = !at.recovery().recover({kFirst, kSecond}, {NodeId(2), NodeId(3)}, soon());
+    });
+    CHECK(eventually(
+        [&] { return raft::epoch_of(first().state().label(kFirst).term) != raft::Epoch(); }));
+    machine(1).disk().stick();
+    nodes_.run_for(end_of_order + 1ms - nodes_.world().now());
+  }
+
+  bool has_failed_ = false;
+};
+
+TEST_F(LateEpochTest, TheFailedOrderStillAsksForTheRepair) {
+  machine(1).disk().unstick();
+  ASSERT_TRUE(eventually([&] { return has_failed_; }));
+  EXPECT_TRUE(nodes_.on(1, [&](Node&) { return is_repair_asked_for(); }));
+}
+
+TEST_F(LateEpochTest, TheLogSaysIfItCannotAskForTheRepair) {
+  std::string log;
+  nodes_.world().trace().set_listener([&](const sim::TraceEvent& event) { log += to_line(event); });
+  EXPECT_TRUE(eventually([&] { return has_failed_; }));
+  nodes_.world().trace().set_listener({});
+  EXPECT_TRUE(log.contains("could not ask for the repair of a partly moved shard")) << log;
 }
 
 }  // namespace
