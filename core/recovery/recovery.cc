@@ -165,10 +165,15 @@ Result<std::vector<Recovered>> Recovery::begin_epoch(const Plan& planned, const 
   bool must_ask = false;
   // The request is a row of the default group. No other group waits long for that one.
   const auto ask_for_repair = [&] { must_ask = must_ask && !repairs_.request(soon()); };
-  // This has a time of its own, because an attempt that fails has often used up the order's.
+  // This has a time of its own, because an attempt that fails has often used up the order's. A
+  // single request gives up at once on a group that has long had no leader.
   const auto ask_a_last_time = [&] {
-    if (must_ask && !repairs_.request(Deadline::in(env_.clock, short_wait)))
-      env_.log.event("recovery", "could not ask for the repair of a partly moved shard");
+    const Deadline end = Deadline::in(env_.clock, short_wait);
+    while (must_ask && !repairs_.request(end)) {
+      if (env_.clock.now() >= end.at)
+        return env_.log.event("recovery", "could not ask for the repair of a partly moved shard");
+      env_.scheduler.sleep_for(options_.election_timeout / 10);
+    }
   };
   // The default group comes first, so that a second attempt finds the same map.
   for (const Beginning& beginning : beginnings) {

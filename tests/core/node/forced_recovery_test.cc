@@ -393,7 +393,7 @@ class LateEpochTest : public ForcedRecoveryTest {
     CHECK(eventually(
         [&] { return raft::epoch_of(first().state().label(kFirst).term) != raft::Epoch(); }));
     machine(1).disk().stick();
-    nodes_.run_for(end_of_order + 1ms - nodes_.world().now());
+    nodes_.run_for(end_of_order + 100ms - nodes_.world().now());
   }
 
   bool has_failed_ = false;
