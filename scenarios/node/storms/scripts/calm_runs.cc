@@ -3,13 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #include "core/recovery/recovery.h"
 #include "core/recovery/repairs.h"
 #include "scenarios/node/cluster/drawn_knobs.h"
 #include "scenarios/node/requests/client.h"
 #include "scenarios/node/requests/loss_audit.h"
+#include "scenarios/node/storms/scripts/kept_data.h"
 #include "scenarios/node/storms/scripts/rows.h"
 #include "scenarios/node/tours/tour_workload.h"
 #include "sim/disk/sim_disk.h"
@@ -29,11 +29,6 @@ constexpr GroupId kLostGroup(1);
 constexpr NodeId kKeptNode(1);
 constexpr NodeId kLostNode(2);
 constexpr NodeId kCopyNode(3);
-
-// A repair leaves such data as it is, so every later one reports it again.
-bool is_about_kept_data(const recovery::Finding& finding) {
-  return finding.what == "record_lost";
-}
 
 TourOptions calm_options(std::size_t nodes, bool has_keys) {
   TourOptions options{.nodes = nodes,
@@ -311,18 +306,8 @@ class CalmRequests {
                [](Node& node, Deadline deadline) {
                  return node.recovery().repairs().request(deadline).has_value();
                });
-    auto unreported = kept_;
-    for (const recovery::Finding& finding : await_repair()) {
-      if (is_about_kept_data(finding) && unreported.erase({finding.kind, finding.name}) > 0)
-        continue;
-      s_.fail("requests", "a repair without cause",
-              fmt::format("the rows should agree, but a repair says of the {} {}: {} {}",
-                          finding.kind, finding.name, finding.text, finding.item));
-    }
-    for (const auto& [kind, id] : unreported) {
-      s_.fail("requests", "kept data is gone",
-              fmt::format("a repair kept the {} {}, but the next one lacks it", kind, id));
-    }
+    if (const auto objection = kept_.check(await_repair()))
+      s_.fail("requests", objection->kind, objection->message);
     s_.sleep(1s);  // A job that met the repair pauses for this long.
   }
 
@@ -349,9 +334,7 @@ class CalmRequests {
     }
     const std::vector<recovery::Finding> findings = await_repair();
     if (!findings.empty()) s_.reached("requests: a repair had findings");
-    for (const recovery::Finding& finding : findings) {
-      if (is_about_kept_data(finding)) kept_.emplace(finding.kind, finding.name);
-    }
+    kept_.note(findings);
   }
 
   BuiltInScript& s_;
@@ -365,8 +348,7 @@ class CalmRequests {
   const TourOptions options_ = draw_options();
   std::optional<DrawnKnobs> knobs_;
   sim::ChoiceStream& turns_ = s_.stream("requests/operator");
-  // The kinds and ids of the tables and queues whose data is kept without a record.
-  std::set<std::pair<std::string, std::string>> kept_;
+  KeptData kept_;
   requests::Client* client_ = nullptr;  // It lives on the machine's fiber.
   std::size_t steps_left_ = 0;
   sim::TrueTime end_;
