@@ -6,7 +6,9 @@
 #include <map>
 #include <set>
 
+#include "core/kv/command.h"
 #include "core/kv/spread.h"
+#include "core/state/state_room.h"
 #include "scenarios/node/routines/vault.h"
 #include "scenarios/node/storms/harm/disk_spots.h"
 #include "scenarios/node/storms/harm/repair_operator.h"
@@ -18,8 +20,49 @@ namespace keelson::scenarios {
 
 namespace {
 
+// RemovalCosts: tells from the logs how much room a replica may need to save an entry's removals.
+// Each of them may change two pages, and copy its value into the history (core/aws/bulk_removal.h).
+class RemovalCosts {
+ public:
+  // Returns 0 for an entry that it has seen before.
+  std::uint64_t note(GroupId group, const raft::Entry& entry) {
+    if (entry.kind != raft::EntryKind::command || entry.index <= applied_[group]) return 0;
+    applied_[group] = entry.index;
+    const auto stamped = kv::decode_command(entry.data);
+    return stamped
+               ? std::visit([this](const auto& each) { return cost_of(each); }, stamped->command)
+               : 0;
+  }
+
+ private:
+  std::uint64_t cost_of(const auto& command) {
+    std::uint64_t bytes = 0;
+    if constexpr (requires { command.mutations; }) {
+      for (const kv::Mutation& each : command.mutations) {
+        std::size_t& size = sizes_[each.key];
+        if (!each.value) bytes += 2 * (kv::kWalFrameBytes + size);
+        size = each.value ? each.value->size() : 0;
+      }
+    }
+    return bytes;
+  }
+
+  std::map<GroupId, raft::LogIndex> applied_;
+  std::map<Bytes, std::size_t> sizes_;
+};
+
 // The ballast is most of each voter's database. Nodes are named by their numbers, from 1.
 class FullDisks : public ImageEpisode {
+ public:
+  // A job may still delete what the workloads have left. The shipped reserve holds the largest such
+  // batch, but the small one of these parts does not.
+  void on_applied(GroupId group, const raft::Entry& entry) override {
+    const std::uint64_t needed = removals_.note(group, entry);
+    if (small_disks_.empty() || needed <= config().disk_reserve_bytes) return;
+    reached("full disks: a job's batch was larger than the reserve");
+    for (const NodeId node : small_disks_) disk(node).leave_free(disk(node).free_bytes() + needed);
+  }
+
  protected:
   static constexpr std::size_t kRowBytes = Vault::kLargeBytes - 1;
   static constexpr std::size_t kBallastBytes = 200 << 10;
@@ -69,10 +112,12 @@ class FullDisks : public ImageEpisode {
 
   void leave_room(NodeId node, std::uint64_t percent_of_ballast) {
     disk(node).leave_free(config().disk_reserve_bytes + kBallastBytes * percent_of_ballast / 100);
+    small_disks_.insert(node);
   }
 
   void enlarge_disks() {
     for (const NodeId node : nodes()) disk(node).set_capacity(std::nullopt);
+    small_disks_.clear();
   }
 
   // No other node has lost the rows of the page, and no write of another row touches it.
@@ -122,6 +167,10 @@ class FullDisks : public ImageEpisode {
   RowPlace place_;
   std::set<Bytes> damaged_;
   RepairOperator operator_{storm_, chance_};
+
+ private:
+  std::set<NodeId> small_disks_;
+  RemovalCosts removals_;
 };
 
 // Each voter has another bad page. Whether or not a merge fits, the cluster must go on serving. On
