@@ -105,8 +105,9 @@ api::HttpResponse AdminApi::handle(const api::HttpRequest& request, std::string_
   auto caller = authenticator_.admit(request, deadline);
   if (!caller) return std::move(caller).error();
   if (caller->may_have_logged_out && !is_about_state(endpoint)) {
-    return leader_unavailable(
-        "whether this session was ended cannot be read now; log in again to read this", false);
+    return unavailable("session_unknown",
+                       "whether this session was ended cannot be read now; to read this, log in "
+                       "again at this node's own address");
   }
   caller->request_id = id;
   const Instant begun = ground_.clock.now();

@@ -126,19 +126,18 @@ api::HttpResponse Sessions::log_in(const api::HttpRequest& request, std::string&
 }
 
 api::HttpResponse Sessions::log_out(const api::HttpRequest& request, Deadline deadline) {
+  api::HttpResponse response = no_content();
   if (const auto claims = claims_of(cookie_of(request, kSessionCookie))) {
     if (!revoked_.revoke(claims->id, claims->expires_at, deadline)) {
       return leader_unavailable("the session could not be ended everywhere: try again", false);
     }
     if (may_be_trusted_elsewhere(*claims)) {
-      return leader_unavailable(
-          "the session is ended, but the node that began it without a majority may let it read "
-          "for up to a minute",
-          true);
+      response = unavailable("logout_pending",
+                             "the session is ended, but the node that began it without a majority "
+                             "may let it read for up to a minute");
     }
     provisional_.erase(claims->id);
   }
-  api::HttpResponse response = no_content();
   response.headers.add("Set-Cookie", cookie(kSessionCookie, "", 0));
   response.headers.add("Set-Cookie", cookie(kCsrfCookie, "", 0));
   return response;

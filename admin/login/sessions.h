@@ -126,7 +126,7 @@ class Sessions {
   api::HttpResponse log_in(const api::HttpRequest& request, std::string& who, Deadline deadline);
 
   // POST auth/logout: 204, and the session is over on every node; 503 if that cannot be written,
-  // or if another node may still trust the session as provisional.
+  // and 503 logout_pending if another node may still trust the session as provisional.
   api::HttpResponse log_out(const api::HttpRequest& request, Deadline deadline);
 
   // Whether the request comes with a session's cookie, good or bad.

@@ -164,7 +164,7 @@ TEST_F(SessionsTest, ASessionThatMayHaveEndedReadsOnlyTheStateOfTheCluster) {
   store.failure = Error{ErrorCode::unavailable, "no leader"};
   EXPECT_EQ(ask("GET", "cluster").status, 200);
   for (const char* const endpoint : {"audit", "cluster/backup", "recovery", "users", "s3/buckets"})
-    EXPECT_TRUE(ask("GET", endpoint).body.contains("log in again")) << endpoint;
+    EXPECT_EQ(outcome(ask("GET", endpoint)), "503 session_unknown") << endpoint;
 }
 
 class ProvisionalSessionTest : public SessionsTest {
@@ -186,16 +186,16 @@ class ProvisionalSessionTest : public SessionsTest {
 
 TEST_F(ProvisionalSessionTest, ReadsDataOnlyAtItsOwnNodeAndForAMinute) {
   EXPECT_EQ(ask("GET", "audit").status, 200);
-  EXPECT_TRUE(ask_other_node("GET", "audit").body.contains("log in again"));
+  EXPECT_EQ(outcome(ask_other_node("GET", "audit")), "503 session_unknown");
   clock.advance_to(clock.now() + 61s);
-  EXPECT_TRUE(ask("GET", "audit").body.contains("log in again"));
+  EXPECT_EQ(outcome(ask("GET", "audit")), "503 session_unknown");
 }
 
 TEST_F(ProvisionalSessionTest, AnotherNodeEndsItButDoesNotConfirmThat) {
   store.failure.reset();
   const api::HttpResponse out = ask_other_node("POST", "auth/logout");
-  EXPECT_EQ(out.status, 503);
-  EXPECT_TRUE(out.body.contains("for up to a minute")) << out.body;
+  EXPECT_EQ(outcome(out), "503 logout_pending");
+  EXPECT_TRUE(attributes_of(out, "admin_session").contains("Max-Age=0"));
   EXPECT_EQ(outcome(ask("GET", "audit")), "401 unauthenticated");
 }
 

@@ -21,8 +21,8 @@ export function Audit(): JSX.Element {
     <>
       <h1>Audit</h1>
       <p class="hint">
-        The audit lists changes made through the console, keelsonctl and the admin API since each node started; older
-        ones are in the nodes' logs. Changes by S3, DynamoDB and SQS clients are not included. Keelson does not log
+        The audit lists changes made through the console, keelsonctl and the admin API. Each node keeps its latest
+        records, and older ones are in its log. Changes by S3, DynamoDB and SQS clients are not included. Keelson does not log
         them: look in the access log of your load balancer.
       </p>
       <form key={query.toString()} class="row" role="search" onSubmit={filter}>

@@ -1,3 +1,4 @@
+import { signal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 
@@ -15,6 +16,9 @@ const WRONG_TOKEN =
   "This node does not accept that token. It takes the one in the file that its --admin-token-file names. " +
   "If it has no such flag, log in with an access key.";
 
+// The node's words, if the last logout does not hold on every node yet.
+const warning = signal("");
+
 // Who logged in last in this browser, in any of its tabs.
 const WHO = "keelson.access_key";
 
@@ -29,6 +33,7 @@ function enter(who: string): void {
   }
   if (!isSame) person.value += 1;
   isLoggedOut.value = false;
+  warning.value = "";
 }
 
 async function enterWithKey(values: Record<string, string>): Promise<void> {
@@ -56,8 +61,9 @@ export async function logOut(): Promise<void> {
     if (hasToken()) useToken("");
     else await call("POST", "auth/logout", {});
   } catch (error) {
-    const wasOver = error instanceof ApiError && error.code === "unauthenticated";
+    const wasOver = error instanceof ApiError && ["unauthenticated", "logout_pending"].includes(error.code);
     if (!wasOver) throw error;
+    if (error.code === "logout_pending") warning.value = error.message;
   }
   person.value += 1;
   role.value = null;
@@ -84,6 +90,7 @@ export function Login(): JSX.Element {
     <main class="login">
       <h1>Keelson</h1>
       {role.value === null ? null : <p>Your session is over. Log in to go on: what you typed is still there.</p>}
+      {warning.value === "" ? null : <p role="alert">{warning.value}</p>}
       <form onSubmit={send(enterWithKey)}>
         <fieldset disabled={action.isBusy}>
           <label>

@@ -2,7 +2,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 
-import { type ApiError, role } from "./api";
+import { type ApiError, isLoggedOut, role } from "./api";
 import type { Shown } from "./data";
 import { recall, remember } from "./memory";
 import { go, hrefOf, place } from "./router";
@@ -32,11 +32,27 @@ export function Link(props: {
   );
 }
 
+// The form does not open by itself, because it would hide the overview in the middle of an outage.
+function LogInAgain(): JSX.Element {
+  const open = (): void => {
+    isLoggedOut.value = true;
+  };
+  return (
+    <>
+      {" "}
+      <button type="button" onClick={open}>
+        Log in again
+      </button>
+    </>
+  );
+}
+
 export function Problem(props: { error: ApiError | undefined }): JSX.Element | null {
   if (props.error === undefined) return null;
   return (
     <p class="problem" role="alert">
       {props.error.message}
+      {props.error.code === "session_unknown" ? <LogInAgain /> : null}
     </p>
   );
 }
