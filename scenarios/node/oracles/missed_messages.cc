@@ -62,14 +62,16 @@ Misses find_misses(const checker::MessageHistory& history, const std::string& qu
     return each.queue == queue && each.act == checker::MessageAct::receive;
   };
   const auto doubtful = std::ranges::find_if(history.operations, [&](const auto& each) {
-    return is_receive(each) && (each.outcome != checker::Outcome::ok || each.sendings > 1);
+    if (!is_receive(each) || each.outcome == checker::Outcome::fail) return false;
+    return each.outcome == checker::Outcome::unknown || each.sendings > 1;
   });
   const std::uint64_t end =
       doubtful == history.operations.end() ? checker::kNever : doubtful->called;
   const std::map<std::string, MessageLife> lives = lives_in(history, queue);
   Misses misses;
   for (const checker::MessageOperation& each : history.operations) {
-    if (!is_receive(each) || !each.received.empty() || each.returned >= end) continue;
+    if (!is_receive(each) || each.outcome != checker::Outcome::ok) continue;
+    if (!each.received.empty() || each.returned >= end) continue;
     ++misses.checked;
     for (const auto& [value, life] : lives) {
       if (!was_there_for(each, life, lives)) continue;

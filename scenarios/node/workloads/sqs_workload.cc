@@ -381,7 +381,7 @@ void SqsWorkload::check() {
     }
     return fail("message queue", std::string(verdict.broken->rule), why);
   }
-  if (longest_lag_ && (is_fifo_ || !may_times_differ())) check_misses();
+  if (widest_gap_ && (is_fifo_ || !may_times_differ())) check_misses();
   const checker::MessageFigures& seen = verdict.figures;
   report_.count("sqs messages sent", seen.messages);
   report_.count("sqs messages received", seen.deliveries);
@@ -399,13 +399,12 @@ bool SqsWorkload::may_times_differ() const {
   const auto has_had = [this](const char* fault) {
     return world_.ledger().counts().contains(fault);
   };
-  return longest_lag_() > seconds(8) || has_had("clock.step") || has_had("clock.offset") ||
-         has_had("clock.freeze");
+  return widest_gap_() > seconds(8) || has_had("clock.step") || has_had("clock.freeze");
 }
 
 void SqsWorkload::check_misses() {
   const Misses misses = find_misses(history_, queue_);
-  report_.count("sqs empty receives checked", misses.checked);
+  report_.reached("sqs: an empty receive was checked for misses", misses.checked);
   if (!misses.first.empty()) fail("message queue", "missed", misses.first);
 }
 

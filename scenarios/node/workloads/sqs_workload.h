@@ -32,9 +32,9 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   // Messages may then expire. None is sent twice, because a leap would end its deduplication.
   void expect_passing_days();
   // No empty receive may then have missed a message, which AWS does not promise. The function
-  // returns the longest time for which any node has been behind a log.
-  void demand_no_misses(std::function<Duration()> longest_lag) {
-    longest_lag_ = std::move(longest_lag);
+  // returns how far apart the nodes' times can have been, unless a clock has stepped or frozen.
+  void demand_no_misses(std::function<Duration()> widest_gap) {
+    widest_gap_ = std::move(widest_gap);
   }
 
   void check() override;
@@ -89,7 +89,7 @@ class SqsWorkload : public StagedWorkload<SqsClient> {
   const std::string queue_;
   const std::string dead_letters_;
   LogClock& clock_;
-  std::function<Duration()> longest_lag_;  // It is empty if receives may miss messages.
+  std::function<Duration()> widest_gap_;  // It is empty if receives may miss messages.
   bool repeats_messages_ = is_fifo_;
   std::map<std::uint32_t, std::vector<Held>> held_;  // By client.
   std::size_t drained_ = 0;                          // Queues, in the order in which messages move.

@@ -30,6 +30,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr Duration kOperatorBound = seconds(20);
+constexpr Duration kStallSpan = seconds(5);
 
 // Returns 4 for "g4", "n4" and "n4.1".
 std::size_t number_in(std::string_view name) {
@@ -113,7 +114,7 @@ class Disaster : public DrawnEpisode {
 
   // No other fault strikes while the operator works. Returns the time that the work may take.
   Duration begin_stalls() {
-    const Duration span = has("stalls") ? seconds(5) : seconds(0);
+    const Duration span = has("stalls") ? kStallSpan : Duration();
     storm_.let_fibers_stall(span);
     return span + kOperatorBound;
   }
@@ -428,6 +429,14 @@ class Disaster : public DrawnEpisode {
     return does_wait;
   }
 
+  bool lacks_surviving_group(BytesView backup) const {
+    admin::backup::Reader reader(nullptr);
+    (void)reader.put(backup);  // The restore judges the file.
+    return std::ranges::any_of(reader.so_far().header.absent(), [this](GroupId group) {
+      return groups_.contains(group) && survives(groups_.at(group));
+    });
+  }
+
   // Returns a backup, after which clients go on. A partial one follows a loss of two machines. It
   // breaks off at a damaged value that only those may still have, or waits for a move that needs
   // them. The result is then empty.
@@ -439,7 +448,8 @@ class Disaster : public DrawnEpisode {
     const HttpRequest request{
         .target = fmt::format("/admin/api/v1/cluster/backup{}", is_partial ? "?partial=true" : "")};
     CatchUpWait wait(context_, begin_stalls());
-    bool may_have_stalled = false;
+    // A member that has stalled may need a while to connect again.
+    const sim::TrueTime steady = has("stalls") ? now() + kStallSpan + seconds(2) : now();
     auto applied_before = applied_;
     const auto lives_before = lives();
     HttpResponse answer;
@@ -457,17 +467,18 @@ class Disaster : public DrawnEpisode {
       require(!is_late, "liveness", "backup", "no backup was taken: " + answer.body);
       sleep(milliseconds(100));
       if (!is_partial) copied_until_ = now();
-      may_have_stalled = storm_.may_fibers_stall();
+      const bool is_steady = now() >= steady;
       answer = ask_admin(any_survivor(), request);
+      // The operator takes such a backup again, so the last one is held to the usual demand.
+      if (answer.status == 200 && !is_steady && lacks_surviving_group(answer.body))
+        answer = {.status = 503};
       ++(answer.status == 0 ? broken_off : refused);
     }
     storm_.let_fibers_stall({});
     sleep(milliseconds(chance_.choose(300)));
     for (const auto& [group, members] : groups_) {
-      // A change of members that is not applied yet can have cost a group its majority. A stalled
-      // leader may answer too late.
-      const bool is_at_work =
-          applied_[group] > applied_before[group] && lives() == lives_before && !may_have_stalled;
+      // A change of members that is not applied yet can have cost a group its majority.
+      const bool is_at_work = applied_[group] > applied_before[group] && lives() == lives_before;
       if (!is_partial || (is_at_work && survives(members, laggard_)))
         needed_in_backup_.insert(group);
     }

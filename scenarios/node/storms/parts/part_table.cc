@@ -243,6 +243,16 @@ void add_subscribers(StormDraft& draft, WorkloadDemands demands) {
   });
 }
 
+Duration widest_gap_of_times(Storm& storm) {
+  std::int64_t earliest_ms = 0;
+  std::int64_t latest_ms = 0;
+  for (const NodeClock& clock : storm.nemesis().plan().conditions.clocks) {
+    earliest_ms = std::min(earliest_ms, clock.wall_offset_ms);
+    latest_ms = std::max(latest_ms, clock.wall_offset_ms);
+  }
+  return milliseconds(latest_ms - earliest_ms) + storm.oracles().watch().longest_lag();
+}
+
 template <SqsKind kind>
 void add_queue_clients(StormDraft& draft) {
   prefer_shard_key(draft, kv::spread(kind == SqsKind::fifo ? "orders.fifo" : "orders"), 8);
@@ -253,8 +263,7 @@ void add_queue_clients(StormDraft& draft) {
                        auto clients = std::make_unique<SqsWorkload>(draft.context.world, kind,
                                                                     *clock, draft.context.report);
                        if (draft.has("passing_days")) clients->expect_passing_days();
-                       clients->demand_no_misses(
-                           [&storm] { return storm.oracles().watch().longest_lag(); });
+                       clients->demand_no_misses([&storm] { return widest_gap_of_times(storm); });
                        return clients;
                      });
 }

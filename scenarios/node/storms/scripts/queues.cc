@@ -37,6 +37,7 @@ ScenarioRows queues_rows() {
                 "however often it is sent.",
      .paths = queue_paths({"sqs: a late receipt was refused",
                            "sqs: a message followed another of its group",
+                           "sqs: an empty receive was checked for misses",
                            "sqs: what was acknowledged was sent again and known",
                            "sqs: a receive was tried again under its attempt's id"}),
      .options = beside_workload({.safety_span = 6s}),

@@ -7,10 +7,9 @@
 namespace keelson::scenarios {
 namespace {
 
-// Each letter is one operation, after the last has returned:
-//   a b   send that message       A B   receive it for the first time     d   delete a
-//   w     send a with a delay     .     receive nothing                   ?   receive without an
-//   answer
+// Each letter is one operation, after the last has returned. a and b send that message, and w sends
+// a with a delay. A and B receive it for the first time, and d deletes a. The other receives get
+// nothing (.), no answer (?) or a refusal (!).
 checker::MessageHistory history_of_letters(std::string_view letters, const std::string& group) {
   using enum checker::MessageAct;
   checker::MessageHistory history;
@@ -30,6 +29,8 @@ checker::MessageHistory history_of_letters(std::string_view letters, const std::
     } else if (letter == 'd') {
       step.act = remove;
       step.receipt = "of a";
+    } else if (letter == '!') {
+      step.outcome = checker::Outcome::fail;
     } else if (letter == '?') {
       step.outcome = checker::Outcome::unknown;
       step.returned = checker::kNever;
@@ -46,7 +47,8 @@ TEST(MissedMessagesTest, AnEmptyReceiveIsWrongOnlyIfAMessageWasThereForCertain) 
     bool misses_if_fifo;
   } rows[] = {{"a.A", true, true},    {".aA.", false, false}, {"w.A", false, false},
               {"a?.A", false, false}, {"a.?A", true, true},   {"a.", false, false},
-              {"abA.B", true, false}, {"abAd.B", true, true}, {"ab.AdB", true, true}};
+              {"a!A", false, false},  {"a!.A", true, true},   {"abA.B", true, false},
+              {"abAd.B", true, true}, {"ab.AdB", true, true}};
   for (const auto& row : rows) {
     const auto has_miss = [&](const char* group) {
       return !find_misses(history_of_letters(row.letters, group), "q").first.empty();
