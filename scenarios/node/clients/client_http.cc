@@ -47,8 +47,7 @@ class OwnHandler : public api::HttpHandler {
     HttpRequest request{asked.method, asked.target, {}, asked.body};
     for (const auto& [name, value] : asked.headers) request.headers.push_back({name, value});
     const auto answers = std::make_shared<Queue<HttpResponse>>(client_.env().scheduler, 1);
-    const std::function<void()> work = [this, request, answers] { answer(request, *answers); };
-    client_.spawn(work).detach();
+    client_.spawn([this, request, answers] { answer(request, *answers); }).detach();
     const HttpResponse given = answers->pop(Deadline::never()).value();
     api::HttpResponse response{.status = given.status, .body = given.body};
     for (const HttpField& field : given.headers) {

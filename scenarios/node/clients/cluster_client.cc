@@ -343,6 +343,14 @@ ClusterClient::~ClusterClient() {
   if (watcher_ != nullptr) watcher_->on_client(nullptr);
 }
 
+ClientFiber ClusterClient::spawn(std::function<void()> function) {
+  return spawn([run = std::move(function)](const std::stop_token&) { run(); });
+}
+
+ClientFiber ClusterClient::spawn(std::function<void(std::stop_token)> function) {
+  return {env_.scheduler, fibers_, std::move(function)};
+}
+
 void ClusterClient::announce_sleep(Duration span) const {
   if (watcher_ != nullptr) watcher_->before_sleep(span);
 }

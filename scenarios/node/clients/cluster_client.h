@@ -183,17 +183,8 @@ class ClusterClient {
   const std::string& name() const { return machine_.name(); }
   Env& env() const { return env_; }
   // Runs the function beside its caller. It may take a std::stop_token.
-  template <typename Function>
-  ClientFiber spawn(Function function) {
-    std::function<void(std::stop_token)> body = [function](const std::stop_token& stop) mutable {
-      if constexpr (std::invocable<Function&, std::stop_token>) {
-        function(stop);
-      } else {
-        function();
-      }
-    };
-    return {env_.scheduler, fibers_, std::move(body)};
-  }
+  ClientFiber spawn(std::function<void()> function);
+  ClientFiber spawn(std::function<void(std::stop_token)> function);
   // Suspends until all such fibers have ended.
   void await_fibers() { (void)fibers_.join(Deadline::never()); }
 
