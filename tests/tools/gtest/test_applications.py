@@ -113,8 +113,9 @@ def test_the_script_of_a_report_repeats_its_failure(storm):
     assert re.search(r"\] worker2? logs: attempt 1", report), report
     assert re.search(r"refused: .*\(1\d\d times\)", report), report
     script = ";".join(re.findall(r'"([^"]+)"', re.search(r"\.script = \{(.*)\}", report)[1]))
+    # The script does not decide which worker takes the lease first, or when the other one asks for it.
     for variant, code in ("unfenced", 1), ("", 0):
-        output = storm("Job.WithSeeds", code, variant, SCRIPT=script, KEELSON_SEED="500")
+        output = storm("Job.WithSeeds", code, variant, seeds=30, SCRIPT=script, KEELSON_SEED="500")
         assert ("a replaced worker has committed" in output) == (code == 1)
         assert ("attempt 1" in output) == (code == 1)
 
