@@ -343,9 +343,12 @@ ClusterClient::~ClusterClient() {
   if (watcher_ != nullptr) watcher_->on_client(nullptr);
 }
 
+// The analyzer does not see that a std::function frees what it holds.
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks)
 ClientFiber ClusterClient::spawn(std::function<void()> function) {
   return spawn([run = std::move(function)](const std::stop_token&) { run(); });
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 ClientFiber ClusterClient::spawn(std::function<void(std::stop_token)> function) {
   return {env_.scheduler, fibers_, std::move(function)};
