@@ -2,6 +2,10 @@
 # curl, sha256sum and tar. Set the variable KEELSON_DOWNLOAD to the address of a release's files.
 # With git, the change's base is built too, and the old failures are not red. If your other jobs
 # have `rules`, give this one the same. Rules of its own would start a pipeline without your jobs.
+#
+# The base of a merge request is its base commit. For a push to the default branch it is the commit before
+# that push, and for any other branch the commit at which the branch began. Tags, and schedules on the
+# default branch, have none. If the base is missing or cannot be built, old failures count as new.
 storms:
   variables:
     BUILD: make

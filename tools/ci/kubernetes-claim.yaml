@@ -1,5 +1,8 @@
 # The reports and failures of all shards, in a folder for each commit. Keep it: the next gate of the
-# same commit adds new seeds.
+# same commit adds new seeds. A commit's folder stays until you delete it.
+#
+# The volume needs a storage class with ReadWriteMany. The pods run as the image's user, and reach the
+# volume through fsGroup. If your storage ignores that field, as NFS may, let that user write to it.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
