@@ -21,7 +21,7 @@
 // carries out the decisions that survived and rolls back the rest.
 //
 // No protocol can stop an old majority that runs and reaches no node which knows the new epoch: to
-// its members, all others seem to be down. Its writes are discarded once it is accepted.
+// its members, all others seem to be down. It keeps its writes until the operator chooses a side.
 #pragma once
 
 #include <functional>

@@ -1,4 +1,4 @@
-// The rules are those of AWS's documentation, and of docs/node/dynamodb.md.
+// The rules are those of AWS's documentation, docs/node/dynamodb.md and core/dynamodb/README.md.
 #include "scenarios/node/requests/dynamodb.h"
 
 namespace keelson::scenarios::requests {

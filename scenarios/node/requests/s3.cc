@@ -1,4 +1,4 @@
-// The rules are those of docs/node/s3.md and docs/reference/permissions.md.
+// The rules are those of docs/node/s3.md, docs/reference/permissions.md and core/s3/README.md.
 #include "scenarios/node/requests/s3.h"
 
 #include "core/base/text.h"

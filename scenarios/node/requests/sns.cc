@@ -1,5 +1,5 @@
 // Topics, their subscriptions, and what a publication delivers. The rules are those of
-// docs/node/sns.md and docs/node/access.md.
+// docs/node/sns.md, docs/node/access.md and core/sns/README.md.
 #include "core/digest/checksums.h"
 #include "scenarios/node/requests/account.h"
 #include "scenarios/node/requests/sqs.h"

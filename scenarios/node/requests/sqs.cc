@@ -1,4 +1,4 @@
-// The rules are those of AWS's documentation, and of docs/node/sqs.md.
+// The rules are those of AWS's documentation, docs/node/sqs.md and core/sqs/README.md.
 #include "scenarios/node/requests/sqs.h"
 
 #include <algorithm>

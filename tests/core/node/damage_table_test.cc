@@ -1,6 +1,6 @@
 // Takes each structure of a data directory through each kind of harm: on the only node, on one of
 // three, on all three, in a checkpoint, and while a node lags or is down.
-// docs/internals/data-directory.md has the list.
+// core/storage/data-directory.md has the list.
 #include "core/base/packed.h"
 #include "tests/core/node/damage_fixture.h"
 #include "tests/support/campaign.h"
