@@ -83,6 +83,7 @@ Result<Survivor> open(Env& env) {
   storage::WalOptions options{
       .keeps_outlines = true, .summarize = kv::append_summary, .accepts_lost_end = true};
   auto marks = raft::PeerMarks::read(env.disk, Deadline::never());
+  if (!marks && marks.error().code == ErrorCode::io_error) return marks.error();
   if (marks) options.batches_least = (*marks)[identity->incarnation].synced;
   options.on_lost_end = [&env](const Error& loss) {
     env.log.event("node", loss.message + ". Acknowledged writes may be missing here, and on no " +

@@ -76,13 +76,15 @@ bool add_disk(std::vector<DiskPrint>& list, DiskPrint disk) {
 
 }  // namespace
 
-void Timeline::open(Deadline deadline) {
+Result<void> Timeline::open(Deadline deadline) {
   const auto content = timeline_file().read(env_.disk, deadline);
+  if (!content && content.error().code == ErrorCode::io_error) return content.error();
   if (!content) env_.log.event("node", content.error().message + "; going on without it");
-  if (!content || !*content) return;
+  if (!content || !*content) return {};
   auto decoded = protobuf::decode_record<StoredTimeline>(**content, "timeline");
   if (decoded) stored_ = *std::move(decoded);
   refresh_news();
+  return {};
 }
 
 void Timeline::note_seal(raft::Epoch epoch, const raft::LogMark& own) {

@@ -97,7 +97,8 @@ class Timeline {
   // `env` outlives this object.
   explicit Timeline(Env& env) : env_(env), file_lock_(env.scheduler), fibers_(env.scheduler) {}
 
-  void open(Deadline deadline);
+  // The node goes on without a damaged file. Errors: io_error (the file is unreadable for now).
+  Result<void> open(Deadline deadline);
   void stop() { fibers_.stop(); }
   // The log of the default group ended here when this node started.
   void note_start(raft::LogIndex last) { last_at_start_ = last; }

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/packed.h"
+#include "core/runtime/bad_sectors.h"
 
 namespace keelson::raft {
 
@@ -24,11 +25,14 @@ PeerMarks::PeerMarks(Env& env, std::uint64_t batches)
       news_(env.scheduler),
       writer_(env.scheduler) {}
 
-void PeerMarks::start(Duration pause, Deadline deadline) {
+Result<void> PeerMarks::start(Duration pause, Deadline deadline) {
   if (const auto loaded = load(deadline); !loaded) {
+    // Without its marks, this node would let a restored peer vote.
+    if (loaded.error().code == ErrorCode::io_error) return loaded.error();
     env_.log.event("transport", "cannot read the marks of its peers: " + loaded.error().message);
   }
   if (file_ != nullptr) writer_.spawn("peer marks", [this, pause] { write_loop(pause); });
+  return {};
 }
 
 void PeerMarks::stop(Deadline deadline) {
@@ -72,13 +76,16 @@ Result<PeerMarks::ByDirectory> PeerMarks::read(Disk& disk, Deadline deadline) {
   TRY(const auto file, disk.open(kPath, OpenMode::existing, deadline));
   TRY(const std::uint64_t size, file->size());
   Bytes bytes(size, '\0');
-  TRY(file->pread(bytes, 0, deadline));
+  TRY(read_stored(*file, bytes, 0, deadline));
   return decode(bytes);
 }
 
 Result<void> PeerMarks::load(Deadline deadline) {
-  TRY(file_, env_.disk.open(kPath, OpenMode::create, deadline));
+  TRY(auto file, env_.disk.open(kPath, OpenMode::create, deadline));
   auto stored = read(env_.disk, deadline);
+  // A file that may still be readable must not be overwritten.
+  if (!stored && stored.error().code != ErrorCode::corrupt) return stored.error();
+  file_ = std::move(file);
   if (!stored) {
     // A write of part of a block leaves it unreadable, so each later start would forget its peers.
     (void)file_->truncate(0, deadline);

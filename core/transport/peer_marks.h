@@ -45,9 +45,9 @@ class PeerMarks {
   // `env` outlives this object. The start has found `batches` in this node's log.
   PeerMarks(Env& env, std::uint64_t batches);
 
-  // Reads the file, and from then on writes it at most once in `pause`. Without a usable file, the
-  // marks last only until the node ends.
-  void start(Duration pause, Deadline deadline);
+  // Reads the file, and from then on writes it at most once in `pause`. Without room for the file,
+  // the marks last only until the node ends. Errors: io_error (the file is unreadable for now).
+  Result<void> start(Duration pause, Deadline deadline);
   void stop(Deadline deadline);
 
   const LogMark& own() const { return own_; }
@@ -64,7 +64,7 @@ class PeerMarks {
   LogMark recall(Incarnation directory) const;
 
   static ByDirectory decode(BytesView file);
-  // Errors: not_found, io_error.
+  // Errors: not_found, corrupt (a bad sector), io_error (unreadable for now).
   static Result<ByDirectory> read(Disk& disk, Deadline deadline);
 
  private:

@@ -18,6 +18,7 @@ Result<void> NodeDirectory::open_log(Deadline deadline) {
   TRY(const auto before, storage::read_identity(env_.disk, deadline));
   if (before && !before->founders.empty()) {
     auto marks = raft::PeerMarks::read(env_.disk, deadline);
+    if (!marks && marks.error().code == ErrorCode::io_error) return marks.error();
     if (marks) options.batches_least = (*marks)[before->incarnation].synced;
     options.accepts_lost_end = true;
     options.on_lost_end = [this, identity = *before](const Error& loss) {
@@ -38,10 +39,10 @@ Result<void> NodeDirectory::open_log(Deadline deadline) {
   TRY(group_file_->open(deadline));
   rollback_.open(deadline);
   timeline_.note_own_id(config_.node_id);
-  timeline_.open(deadline);
+  TRY(timeline_.open(deadline));
   marks_ = std::make_unique<raft::PeerMarks>(env_, wal_->batches_synced());
   marks_->store_own_as(identity_.incarnation);
-  marks_->start(config_.heartbeat_interval / 2, deadline);
+  TRY(marks_->start(config_.heartbeat_interval / 2, deadline));
   log_ = std::make_unique<NodeLog>(*wal_, *marks_);
   if (!identity_.founders.empty()) TRY(copy_small_files(env_.disk, deadline));
   return {};

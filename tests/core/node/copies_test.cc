@@ -596,7 +596,7 @@ TEST(HoldsTest, AHoldThatACrashHasKeptEndsIfTheNodeHasEnteredItsEpoch) {
   site.stop({3});
   site.machine(3).start([&](Env& env) {
     Timeline timeline(env);
-    timeline.open(Deadline::never());
+    ASSERT_TRUE(timeline.open(Deadline::never()));
     EXPECT_TRUE(timeline.hold(waiting));
     env.scheduler.sleep_for(500ms);  // It stores the hold meanwhile.
   });

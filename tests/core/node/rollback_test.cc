@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "core/node/timeline.h"
 #include "core/recovery/recovery.h"
 #include "sim/disk/sim_disk.h"
 #include "tests/core/node/world_of_nodes.h"
@@ -152,7 +153,7 @@ TEST(PeerMarksTest, NeitherALateMarkNorDamageChangesAStoredOne) {
   OneMachine machine;
   machine.run([](Env& env) {
     raft::PeerMarks marks(env, 0);
-    marks.start(1s, Deadline::never());
+    ASSERT_TRUE(marks.start(1s, Deadline::never()));
     for (const std::uint64_t synced : {7, 5}) marks.note_peer(Incarnation(1), {{}, synced});
     marks.stop(Deadline::never());
   });
@@ -171,7 +172,7 @@ TEST(PeerMarksTest, AnUnreadableSectorCostsTheMarksOnlyOnce) {
     std::uint64_t recalled = 0;
     machine.run([&](Env& env) {
       raft::PeerMarks marks(env, 0);
-      marks.start(1s, Deadline::never());
+      ASSERT_TRUE(marks.start(1s, Deadline::never()));
       recalled = marks.recall(Incarnation(1)).synced;
       marks.note_peer(Incarnation(1), {{}, synced});
       marks.stop(Deadline::never());
@@ -184,6 +185,49 @@ TEST(PeerMarksTest, AnUnreadableSectorCostsTheMarksOnlyOnce) {
       machine.disk().harm_at(sim::HarmKind::unreadable_sector, raft::PeerMarks::kPath, 0, 64));
   EXPECT_EQ(recall_and_note(6), 0U);
   EXPECT_EQ(recall_and_note(7), 6U);
+}
+
+// Each function starts an owner of its file, and returns whether that knew the fact which it
+// stores.
+Result<bool> knows_mark(Env& env) {
+  raft::PeerMarks marks(env, 0);
+  TRY(marks.start(1s, Deadline::never()));
+  const bool is_known = marks.recall(Incarnation(1)).synced == 5;
+  marks.note_peer(Incarnation(1), {{}, 5});
+  marks.stop(Deadline::never());
+  TRY(env.disk.sync_directory("", Deadline::never()));
+  return is_known;
+}
+
+Result<bool> knows_hold(Env& env) {
+  Timeline timeline(env);
+  TRY(timeline.open(Deadline::never()));
+  const bool is_new = timeline.hold(
+      {NodeId(2), Incarnation(2), raft::Epoch(1), {GroupId(0)}, {}, /*is_first_hand=*/true});
+  env.scheduler.sleep_for(500ms);  // It stores the hold meanwhile.
+  timeline.stop();
+  return !is_new;
+}
+
+TEST(PassingReadErrorTest, CostsNeitherTheMarksNorTheTimeline) {
+  for (const auto& [path, knows] : {std::pair("MARKS", &knows_mark), {"TIMELINE", &knows_hold}}) {
+    for (const std::uint32_t errors : {1, 2, 4}) {
+      SCOPED_TRACE(testing::Message() << path << ", " << errors << " errors");
+      OneMachine machine;
+      Result<bool> known = false;
+      const auto start = [&] { machine.run([&](Env& env) { known = knows(env); }); };
+      start();
+      ASSERT_TRUE(known && !*known);
+      machine.disk().fail_next(sim::DiskOperation::read, errors, path);
+      start();
+      if (errors == 4) {
+        ASSERT_FALSE(known);
+        EXPECT_EQ(known.error().code, ErrorCode::io_error);
+        start();
+      }
+      EXPECT_TRUE(known && *known);
+    }
+  }
 }
 
 }  // namespace
