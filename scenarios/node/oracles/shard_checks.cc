@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <variant>
 
 #include "core/raft/epoch.h"
@@ -65,7 +66,9 @@ void ShardChecks::take(const Step& step, const kv::ChangeShards& change) {
       maps_.push_back(std::move(next));
   }
   if (first_checked_ == UINT64_MAX && std::holds_alternative<kv::MoveShard>(change.change)) {
-    first_checked_ = change.version + 1;
+    // The order may be for an outdated map, and must not bring an earlier move back into the check.
+    const std::uint64_t last_known = moves_.empty() ? 0 : moves_.rbegin()->first;
+    first_checked_ = std::max(change.version, last_known) + 1;
   }
   if (const auto* const switched = std::get_if<kv::SwitchShard>(&change.change)) {
     Move& move = moves_[switched->move];

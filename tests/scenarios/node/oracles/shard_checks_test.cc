@@ -67,6 +67,16 @@ TEST_F(ShardChecksTest, RowsDroppedTooEarlyAreSeen) {
   EXPECT_EQ(fingerprint(), "shards/rows dropped before the map named another group");
 }
 
+TEST_F(ShardChecksTest, AnOutdatedOrderAfterARecoveryBringsNoEarlierMoveBack) {
+  fence(1);
+  checks_.forget_moves();
+  change(kv::MoveShard{"k", GroupId(2)});
+  change(kv::EndMove{7});
+  EXPECT_EQ(fingerprint(), "");
+  change(kv::EndMove{8});
+  EXPECT_EQ(fingerprint(), "shards/ended before the map was changed");
+}
+
 TEST_F(ShardChecksTest, AnEntryThatManyNodesApplyCountsOnce) {
   fence(1);
   checks_.on_applied(GroupId(1), {.term = raft::Term(1), .index = raft::LogIndex(1),
