@@ -19,9 +19,13 @@ placement::CheckedFile rollback_file() {
 
 }  // namespace
 
-void Rollback::open(Deadline deadline) {
+Result<void> Rollback::open(Deadline deadline) {
   const auto stored = rollback_file().read(env_.disk, deadline);
+  if (!stored && stored.error().code == ErrorCode::io_error) return stored.error();
+  // A damaged file has lost its date, but still shows that there was a rollback.
+  if (!stored) noticed_ms_ = date::to_show(env_.clock);
   if (stored && *stored) noticed_ms_ = parse_number<std::int64_t>(**stored);
+  return {};
 }
 
 void Rollback::renew(NodeId witness, storage::Identity identity,

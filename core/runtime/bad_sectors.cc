@@ -9,12 +9,15 @@ namespace keelson {
 
 namespace {
 
-// A file of one block has no other part, so it only has to answer a read at its end.
+// A file of one block has no other part, so it only has to answer a read past its end. That read
+// must leave the file's page, which older kernels load before they compare with the size.
 bool has_readable_part(File& file, Deadline deadline) {
   constexpr std::uint64_t kBlockBytes = 4096;
+  constexpr std::uint64_t kPageBytesMax = 65536;
   const auto size = file.size();
   if (!size) return false;
-  const std::array<std::uint64_t, 3> probes{0, *size / 2, *size - (*size > kBlockBytes ? 1 : 0)};
+  const std::array<std::uint64_t, 3> probes{0, *size / 2,
+                                            *size > kBlockBytes ? *size - 1 : kPageBytesMax};
   std::array<char, 1> byte{};
   return std::ranges::any_of(
       probes, [&](std::uint64_t at) { return file.pread(byte, at, deadline).has_value(); });

@@ -37,7 +37,7 @@ Result<void> NodeDirectory::open_log(Deadline deadline) {
   }
   group_file_ = std::make_unique<placement::GroupFile>(env_.disk);
   TRY(group_file_->open(deadline));
-  rollback_.open(deadline);
+  TRY(rollback_.open(deadline));
   timeline_.note_own_id(config_.node_id);
   TRY(timeline_.open(deadline));
   marks_ = std::make_unique<raft::PeerMarks>(env_, wal_->batches_synced());

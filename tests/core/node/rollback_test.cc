@@ -3,6 +3,7 @@
 
 #include <array>
 
+#include "core/node/rollback.h"
 #include "core/node/timeline.h"
 #include "core/recovery/recovery.h"
 #include "sim/disk/sim_disk.h"
@@ -209,8 +210,18 @@ Result<bool> knows_hold(Env& env) {
   return !is_new;
 }
 
-TEST(PassingReadErrorTest, CostsNeitherTheMarksNorTheTimeline) {
-  for (const auto& [path, knows] : {std::pair("MARKS", &knows_mark), {"TIMELINE", &knows_hold}}) {
+Result<bool> knows_rollback(Env& env) {
+  Rollback rollback(env);
+  TRY(rollback.open(Deadline::never()));
+  const storage::Identity identity{.cluster_id = "test", .node_id = NodeId(1)};
+  TRY(rollback.renew_at_start({ErrorCode::corrupt, "its end is lost"}, identity));
+  return rollback.noticed_ms().has_value();
+}
+
+TEST(PassingReadErrorTest, CostsNoFactThatTheNodeHasStored) {
+  for (const auto& [path, knows] : {std::pair("MARKS", &knows_mark),
+                                    {"TIMELINE", &knows_hold},
+                                    {"ROLLBACK", &knows_rollback}}) {
     for (const std::uint32_t errors : {1, 2, 4}) {
       SCOPED_TRACE(testing::Message() << path << ", " << errors << " errors");
       OneMachine machine;
