@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <variant>
 
 #include "core/raft/epoch.h"
@@ -65,10 +64,9 @@ void ShardChecks::take(const Step& step, const kv::ChangeShards& change) {
     if (next.apply(change.change) && next.version() == maps_.size())
       maps_.push_back(std::move(next));
   }
-  if (first_checked_ == UINT64_MAX && std::holds_alternative<kv::MoveShard>(change.change)) {
-    // The order may be for an outdated map, and must not bring an earlier move back into the check.
-    const std::uint64_t last_known = moves_.empty() ? 0 : moves_.rbegin()->first;
-    first_checked_ = std::max(change.version, last_known) + 1;
+  if (std::holds_alternative<kv::MoveShard>(change.change)) {
+    moves_.try_emplace(change.version + 1);
+    if (first_checked_ == UINT64_MAX) first_checked_ = change.version + 1;
   }
   if (const auto* const switched = std::get_if<kv::SwitchShard>(&change.change)) {
     Move& move = moves_[switched->move];
@@ -84,7 +82,7 @@ void ShardChecks::take(const Step& step, const kv::ChangeShards& change) {
 
 void ShardChecks::demand(bool holds, const Step& step, std::uint64_t move,
                          const std::string& what) {
-  if (holds || move < first_checked_) return;
+  if (holds || move < first_checked_ || moves_[move].may_lack_steps) return;
   report_.fail("shards", what,
                fmt::format("move {}, in {}: {}", move, to_string(step.group), what), step.now);
 }

@@ -31,6 +31,8 @@ class ShardChecks {
   void forget_moves() {
     first_checked_ = UINT64_MAX;
     maps_.clear();
+    // An order for an outdated map can put first_checked_ below these.
+    for (auto& [number, move] : moves_) move.may_lack_steps = !move.is_switched;
   }
 
   // Returns each shard map that the log has had, by its version. It is empty after forget_moves().
@@ -46,6 +48,7 @@ class ShardChecks {
     std::optional<GroupId> received_by;
     std::optional<GroupId> owned_by;
     bool is_switched = false;
+    bool may_lack_steps = false;
   };
   struct Step {
     GroupId group;

@@ -73,7 +73,7 @@ TEST_F(ShardChecksTest, AnOutdatedOrderAfterARecoveryBringsNoEarlierMoveBack) {
   change(kv::MoveShard{"k", GroupId(2)});
   change(kv::EndMove{7});
   EXPECT_EQ(fingerprint(), "");
-  change(kv::EndMove{8});
+  change(kv::EndMove{3});  // The recovery may have taken the map back.
   EXPECT_EQ(fingerprint(), "shards/ended before the map was changed");
 }
 
