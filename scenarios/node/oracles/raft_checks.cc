@@ -452,6 +452,20 @@ bool RaftChecks::has_fallen_behind(NodeId node, GroupId id) const {
   });
 }
 
+bool RaftChecks::has_entry_of_deposed_leader(GroupId id) const {
+  const auto group = groups_.find(id);
+  std::set<std::pair<raft::Term, raft::LogIndex>> ends;
+  for (const auto& [key, member] : members_) {
+    if (key.second == id && !member.durable_terms.empty()) ends.insert(member.durable_end());
+  }
+  return std::ranges::any_of(ends, [&](const auto& end) {
+    const auto& [term, index] = end;
+    const auto* applied = group == groups_.end() ? nullptr : group->second.applied.find(index);
+    const bool is_applied = applied != nullptr && *applied && (*applied)->term == term;
+    return !is_applied && term < ends.rbegin()->first;
+  });
+}
+
 RaftChecks::Replica RaftChecks::replica(NodeId node, GroupId id) const {
   Replica replica{.has_lost_disk = wiped_.contains(node)};
   const auto found = members_.find({node, id});

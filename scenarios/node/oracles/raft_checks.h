@@ -140,6 +140,8 @@ class RaftChecks {
   bool has_stored(NodeId node, GroupId group, const raft::LogStart& entry) const;
   // True if another node has cut an entry from its log that this one never got.
   bool has_fallen_behind(NodeId node, GroupId group) const;
+  // True if a durable log ends in an entry that no node has applied, and another in a later term.
+  bool has_entry_of_deposed_leader(GroupId group) const;
 
   // --- for checks of what a node says ---
 

@@ -41,9 +41,17 @@ class Restoring : public ImageEpisode {
       return node->groups_before_rollback().empty() && node->readiness().is_node_ready();
     };
     if (!std::exchange(is_restored_, false)) return;
-    await("rollback", "after faults ended, a restored machine did not rejoin",
-          2 * storm_.options().liveness_bound,
-          [&] { return std::ranges::all_of(victims_, has_rejoined); });
+    const auto await_all = [&](bool may_ask) {
+      await("rollback", "after faults ended, a restored machine did not rejoin",
+            2 * storm_.options().liveness_bound, [&] {
+              return std::ranges::all_of(victims_, has_rejoined) || (may_ask && is_operator_due());
+            });
+    };
+    await_all(/*may_ask=*/true);
+    if (is_operator_due()) {
+      order_recovery();
+      await_all(/*may_ask=*/false);
+    }
     reached(success_);
   }
 
@@ -97,6 +105,35 @@ class Restoring : public ImageEpisode {
   }
 
  private:
+  // A deposed leader's log may end in a write that is newer than all others. The nodes cannot tell
+  // that it was never acknowledged, so they keep it and ask. They have no other excuse for asking.
+  bool is_operator_due() const {
+    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+      const Node* const node = cluster_.node(number);
+      if (node == nullptr) continue;
+      const std::string obstacle = node->obstacle_to_resuming();
+      if (!obstacle.contains("two timelines")) continue;
+      for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
+        if (obstacle.contains(fmt::format(" in {}.", to_string(group))) &&
+            storm_.oracles().raft().has_entry_of_deposed_leader(group))
+          return true;
+      }
+    }
+    return false;
+  }
+
+  // The recovery gives up no acknowledged write, so all oracles go on.
+  void order_recovery() {
+    achieve(kAnyNode, "an operator could not recover a cluster from its images",
+            [](Node& node, Deadline deadline) {
+              const recovery::Plan advice = recovery::plan(node.recovery().survey(deadline));
+              // No machine is lost, so a silent one is about to start.
+              return advice.silent.empty() &&
+                     node.recovery().recover(advice.ids(), {}, deadline).has_value();
+            });
+    reached("rollback: an operator gave up the write of a deposed leader");
+  }
+
   const char* const success_;
   std::vector<std::size_t> victims_;
   std::vector<std::function<void()>> restores_;
@@ -140,7 +177,7 @@ class RestoredImage : public Restoring {
 
 // A backup tool takes one image after the other, while clients write. The last ones are taken when
 // their machines have every applied entry, and the power fails at that moment. So no write is given
-// up: the nodes must recover without an operator, and all oracles go on.
+// up, and all oracles go on. The nodes must recover by themselves, unless is_operator_due().
 class ClusterImages : public Restoring {
  public:
   explicit ClusterImages(StormDraft& draft)

@@ -56,6 +56,19 @@ class RaftChecksTest : public testing::Test {
   TrueTime now_{1'000'000};
 };
 
+TEST_F(RaftChecksTest, OnlyAnUnappliedEntryOfAnEarlierTermIsOfADeposedLeader) {
+  checks_.set_founders({.index = {}, .members = {{kN1, {}}, {kN2, {}}, {kN3, {}}}, .outgoing = {}});
+  for (const NodeId node : {kN1, kN2, kN3}) durable(node, entry(1, 1));
+  apply(kN1, entry(1, 1));
+  durable(kN1, entry(2, 1));
+  EXPECT_FALSE(checks_.has_entry_of_deposed_leader(kShard));
+  durable(kN2, entry(2, 2));
+  EXPECT_TRUE(checks_.has_entry_of_deposed_leader(kShard));
+  EXPECT_FALSE(checks_.has_entry_of_deposed_leader(GroupId(0)));
+  durable(kN1, entry(2, 2));  // Now n3 merely lags.
+  EXPECT_FALSE(checks_.has_entry_of_deposed_leader(kShard));
+}
+
 TEST_F(RaftChecksTest, AnEntryOnAMajorityIsNotSafeWhileALogOfALaterTermCouldWin) {
   checks_.set_founders({.index = {}, .members = {{kN1, {}}, {kN2, {}}, {kN3, {}}}, .outgoing = {}});
   for (const NodeId node : {kN1, kN2, kN3}) durable(node, entry(1, 1));
