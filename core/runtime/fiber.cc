@@ -4,6 +4,7 @@
 #include <sys/mman.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "core/base/check.h"
@@ -60,6 +61,14 @@ void leave_stack(void** saved, const void* bottom, std::size_t size) {
 void arrive_on_stack(void* saved, const void** left_bottom, std::size_t* left_size) {
   if (__sanitizer_finish_switch_fiber == nullptr) [[likely]] return;
   __sanitizer_finish_switch_fiber(saved, left_bottom, left_size);
+}
+
+// AddressSanitizer frees the fake stack here, so this function must not keep its locals there.
+[[noreturn, gnu::no_sanitize_address]] void leave_for_good(boost::context::fiber& resumer,
+                                                           const void* bottom, std::size_t size) {
+  leave_stack(nullptr, bottom, size);
+  resumer = std::move(resumer).resume();
+  std::abort();
 }
 
 // Gives Boost.Context a stack that is already there.
@@ -236,6 +245,10 @@ void Fiber::suspend() {
     const State before = self->state_;
     if (before == State::killed) Unwinding::permit_wait();
     const ExceptionsSetAside aside;
+    if (before == State::ended) {
+      self->state_ = State::suspended;
+      leave_for_good(self->resumer_, self->resumer_stack_bottom_, self->resumer_stack_size_);
+    }
     switch_back();
     if (self->state_ == State::running) {
       self->state_ = before;

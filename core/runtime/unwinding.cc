@@ -139,6 +139,7 @@ _Unwind_Reason_Code Unwinding::before_frame(int version, _Unwind_Action actions,
   }
   if (caught_as != static_cast<Complete*>(kills.dying.death)) abandon();
   Fiber::current()->body_ = Task();
+  Fiber::current()->state_ = Fiber::State::ended;  // AddressSanitizer may now free its fake stack.
   leave();
 }
 
@@ -173,11 +174,12 @@ void Unwinding::abandon() {
   // The captures are abandoned too. They and the caught exceptions are not on the stack.
   const Task* const captures = new Task(std::move(Fiber::current()->body_));
   excuse_leaks({captures, ExceptionState::of_thread().caught}, Fiber::current()->stack_.sp);
+  // The fake stack stays, because fibers that die later may refer to the abandoned objects.
+  Fiber::current()->state_ = Fiber::State::running;
   leave();
 }
 
 void Unwinding::leave() {
-  Fiber::current()->state_ = Fiber::State::running;
   Fiber::suspend();
   std::abort();  // let_die() never resumes the fiber.
 }
