@@ -52,7 +52,7 @@ Coordinator::Coordinator(Env& env, CoordinatorOptions options, raft::RaftNode& r
       leader_(env, options_, raft, state, timestamps_, resolver_),
       shards_(options_, client_, state),
       shard_mover_(env, options_, client_, shards_, resolver_, raft, state),
-      mirrors_(env, options_, raft, *this),
+      mirrors_(env, options_, *this),
       doubts_(env, *this),
       row_of_doubts_(state, {date::doubts_key(), date::doubts_key() + '\0'}),
       fibers_(env.scheduler) {

@@ -34,13 +34,8 @@ class Mirrors {
   using Values = std::vector<std::optional<VersionedValue>>;
 
   // The references outlive this object.
-  Mirrors(Env& env, const CoordinatorOptions& options, const raft::RaftNode& raft,
-          Coordinator& coordinator)
-      : env_(env),
-        options_(options),
-        raft_(raft),
-        coordinator_(coordinator),
-        fibers_(env.scheduler) {}
+  Mirrors(Env& env, const CoordinatorOptions& options, Coordinator& coordinator)
+      : env_(env), options_(options), coordinator_(coordinator), fibers_(env.scheduler) {}
 
   void stop() { fibers_.stop(); }
 
@@ -70,7 +65,6 @@ class Mirrors {
 
   Env& env_;
   const CoordinatorOptions& options_;
-  const raft::RaftNode& raft_;
   Coordinator& coordinator_;
   std::set<std::pair<GroupId, Bytes>> adding_;  // Has the group and the list of each add().
   TaskGroup fibers_;

@@ -241,7 +241,6 @@ Result<kv::ShardMap> repair_map(const kv::ShardMap& known,
 }
 
 bool gets_partial_shard(const kv::ShardMap& map, GroupId group, const kv::Ownership& ownership) {
-  using State = kv::Ownership::State;
   return std::ranges::any_of(ownership.parts(), [&](const kv::Ownership::Part& part) {
     if (part.state != State::arriving && part.state != State::dropping) return false;
     return std::ranges::any_of(map.parts_of(part.range),

@@ -184,11 +184,11 @@ std::string text_of_call(const Tracee& tracee, const Arguments& call, Outcome ou
 }
 
 std::string text_of_outcome(Outcome outcome) {
-  constexpr Outcome kLowestAddress = 1L << 32;
+  constexpr Outcome kLowestShownAsAddress = 1L << 32;
   if (outcome == kLetGo) return "? (the real kernel answers)";
   if (outcome == kIsAnswered) return "0";
   if (outcome == kInterrupted || outcome == kEndsWait) return "? (interrupted by a signal)";
-  if (outcome >= kLowestAddress) return fmt::format("{:#x}", outcome);
+  if (outcome >= kLowestShownAsAddress) return fmt::format("{:#x}", outcome);
   const char* const name = outcome < 0 ? strerrorname_np(static_cast<int>(-outcome)) : nullptr;
   if (name == nullptr) return std::to_string(outcome);
   return fmt::format("-1 {} ({})", name, strerrordesc_np(static_cast<int>(-outcome)));

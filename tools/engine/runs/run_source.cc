@@ -60,8 +60,8 @@ void replace_retired(ScenarioSpec& scenario, sim::Repro& repro) {
     return draws != repro.choices.end() && std::ranges::any_of(draws->second, &sim::Choice::value);
   };
   const scenarios::Retired& peer = scenarios::kRetiredPeer;
-  const auto names_mixing = [&peer](const std::string& list) {
-    return scenarios::names_in_list(list).contains(std::string(peer.nearest));
+  const auto names_mixing = [name = std::string(peer.nearest)](const std::string& list) {
+    return scenarios::names_in_list(list).contains(name);
   };
   if (is_written_up_to(repro, 12) &&
       (scenario.source == scenarios::kScenarioOfMixedPeers || has_drawn(peer.nearest) ||

@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/algorithm/string/replace.hpp>
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <ranges>
 
 #include "tools/common/files.h"
 #include "tools/engine/reports/turns.h"
@@ -106,8 +106,11 @@ Result<int> accept_failures(const std::vector<std::string>& paths, const Policy&
   const std::string path = policy.path_of_list.empty() ? kKnownFailuresFile : policy.path_of_list;
   std::string text = kHeadOfList;
   if (std::error_code ignored; std::filesystem::exists(path, ignored)) {
-    TRY(text, files::read_text(path));
-    boost::replace_all(text, "\r\n", "\n");  // The new lines end with LF, so all lines do.
+    TRY(const std::string stored, files::read_text(path));
+    // The new lines end with LF, so all lines do. Boost's replace_all() would declare an end() that
+    // Clang finds ambiguous in Boost.JSON, which other files of this unit use.
+    text = stored | std::views::split(std::string_view("\r\n")) | std::views::join_with('\n') |
+           std::ranges::to<std::string>();
   }
   if (!text.empty() && !text.ends_with('\n')) text += '\n';
   std::string added;
