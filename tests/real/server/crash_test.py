@@ -8,6 +8,7 @@ import re
 import signal
 from pathlib import Path
 
+from tests.support import sanitizers
 from tests.support.cluster import Cluster, loopback_nodes
 from tests.support.commands import run
 from tests.support.processes import RealTest, main, require_programs
@@ -16,7 +17,9 @@ from tests.support.processes import RealTest, main, require_programs
 class Crash(RealTest):
     def start(self, name, *arguments):
         node, = nodes = loopback_nodes(1)
-        node.prefix = ["prlimit", "--core=0"]
+        # A sanitizer must leave these signals to the node, because the tests send them.
+        options = [f"{name}={value}:handle_abort=0:handle_sigill=0" for name, value in sanitizers.OPTIONS.items()]
+        node.prefix = ["env", *options, "prlimit", "--core=0"]
         cluster = Cluster(self.children, self.binary, nodes, name=name)
         cluster.arguments = [*cluster.arguments, *arguments]
         cluster.start_node(node, name)
@@ -29,7 +32,7 @@ class Crash(RealTest):
         return run("addr2line", "-Cfip", "-e", self.binary, *offsets).stdout
 
     def test_the_node_ends_by_its_signal_and_names_its_calls(self):
-        for number in (signal.SIGABRT, signal.SIGILL):  # A sanitizer leaves these two to the program.
+        for number in (signal.SIGABRT, signal.SIGILL):
             process = self.start(number.name)
             process.send_signal(number)
             self.assertEqual(process.wait(20), -number)
