@@ -165,7 +165,7 @@ jobs:
         run: |
           { echo '````'; cat out/verdict.txt; echo '````'; } >> "$GITHUB_STEP_SUMMARY"
           for file in out/shard-*/*.repro; do
-            if [[ ! -e $file || $file = */canary-* || $file = *.shrunk.repro ]]; then continue; fi
+            if [[ ! -e $file || $file = *.shrunk.repro ]]; then continue; fi
             kind=$(sed -n 's/^fingerprint: //p' "$file")
             line="The artifact $(basename "$(dirname "$file")") has the failure \`$kind\` as \`$(basename "$file")\`"
             echo "* $line" >> "$GITHUB_STEP_SUMMARY"

@@ -96,6 +96,10 @@ def test_a_pass_names_a_page_that_marks_the_refusals_of_a_stale_leader(short_gat
     assert alone["digest"] == shown["digest"] and "Row p1 probes n1" in shown["aboutRows"]
 
 
+def test_a_pass_leaves_no_file_of_a_failure(short_gate):
+    assert list(short_gate[0].rglob("*.repro")) == []
+
+
 @pytest.mark.parametrize("name", FIRST)
 def test_a_gate_of_all_scenarios_is_vacuous_without_the_claim_or_the_storm(programs, tmp_path, short_gate, name):
     changed = json.loads(short_gate[2])

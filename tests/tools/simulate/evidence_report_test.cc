@@ -5,7 +5,9 @@
 
 #include <functional>
 
+#include "scenarios/base/test_events.h"
 #include "tools/engine/reports/summary_text.h"
+#include "tools/engine/reports/test_report.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 
@@ -42,6 +44,22 @@ struct EvidenceCase {
   std::function<void(Evidence&)> change;
   const char* words;
 };
+
+TEST(EvidenceReportTest, OnlyTheSeedsThatPassDecideWhetherClientsMakeFewCalls) {
+  for (const auto& [calls_of_pass, is_few] : {std::pair(20U, false), std::pair(5U, true)}) {
+    Summary summary;
+    for (std::uint64_t seed = 0; seed < 30; ++seed) {
+      Outcome outcome{.scenario = built_in("my.toml"), .seed = seed};
+      if (seed < 6) {
+        outcome.counts[std::string(scenarios::kCountOfCalls) + "user|done||put"] = calls_of_pass;
+      } else {
+        outcome.failure = scenarios::Failure{};
+      }
+      summary.add(outcome);
+    }
+    EXPECT_EQ(doubtful_wishes(summary).size(), is_few ? 1U : 0U);
+  }
+}
 
 TEST(EvidenceReportTest, AVerdictNamesItsEvidence) {
   EXPECT_THAT(

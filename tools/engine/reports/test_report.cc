@@ -228,10 +228,14 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes
 }
 
 // A client that calls once in ten seconds makes hardly any call while the faults strike.
-void add_few_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes& unmet) {
+void add_few_calls(const Summary& summary, UnmetWishes& unmet) {
   constexpr std::uint64_t kFewCallsOfSeed = 10;
+  // A run that fails ends before its calls are counted.
+  const scenarios::Ledger::Totals failed = summary.ledger.totals();
+  const std::uint64_t seeds =
+      summary.seeds - std::min(summary.seeds, failed.red_seeds + failed.accepted);
   std::uint64_t total = 0;
-  for (const CountedCalls& calls : calls_in(counts)) {
+  for (const CountedCalls& calls : calls_in(summary.counts)) {
     if (is_under_faults(calls.workload)) total += calls.count;
   }
   if (total == 0 || seeds < kSeedsOfWish || total >= kFewCallsOfSeed * seeds) return;
@@ -246,7 +250,7 @@ UnmetWishes wishes_in(const Summary& summary) {
   const std::uint64_t seeds = summary.seeds;
   UnmetWishes unmet;
   add_futile_calls(counts, seeds, unmet);
-  add_few_calls(counts, seeds, unmet);
+  add_few_calls(summary, unmet);
   for (const auto& [mark, count] : summary.reached) {
     if (count == 0 && summary.scenario.is_test())
       unmet.add(seeds >= kSeedsOfWish, "never reached: " + mark);

@@ -13,6 +13,7 @@
 #include "scenarios/base/faults/fault_choices.h"
 #include "scenarios/base/promise_table.h"
 #include "sim/stream_table.h"
+#include "tools/engine/reports/wording.h"
 
 namespace keelson::simulate {
 
@@ -288,7 +289,8 @@ Job WorkerTrials::job_for(const Outcome& like, sim::ChoicesByStream choices) con
 
 void WorkerTrials::note_progress(const std::vector<sim::DrawnChoice>& left) {
   const std::size_t before = std::exchange(faults_left_, count_faults(left));
-  runs_.set_activity(fmt::format("{} faults, {} choices", faults_left_, left.size()));
+  runs_.set_activity(
+      fmt::format("{}, {}", counted(faults_left_, "fault"), counted(left.size(), "choice")));
   if (faults_left_ >= before || !on_fewer_faults_) return;
   runs_.erase_progress();
   on_fewer_faults_(faults_left_, runs_.count());

@@ -12,6 +12,7 @@
 #include "core/base/bytes.h"
 #include "scenarios/base/controls.h"
 #include "scenarios/base/printed_text.h"
+#include "tools/engine/reports/wording.h"
 #include "tools/engine/reruns/diagnoses.h"
 #include "tools/engine/reruns/divergence.h"
 #include "tools/engine/reruns/extra_runs.h"
@@ -464,7 +465,7 @@ class Campaign {
         static_cast<double>(jobs_done_) * 1e9 / static_cast<double>(elapsed_ns);
     const std::uint64_t seeds = counted_seeds(summaries_);
     const auto added = static_cast<double>(seeds - counted_seeds(options_.earlier));
-    std::string line = fmt::format("{} seeds, {:.1f} a second", seeds,
+    std::string line = fmt::format("{}, {:.1f} a second", counted(seeds, "seed"),
                                    added * 1e9 / static_cast<double>(elapsed_ns));
     if (jobs_expected_ > 0 && per_second > 0) {
       const std::uint64_t filled = 30 * jobs_done_ / jobs_expected_;

@@ -234,10 +234,10 @@ std::string watch_canary(const GateOptions& options) {
   if (summaries.empty() || summaries.front().failures().empty()) return {};
   const std::uint64_t seed = summaries.front().failures().front().seed;
   WorkerPool pool(options.workers);
-  const auto shrunk =
-      shrink_job(pool, {.scenario = built_in(kCanary), .seed = seed},
-                 {.budget_ms = kCanaryShrinkMs, .measures_rates = false},
-                 fmt::format("{}/canary-{}.shrunk.repro", options.out_directory, seed));
+  const std::string file = fmt::format("{}/canary-{}.shrunk.repro", options.out_directory, seed);
+  const auto shrunk = shrink_job(pool, {.scenario = built_in(kCanary), .seed = seed},
+                                 {.budget_ms = kCanaryShrinkMs, .measures_rates = false}, file);
+  std::remove(file.c_str());  // A user would take it for a failure of their own.
   if (!shrunk || shrunk->outcome.choices.size() > kCanaryChoices) return {};
   return fmt::format("was seen to fail by seed {}, and shrunk from {} choices to {}", seed,
                      shrunk->failing.choices.size(), shrunk->outcome.choices.size());
