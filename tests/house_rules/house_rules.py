@@ -93,8 +93,10 @@ CHECKS_PER_1000_LINES = 20
 KERNEL_CHECKS_PER_1000_LINES = 12
 RECOVERY_CHECKS_PER_1000_LINES = 4
 # Methods that draw, and calls of functions that are handed a stream to draw from.
-DRAWS = re.compile(r"(?:\.|->)(?:below|choose|choose_weighted|chance|rarely|identifier)\s*\("
-                   r"|\b(?:between|pick(?:<[\w:]+>)?|draw_\w+)\s*\((?=\w*(?:stream|chance|swarm))")
+DRAWS = re.compile(r"(?:\.|->)(?:below|choose|choose_weighted|chance|rarely|identifier(?:_for)?|one_in|one_of)\s*\("
+                   r"|\bdice\.\w+\s*\(|\b(?:pick|draw)(?:_\w+)?(?:<[^;(){}]*>)?\s*\("
+                   r"|\b(?!if\b|stream\b)\w+\s*\((?=\s*(?:\w*(?:stream|chance|swarm)\w*|dice|draws_)\s*[,)])"
+                   r"|\bbetween\s*\((?=\w*(?:stream|chance|swarm))")
 # Joined, so that this file does not break its own rule.
 MACHINES = "|".join(["wo" + "rk", "ho" + "me", "t" + "mp", "ro" + "ot", "Us" + "ers"])
 MACHINE_PATHS = re.compile(r"(?<![\w.~$}*-])/(?:" + MACHINES + ")/")
@@ -235,26 +237,46 @@ def one_definition(tree):
                 yield path, line, f"{name} is another type in {first}; give one of them another name"
 
 
+class Bracket:
+    """An open bracket. Its kind is "draw", "(", "list" or "block". The head of an `if` or a loop is a block too."""
+
+    def __init__(self, kind):
+        self.kind = kind
+        self.has_draw = False
+        self.is_after_draw = False  # C++ does not say whether that draw comes before the next one.
+        self.is_after_argument_with_draw = False
+
+
 def two_draws(tree):
     """Arguments are evaluated in any order, so two draws in one expression differ by compiler."""
+    tokens = re.compile(rf"(?P<head>\b(?:if|for|while)\s*\()|(?P<draw>{DRAWS.pattern})|&&|\|\||::|[][(){{}};?:,]")
+    before_block = re.compile(r"(?:[]);}]|\b(?:else|do|try|mutable|const|override|namespace[\w: ]*)|->[^;(){}]*)\s*$")
     for path, _ in tree.cpp(DETERMINISTIC):
         code = without_preprocessor(tree.code(path))
-        brackets = []
-        drawn = False
-        for match in re.finditer(rf"(?P<draw>{DRAWS.pattern})|&&|\|\||[][(){{}};?,]", code):
-            token = match[0]
+        brackets = [Bracket("block")]
+        for match in tokens.finditer(code):
+            token, inner, at = match[0], brackets[-1], match.start()
+            is_ordered = inner.kind in ("list", "block")
             if match["draw"]:
-                if drawn:
-                    yield path, code.count("\n", 0, match.start()) + 1, "two draws in one expression; name each first"
-                drawn = True
-                brackets.append("(")
+                block = max(depth for depth, each in enumerate(brackets) if each.kind == "block")
+                if any(each.is_after_draw or each.is_after_argument_with_draw for each in brackets[block:]):
+                    yield path, code.count("\n", 0, at) + 1, "two draws in one expression; name each first"
+                brackets.append(Bracket("draw"))
+            elif match["head"] or (token == "{" and before_block.search(code, max(0, at - 80), at)):
+                inner.is_after_draw &= not is_ordered  # The name of a function may look like a draw.
+                brackets.append(Bracket("block"))
             elif token in "([{":
-                brackets.append(token)
-            elif token in ")]}" and brackets:
+                brackets.append(Bracket("list" if token == "{" else "("))
+            elif token in ")]}" and len(brackets) > 1:
                 brackets.pop()
-            in_list = not brackets or brackets[-1] == "{"
-            if token in (";", "{", "}", "?", "&&", "||") or (token == "," and in_list):
-                drawn = False
+                if inner.kind == "draw" or (inner.has_draw and inner.kind != "block"):
+                    brackets[-1].has_draw = brackets[-1].is_after_draw = True
+            elif token == ";":
+                brackets[-1] = Bracket("block")
+            elif token == "," and not is_ordered:
+                inner.is_after_argument_with_draw = inner.has_draw
+            elif token in ("?", ":", "&&", "||", ","):
+                inner.is_after_draw = False
 
 
 def macros(tree):

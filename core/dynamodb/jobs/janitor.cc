@@ -77,11 +77,12 @@ template <typename Visit>
 Outcome<void> Janitor::for_each_page(kv::KeyRange range, std::size_t value_octets,
                                      const Visit& visit) {
   while (range.from < range.to) {
+    const Deadline end = deadline();  // A trace names the knobs in the order of their first use.
     TRY(kv::ScanReply reply, context_.store.scan_around_lost({.from = range.from,
                                                               .to = range.to,
                                                               .rows_limit = kRowsPerPage(),
                                                               .value_octets = value_octets},
-                                                             deadline()));
+                                                             end));
     TRY(visit(std::move(reply.rows)));
     range.from = std::move(reply.covered_to);
   }

@@ -39,9 +39,10 @@ Term draw_test(Dice& dice, Dialect dialect, const Value& item) {
       if (!right.parts.empty()) right = Value(right.parts.back());
       return call("contains", left,
                   value_term(dice.one_in(3) ? draw_value(dice, dice.one_of("S|B|N")) : right));
-    case 2:
-      return call("begins_with", dice.one_in(3) ? left : path_term(dice.one_of("s|b")),
-                  value_term(draw_value(dice, dice.one_of("S|B"))));
+    case 2: {
+      const Term prefix = value_term(draw_value(dice, dice.one_of("S|B")));
+      return call("begins_with", dice.one_in(3) ? left : path_term(dice.one_of("s|b")), prefix);
+    }
     case 6:
       return call("attribute_type", left, value_term({"S", right.type}));
     case 7: {

@@ -168,9 +168,10 @@ class Damage : public DrawnEpisode {
     }
     if (draft_.has("passing_errors") && chance_.chance(500'000)) {
       storm_.excuse_ends_of(node);
-      disk_of(node).fail_next(
-          sim::DiskOperation::read, pick<std::uint32_t>(chance_, {1, 5, 1'000'000}),
-          pick<const char*>(chance_, {"wal/kept-", "wal/kept-", "wal/", "state/"}));
+      const char* const path =
+          pick<const char*>(chance_, {"wal/kept-", "wal/kept-", "wal/", "state/"});
+      const auto reads = pick<std::uint32_t>(chance_, {1, 5, 1'000'000});
+      disk_of(node).fail_next(sim::DiskOperation::read, reads, path);
     }
     // A new state may not fit beside the old one.
     if (struck_processes_.contains(node) && chance_.chance(80'000)) {
