@@ -33,7 +33,8 @@ const unsigned char* octets(BytesView bytes) {
 
 // Both results only say whether that file could be used, which concerns its owner and no node.
 void use_openssl_without_configuration() {
-  (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, nullptr);
+  // The exit handler of OpenSSL 3.0 itself leaks if a replay has replaced the source of randomness.
+  (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, nullptr);
 }
 
 void load_openssl_configuration() {
