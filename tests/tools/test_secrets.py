@@ -20,7 +20,7 @@ def assert_hidden(sim, folder, *scenario):
     """Reads all that the subcommands say about a failure, and returns its stored run."""
     outputs = {"gate": sim(*GATE, "--junit", "out.xml", "--out", "out", *scenario, expect=1).output,
                "json": sim("run", "--json", *scenario, expect=1).output}
-    [stored] = (path for path in (folder / "out").glob("*.shrunk.repro") if "canary" not in path.name)
+    [stored] = (folder / "out").glob("*.shrunk.repro")
     page = stored.with_suffix("").with_suffix(".html")
     for words in ("replay --trace -", "show --format text", "show --format perfetto --out out/trace.json", "logs",
                   "events", "shrink --verbose --budget 200ms --out out/least.repro"):
