@@ -23,7 +23,7 @@ class Rollback {
   // `env` outlives this object.
   explicit Rollback(Env& env) : env_(env), fiber_(env.scheduler) {}
 
-  // Reads the date of an earlier rollback. Errors: io_error (the file is unreadable for now).
+  // Reads the date of an earlier rollback. Errors: io_error (a read error that may pass).
   Result<void> open(Deadline deadline);
   // Stores `identity` with a new incarnation, however long that takes, and then calls `on_renewed`.
   // `prepare` must succeed before that; it may suspend. This call never suspends.

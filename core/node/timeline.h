@@ -97,7 +97,7 @@ class Timeline {
   // `env` outlives this object.
   explicit Timeline(Env& env) : env_(env), file_lock_(env.scheduler), fibers_(env.scheduler) {}
 
-  // The node goes on without a damaged file. Errors: io_error (the file is unreadable for now).
+  // The node goes on without a damaged file. Errors: io_error (a read error that may pass).
   Result<void> open(Deadline deadline);
   void stop() { fibers_.stop(); }
   // The log of the default group ended here when this node started.

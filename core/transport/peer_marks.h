@@ -46,7 +46,7 @@ class PeerMarks {
   PeerMarks(Env& env, std::uint64_t batches);
 
   // Reads the file, and from then on writes it at most once in `pause`. Without room for the file,
-  // the marks last only until the node ends. Errors: io_error (the file is unreadable for now).
+  // the marks last only until the node ends. Errors: io_error (a read error that may pass).
   Result<void> start(Duration pause, Deadline deadline);
   void stop(Deadline deadline);
 
@@ -64,7 +64,7 @@ class PeerMarks {
   LogMark recall(Incarnation directory) const;
 
   static ByDirectory decode(BytesView file);
-  // Errors: not_found, corrupt (a bad sector), io_error (unreadable for now).
+  // Errors: not_found, corrupt (a bad sector), io_error (a read error that may pass).
   static Result<ByDirectory> read(Disk& disk, Deadline deadline);
 
  private:
