@@ -5,8 +5,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/base/check.h"
+#include "core/kv/command.h"
 
 namespace keelson::scenarios {
 
@@ -19,6 +21,12 @@ std::string entry_name(raft::LogIndex index, raft::Term term) {
 // No node is elected in this term. A recovery puts its entries into the replicas' states.
 bool is_of_recovery(raft::Term term) {
   return term.value != 0 && term == raft::first_term_of(raft::epoch_of(term));
+}
+
+std::uint64_t stamp_of(const raft::Entry& entry) {
+  if (entry.kind != raft::EntryKind::command) return 0;
+  const auto command = kv::decode_command(entry.data);
+  return command ? command->stamp.at.value : 0;
 }
 
 }  // namespace
@@ -452,18 +460,26 @@ bool RaftChecks::has_fallen_behind(NodeId node, GroupId id) const {
   });
 }
 
-bool RaftChecks::has_entry_of_deposed_leader(GroupId id) const {
-  const auto group = groups_.find(id);
-  std::set<std::pair<raft::Term, raft::LogIndex>> ends;
-  for (const auto& [key, member] : members_) {
-    if (key.second == id && !member.durable_terms.empty()) ends.insert(member.durable_end());
+std::pair<raft::LogStart, std::uint64_t> RaftChecks::last_write(const Group& group,
+                                                                const Member& member) {
+  raft::LogIndex index = member.durable_last();
+  for (const raft::Term term : member.durable_terms | std::views::reverse) {
+    const std::vector<SeenEntry>& entries = *group.entries.find(index);
+    const std::uint64_t stamp = std::ranges::find(entries, term, &SeenEntry::term)->stamp;
+    if (stamp != 0) return {{index, term}, stamp};
+    index = index.previous();
   }
-  return std::ranges::any_of(ends, [&](const auto& end) {
-    const auto& [term, index] = end;
-    const auto* applied = group == groups_.end() ? nullptr : group->second.applied.find(index);
-    const bool is_applied = applied != nullptr && *applied && (*applied)->term == term;
-    return !is_applied && term < ends.rbegin()->first;
-  });
+  return {};
+}
+
+bool RaftChecks::has_newest_write_alone(NodeId node, NodeId best, GroupId id) const {
+  const auto group = groups_.find(id);
+  const auto own = members_.find({node, id}), other = members_.find({best, id});
+  if (group == groups_.end() || own == members_.end() || other == members_.end()) return false;
+  const auto [write, stamp] = last_write(group->second, own->second);
+  if (stamp <= last_write(group->second, other->second).second) return false;
+  const auto* const applied = group->second.applied.find(write.index);
+  return applied == nullptr || !*applied || (*applied)->term != write.term;
 }
 
 RaftChecks::Replica RaftChecks::replica(NodeId node, GroupId id) const {
@@ -579,7 +595,7 @@ void RaftChecks::note_entry(GroupId id, NodeId node, const raft::Entry& entry,
   const auto known = std::ranges::find(entries, entry.term, &SeenEntry::term);
   if (known == entries.end()) {
     ++seen_.entries;
-    entries.push_back({entry.term, hash, previous_term});
+    entries.push_back({entry.term, hash, previous_term, stamp_of(entry)});
     return;
   }
   if (hash != known->hash) {

@@ -140,8 +140,9 @@ class RaftChecks {
   bool has_stored(NodeId node, GroupId group, const raft::LogStart& entry) const;
   // True if another node has cut an entry from its log that this one never got.
   bool has_fallen_behind(NodeId node, GroupId group) const;
-  // True if a durable log ends in an entry that no node has applied, and another in a later term.
-  bool has_entry_of_deposed_leader(GroupId group) const;
+  // True if the node's durable log has a write that no node has applied, and that is newer than all
+  // writes in the log of `best`.
+  bool has_newest_write_alone(NodeId node, NodeId best, GroupId group) const;
 
   // --- for checks of what a node says ---
 
@@ -188,6 +189,7 @@ class RaftChecks {
     raft::Term term;
     std::uint64_t hash = 0;
     raft::Term previous_term;
+    std::uint64_t stamp = 0;  // It is 0 if the entry is no write.
   };
   struct Applied {
     raft::Term term;
@@ -250,6 +252,9 @@ class RaftChecks {
                              const char* what, sim::TrueTime now);
   void note_entry(GroupId id, NodeId node, const raft::Entry& entry, raft::Term previous_term,
                   sim::TrueTime now);
+  // Returns the last write in the durable log with its stamp, or zeros.
+  static std::pair<raft::LogStart, std::uint64_t> last_write(const Group& group,
+                                                             const Member& member);
   bool is_held_by_quorum(GroupId group, const raft::LogStart& last) const;
   void check_who_could_win(GroupId group, const raft::Entry& entry, sim::TrueTime now);
   void check_was_applied(NodeId node, GroupId group, const raft::LogStart& last, const char* what,

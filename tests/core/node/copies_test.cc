@@ -88,6 +88,7 @@ class Site {
   }
   void run_for(Duration span) { world_.run_for(span); }
   sim::Machine& machine(std::size_t number) { return world_.machine(name(number)); }
+  sim::SimNetwork& network() { return world_.network(); }
   Node& node(std::size_t number) { return *nodes_.at(number); }
 
   void put_disk(std::size_t from, std::size_t to) {
@@ -898,6 +899,29 @@ TEST(ImagesTest, NoRecoveryChoosesBetweenTwoTimelines) {
   site.stop({4});
   EXPECT_TRUE(site.are_ready({1, 2, 3}));
   EXPECT_TRUE(site.has(2, "since"));
+}
+
+TEST(ImagesTest, AnOperatorGivesUpTheLastWriteOfADeposedLeader) {
+  Site site;
+  ASSERT_TRUE(site.make_leader(1));
+  ASSERT_TRUE(site.write(1, "acknowledged"));
+  site.network().isolate(site.machine(1));
+  ASSERT_FALSE(site.write(1, "unanswered"));
+  site.run_for(3s);  // The others elect a leader, which writes nothing.
+  site.copy({1, 2});
+  site.network().heal_all();
+  site.run_for(5s);
+  site.copy({3});
+  site.restore({1, 2, 3});
+  site.start({1, 2, 3});
+  site.run_for(5s);
+  EXPECT_FALSE(site.is_recovered(1));
+  EXPECT_TRUE(site.node(1).obstacle_to_resuming().contains("n3 and n1 are of two timelines"))
+      << site.node(1).obstacle_to_resuming();
+  ASSERT_TRUE(site.follow_advice(1));
+  EXPECT_TRUE(site.are_ready({1, 2, 3}));
+  EXPECT_TRUE(site.has(1, "acknowledged"));
+  EXPECT_FALSE(site.has(1, "unanswered"));
 }
 
 }  // namespace keelson::copies_test

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 #include "admin/run_node.h"
 #include "core/node/readiness.h"
@@ -105,22 +106,7 @@ class Restoring : public ImageEpisode {
   }
 
  private:
-  // A deposed leader's log may end in a write that is newer than all others. The nodes cannot tell
-  // that it was never acknowledged, so they keep it and ask. They have no other excuse for asking.
-  bool is_operator_due() const {
-    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
-      const Node* const node = cluster_.node(number);
-      if (node == nullptr) continue;
-      const std::string obstacle = node->obstacle_to_resuming();
-      if (!obstacle.contains("two timelines")) continue;
-      for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
-        if (obstacle.contains(fmt::format(" in {}.", to_string(group))) &&
-            storm_.oracles().raft().has_entry_of_deposed_leader(group))
-          return true;
-      }
-    }
-    return false;
-  }
+  virtual bool is_operator_due() const { return false; }
 
   // The recovery gives up no acknowledged write, so all oracles go on.
   void order_recovery() {
@@ -199,6 +185,31 @@ class ClusterImages : public Restoring {
   }
 
  private:
+  // A deposed leader's log may end in a write that is newer than all others. The nodes cannot tell
+  // that it was never acknowledged, so they keep it and ask. They have no other excuse for asking.
+  bool is_operator_due() const override {
+    for (std::size_t number = 1; number <= cluster_.size(); ++number) {
+      const Node* const node = cluster_.node(number);
+      if (node != nullptr && names_deposed_leader(node->obstacle_to_resuming())) return true;
+    }
+    return false;
+  }
+
+  bool names_deposed_leader(const std::string& obstacle) const {
+    if (!obstacle.contains("two timelines")) return false;
+    const auto numbers = std::views::iota(std::size_t{1}, cluster_.size() + 1);
+    for (const auto [first, second] : std::views::cartesian_product(numbers, numbers)) {
+      const NodeId best = cluster_.id_of(first), other = cluster_.id_of(second);
+      if (!obstacle.contains(fmt::format("{} and {} are ", to_string(best), to_string(other))))
+        continue;
+      for (GroupId group(0); group.value < storm_.group_count(); group = group.next()) {
+        if (obstacle.contains(fmt::format(" has in {}.", to_string(group))))
+          return storm_.oracles().raft().has_newest_write_alone(other, best, group);
+      }
+    }
+    return false;
+  }
+
   void roll_back() {
     const std::size_t count = cluster_.first_nodes();
     const std::size_t newest = draw_victim(config().peers.size());  // A joiner has no vote.

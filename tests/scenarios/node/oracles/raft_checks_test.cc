@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/kv/command.h"
 #include "tests/scenarios/node/oracles/node_ids.h"
 
 namespace keelson::scenarios {
@@ -56,17 +57,33 @@ class RaftChecksTest : public testing::Test {
   TrueTime now_{1'000'000};
 };
 
-TEST_F(RaftChecksTest, OnlyAnUnappliedEntryOfAnEarlierTermIsOfADeposedLeader) {
+TEST_F(RaftChecksTest, OnlyAnUnappliedWriteThatIsNewerThanTheBestLogIsAlone) {
+  const auto write = [](std::uint64_t index, std::uint64_t term, std::int64_t ms) {
+    Bytes command = kv::encode_command(kv::Batch{});
+    kv::set_stamp(command, {kv::timestamp_of(ms), {}});
+    return entry(index, term, command);
+  };
+  const auto is_alone = [this](NodeId node, NodeId best) {
+    return checks_.has_newest_write_alone(node, best, kShard);
+  };
   checks_.set_founders({.index = {}, .members = {{kN1, {}}, {kN2, {}}, {kN3, {}}}, .outgoing = {}});
-  for (const NodeId node : {kN1, kN2, kN3}) durable(node, entry(1, 1));
-  apply(kN1, entry(1, 1));
-  durable(kN1, entry(2, 1));
-  EXPECT_FALSE(checks_.has_entry_of_deposed_leader(kShard));
+  for (const NodeId node : {kN1, kN2, kN3}) durable(node, write(1, 1, 10));
+  apply(kN1, write(1, 1, 10));
+  durable(kN1, write(2, 1, 20));
   durable(kN2, entry(2, 2));
-  EXPECT_TRUE(checks_.has_entry_of_deposed_leader(kShard));
-  EXPECT_FALSE(checks_.has_entry_of_deposed_leader(GroupId(0)));
-  durable(kN1, entry(2, 2));  // Now n3 merely lags.
-  EXPECT_FALSE(checks_.has_entry_of_deposed_leader(kShard));
+  EXPECT_TRUE(is_alone(kN1, kN2));
+  EXPECT_FALSE(is_alone(kN3, kN2));  // n3 merely lags.
+  EXPECT_FALSE(checks_.has_newest_write_alone(kN1, kN2, GroupId(0)));
+  durable(kN2, write(3, 2, 30));
+  EXPECT_FALSE(is_alone(kN1, kN2));  // The write of n1 is the older one now.
+  durable(kN3, entry(2, 2));
+  durable(kN3, write(3, 2, 30));
+  EXPECT_FALSE(is_alone(kN3, kN2));  // Both have it.
+  EXPECT_TRUE(is_alone(kN2, kN1));
+  apply(kN2, write(1, 1, 10));
+  apply(kN2, entry(2, 2));
+  apply(kN2, write(3, 2, 30));
+  EXPECT_FALSE(is_alone(kN2, kN1));  // A client may have seen it succeed.
 }
 
 TEST_F(RaftChecksTest, AnEntryOnAMajorityIsNotSafeWhileALogOfALaterTermCouldWin) {
