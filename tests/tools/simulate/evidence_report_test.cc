@@ -45,19 +45,25 @@ struct EvidenceCase {
   const char* words;
 };
 
-TEST(EvidenceReportTest, OnlyTheSeedsThatPassDecideWhetherClientsMakeFewCalls) {
-  for (const auto& [calls_of_pass, is_few] : {std::pair(20U, false), std::pair(5U, true)}) {
+TEST(EvidenceReportTest, OnlyTheSeedsThatCountTheirCallsDecideWhetherThoseAreFew) {
+  struct Case {
+    std::uint64_t calls;
+    bool do_failures_count;
+    bool is_few;
+  };
+  for (const Case& each : {Case{20, false, false}, Case{5, false, true}, Case{20, true, false},
+                           Case{5, true, true}}) {
     Summary summary;
     for (std::uint64_t seed = 0; seed < 30; ++seed) {
       Outcome outcome{.scenario = built_in("my.toml"), .seed = seed};
-      if (seed < 6) {
-        outcome.counts[std::string(scenarios::kCountOfCalls) + "user|done||put"] = calls_of_pass;
-      } else {
-        outcome.failure = scenarios::Failure{};
+      if (seed >= 6) outcome.failure = scenarios::Failure{};
+      if (!outcome.failure || each.do_failures_count) {
+        outcome.counts[std::string(scenarios::kCountOfCalls) + "user|done||put"] = each.calls;
+        outcome.counts[std::string(scenarios::kCountOfActiveRuns) + "user"] = 1;
       }
       summary.add(outcome);
     }
-    EXPECT_EQ(doubtful_wishes(summary).size(), is_few ? 1U : 0U);
+    EXPECT_EQ(doubtful_wishes(summary).size(), each.is_few ? 1U : 0U);
   }
 }
 
