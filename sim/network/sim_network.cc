@@ -16,6 +16,16 @@
 
 namespace keelson::sim {
 
+namespace {
+
+// Its first mention gives a host its number, and compilers evaluate arguments in different orders.
+std::pair<Host&, Host&> hosts_of(SimNetwork& network, const Machine& first, const Machine& second) {
+  Host& second_host = network.host(second.name());
+  return {network.host(first.name()), second_host};
+}
+
+}  // namespace
+
 SimNetwork::SimNetwork(World& world)
     : world_(world), datagrams_(std::make_unique<Datagrams>(*this)) {}
 SimNetwork::~SimNetwork() = default;
@@ -50,7 +60,8 @@ Link& SimNetwork::link(const Host& from, const Host& to) {
 }
 
 Link& SimNetwork::link(const Machine& from, const Machine& to) {
-  return link(host_of(from), host_of(to));
+  const auto [sender, receiver] = hosts_of(*this, from, to);
+  return link(sender, receiver);
 }
 
 Wire& SimNetwork::take_wire(Host& connector, std::uint16_t connector_port, Host& acceptor,
@@ -169,7 +180,8 @@ void SimNetwork::cut(const Machine& from, const Machine& to) {
 
 void SimNetwork::heal(const Machine& from, const Machine& to) {
   note_fault(fmt::format("heal {}>{}", from.name(), to.name()));
-  heal_link(host_of(from), host_of(to));
+  const auto [sender, receiver] = hosts_of(*this, from, to);
+  heal_link(sender, receiver);
 }
 
 void SimNetwork::heal_link(Host& from, Host& to) {
@@ -188,7 +200,10 @@ void SimNetwork::partition(std::span<Machine* const> left, std::span<Machine* co
   note_fault(fmt::format("partition {} | {}", names_of(left), names_of(right)));
   world_.ledger().injected("net.partition");
   for (const Machine* const a : left) {
-    for (const Machine* const b : right) cut_both_ways(host_of(*a), host_of(*b));
+    for (const Machine* const b : right) {
+      const auto [one, other] = hosts_of(*this, *a, *b);
+      cut_both_ways(one, other);
+    }
   }
 }
 
@@ -207,7 +222,9 @@ void SimNetwork::ring(std::span<Machine* const> machines) {
   for (std::size_t i = 0; i < count; ++i) {
     for (std::size_t j = i + 1; j < count; ++j) {
       const std::size_t distance = std::min(j - i, count - (j - i));
-      if (distance > 1) cut_both_ways(host_of(*machines[i]), host_of(*machines[j]));
+      if (distance <= 1) continue;
+      const auto [one, other] = hosts_of(*this, *machines[i], *machines[j]);
+      cut_both_ways(one, other);
     }
   }
 }
@@ -229,7 +246,8 @@ void SimNetwork::clog(const Machine& from, const Machine& to, Duration extra_del
 void SimNetwork::hold(const Machine& from, const Machine& to) {
   note_fault(fmt::format("hold {}>{}", from.name(), to.name()));
   bool is_first = true;
-  for_each_wire_between(host_of(from), host_of(to), [&](Wire& wire, std::size_t end) {
+  const auto [sender, receiver] = hosts_of(*this, from, to);
+  for_each_wire_between(sender, receiver, [&](Wire& wire, std::size_t end) {
     wire.out_of(end).hold();
     wire.out_of(end).link().set_holding(true);
     if (is_first) world_.ledger().injected("net.hold");
@@ -239,7 +257,8 @@ void SimNetwork::hold(const Machine& from, const Machine& to) {
 
 void SimNetwork::release(const Machine& from, const Machine& to) {
   note_fault(fmt::format("release {}>{}", from.name(), to.name()));
-  for_each_wire_between(host_of(from), host_of(to),
+  const auto [sender, receiver] = hosts_of(*this, from, to);
+  for_each_wire_between(sender, receiver,
                         [](Wire& wire, std::size_t end) { wire.out_of(end).release(); });
   if (find_link(from, to) != nullptr) link(from, to).set_holding(false);
 }
@@ -261,7 +280,8 @@ std::size_t SimNetwork::reset_some(const Machine& victim, const Machine& peer,
   ChoiceStream& choices = world_.choices().stream(
       stream_name(StreamKind::network, victim.name() + ">" + peer.name() + "/reset"));
   std::size_t count = 0;
-  for_each_wire_between(host_of(victim), host_of(peer), [&](Wire& wire, std::size_t end) {
+  const auto [one, other] = hosts_of(*this, victim, peer);
+  for_each_wire_between(one, other, [&](Wire& wire, std::size_t end) {
     if (!wire.end(end).is_known || !wire.end(end).is_open) return;
     if (!choices.chance(share_per_million)) return;
     ++count;

@@ -120,9 +120,10 @@ Deadline Janitor::deadline() const {
 
 Outcome<void> Janitor::for_each_page(kv::KeyRange range, const Visit& visit) {
   while (range.from < range.to) {
+    const Deadline end = deadline();  // A trace names the knobs in the order of their first use.
     TRY(kv::ScanReply reply,
         context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage()},
-                            deadline()));
+                            end));
     if (!reply.rows.empty()) TRY(visit(std::move(reply.rows)));
     range.from = std::move(reply.covered_to);
   }
@@ -219,9 +220,10 @@ Outcome<void> Janitor::sweep_queue(const Queue& queue) {
 Outcome<void> Janitor::sweep_messages(const Queue& queue) {
   kv::KeyRange range = state_rows(queue);
   while (range.from < range.to) {
+    const Deadline end = deadline();
     TRY(const kv::ScanReply reply,
         context_.store.scan({.from = range.from, .to = range.to, .rows_limit = kRowsPerPage()},
-                            deadline()));
+                            end));
     TRY(const OverRules rules, OverRules::for_rows(context_, queue, reply.rows, deadline()));
     std::vector<MovedMessage> expired;
     bool is_done = reply.rows.empty();

@@ -71,7 +71,8 @@ std::string describe_divergence(const ScenarioSpec& scenario, std::uint64_t seed
   const Job job{.scenario = scenario, .seed = seed, .policy = policy};
   const auto run = [&] { return trace_of(run_with_events(job)); };
   for (int i = 0; i < kPairs; ++i) {
-    std::string lines = describe_divergence(run(), run());
+    const auto first = run();
+    std::string lines = describe_divergence(first, run());
     if (is_time_up()) return describe_host(scenario);
     if (!lines.empty()) return lines + describe_host(scenario);
   }
