@@ -112,6 +112,20 @@ void visit_stack(const boost::context::stack_context& stack, Jump jump) {
   }
 }
 
+// Calls `create`, in which Boost.Context opens the first frame of the stack. That frame must not lie
+// on the creator's fake stack, which may end first. AddressSanitizer uses none during a switch.
+template <typename Create>
+void begin_stack(const boost::context::stack_context& stack, Create create) {
+  void* fake_stack = nullptr;
+  const void* own_bottom = nullptr;
+  std::size_t own_size = 0;
+  leave_stack(&fake_stack, bottom_of(stack), stack.size);
+  visit_stack(stack, create);
+  arrive_on_stack(fake_stack, &own_bottom, &own_size);
+  leave_stack(&fake_stack, own_bottom, own_size);
+  arrive_on_stack(fake_stack, nullptr, nullptr);
+}
+
 }  // namespace
 
 StackPool::StackPool(std::size_t stack_size) : stack_size_(stack_size) {
@@ -158,7 +172,7 @@ void StackPool::give_back(boost::context::stack_context stack) {
 Fiber::Fiber(StackPool& stacks, std::string name, Task body)
     : stacks_(stacks), name_(std::move(name)), body_(std::move(body)), stack_(stacks.take()) {
   if (has_tsan()) replace_tsan_fiber(stack_, __tsan_create_fiber(0));
-  visit_stack(stack_, [this] {
+  begin_stack(stack_, [this] {
     context_ = boost::context::fiber(
         std::allocator_arg, boost::context::preallocated(stack_.sp, stack_.size, stack_),
         PooledStack{&stacks_},
