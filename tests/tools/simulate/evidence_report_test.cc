@@ -51,8 +51,8 @@ TEST(EvidenceReportTest, OnlyTheSeedsThatCountTheirCallsDecideWhetherThoseAreFew
     bool do_failures_count;
     bool is_few;
   };
-  for (const Case& each : {Case{20, false, false}, Case{5, false, true}, Case{20, true, false},
-                           Case{5, true, true}}) {
+  for (const Case& each :
+       {Case{20, false, false}, Case{5, false, true}, Case{20, true, false}, Case{5, true, true}}) {
     Summary summary;
     for (std::uint64_t seed = 0; seed < 30; ++seed) {
       Outcome outcome{.scenario = built_in("my.toml"), .seed = seed};
