@@ -112,7 +112,7 @@ void visit_stack(const boost::context::stack_context& stack, Jump jump) {
   }
 }
 
-// Calls `create`, in which Boost.Context opens the first frame of the stack. That frame must not lie
+// Calls `create`, in which Boost.Context opens the stack's first frame. That frame must not lie
 // on the creator's fake stack, which may end first. AddressSanitizer uses none during a switch.
 template <typename Create>
 void begin_stack(const boost::context::stack_context& stack, Create create) {
