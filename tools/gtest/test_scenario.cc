@@ -416,6 +416,7 @@ void share_call_sites(std::shared_ptr<const std::vector<scenarios::OwnCallSite>>
 
 void add_counts(const scenarios::Evidence::Counts& counts) {
   for (const auto& [name, count] : counts) forked.counts[name] += count;
+  forked.counts[simulate::kRunsWithCalls] = 1;
 }
 
 bool replays_file_of_0_8() {

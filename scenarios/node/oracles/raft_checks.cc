@@ -462,12 +462,26 @@ bool RaftChecks::has_fallen_behind(NodeId node, GroupId id) const {
 
 std::pair<raft::LogStart, std::uint64_t> RaftChecks::last_write(const Group& group,
                                                                 const Member& member) {
+  const auto stamp_of = [&](const raft::LogStart& entry) -> std::uint64_t {
+    const std::vector<SeenEntry>* const entries = group.entries.find(entry.index);
+    if (entries == nullptr) return 0;
+    const auto seen = std::ranges::find(*entries, entry.term, &SeenEntry::term);
+    return seen == entries->end() ? 0 : seen->stamp;
+  };
   raft::LogIndex index = member.durable_last();
   for (const raft::Term term : member.durable_terms | std::views::reverse) {
-    const std::vector<SeenEntry>& entries = *group.entries.find(index);
-    const std::uint64_t stamp = std::ranges::find(entries, term, &SeenEntry::term)->stamp;
-    if (stamp != 0) return {{index, term}, stamp};
+    const raft::LogStart entry{index, term};
+    if (const std::uint64_t stamp = stamp_of(entry); stamp != 0) return {entry, stamp};
     index = index.previous();
+  }
+  // The entries that have left the log were applied.
+  for (const auto& [epoch, applied] : group.applied.epochs | std::views::reverse) {
+    for (std::size_t position = applied.size(); position-- > 0;) {
+      const raft::LogIndex cut(raft::first_index_of(epoch).value + position);
+      if (cut > member.durable_start.index || !applied[position]) continue;
+      const raft::LogStart entry{cut, applied[position]->term};
+      if (const std::uint64_t stamp = stamp_of(entry); stamp != 0) return {entry, stamp};
+    }
   }
   return {};
 }
@@ -477,7 +491,11 @@ bool RaftChecks::has_newest_write_alone(NodeId node, NodeId best, GroupId id) co
   const auto own = members_.find({node, id}), other = members_.find({best, id});
   if (group == groups_.end() || own == members_.end() || other == members_.end()) return false;
   const auto [write, stamp] = last_write(group->second, own->second);
-  if (stamp <= last_write(group->second, other->second).second) return false;
+  if (write.term >= other->second.durable_end().first) return false;
+  for (const auto& [each_id, each] : groups_) {
+    const auto member = members_.find({best, each_id});
+    if (member != members_.end() && stamp <= last_write(each, member->second).second) return false;
+  }
   const auto* const applied = group->second.applied.find(write.index);
   return applied == nullptr || !*applied || (*applied)->term != write.term;
 }

@@ -140,8 +140,8 @@ class RaftChecks {
   bool has_stored(NodeId node, GroupId group, const raft::LogStart& entry) const;
   // True if another node has cut an entry from its log that this one never got.
   bool has_fallen_behind(NodeId node, GroupId group) const;
-  // True if the node's durable log has a write that no node has applied, and that is newer than all
-  // writes in the log of `best`.
+  // True if the node's last durable write is of a deposed leader, no node has applied it, and it is
+  // newer than all writes that `best` has in any group.
   bool has_newest_write_alone(NodeId node, NodeId best, GroupId group) const;
 
   // --- for checks of what a node says ---
@@ -252,7 +252,7 @@ class RaftChecks {
                              const char* what, sim::TrueTime now);
   void note_entry(GroupId id, NodeId node, const raft::Entry& entry, raft::Term previous_term,
                   sim::TrueTime now);
-  // Returns the last write in the durable log with its stamp, or zeros.
+  // Returns the last write in or before the durable log with its stamp, or zeros.
   static std::pair<raft::LogStart, std::uint64_t> last_write(const Group& group,
                                                              const Member& member);
   bool is_held_by_quorum(GroupId group, const raft::LogStart& last) const;

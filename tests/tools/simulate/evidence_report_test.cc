@@ -8,6 +8,7 @@
 #include "scenarios/base/test_events.h"
 #include "tools/engine/reports/summary_text.h"
 #include "tools/engine/reports/test_report.h"
+#include "tools/engine/workers/world_evidence.h"
 #include "tools/simulate/gate/gate_report.h"
 #include "tools/simulate/gate/gate_text.h"
 
@@ -59,7 +60,7 @@ TEST(EvidenceReportTest, OnlyTheSeedsThatCountTheirCallsDecideWhetherThoseAreFew
       if (seed >= 6) outcome.failure = scenarios::Failure{};
       if (!outcome.failure || each.do_failures_count) {
         outcome.counts[std::string(scenarios::kCountOfCalls) + "user|done||put"] = each.calls;
-        outcome.counts[std::string(scenarios::kCountOfActiveRuns) + "user"] = 1;
+        outcome.counts[kRunsWithCalls] = 1;
       }
       summary.add(outcome);
     }

@@ -230,12 +230,11 @@ void add_futile_calls(const TestCounts& counts, std::uint64_t seeds, UnmetWishes
 // A client that calls once in ten seconds makes hardly any call while the faults strike.
 void add_few_calls(const Summary& summary, UnmetWishes& unmet) {
   constexpr std::uint64_t kFewCallsOfSeed = 10;
-  // A failed assertion ends its run before the calls are counted. A failed oracle does not.
+  // Every seed that passes has counted its calls, and some that fail have too.
   const scenarios::Ledger::Totals failed = summary.ledger.totals();
   std::uint64_t seeds = summary.seeds - std::min(summary.seeds, failed.red_seeds + failed.accepted);
-  for (const auto& [workload, runs] : counts_under(summary.counts, scenarios::kCountOfActiveRuns)) {
-    seeds = std::max(seeds, runs);
-  }
+  if (const auto runs = summary.counts.find(kRunsWithCalls); runs != summary.counts.end())
+    seeds = std::max(seeds, runs->second);
   std::uint64_t total = 0;
   for (const CountedCalls& calls : calls_in(summary.counts)) {
     if (is_under_faults(calls.workload)) total += calls.count;

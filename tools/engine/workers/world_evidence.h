@@ -15,6 +15,8 @@ inline constexpr const char* kStartedPlans = "plans that started";
 inline constexpr const char* kBegunFaults = "faults that began";
 // Only simulated tests have this.
 inline constexpr const char* kFinishedRuns = "runs that were not skipped";
+// A failed assertion ends its run before the calls are counted. A failed oracle does not.
+inline constexpr const char* kRunsWithCalls = "runs whose calls were counted";
 
 // Call these two at the end of a run.
 void count_planned_faults(sim::World& world, scenarios::Evidence::Counts& counts);

@@ -70,20 +70,27 @@ TEST_F(RaftChecksTest, OnlyAnUnappliedWriteThatIsNewerThanTheBestLogIsAlone) {
   for (const NodeId node : {kN1, kN2, kN3}) durable(node, write(1, 1, 10));
   apply(kN1, write(1, 1, 10));
   durable(kN1, write(2, 1, 20));
+  EXPECT_FALSE(is_alone(kN1, kN2));  // No later leader has replaced the write.
   durable(kN2, entry(2, 2));
   EXPECT_TRUE(is_alone(kN1, kN2));
   EXPECT_FALSE(is_alone(kN3, kN2));  // n3 merely lags.
   EXPECT_FALSE(checks_.has_newest_write_alone(kN1, kN2, GroupId(0)));
+  durable(kN3, entry(2, 2));
+  EXPECT_TRUE(is_alone(kN1, kN3));
+  checks_.on_durable_entry(kN3, GroupId(0), write(1, 1, 25), now_);
+  EXPECT_FALSE(is_alone(kN1, kN3));  // n3 has a newer write in another group.
   durable(kN2, write(3, 2, 30));
   EXPECT_FALSE(is_alone(kN1, kN2));  // The write of n1 is the older one now.
-  durable(kN3, entry(2, 2));
   durable(kN3, write(3, 2, 30));
   EXPECT_FALSE(is_alone(kN3, kN2));  // Both have it.
-  EXPECT_TRUE(is_alone(kN2, kN1));
   apply(kN2, write(1, 1, 10));
   apply(kN2, entry(2, 2));
   apply(kN2, write(3, 2, 30));
-  EXPECT_FALSE(is_alone(kN2, kN1));  // A client may have seen it succeed.
+  checks_.on_durable_start(kN2, kShard, {LogIndex(3), Term(2)}, false, now_);
+  EXPECT_FALSE(is_alone(kN1, kN2));  // The state of n2 still has the newer write.
+  durable(kN1, entry(2, 3));
+  EXPECT_FALSE(is_alone(kN3, kN1));  // A client may have seen it succeed.
+  EXPECT_EQ(fingerprint(), "held");
 }
 
 TEST_F(RaftChecksTest, AnEntryOnAMajorityIsNotSafeWhileALogOfALaterTermCouldWin) {
