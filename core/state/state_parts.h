@@ -23,6 +23,7 @@ class StateStore::Parts {
   Parts(Env& the_env, StateStoreOptions the_options, std::unique_ptr<SqliteFiles> the_files)
       : env(the_env), options(std::move(the_options)), files(std::move(the_files)) {}
   ~Parts() {
+    opener.stop();
     KEELSON_CHECK(open_snapshots == 0);
     files->abandon();
   }
@@ -86,6 +87,7 @@ class StateStore::Parts {
   StateDurability durability{env.scheduler, *files, writer};
   UncopiedFlag uncopied{env.disk, *files, options.folder};  // It needs the lock of `durability`.
   StateSaver saver{env, options, applied, writer, bodies, durability.lock};
+  TaskGroup opener{env.scheduler};  // It opens one moment at a time, for open_moment().
 
   const GroupState no_group{options.tokens_remembered};
   std::size_t open_snapshots = 0;

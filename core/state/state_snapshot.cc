@@ -229,23 +229,32 @@ Result<std::unique_ptr<raft::Snapshot>> StateStore::OpenMoment::open(GroupId gro
 }
 
 Result<std::unique_ptr<StateStore::OpenMoment>> StateStore::begin_moment() {
-  if (parts_->open_snapshots >= parts_->options.snapshots_limit) {
+  const auto check_limit = [this]() -> Result<void> {
+    if (parts_->open_snapshots < parts_->options.snapshots_limit) return {};
     return Error{ErrorCode::unavailable,
                  fmt::format("{} snapshots are open", parts_->open_snapshots)};
-  }
+  };
+  TRY(check_limit());
   // It sees what is in the database.
   const auto saved = parts_->saver.save();
   if (!saved && saved.error().code == ErrorCode::no_space) {
     return Error{ErrorCode::unavailable, saved.error().message};
   }
   TRY(saved);
+  TRY(check_limit());  // Others may have waited for the same save.
   auto moment = std::make_unique<OpenMoment>(*parts_);
   TRY(moment->begin());
   return moment;
 }
 
+// The caller's fiber ends with its client, and must not end inside the transaction of a save.
 Result<std::unique_ptr<StateMoment>> StateStore::open_moment() {
-  TRY(auto moment, begin_moment());
+  const auto begun = std::make_shared<Result<std::unique_ptr<OpenMoment>>>(
+      Error{ErrorCode::unavailable, "the node is stopping"});
+  (void)parts_->opener.join(Deadline::never());
+  parts_->opener.spawn("moment", [this, begun] { *begun = begin_moment(); });
+  (void)parts_->opener.join(Deadline::never());
+  TRY(auto moment, std::move(*begun));
   return std::unique_ptr<StateMoment>(std::move(moment));
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/kv/rows.h"
 #include "core/raft/messages.h"
+#include "core/runtime/task_group.h"
 #include "core/state/snapshot_format.h"
 #include "tests/core/state/state_fixture.h"
 
@@ -145,6 +146,53 @@ TEST(StateMoment, CountsAsOneOpenSnapshot) {
     moments.clear();
     EXPECT_TRUE(store->open_moment().has_value());
   });
+}
+
+constexpr Duration kSlowWrite = std::chrono::milliseconds(1);
+
+// Returns a store whose next save has something to write, and takes time for that.
+std::unique_ptr<StateStore> with_slow_save(OneMachine& machine, Env& env) {
+  auto store = opened(env);
+  CHECK(store->apply(next_entries(*store, 1, 30)).has_value());
+  sim::DiskConditions slow = machine.disk().conditions();
+  slow.write_latency = kSlowWrite;
+  machine.disk().set_conditions(slow);
+  return store;
+}
+
+TEST(StateMoment, TheLimitAlsoHoldsForThoseWhoWaitForOneSave) {
+  OneMachine machine;
+  machine.run([&](Env& env) {
+    const auto store = with_slow_save(machine, env);
+    std::vector<std::unique_ptr<raft::Snapshot>> snapshots;
+    TaskGroup senders(env.scheduler);
+    for (std::size_t i = 0; i < small_options().snapshots_limit + 2; ++i) {
+      senders.spawn("sender", [&] {
+        if (auto snapshot = store->open_snapshot(kGroup)) snapshots.push_back(*std::move(snapshot));
+      });
+    }
+    ASSERT_TRUE(senders.join(Deadline::never()));
+    EXPECT_EQ(snapshots.size(), small_options().snapshots_limit);
+  });
+}
+
+TEST(StateMoment, ACallerThatEndsWithItsClientLeavesTheStoreWhole) {
+  int cut_off = 0;
+  for (bool has_ended = false; !has_ended; ++cut_off) {
+    OneMachine machine;
+    machine.run([&](Env& env) {
+      const auto store = with_slow_save(machine, env);
+      TaskGroup request(env.scheduler);
+      request.spawn("request", [&] { EXPECT_TRUE(store->open_moment().has_value()); });
+      has_ended = request.join(Deadline::in(env.clock, (cut_off + 1) * kSlowWrite / 2));
+      request.stop();
+      EXPECT_TRUE(store->open_moment().has_value()) << cut_off;
+      EXPECT_EQ(store->sizes().open_snapshots, 0U);
+      ASSERT_TRUE(store->make_durable().has_value()) << cut_off;
+      expect_model(*store, 1);
+    });
+  }
+  EXPECT_GT(cut_off, 1);
 }
 
 }  // namespace
