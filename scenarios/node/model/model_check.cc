@@ -36,6 +36,14 @@ class RolledBackReplica final : public raft::ReplicaObserver {
       group_.shared().context.report.reached("model: an image heard an epoch from another image");
       return;
     }
+    // A replica that ends its term for a repair asks for votes, but does not count them. A real
+    // candidate also sends a pre-vote, or entries once it has won.
+    const auto* const request = std::get_if<raft::RequestVote>(&message);
+    if (request != nullptr && !request->pre_vote && !request->leadership_transfer &&
+        !witnesses_.contains(incarnation)) {
+      group_.shared().context.report.reached("model: an image heard another image end its term");
+      return;
+    }
     group_.fail(
         self_, "greet.has_forgotten_nothing",
         "its disk was rolled back, and it listens to " + to_string(from) + " as the same member");
