@@ -47,6 +47,29 @@ bool is_owed_snapshot(const Survey& survey, const Replica& replica) {
          std::ranges::count(leader->snapshots_owed, replica.node) > 0;
 }
 
+bool needs_snapshot(const Survey& survey, const Replica& replica) {
+  return survey.is_outdated(replica) || is_owed_snapshot(survey, replica);
+}
+
+// A voter with a new incarnation votes again only after the others have committed its admission.
+// A replica that has no state, or waits for a snapshot, cannot store that entry.
+bool keeps_its_vote(const Survey& survey, const raft::Configuration& members, const Replica& one) {
+  const auto is_admitted = [&](const Replica& replica) {
+    return members.is_voter(replica.node) &&
+           members.find(replica.node)->incarnation == survey.reports().at(replica.node).incarnation;
+  };
+  if (!members.is_voter(one.node)) return false;
+  // Only the log of a leader shows who needs a snapshot.
+  if (is_admitted(one) || survey.leader(one.group) == nullptr) return true;
+  std::set<NodeId> storing;
+  for (const Replica* const other : survey.replicas_of(one.group)) {
+    const bool can_store =
+        other->has_data && !other->is_set_aside && !needs_snapshot(survey, *other);
+    if (can_store && is_admitted(*other)) storing.insert(other->node);
+  }
+  return raft::is_quorum(members, storing);
+}
+
 // Only the founder has the new epoch, and one of its two peers is gone. The other may be the one
 // that keeps its old replica instead of making room (raft::RaftNode::must_keep_replica()).
 bool has_lost_first_voter(const Survey& survey, const Replica& best) {
@@ -101,9 +124,8 @@ bool Survey::is_lost(GroupId group) const {
   const auto is_whole = [&](const Replica* one) {
     const bool has_turn = one->may_stand && (leading == nullptr || leading == one);
     const bool may_lead =
-        best->configuration.is_voter(one->node) || (has_turn && could_win(*one, replicas));
-    const bool needs_snapshot = is_outdated(*one) || is_owed_snapshot(*this, *one);
-    return may_lead && one->has_data && !one->is_damaged && !needs_snapshot;
+        keeps_its_vote(*this, best->configuration, *one) || (has_turn && could_win(*one, replicas));
+    return may_lead && one->has_data && !one->is_damaged && !needs_snapshot(*this, *one);
   };
   if (best != nullptr && std::ranges::none_of(replicas, is_whole)) return true;
   if (best != nullptr && has_lost_first_voter(*this, *best)) return true;

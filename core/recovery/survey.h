@@ -90,8 +90,8 @@ class Survey {
   std::set<GroupId> groups() const;
   std::vector<const Replica*> replicas_of(GroupId group) const;
 
-  // True if no replica could win an election among the nodes that answered, or if each is damaged
-  // or needs a snapshot, so that none can make one.
+  // True if no replica could win an election among the nodes that answered, or if none can make a
+  // snapshot, because each is damaged, needs a snapshot, or cannot get its vote back.
   bool is_lost(GroupId group) const;
   // True if only a snapshot can bring the replica up to date, so that any of its rows may be old.
   bool is_outdated(const Replica& replica) const;

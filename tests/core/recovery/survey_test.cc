@@ -67,6 +67,30 @@ TEST(SurveyTest, AGroupIsLostIfItsDamagedLeaderOwesASnapshotToAllOthers) {
   }
 }
 
+TEST(SurveyTest, AGroupIsLostIfItsOnlyWholeVoterCannotBeAdmittedAgain) {
+  struct Case {
+    void (*harm)(Replica&);
+    bool can_store;
+  };
+  const Case cases[] = {{[](Replica&) {}, true},
+                        {[](Replica& n3) { n3.last_index = raft::LogIndex(4); }, false},
+                        {[](Replica& n3) { n3.is_set_aside = true; }, false},
+                        {[](Replica& n3) { n3.has_data = false; }, false}};
+  for (const Case& one : cases) {
+    std::vector reports{voter(1, 1, 9), voter(2, 1, 9), voter(3, 1, 9)};
+    Replica& leader = reports[0].replicas[0];
+    leader.is_leader = leader.is_damaged = true;
+    leader.log_start = {raft::LogIndex(7), raft::Term(1)};
+    reports[2].replicas[0].is_damaged = true;
+    one.harm(reports[2].replicas[0]);
+    EXPECT_FALSE(surveyed(reports).is_lost(kG0));
+    reports[1].incarnation = Incarnation(99);
+    EXPECT_EQ(surveyed(reports).is_lost(kG0), !one.can_store) << &one - std::data(cases);
+    leader.is_leader = false;
+    EXPECT_FALSE(surveyed(reports).is_lost(kG0));
+  }
+}
+
 TEST(SurveyTest, AGroupIsLostIfOnlyALearnerIsWhole) {
   std::vector reports{voter(1, 1, 9), voter(2, 1, 9), voter(3, 1, 9)};
   for (NodeReport& report : reports) {
