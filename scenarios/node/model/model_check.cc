@@ -18,7 +18,7 @@ namespace {
 using Witnesses = std::map<Incarnation, std::set<Incarnation>>;
 
 // In the model this replica is wiped. So it must hear nothing from a witness, and from other peers
-// nothing that it could answer or count.
+// nothing that it could count, or whose answer they could count.
 class RolledBackReplica final : public raft::ReplicaObserver {
  public:
   RolledBackReplica(model::GroupModel& group, const raft::Options& options,

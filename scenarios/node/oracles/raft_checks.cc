@@ -474,7 +474,8 @@ std::pair<raft::LogStart, std::uint64_t> RaftChecks::last_write(const Group& gro
     if (const std::uint64_t stamp = stamp_of(entry); stamp != 0) return {entry, stamp};
     index = index.previous();
   }
-  // The entries that have left the log were applied.
+  // The entries that have left the log were applied, but the state may have been removed since.
+  if (member.last_applied == raft::LogIndex()) return {};
   for (const auto& [epoch, applied] : group.applied.epochs | std::views::reverse) {
     for (std::size_t position = applied.size(); position-- > 0;) {
       const raft::LogIndex cut(raft::first_index_of(epoch).value + position);

@@ -53,7 +53,16 @@ raft::Configuration EpochChecks::members_in_log(std::size_t number, GroupId grou
 void EpochChecks::on_appointed(const sim::Machine& machine, GroupId group,
                                const raft::Configuration& members) {
   const raft::Epoch epoch = epoch_of_index(members.index);
-  const raft::Configuration old = members_in_log(storm_.cluster().number_of(machine), group);
+  const std::size_t founder = storm_.cluster().number_of(machine);
+  raft::Configuration old = members_in_log(founder, group);
+  // A founder without a state cannot know the members of its log. Those that have left since are
+  // not owed a vote.
+  Node* const node = storm_.cluster().node(founder);
+  if (node != nullptr && node->state().label(group).index == raft::LogIndex() &&
+      !members_[group].empty()) {
+    const raft::Configuration& latest = members_[group].rbegin()->second;
+    std::erase_if(old.members, [&](const auto& each) { return !latest.is_voter(each.first); });
+  }
   if (!members_[group].try_emplace({raft::first_term_of(epoch), members.index}, members).second)
     return;
   for (const NodeId id : old.nodes()) {
