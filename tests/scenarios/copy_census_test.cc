@@ -36,28 +36,6 @@ TEST_F(CopyCensusTest, OnlyTheVaultMayBeDamagedOnAMajority) {
   }
 }
 
-TEST_F(CopyCensusTest, AnEntryWithoutASummaryCostsOnlyTheRowsOfItsGroup) {
-  for (const GroupId group : {group_, group_.next()}) {
-    CopyCensus census({.harms_states = true}, logs_);
-    census.on_applied(group_, write_);
-    census.note(0, vault_row_);
-    census.note(1, {.logged_groups = {group}});
-    EXPECT_EQ(census.rows_without_copy().size(), group == group_ ? 1 : 0);
-  }
-}
-
-TEST_F(CopyCensusTest, AnEntryWithoutASummaryCostsALargeValueOnlyWithItsPage) {
-  raft::Entry large = write_;
-  large.data = kv::encode_command(kv::Batch{.mutations = {{"vault-o01", Bytes(64 << 10, 'v')}}});
-  for (const bool is_page : {false, true}) {
-    CopyCensus census({.harms_states = true}, logs_);
-    census.on_applied(group_, large);
-    census.note(0, {.parts = is_page ? unsigned{DamageCost::kTable} : 0U, .rows = {"vault-o01"}});
-    census.note(1, {.logged_groups = {group_}});
-    EXPECT_EQ(census.rows_without_copy().size(), is_page ? 1 : 0);
-  }
-}
-
 TEST_F(CopyCensusTest, TheLastCopyCountsOnlyWhileItIsCurrent) {
   CopyCensus census({.harms_states = true}, logs_);
   census.on_applied(group_, write_);

@@ -79,18 +79,8 @@ kv::Row CopyCensus::row_of(const Bytes& key) const {
 
 // A peer that has cut a damaged entry has only its rows, and those may be damaged there.
 bool CopyCensus::lacks_row(const DamageCost& cost, const Bytes& key) const {
-  if (is_total(cost) || cost.rows.contains(key)) return true;
-  if (!options_.harms_states) return false;
-  if (cost.logged_rows.contains(key)) return true;
-  const auto write = writes_.find(key);
-  if (write == writes_.end()) return !cost.logged_groups.empty();
-  if (!cost.logged_groups.contains(write->second.group)) return false;
-  // A large value needs no merge while its row is whole, because its checksum finds any copy.
-  const auto has_lost_page = [&](const DamageCost& each) {
-    return each.has(DamageCost::kTable) && each.rows.contains(key);
-  };
-  return write->second.value.size() < Vault::kLargeBytes ||
-         count_machines(lost_, has_lost_page) > 0;
+  return is_total(cost) || cost.rows.contains(key) ||
+         (options_.harms_states && cost.logged_rows.contains(key));
 }
 
 std::set<Bytes> CopyCensus::rows_at_risk(const Losses& losses) const {

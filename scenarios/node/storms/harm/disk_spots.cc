@@ -7,7 +7,6 @@
 #include <cstring>
 
 #include "core/base/packed.h"
-#include "core/kv/command_summary.h"
 #include "core/kv/rows.h"
 #include "core/storage/wal_format.h"
 #include "core/storage/wal_outline.h"
@@ -88,9 +87,6 @@ void take_entry(BytesView& payload, GroupId group, DamageCost& cost) {
   CHECK(take_packed(payload, entry.term, entry.index, entry.kind, entry.data));
   if (entry.kind != raft::EntryKind::command) return;
   cost.entries.emplace(group, entry.index, entry.term);
-  Bytes summary;
-  kv::append_summary(summary, entry.data);
-  if (summary.empty()) cost.logged_groups.insert(group);
   for (const kv::Mutation& row : mutations_in(entry.data)) {
     const bool stays_here = row.value && row.value->size() >= Vault::kLargeBytes;
     (stays_here ? cost.rows : cost.logged_rows).insert(row.key);
@@ -167,7 +163,6 @@ void DamageCost::add(const DamageCost& other) {
   rows.insert(other.rows.begin(), other.rows.end());
   entries.insert(other.entries.begin(), other.entries.end());
   logged_rows.insert(other.logged_rows.begin(), other.logged_rows.end());
-  logged_groups.insert(other.logged_groups.begin(), other.logged_groups.end());
 }
 
 std::vector<Spot> find_spots(const sim::SimDisk& disk, Structure structure,

@@ -36,8 +36,6 @@ struct DamageCost {
   std::set<Bytes> rows = {};
   std::set<EntryName> entries = {};
   std::set<Bytes> logged_rows = {};  // The entries write these rows.
-  // An entry without a summary may have written any row of its group (core/recovery/damage.md).
-  std::set<GroupId> logged_groups = {};
 };
 
 struct Spot {
